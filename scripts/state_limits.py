@@ -59,7 +59,7 @@ REFUSING = {
 }
 NEWEST = {
     "audit.rows.DAILY_MAX": "audit records a day that are kept for good, of an account that is no administrator",
-    "set_backs.SET_BACKS_MAX": "corrections of the log's time that searches by date take into account",
+    "time_corrections.CORRECTIONS_MAX": "corrections of the log's time that searches by date take into account",
     "audit.rows.SURPLUS_MAX": "further audit records of such an account",
     "audit.audit.LISTED_MAX": "audit records of administrators, and as many of others, until all nodes run 0.5.0",
     "attention.read_before.THREADS_BACK_MAX": "threads that one account marked as unread after marking all as read",

@@ -144,7 +144,7 @@ COMMANDS += (TakeOver(1, 1, 2, 100, 1000).command(), CreateToken("b" * 64, 10).c
 COMMANDS += (TakeTurn(Claim(1, "start", "ticket"), 0).command(), NoteOffsite([1], []).command())
 COMMANDS += (ChangeBot(BOT, http=Http(RequestUrls("https://bot.example")), by=9, address="::1").command(),)
 ONLY_ROWS = ["saved", "threads"]
-STATELESS = ["clock", "set_backs"]
+STATELESS = ["clock", "time_corrections"]
 NO_BOTS = dict.fromkeys(("Bots", "BotPasses", "BotPlaces", "BotEndpoints"))
 
 

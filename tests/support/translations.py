@@ -1,7 +1,7 @@
 """Takes the texts that tests expect from the catalogs, which translators may reword."""
 
 from raftchat.languages.catalog import ENGLISH, catalog_of
-from raftchat.server.core.services.wording import Markdown
+from raftchat.server.core.services.translation import Markdown
 
 
 def translated(language, text, *, markdown=False, **values):

@@ -14,10 +14,10 @@ from functools import partial
 from raftchat import _log
 from raftchat.backup.backup import OnProgress
 from raftchat.backup.copies import Copy, RecoveryCandidate
-from raftchat.backup.ended import aged_out, ended_by_restore, kept_in_trash
 from raftchat.backup.failed_entries import LeftOut, advance_without
 from raftchat.backup.lost_rows import salvage_rows
 from raftchat.backup.recount import recounted, replay
+from raftchat.backup.restore_effects import aged_out, ended_by_restore, kept_in_trash
 from raftchat.backup.segment_repair import Gap
 from raftchat.backup.spill import advance_spilling, settle, spill
 from raftchat.backup.table_repair import LostKeys

@@ -75,13 +75,13 @@ from raftchat.chat.rooms.topics import Topics
 from raftchat.chat.rooms.trash import Trash
 from raftchat.chat.schedule.clock import Clock
 from raftchat.chat.schedule.schedule import Schedule
-from raftchat.chat.set_backs import SetBacks
 from raftchat.chat.takeovers import Takeovers
 from raftchat.chat.team.calls import Calls
 from raftchat.chat.team.emoji import TeamEmoji
 from raftchat.chat.team.groups import Groups
 from raftchat.chat.team.member_rights import MemberRights
 from raftchat.chat.team.team import Team
+from raftchat.chat.time_corrections import TimeCorrections
 from raftchat.chat.vacuum import Vacuum
 from raftchat.table.layers import Run
 from raftchat.table.table import Table
@@ -156,7 +156,7 @@ class ChatState:
     offsite_copies: OffsiteCopies
     dismissals: Dismissals
     restart_turns: RestartTurns
-    set_backs: SetBacks
+    time_corrections: TimeCorrections
 
     def __init__(self) -> None:
         self.applied_index = 0

@@ -31,7 +31,7 @@ from raftchat.datadir.histories import ADDRESSES, Addresses
 from raftchat.datadir.ownership import log_directory
 from raftchat.net import dns_steps
 from raftchat.node.takeover import survivor
-from raftchat.node.takeover.signs import signs_of_life, ways_to
+from raftchat.node.takeover.liveness_probe import signs_of_life, ways_to
 from raftchat.node.takeover.survey import survey
 from raftchat.node.takeover.survivor import Survivor
 from raftchat.node.takeover.verdict import Verdict

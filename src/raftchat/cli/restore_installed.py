@@ -14,7 +14,7 @@ import click
 
 from raftchat._log import LogError
 from raftchat.backup.backup import LOST_AND_FOUND
-from raftchat.backup.revived import revived
+from raftchat.backup.revived_rights import revived
 from raftchat.backup.rotation import LATEST
 from raftchat.cli import installed, output, systemd
 from raftchat.cli.grants import is_interactive
@@ -27,7 +27,7 @@ from raftchat.datadir import hard_state, id_gap, identity, joined, lock
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.files import sync_directory
 from raftchat.node.repair.at_start import newest_membership
-from raftchat.node.takeover.fate import has_leader
+from raftchat.node.takeover.fork_resolution import has_leader
 from raftchat.node.takeover.verdict import Place
 
 _STILL_SERVES = (

@@ -15,7 +15,7 @@ from raftchat.datadir import identity, incarnation, lock, removed
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.lock import DirectoryLock
 from raftchat.node.takeover import survivor
-from raftchat.node.takeover.fate import has_leader
+from raftchat.node.takeover.fork_resolution import has_leader
 from raftchat.node.takeover.verdict import Place
 
 EPILOG = """

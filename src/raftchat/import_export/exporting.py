@@ -192,7 +192,7 @@ class _Export:
             self._purged.add(id)
             return
         line = {"RoomName": key.decode(), **post}
-        if self._state.set_backs:
+        if self._state.time_corrections:
             self._correct_dates(id, line)
         names = {post["User"], *post.get("Mentions", ())}
         # An import creates all accounts first, so their IDs no longer show that a name meant somebody else.
@@ -213,7 +213,7 @@ class _Export:
                 line[name] = min(line[name], self._date(index, TIME_MAX_MS))
 
     def _date(self, index: int, time_ms: int) -> str:
-        until_ms = self._state.set_backs.exported_until_ms(index, self._state.applied_time_ms)
+        until_ms = self._state.time_corrections.exported_until_ms(index, self._state.applied_time_ms)
         return rfc3339(time_ms if until_ms is None else min(time_ms, until_ms)).decode()
 
     def _gone(self, key: bytes, root: int) -> dict[str, str]:

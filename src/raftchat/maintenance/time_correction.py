@@ -1,4 +1,4 @@
-"""On the leader, sets the log's time back if it is ahead of a majority's clocks (`chat/set_backs.py`).
+"""On the leader, sets the log's time back if it is ahead of a majority's clocks (`chat/time_corrections.py`).
 
 Clocks that are behind look the same at first, above all on a single server. The log tells them apart: a clock that was
 ahead has left a gap around the present, at least as long as the log is ahead. Without such a gap the clocks are
@@ -11,8 +11,8 @@ import logging
 from bisect import bisect_left
 from math import inf
 
-from raftchat.chat.set_backs import LEVEL, SetTimeBack
 from raftchat.chat.state import ChatState
+from raftchat.chat.time_corrections import LEVEL, SetTimeBack
 from raftchat.common.units import rfc3339
 from raftchat.config import Config
 from raftchat.maintenance.interfaces import Clock, Files, LogOwner, LogView, Reader
@@ -38,13 +38,13 @@ class TimeCorrection:
         self._ahead_since_ms = inf
         """Since when this node has led with a log that is ahead."""
         self._followed_index: int | None = None
-        """`SetBacks.last_index` at the last round."""
+        """`TimeCorrections.last_index` at the last round."""
         self.due_ms = inf
 
     def round(self, view: LogView, state: ChatState) -> None:
-        if self._followed_index not in (None, state.set_backs.last_index):
+        if self._followed_index not in (None, state.time_corrections.last_index):
             self._time.restart(state.applied_time_ms)
-        self._followed_index = state.set_backs.last_index
+        self._followed_index = state.time_corrections.last_index
         now_ms, wall_ms = self._clock.monotonic_ms(), self._clock.wall_ms()
         is_ahead = EARLIEST_MS <= wall_ms < state.applied_time_ms - self._config.clock_leap_max_ms
         if not (is_ahead and view.leads and state.level >= LEVEL):
@@ -73,7 +73,9 @@ class TimeCorrection:
         def date_ms(index: int) -> int:
             """Return the date of this entry or, if compaction has dropped it, of the next one."""
             found = self._reader.entries(index, state.applied_index, 0)
-            return state.set_backs.ordered_ms(found[0].index, found[0].time_ms) if found else state.applied_time_ms
+            return (
+                state.time_corrections.ordered_ms(found[0].index, found[0].time_ms) if found else state.applied_time_ms
+            )
 
         try:
             first = self._reader.mapped(state.applied_index)[0].base_index

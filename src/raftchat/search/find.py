@@ -53,7 +53,7 @@ class Found(NamedTuple):
 
 def index_at(reader: Reader, state: ChatState, time_ms: int) -> int:
     """The index that divides the log at a time: entries below it are older, all others are not."""
-    last_index, ordered_ms = state.applied_index, state.set_backs.ordered_ms
+    last_index, ordered_ms = state.applied_index, state.time_corrections.ordered_ms
 
     def is_reached(index: int) -> bool:
         return all(ordered_ms(entry.index, entry.time_ms) >= time_ms for entry in reader.entries(index, last_index, 0))
@@ -89,7 +89,7 @@ class Search:
         self._last_index = last_index = state.applied_index
         self._first_id = query.first_id
         if query.since_ms is not None:
-            since_ms = int(state.set_backs.ordered_from_ms(query.since_ms, state.applied_time_ms))
+            since_ms = int(state.time_corrections.ordered_from_ms(query.since_ms, state.applied_time_ms))
             self._first_id = max(self._first_id, index_at(reader, state, since_ms))
         if query.until_ms is not None:
             before = min(before, index_at(reader, state, query.until_ms))
@@ -174,9 +174,10 @@ class Search:
     def _has_wanted_date(self, id: int) -> bool:
         """Whether the message's date is in the searched range. Without a set-back, the range of IDs ensures that."""
         state, (since_ms, until_ms) = self._state, self._dates_ms
-        posts = self._reader.entries(id, id) if state.set_backs and (since_ms or until_ms < inf) else ()
+        posts = self._reader.entries(id, id) if state.time_corrections and (since_ms or until_ms < inf) else ()
         return all(
-            since_ms <= state.set_backs.dated_ms(id, each.time_ms, state.applied_time_ms) < until_ms for each in posts
+            since_ms <= state.time_corrections.dated_ms(id, each.time_ms, state.applied_time_ms) < until_ms
+            for each in posts
         )
 
     def _keep(self, found: Found) -> None:

@@ -52,7 +52,6 @@ from raftchat.chat.schedule import commands as schedule
 from raftchat.chat.schedule.clock import Tick
 from raftchat.chat.schedule.repeat import Repeat
 from raftchat.chat.schedule.rows import Item
-from raftchat.chat.set_backs import KIND_SET_TIME_BACK, SetTimeBack
 from raftchat.chat.state import COMMANDS
 from raftchat.chat.takeovers import TakeOver
 from raftchat.chat.team import commands as team
@@ -60,6 +59,7 @@ from raftchat.chat.team import member_rights
 from raftchat.chat.team.calls import SetCalls
 from raftchat.chat.team.emoji import SetEmoji
 from raftchat.chat.team.groups import set_group
+from raftchat.chat.time_corrections import KIND_SET_TIME_BACK, SetTimeBack
 from raftchat.chat.vacuum import VacuumStep
 from raftchat.config import Config
 from tests.support.chat.account_story import DAY_MS

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from raftchat.chat.commands import KIND_NOOP, KIND_POST, Command
 from raftchat.chat.messages.message import members_in
 from raftchat.chat.principals import in_meta
-from raftchat.chat.set_backs import KIND_SET_TIME_BACK
+from raftchat.chat.time_corrections import KIND_SET_TIME_BACK
 
 
 class Entry(NamedTuple):

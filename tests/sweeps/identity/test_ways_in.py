@@ -56,7 +56,7 @@ def test_these_modules_begin_sessions():
     assert found == {
         *("chat/accounts/account_commands.py", "chat/accounts/reset_links.py", "chat/accounts/sign_on.py"),
         *("chat/accounts/assistants.py", "chat/bots/bots.py", "import_export/memberships.py"),
-        *("server/core/actions/login.py", "server/drivers/oidc/entering.py", "server/drivers/routes/sessions.py"),
+        *("server/core/actions/login.py", "server/drivers/oidc/login.py", "server/drivers/routes/sessions.py"),
     }
 
 

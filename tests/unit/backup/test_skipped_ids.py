@@ -13,7 +13,7 @@ from raftchat.config import Config
 from raftchat.datadir import identity
 from raftchat.datadir.id_gap import SKIPPED_IDS, gap_after
 from raftchat.node.open_directory import open_directory
-from raftchat.node.takeover.holdings import Tally
+from raftchat.node.takeover.diverged_writes import Tally
 from raftchat.server.core.views.tails import NAME_BITS
 from tests.support.command_line import invoke
 from tests.support.storage.data_dir import DataDir

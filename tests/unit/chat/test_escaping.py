@@ -10,7 +10,7 @@ from raftchat.chat.accounts.alerts import Alert, Pending
 from raftchat.chat.conversation.escaping import as_mention, as_room, as_sentence, as_text
 from raftchat.languages.catalog import ENGLISH, Catalog
 from raftchat.languages.po_file import ENGLISH_PLURALS, Translations
-from raftchat.server.core.services.wording import Markdown
+from raftchat.server.core.services.translation import Markdown
 from raftchat.server.jobs.timer.accounts import alert_text
 from raftchat.slack_text.message import converted
 from tests.support.nodejs import NODEJS

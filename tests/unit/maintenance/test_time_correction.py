@@ -9,7 +9,7 @@ from raftchat.backup import verify
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.messages.keys import Keys, meta_of
 from raftchat.chat.retention.policy import Policy
-from raftchat.chat.set_backs import SetTimeBack
+from raftchat.chat.time_corrections import SetTimeBack
 from raftchat.config import Config
 from raftchat.maintenance.time_correction import EARLIEST_MS
 from tests.support.storage.store import DAY_MS, Clock, again, open_store, post, set_policy
@@ -48,19 +48,19 @@ def test_log_that_has_leapt_ahead_is_set_back_at_once_from_level_6_on(tmp_path, 
         store.rounds()
         store.post("a")
         assert store.opened.log.last_time_ms == store.clock.wall_ms() + (YEAR_MS if level == 5 else 0)
-        assert [each.is_certain for each in store.state.set_backs.all] == [True] * (level - 5)
+        assert [each.is_certain for each in store.state.time_corrections.all] == [True] * (level - 5)
 
 
 def test_log_that_began_in_the_future_is_set_back_at_once(tmp_path):
     with closing(restarted(new_store(tmp_path), -YEAR_MS)) as store:
         store.rounds()
-        assert [each[2:] for each in store.state.set_backs.all] == [(store.clock.wall_ms(), False)]
+        assert [each[2:] for each in store.state.time_corrections.all] == [(store.clock.wall_ms(), False)]
 
 
 def test_clock_showing_a_date_before_this_release_never_sets_the_log_back(tmp_path):
     with closing(restarted(new_store(tmp_path), -3 * YEAR_MS)) as store:
         store.rounds(ms=SETTLE_MS)
-        assert not store.state.set_backs
+        assert not store.state.time_corrections
 
 
 def test_retention_removes_nothing_early_after_the_clock_was_behind_for_long(tmp_path):
@@ -69,9 +69,9 @@ def test_retention_removes_nothing_early_after_the_clock_was_behind_for_long(tmp
     set_policy(store, Policy(max_age_ms=5 * DAY_MS + DAY_MS // 2))
     store = restarted(store, -10 * DAY_MS - DAY_MS // 2)
     store.rounds(2, ms=SETTLE_MS // 2)
-    assert not store.state.set_backs, "the log has entries all around this clock's time"
+    assert not store.state.time_corrections, "the log has entries all around this clock's time"
     store.rounds(ms=SETTLE_MS)
-    assert [each.is_certain for each in store.state.set_backs.all] == [False]
+    assert [each.is_certain for each in store.state.time_corrections.all] == [False]
     ids += store.post("a")
     with closing(restarted(store, 10 * DAY_MS + DAY_MS // 2)) as store:
         store.rounds(5, ms=SETTLE_MS)

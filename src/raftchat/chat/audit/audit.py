@@ -116,7 +116,7 @@ class Audit(TablePart):
 
         def is_late(after: int) -> bool:
             found = self.records(after, limit=1)
-            return all(state.set_backs.ordered_ms(record.id, record.time_ms) >= time_ms for record in found)
+            return all(state.time_corrections.ordered_ms(record.id, record.time_ms) >= time_ms for record in found)
 
         return bisect_left(range(state.applied_index + 1), True, key=is_late) + 1
 

@@ -10,11 +10,11 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from itertools import groupby, islice
 
+from raftchat.chat.compact_json import compact_json
 from raftchat.chat.conversation.expired_threads import ExpiredThreads
-from raftchat.chat.kept_json import kept_json
 from raftchat.chat.messages.pagination import Page, Undeleted, select
 from raftchat.chat.messages.rendering import Reader
-from raftchat.chat.messages.thinned import Source, Thinned
+from raftchat.chat.messages.sparse_ranges import Source, Thinned
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import ChatState
 from raftchat.common.units import rfc3339
@@ -92,7 +92,7 @@ def render_with_placeholders(
         (post,) = reader.entries(dated := max(root, room.first_id), dated)
         shown = {"ID": root, "PostedAt": rfc3339(post.time_ms).decode(), "User": "", "Message": ""}
         why = EXPIRED if is_expired else DELETED
-        return kept_json(shown | {"Gone": why, "Replies": len(replies), "LastReplyID": replies[-1]})
+        return compact_json(shown | {"Gone": why, "Replies": len(replies), "LastReplyID": replies[-1]})
 
     parts: list[bytes] = []
     for are_live, run in groupby(ids, (set(live) - replies_to_expired.keys()).__contains__):

@@ -13,6 +13,7 @@ from itertools import count
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from raftchat.chat.commands import KIND_POST
+from raftchat.chat.compact_json import compact_json
 from raftchat.chat.conversation._render import EMOJI_PER_MESSAGE_MAX, decorated
 from raftchat.chat.conversation._rows import FIRST_EMOJI, PINNED, REMOVAL, REPLY, THREAD, Rows
 from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION, LEVEL, React, Toggle, parse_toggle
@@ -31,7 +32,6 @@ from raftchat.chat.events import (
     VacuumMessages,
 )
 from raftchat.chat.journal import Journal
-from raftchat.chat.kept_json import kept_json
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.long_json import in_order
 from raftchat.chat.messages.orphans import Forgetting
@@ -255,7 +255,7 @@ class Conversation(TablePart):
             if len(self._tags) >= EMOJI_MAX:
                 return None
         tag = self._tags[emoji] = next(tag for tag in count(FIRST_EMOJI) if tag not in self._emoji)
-        self._emoji[tag] = kept_json(emoji)
+        self._emoji[tag] = compact_json(emoji)
         return tag
 
     def has_unused_emoji(self) -> bool:
@@ -267,7 +267,7 @@ class Conversation(TablePart):
 
     def _set_tags(self, tags: dict[str, int]) -> None:
         self._tags = tags
-        self._emoji = {tag: kept_json(emoji) for emoji, tag in tags.items()}
+        self._emoji = {tag: compact_json(emoji) for emoji, tag in tags.items()}
 
     def salvage(self, state: ChatState, source: SalvageSource) -> str:
         """A pin and a reply have two rows each, and need both."""

@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from raftchat.chat.messages.message_edits import Changes
-from raftchat.chat.messages.thinned import Source, Thinned
+from raftchat.chat.messages.sparse_ranges import Source, Thinned
 from raftchat.chat.rooms.room import Room
 
 _STEP_MIN, _STEP_MAX = 100, 10_000

@@ -8,8 +8,8 @@ from typing import Protocol
 
 import orjson
 
+from raftchat.chat.compact_json import compact_json
 from raftchat.chat.entries import Entry
-from raftchat.chat.kept_json import kept_json
 from raftchat.chat.messages.change_rows import Change
 from raftchat.chat.messages.message import fields_of
 from raftchat.chat.state import ChatState
@@ -36,7 +36,7 @@ def render_messages(
 
 
 def name_json(state: ChatState, account: int) -> bytes:
-    return kept_json(state.accounts.by_id[account].name)
+    return compact_json(state.accounts.by_id[account].name)
 
 
 def render_edited(reader: Reader, message_id: int, change: Change) -> bytes:
@@ -48,7 +48,7 @@ def render_edited(reader: Reader, message_id: int, change: Change) -> bytes:
     # Neither the end of a streamed answer nor the title of an assistant's thread corrects what somebody has read.
     if "Streaming" not in decoded and "Assistant" not in decoded:
         served["EditedAt"] = rfc3339(edit.time_ms).decode()
-    return kept_json(served)
+    return compact_json(served)
 
 
 def render_with_edits(changes: Mapping[int, Change], reader: Reader, ids: Sequence[int]) -> bytes:

@@ -262,7 +262,7 @@ class _Planner:
 
     def _too_old(self, age_ms: int) -> tuple[int, int]:
         """Return a date and an index. A message with an earlier date or a lower ID is older than `age_ms`."""
-        return self._state.set_backs.certainly_older(max(0, self._now_ms - age_ms), self._now_ms)
+        return self._state.time_corrections.certainly_older(max(0, self._now_ms - age_ms), self._now_ms)
 
     def _look_at_waiting(self) -> None:
         """Measure what the deferred rooms will lose, so that the cluster's limits do not remove it elsewhere too."""

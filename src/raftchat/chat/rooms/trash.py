@@ -141,7 +141,7 @@ class Trash(Part):
     @command(KIND_TRASH, since_level=LEVEL)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         key, given, trashed = entry.key, TrashAct.parse(entry), self.rooms.get(entry.key)
-        latest_ms = state.set_backs.latest_ms(entry.time_ms)
+        latest_ms = state.time_corrections.latest_ms(entry.time_ms)
         if isinstance(given, TrashRoom):
             if (refusal := self.refusal(state, key)) is None and trashed is None:
                 until_ms = 0 if latest_ms == entry.time_ms else latest_ms + KEPT_MS

@@ -24,7 +24,7 @@ from raftchat.chat.health import KIND_HEALTH
 from raftchat.chat.offsite import KIND_OFFSITE
 from raftchat.chat.restart_turns import KIND_TURN
 from raftchat.chat.schedule.clock import KIND_TICK
-from raftchat.chat.set_backs import KIND_SET_TIME_BACK
+from raftchat.chat.time_corrections import KIND_SET_TIME_BACK
 from raftchat.console.logs import LogThrottle
 from raftchat.datadir.identity import Identity, joined_by
 from raftchat.datadir.ownership import Ask

@@ -1,4 +1,4 @@
-"""Records the other members' public addresses, so that `raft-chat recover` can probe them (`signs.py`)."""
+"""Records the other members' public addresses, so that `raft-chat recover` can probe them (`liveness_probe.py`)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Finds the nodes of other histories of this cluster, exchanges what only each side holds, and carries out `fate.py`.
+"""Finds the nodes of other histories of this cluster, exchanges what only each side holds, and carries out
+`fork_resolution.py`.
 
 Former members find a survivor, because they keep dialling it. Two survivors do not dial each other, so each asks the
 members that it has left behind. Once met, both sides exchange their `History` every second by `GET /raft/cluster`.
@@ -30,10 +31,10 @@ from raftchat.datadir.files import write_durably
 from raftchat.datadir.histories import Fork, History, Holdings, OtherNode, Others, Presence, what_only_it_holds
 from raftchat.datadir.identity import Identity
 from raftchat.ipc.cluster_time import boot_ms, wall_ms
-from raftchat.node.takeover import fate
-from raftchat.node.takeover.fate import Fate
+from raftchat.node.takeover import fork_resolution
+from raftchat.node.takeover.diverged_writes import Tally, last_shared
+from raftchat.node.takeover.fork_resolution import Fate
 from raftchat.node.takeover.former_members import FormerMembers
-from raftchat.node.takeover.holdings import Tally, last_shared
 from raftchat.peers import cluster_info
 from raftchat.peers.handshake_messages import HISTORY_LEVEL, Call, is_peer_url
 from raftchat.peers.security import PeerSecurity
@@ -225,7 +226,7 @@ class Histories:
     # Meeting another history
 
     def _is_other(self, cluster_id: str, epochs: tuple[int, ...]) -> bool:
-        is_related = cluster_id == self._own.cluster_id and fate.last_common(self._epochs, epochs)
+        is_related = cluster_id == self._own.cluster_id and fork_resolution.last_common(self._epochs, epochs)
         return bool(is_related) and epochs[-1] != self._own.epoch and not self._host.raft.is_new
 
     def _urls(self, *presences: Presence) -> list[str]:
@@ -277,7 +278,7 @@ class Histories:
 
     async def _compare(self, theirs: History, urls: list[str]) -> None:
         """Count what only this history holds, and decide once whether it goes on beside the other."""
-        epoch, common = theirs.epochs[-1], fate.last_common(self._epochs, theirs.epochs)
+        epoch, common = theirs.epochs[-1], fork_resolution.last_common(self._epochs, theirs.epochs)
         async with self._deciding:
             forks = [each.forks.get(common) for each in (self.history(), theirs) if common != each.epochs[-1]]
             if None in forks or self._presence != "running":
@@ -291,9 +292,9 @@ class Histories:
             if common == self._own.epoch:
                 fellows = await self._fellows()
                 await self._count(epoch)
-                decided = fate.of_former_member(self.history(), fellows, theirs, self._host.now_ms())
+                decided = fork_resolution.of_former_member(self.history(), fellows, theirs, self._host.now_ms())
             elif common == epoch:
-                decided = fate.of_survivor(
+                decided = fork_resolution.of_survivor(
                     self.history(), theirs, is_alone=len(self._host.raft.membership.members) == 1
                 )
             else:
@@ -324,11 +325,13 @@ class Histories:
             decided = Fate.GOES_ON
             if view.epoch in self._own.ended_epochs:
                 side = await self._side(view.epoch, {*view.members.values()} - {url, self._own.own_url})
-                if not any(map(fate.has_leader, (view, *side))):
+                if not any(map(fork_resolution.has_leader, (view, *side))):
                     self._not_serving_s[url] = time.monotonic(), msgspec.structs.replace(node, presence="ended")
                     return
             elif self._own.epoch in view.ended_epochs:
-                decided = fate.of_former_member(self.history(), await self._fellows(), None, self._host.now_ms())
+                decided = fork_resolution.of_former_member(
+                    self.history(), await self._fellows(), None, self._host.now_ms()
+                )
             async with self._deciding:
                 await self._carry_out(decided, view.epoch, [url])
         self._record(node)
@@ -361,7 +364,7 @@ class Histories:
     def _node_of(self, theirs: History) -> OtherNode:
         node = OtherNode(theirs.epochs[-1], theirs.node, theirs.url, theirs.presence, data_dir=theirs.data_dir)
         if (held := theirs.holds.get(self._own.epoch)) is not None:
-            node.holds, node.posts, node.after = self._in_words(held), fate.posts(held), held.after
+            node.holds, node.posts, node.after = self._in_words(held), fork_resolution.posts(held), held.after
         return node
 
     def _record(self, node: OtherNode) -> None:

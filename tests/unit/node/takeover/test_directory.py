@@ -30,7 +30,7 @@ from raftchat.datadir import identity, incarnation, ownership, removed
 from raftchat.datadir.id_gap import SKIPPED_IDS
 from raftchat.datadir.lock import DirectoryLock
 from raftchat.node.open_directory import open_directory
-from raftchat.node.takeover.holdings import Tally
+from raftchat.node.takeover.diverged_writes import Tally
 from raftchat.raft import Membership
 from tests.support.command_line import invoke
 from tests.support.nodes.rot import flip

@@ -13,7 +13,7 @@ from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import TOKEN_SIZE_BYTES, digest_of, new_token
 from raftchat.server.core.access.login_attempts import begin_attempt
-from raftchat.server.core.actions.proving import SecondFactor, pass_second_factor, spend_assertion
+from raftchat.server.core.actions.credential_checks import SecondFactor, pass_second_factor, spend_assertion
 from raftchat.server.core.factors import passkeys
 from raftchat.server.core.factors.site import Site
 from raftchat.server.core.http.problems import Kind, Problem, declare

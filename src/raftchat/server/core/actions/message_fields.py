@@ -21,9 +21,9 @@ from raftchat.chat.messages.message import MEMBERS_LEVEL, Members
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.groups import Group
 from raftchat.chat.text import check_text
-from raftchat.server.core.actions.following import Following
 from raftchat.server.core.actions.link_previews import named_preview, names_preview
-from raftchat.server.core.actions.reach import thread_of
+from raftchat.server.core.actions.read_access import thread_of
+from raftchat.server.core.actions.thread_followers import Following
 from raftchat.server.core.files.storing import named_files, names_files
 from raftchat.server.core.http.problems import Problem, refused_body, upgrade_pending
 from raftchat.server.core.services.search import reading

@@ -37,8 +37,8 @@ from raftchat.server.core.access.rights import (
     require_visible,
     settle_if_refused,
 )
+from raftchat.server.core.actions.auto_join import Joining
 from raftchat.server.core.actions.confirmations import Confirmations, is_accepted
-from raftchat.server.core.actions.joining import Joining
 from raftchat.server.core.actions.message_fields import (
     Draft,
     conversation_members,

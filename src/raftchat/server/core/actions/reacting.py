@@ -10,7 +10,7 @@ from raftchat.chat.team.emoji import name_in
 from raftchat.ipc.outcome import Failure, Posted
 from raftchat.server.core.access.commits import outcome_of
 from raftchat.server.core.access.rights import require_room
-from raftchat.server.core.actions.reach import Message, find_message
+from raftchat.server.core.actions.read_access import Message, find_message
 from raftchat.server.core.actions.writing import Writer, logged_in, principal_of
 from raftchat.server.core.http.problems import Problem, failed_change, refused_command
 from raftchat.server.core.services.services import Services

@@ -1,4 +1,4 @@
-"""Creating rooms, changing who is in them, and setting a topic. `marking.py` joins and leaves public rooms."""
+"""Creating rooms, changing who is in them, and setting a topic. `read_marks.py` joins and leaves public rooms."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from raftchat.chat.rooms.visibility import is_in_room, takes_part
 from raftchat.server.core.access.commits import commit_account_change, commit_change
 from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.rights import auth_open, require_all_rooms, require_room, require_unarchived
-from raftchat.server.core.actions.reach import reach_room
+from raftchat.server.core.actions.read_access import reach_room
 from raftchat.server.core.actions.writing import Writer, logged_in
 from raftchat.server.core.http.problems import Problem, refused_body
 from raftchat.server.core.services.services import Services

@@ -19,7 +19,7 @@ from raftchat.chat.conversation.store import Changed
 from raftchat.chat.conversation.threads import page_of_thread
 from raftchat.chat.messages import pagination
 from raftchat.chat.messages.pagination import Page
-from raftchat.chat.messages.thinned import Source, Thinned
+from raftchat.chat.messages.sparse_ranges import Source, Thinned
 from raftchat.chat.rooms.room import Room
 from raftchat.server.core.http.problems import Problem, unreadable
 from raftchat.server.core.http.query import INDEX_MAX, Query

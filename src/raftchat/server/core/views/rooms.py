@@ -8,7 +8,7 @@ from typing import Any
 
 from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.attention.rule import notify_in
-from raftchat.chat.kept_json import kept_json
+from raftchat.chat.compact_json import compact_json
 from raftchat.chat.rooms.my_rooms import LEVEL
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.rooms.visibility import is_in_room
@@ -177,7 +177,7 @@ async def my_rooms_page(
             await slices.pause_if_due()
             key = room.key
             if (record := await my_room_json(services, session, key, slices, counts)) is not None:
-                records[key] = kept_json(record)
+                records[key] = compact_json(record)
         return index, commands, rooms[-1].name if more else None
 
     index, commands, last = await services.lists.run(client, read)

@@ -9,7 +9,7 @@ from functools import partial
 import orjson
 
 from raftchat.chat.accounts.accounts import Session
-from raftchat.chat.kept_json import kept_json
+from raftchat.chat.compact_json import compact_json
 from raftchat.chat.messages.change_rows import Change
 from raftchat.search import query as language
 from raftchat.search.find import Found, Search
@@ -108,4 +108,4 @@ class _Page:
         files = (file.get(member, "") for file in post.get("Files", ()) for member in ("Name", "Alt"))
         if corrections := language.corrections("\n".join([post["Message"], *files]), self._wanted.clauses):
             row["Corrections"] = corrections
-        return kept_json(row)
+        return compact_json(row)

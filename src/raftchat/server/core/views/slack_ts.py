@@ -66,7 +66,7 @@ def _message_at(replica: Replica, room: bytes, us: int) -> int | None:
     if us < _TIMES_FROM_US:
         return us if microseconds(message_ts(replica, room, us)) == us else None
     step, digits = divmod(us, _STEP_US)
-    for span in reversed(replica.state.set_backs.spans(1, replica.applied_index)):
+    for span in reversed(replica.state.time_corrections.spans(1, replica.applied_index)):
         first = _first_in(replica, room, span, lambda _, posted_ms: posted_ms >= step * _STEP_MS)
         message_id = first + (digits * pow(_spacing(step, replica.state), -1, _STEP_US) - first) % _STEP_US
         if (_posted_ms(replica, room, message_id) or 0) // _STEP_MS == step:
@@ -94,7 +94,7 @@ def first_from(replica: Replica, room: bytes, ts: str, *, with_itself: bool) -> 
 
 def first_since(replica: Replica, room: bytes, time_ms: int) -> int:
     """The ID of the room's first message from this time on; without one, an ID above all."""
-    ordered_ms, span = replica.state.set_backs.ordered_ms, range(1, replica.applied_index + 1)
+    ordered_ms, span = replica.state.time_corrections.ordered_ms, range(1, replica.applied_index + 1)
     return _first_in(replica, room, span, lambda id, posted_ms: ordered_ms(id, posted_ms) >= time_ms)
 
 

@@ -13,14 +13,14 @@ from raftchat.chat.rooms.my_rooms import RecordChanged
 from raftchat.chat.state import ChatState
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.identity import Credential, live_session
-from raftchat.server.core.actions.joining import Joining
+from raftchat.server.core.actions.auto_join import Joining
 from raftchat.server.core.actions.message_fields import mentions_of
 from raftchat.server.core.actions.posting import (
     check,
     check_caught_up,
     must_wait,
 )
-from raftchat.server.core.actions.reach import thread_of
+from raftchat.server.core.actions.read_access import thread_of
 from raftchat.server.core.actions.writing import admit, principal_of
 from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.problems import Problem

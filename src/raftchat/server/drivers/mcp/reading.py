@@ -8,7 +8,7 @@ import orjson
 from msgspec import UNSET, Meta, UnsetType, field
 
 from raftchat.chat.time_zones import zone_named
-from raftchat.server.core.actions.reach import message_not_found, reach_room
+from raftchat.server.core.actions.read_access import message_not_found, reach_room
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.problems import Problem

@@ -12,8 +12,8 @@ from typing import Annotated
 from msgspec import UNSET, Meta, UnsetType, field
 
 from raftchat.server.core.actions.posting import post
-from raftchat.server.core.actions.reach import message_not_found, reach_room, thread_of
 from raftchat.server.core.actions.reacting import react
+from raftchat.server.core.actions.read_access import message_not_found, reach_room, thread_of
 from raftchat.server.core.actions.writing import Writer
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json

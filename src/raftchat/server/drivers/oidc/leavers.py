@@ -5,9 +5,9 @@ from __future__ import annotations
 from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.conversation.escaping import as_text
 from raftchat.chat.messages.message import encode_post
-from raftchat.server.core.actions.telling import post_once, sender_account
+from raftchat.server.core.actions.system_account import post_once, sender_account
 from raftchat.server.core.services.services import Services
-from raftchat.server.core.services.wording import Markdown, load_catalog_for
+from raftchat.server.core.services.translation import Markdown, load_catalog_for
 
 
 async def tell_of_leaver(services: Services, account_id: int, revision: int) -> None:

@@ -1,4 +1,4 @@
-"""A bot's streamed answers, and its hints. `server/core/actions/answering.py` has the rules."""
+"""A bot's streamed answers, and its hints. `server/core/actions/streamed_answers.py` has the rules."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from starlette.responses import Response
 
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response, no_content
-from raftchat.server.core.actions.answering import OPEN_MAX, add_to_answer, give_hint, start_answer
 from raftchat.server.core.actions.message_fields import Draft, layout_members
+from raftchat.server.core.actions.streamed_answers import OPEN_MAX, add_to_answer, give_hint, start_answer
 from raftchat.server.core.actions.writing import admit, admit_piece, logged_in_bot
 from raftchat.server.core.feeds.answers import Hint, NewHint
 from raftchat.server.core.http import api

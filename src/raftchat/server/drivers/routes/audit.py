@@ -98,13 +98,13 @@ async def _get_audit(services: Services, request: Request) -> Response:
     await settled_administrator(services, caller_of(request.scope), query)
     state = services.replica.state
     audit, last_index = state.audit, state.applied_index
-    now_ms, set_backs = state.applied_time_ms, state.set_backs
+    now_ms, time_corrections = state.applied_time_ms, state.time_corrections
 
     def has_wanted_date(record: AuditRecord) -> bool:
-        dated_ms = set_backs.dated_ms(record.id, record.time_ms, now_ms)
+        dated_ms = time_corrections.dated_ms(record.id, record.time_ms, now_ms)
         return (since_ms is None or since_ms <= dated_ms) and (until_ms is None or dated_ms < until_ms)
 
-    after = 0 if since_ms is None else audit.first_id_at(state, set_backs.ordered_from_ms(since_ms, now_ms)) - 1
+    after = 0 if since_ms is None else audit.first_id_at(state, time_corrections.ordered_from_ms(since_ms, now_ms)) - 1
     end = last_index + 1 if until_ms is None else audit.first_id_at(state, until_ms)
     wanted = _Filter(after, end if before is None else min(before, end), by, part, has_wanted_date)
     if form == "csv":

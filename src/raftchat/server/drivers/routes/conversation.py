@@ -10,8 +10,8 @@ from starlette.responses import Response
 from raftchat.chat.conversation.store import PINS_MAX
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response, no_content
-from raftchat.server.core.actions.reach import find_room
 from raftchat.server.core.actions.reacting import pin, react
+from raftchat.server.core.actions.read_access import find_room
 from raftchat.server.core.actions.writing import Writer, admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.problems import unreadable

@@ -27,7 +27,7 @@ from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.link.pending import rfc3339
 from raftchat.server.core.services.services import Services
-from raftchat.server.core.services.wording import load_catalog_for
+from raftchat.server.core.services.translation import load_catalog_for
 from raftchat.server.drivers.routes.request import own_session, settle_read
 from raftchat.server.drivers.routes.team.invites import own_address
 from raftchat.server.drivers.routes.team.push import ensure_key

@@ -16,7 +16,7 @@ from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.access.rights import require_all_rooms
-from raftchat.server.core.actions.proving import TypedCode, confirm_password
+from raftchat.server.core.actions.credential_checks import TypedCode, confirm_password
 from raftchat.server.core.factors import codes
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape

@@ -18,7 +18,7 @@ from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.access.rights import require_all_rooms, require_room
-from raftchat.server.core.actions.marking import keep_invitations, room_not_found
+from raftchat.server.core.actions.read_marks import keep_invitations, room_not_found
 from raftchat.server.core.actions.writing import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json

@@ -1,4 +1,4 @@
-"""Using a bot's controls, forms, shortcuts and home. `server/core/actions/interacting.py` has the rules."""
+"""Using a bot's controls, forms, shortcuts and home. `server/core/actions/bot_interactions.py` has the rules."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from raftchat.chat.bots.layout import Layout
 from raftchat.config import Config
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response, no_content
-from raftchat.server.core.actions import interacting
+from raftchat.server.core.actions import bot_interactions
 from raftchat.server.core.actions.writing import Writer, admit
 from raftchat.server.core.feeds.interactions import Choices
 from raftchat.server.core.http import api
@@ -87,7 +87,9 @@ class AssistantThread(Shape):
 )
 async def _click(services: Services, request: Request) -> Response:
     writer, (room, id) = _writer(services, request), message_in_path(services, request)
-    await interacting.click(services, writer, room, id, _choice(await read_shape(request, services.config, ControlUse)))
+    await bot_interactions.click(
+        services, writer, room, id, _choice(await read_shape(request, services.config, ControlUse))
+    )
     return no_content(services)
 
 
@@ -102,7 +104,7 @@ async def _click(services: Services, request: Request) -> Response:
 )
 async def _use_offer(services: Services, request: Request) -> Response:
     writer, use = _writer(services, request), await read_shape(request, services.config, OfferUse)
-    reaction = await interacting.use_offer(services, writer, use.offer, use.operation, _choice(use))
+    reaction = await bot_interactions.use_offer(services, writer, use.offer, use.operation, _choice(use))
     return json_response(services, OfferResult(reaction.mistakes, reaction.closes))
 
 
@@ -118,7 +120,7 @@ async def _use_offer(services: Services, request: Request) -> Response:
 async def _use_shortcut(services: Services, request: Request) -> Response:
     writer, use = _writer(services, request), await read_shape(request, services.config, ShortcutUse)
     message = None if use.id is None else (use.room_name.encode(), use.id)
-    await interacting.use_shortcut(services, writer, _bot(request), use.name, message, use.trigger)
+    await bot_interactions.use_shortcut(services, writer, _bot(request), use.name, message, use.trigger)
     return no_content(services)
 
 
@@ -131,7 +133,7 @@ async def _use_shortcut(services: Services, request: Request) -> Response:
     description=f"It comes as a `View` frame. {_WAITS}",
 )
 async def _open_home(services: Services, request: Request) -> Response:
-    await interacting.open_home(services, _writer(services, request), _bot(request))
+    await bot_interactions.open_home(services, _writer(services, request), _bot(request))
     return no_content(services)
 
 
@@ -146,7 +148,7 @@ async def _open_home(services: Services, request: Request) -> Response:
 )
 async def _open_thread(services: Services, request: Request) -> Response:
     writer, visit = _writer(services, request), await read_shape(request, services.config, AssistantVisit)
-    room, id = await interacting.open_thread(services, writer, _bot(request), visit.context, visit.thread or 0)
+    room, id = await bot_interactions.open_thread(services, writer, _bot(request), visit.context, visit.thread or 0)
     return json_response(services, AssistantThread(room.decode(), id))
 
 
@@ -159,8 +161,8 @@ def _bot(request: Request) -> str:
     return user_of_segment(request.path_params["user"])
 
 
-def _choice(use: ControlUse) -> interacting.Choice:
-    return interacting.Choice(use.block, use.control, use.values, use.state, use.trigger)
+def _choice(use: ControlUse) -> bot_interactions.Choice:
+    return bot_interactions.Choice(use.block, use.control, use.values, use.state, use.trigger)
 
 
 @api.schemas

@@ -22,7 +22,7 @@ from raftchat.common.units import format_duration, format_size
 from raftchat.config import Config
 from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.respond import json_response, no_content
-from raftchat.server.core.actions.changing import remove_link_preview
+from raftchat.server.core.actions.editing import remove_link_preview
 from raftchat.server.core.actions.link_previews import token_of
 from raftchat.server.core.actions.uploading import upload
 from raftchat.server.core.actions.writing import Writer, admit, admit_piece

@@ -19,7 +19,7 @@ from raftchat.config import Config
 from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.respond import json_response
 from raftchat.server.core.access.rights import require_room
-from raftchat.server.core.actions.marking import change_record, room_not_found
+from raftchat.server.core.actions.read_marks import change_record, room_not_found
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.body import read_shape

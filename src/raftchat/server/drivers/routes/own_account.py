@@ -35,8 +35,8 @@ from raftchat.server.core.access.identity import (
 from raftchat.server.core.access.proxy_check import check_proxy
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.access.rights import login_required, require_writable
+from raftchat.server.core.actions.credential_checks import confirm_password
 from raftchat.server.core.actions.login import log_in, name_taken
-from raftchat.server.core.actions.proving import confirm_password
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.body import read_object, read_shape

@@ -11,8 +11,8 @@ from raftchat.ipc.frames import SIGNAL_LEVEL
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.access.rights import require_all_rooms, require_room, settle_if_refused
-from raftchat.server.core.actions.claiming import fields_of, is_due
-from raftchat.server.core.actions.reach import find_room
+from raftchat.server.core.actions.notification_claims import fields_of, is_due
+from raftchat.server.core.actions.read_access import find_room
 from raftchat.server.core.feeds.presence import EXPIRY_S, INTERVAL_S, PresenceFeed
 from raftchat.server.core.feeds.typing import TypingFeed
 from raftchat.server.core.http import api

@@ -10,7 +10,7 @@ from starlette.responses import Response
 
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response
-from raftchat.server.core.actions.reach import find_room
+from raftchat.server.core.actions.read_access import find_room
 from raftchat.server.core.http import api
 from raftchat.server.core.http.query import INDEX_MAX
 from raftchat.server.core.services.search import reading

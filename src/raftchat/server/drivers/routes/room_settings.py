@@ -20,7 +20,7 @@ from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.access.rights import refuse_external, require_room, require_unarchived
-from raftchat.server.core.actions.reach import find_room, reach_room
+from raftchat.server.core.actions.read_access import find_room, reach_room
 from raftchat.server.core.actions.rooms import add_colleague, remove_bot
 from raftchat.server.core.actions.writing import Writer, admit
 from raftchat.server.core.http import api

@@ -18,7 +18,7 @@ from raftchat.common.units import rfc3339
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.respond import json_response, no_content
-from raftchat.server.core.actions.reach import find_room, reach_message
+from raftchat.server.core.actions.read_access import find_room, reach_message
 from raftchat.server.core.actions.scheduling import remind_of_saved, require_reminders
 from raftchat.server.core.actions.writing import admit
 from raftchat.server.core.http import api

@@ -6,7 +6,7 @@ from typing import Annotated, Any
 
 from starlette.requests import Request
 
-from raftchat.server.core.actions.proving import SecondFactor, TypedCode
+from raftchat.server.core.actions.credential_checks import SecondFactor, TypedCode
 from raftchat.server.core.factors.site import site_of
 from raftchat.server.core.http.shape import Rule
 from raftchat.server.core.services.services import Services

@@ -15,7 +15,7 @@ from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.access.rights import require_all_rooms
-from raftchat.server.core.actions.marking import room_not_found
+from raftchat.server.core.actions.read_marks import room_not_found
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.problems import Kind, Problem, declare

@@ -46,7 +46,7 @@ from raftchat.server.core.services.link.pending import rfc3339
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.web_sessions import together
 from raftchat.server.core.views.accounts import ListedSession, SessionShape, Token, sessions_of
-from raftchat.server.drivers.oidc.entering import cookie_age_ms
+from raftchat.server.drivers.oidc.login import cookie_age_ms
 from raftchat.server.drivers.routes.request import own_session, query_of
 from raftchat.server.drivers.routes.user_admin import admin_and_account
 

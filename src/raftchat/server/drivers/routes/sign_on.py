@@ -27,8 +27,8 @@ from raftchat.server.core.access.origins import is_own
 from raftchat.server.core.access.proxy_check import check_proxy
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.access.rights import login_required, refuse_api_token
+from raftchat.server.core.actions.credential_checks import confirm_password, pass_second_factor
 from raftchat.server.core.actions.login import account_of_link
-from raftchat.server.core.actions.proving import confirm_password, pass_second_factor
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.host_and_tls import request_origin, uses_tls
@@ -41,8 +41,8 @@ from raftchat.server.core.services.job_failures import JobFailures, Work
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.oidc.attempt import AGE_S, Attempt, Jar, Purpose, new_secret
 from raftchat.server.drivers.oidc.claims import Person
-from raftchat.server.drivers.oidc.entering import Entered, cookie_age_ms, enter
 from raftchat.server.drivers.oidc.failures import Failed, quoted
+from raftchat.server.drivers.oidc.login import Entered, cookie_age_ms, enter
 from raftchat.server.drivers.oidc.provider import Claims, Provider, refresh_token_in
 from raftchat.server.drivers.oidc.vault import Secret, Vault
 from raftchat.server.drivers.routes.request import own_session, query_of, settle_read

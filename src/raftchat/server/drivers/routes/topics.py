@@ -11,7 +11,7 @@ from raftchat.chat.rooms.topics import TOPIC_MAX_BYTES
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response
 from raftchat.server.core.access.rights import require_room
-from raftchat.server.core.actions.reach import reach_room
+from raftchat.server.core.actions.read_access import reach_room
 from raftchat.server.core.actions.rooms import set_topic
 from raftchat.server.core.actions.writing import admit
 from raftchat.server.core.http import api

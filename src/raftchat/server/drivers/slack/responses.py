@@ -11,10 +11,10 @@ from raftchat.chat.bots.bot_passes import Pass
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.identity import digest_of
 from raftchat.server.core.access.respond import api_headers, json_response, text_headers
-from raftchat.server.core.actions.changing import delete
-from raftchat.server.core.actions.commanding import EPHEMERAL, show_to
+from raftchat.server.core.actions.editing import delete
 from raftchat.server.core.actions.posting import post_draft
-from raftchat.server.core.actions.reach import stored_message
+from raftchat.server.core.actions.read_access import stored_message
+from raftchat.server.core.actions.slash_commands import EPHEMERAL, show_to
 from raftchat.server.core.actions.writing import admit
 from raftchat.server.core.feeds.interactions import InteractionsFeed
 from raftchat.server.core.http.body import read_body

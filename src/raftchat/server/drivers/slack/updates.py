@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from raftchat.server.core.actions.message_fields import Draft
-from raftchat.server.core.actions.reach import Message
+from raftchat.server.core.actions.read_access import Message
 from raftchat.server.drivers.slack.calls import Call
 from raftchat.server.drivers.slack.drafts import draft_of, payload_of
 from raftchat.server.drivers.slack.shapes import Json, blocks_below, own_text, source_of

@@ -16,7 +16,7 @@ from raftchat.chat.accounts.accounts import Session
 from raftchat.ipc.frames import SIGNAL_LEVEL
 from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.rights import require_writable
-from raftchat.server.core.actions.claiming import fields_of, is_due
+from raftchat.server.core.actions.notification_claims import fields_of, is_due
 from raftchat.server.core.feeds.feed import Feed, Subscription
 from raftchat.server.core.feeds.frame import Frame
 from raftchat.server.core.http import api

@@ -18,7 +18,7 @@ from raftchat.chat.rooms.my_rooms import LEVEL, Mark, set_marks
 from raftchat.chat.text import room_key
 from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.server.core.access.rights import login_required, require_room
-from raftchat.server.core.actions.marking import marks_per_record, prepare_mark, require_space
+from raftchat.server.core.actions.read_marks import marks_per_record, prepare_mark, require_space
 from raftchat.server.core.http.problems import Problem, failed_change, refused_name
 from raftchat.server.core.http.query import INDEX_MAX
 from raftchat.server.core.services.fanout.hub import Sink, text_frame

@@ -25,10 +25,10 @@ from raftchat.server.core.access.commits import commit_account_change, commit_ch
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services
 from raftchat.server.jobs.domain import schedule
-from raftchat.server.jobs.domain.advice import Advising
 from raftchat.server.jobs.domain.calls import call, connect, new_key
 from raftchat.server.jobs.domain.failures import OF_ADDRESSES, AuthorityFailed
 from raftchat.server.jobs.domain.names import Names
+from raftchat.server.jobs.domain.renewal_info import Advising
 from raftchat.server.jobs.domain.revoking import revoke_due
 
 if TYPE_CHECKING:

@@ -10,7 +10,7 @@ import re
 from collections.abc import Callable
 
 from raftchat.languages.catalog import ENGLISH
-from raftchat.server.core.services.wording import Markdown
+from raftchat.server.core.services.translation import Markdown
 
 STORED = Markdown(ENGLISH)
 """The catalog in which notices are written before they are delivered."""

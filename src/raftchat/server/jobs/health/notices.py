@@ -8,9 +8,9 @@ from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.conversation.escaping import as_sentence
 from raftchat.chat.health import OpenProblem
 from raftchat.chat.messages.message import encode_post
-from raftchat.server.core.actions.telling import SENDER, post_once, sender_account
+from raftchat.server.core.actions.system_account import SENDER, post_once, sender_account
 from raftchat.server.core.services.services import Services
-from raftchat.server.core.services.wording import Markdown, load_catalog_for
+from raftchat.server.core.services.translation import Markdown, load_catalog_for
 from raftchat.server.jobs.health import frames
 from raftchat.server.jobs.health.facts import Finding, format_time
 from raftchat.server.jobs.health.report import Assessment

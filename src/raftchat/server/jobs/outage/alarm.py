@@ -22,8 +22,8 @@ from raftchat.languages.catalog import ENGLISH, Phrase, sentences
 from raftchat.server.core.files.worker_files import WorkerFiles
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.translation import load_catalog_for
 from raftchat.server.core.services.trusted_time import wait_until_stamps_are_safe
-from raftchat.server.core.services.wording import load_catalog_for
 from raftchat.server.jobs.health import frames, notices
 from raftchat.server.jobs.health.facts import format_time
 from raftchat.server.jobs.health.first_seen import MISSED_CHECKS_MAX

@@ -210,7 +210,7 @@ class Backlog:
             wait_ms = UNREAD_FOR_S * 1000 if ActivePeople.of(self._services).is_active(device.account) else None
             since_ms = self._replica.log_time_ms
             for waiting in messages:
-                posted_ms = state.set_backs.ordered_ms(waiting.id, waiting.time_ms)
+                posted_ms = state.time_corrections.ordered_ms(waiting.id, waiting.time_ms)
                 if wait_ms is not None and posted_ms + wait_ms > since_ms:
                     break
                 if waiting.id in state.answers.open and posted_ms + _ANSWER_WAIT_MS > since_ms:

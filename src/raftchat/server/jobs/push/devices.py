@@ -19,7 +19,7 @@ from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.time_slices import TimeSlices
-from raftchat.server.core.services.wording import load_catalog_for
+from raftchat.server.core.services.translation import load_catalog_for
 from raftchat.server.core.views.inbox import unread_count
 from raftchat.server.jobs.outgoing.kind import Attempt, Kind, Report, Verdict
 from raftchat.server.jobs.outgoing.request import Answer, Headers

@@ -15,7 +15,7 @@ from raftchat.chat.state import ChatState
 from raftchat.languages.catalog import Catalog, sentences
 from raftchat.languages.choice import SOURCE
 from raftchat.server.core.services.services import Services
-from raftchat.server.core.services.wording import catalog_for
+from raftchat.server.core.services.translation import catalog_for
 from raftchat.server.core.views.directory import Directory
 from raftchat.server.jobs.outgoing.request import Headers
 from raftchat.server.jobs.push import protocol

@@ -14,12 +14,12 @@ from raftchat.chat.messages.message import encode_post
 from raftchat.common.units import rfc3339
 from raftchat.languages.catalog import sentences
 from raftchat.server.core.access.commits import commit_change
-from raftchat.server.core.actions.telling import post_once, sender_account
+from raftchat.server.core.actions.system_account import post_once, sender_account
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.faults import Postponed
 from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.translation import Markdown, load_catalog_for
 from raftchat.server.core.services.trusted_time import trusted_time
-from raftchat.server.core.services.wording import Markdown, load_catalog_for
 
 log = logging.getLogger(__name__)
 

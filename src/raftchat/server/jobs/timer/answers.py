@@ -6,7 +6,7 @@ import asyncio
 import logging
 
 from raftchat.chat.bots.answers import Answer
-from raftchat.server.core.actions.answering import abandon_answer
+from raftchat.server.core.actions.streamed_answers import abandon_answer
 from raftchat.server.core.bot_endpoints.status import status_of
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.answer_tails import AnswerTails

@@ -8,9 +8,9 @@ from raftchat.chat.conversation.escaping import as_room, as_text
 from raftchat.chat.schedule.rows import Item
 from raftchat.chat.state import ChatState
 from raftchat.languages.catalog import sentences
-from raftchat.server.core.actions.reach import stored_message
+from raftchat.server.core.actions.read_access import stored_message
 from raftchat.server.core.services.services import Services
-from raftchat.server.core.services.wording import Markdown, catalog_for
+from raftchat.server.core.services.translation import Markdown, catalog_for
 from raftchat.server.core.views.scheduled import reason_of
 
 

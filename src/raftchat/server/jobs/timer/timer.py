@@ -22,13 +22,13 @@ from raftchat.chat.schedule.rows import Item
 from raftchat.ipc.outcome import Failure
 from raftchat.server.core.access.commits import commit_change, outcome_of
 from raftchat.server.core.actions.scheduling import post_value_of
-from raftchat.server.core.actions.telling import direct_room, sender_account
+from raftchat.server.core.actions.system_account import direct_room, sender_account
 from raftchat.server.core.actions.writing import propose
 from raftchat.server.core.http.problems import Problem, failed_post
 from raftchat.server.core.services.faults import Postponed
 from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.translation import load_catalog_for
 from raftchat.server.core.services.trusted_time import trusted_time
-from raftchat.server.core.services.wording import load_catalog_for
 from raftchat.server.core.views.scheduled import LATE_MAX_HOURS
 from raftchat.server.jobs.timer.notices import notice_of
 

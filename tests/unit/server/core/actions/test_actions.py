@@ -17,12 +17,12 @@ from raftchat.chat.rooms.my_rooms import CreateRoom
 from raftchat.server.core.access.caller import Caller, Place
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.actions import posting
-from raftchat.server.core.actions.changing import delete, edit
+from raftchat.server.core.actions.credential_checks import SecondFactor
+from raftchat.server.core.actions.editing import delete, edit
 from raftchat.server.core.actions.login import log_in
 from raftchat.server.core.actions.message_fields import Draft
-from raftchat.server.core.actions.proving import SecondFactor
-from raftchat.server.core.actions.reach import find_message, reach_message, reach_room
 from raftchat.server.core.actions.reacting import pin, react
+from raftchat.server.core.actions.read_access import find_message, reach_message, reach_room
 from raftchat.server.core.actions.writing import admit
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services

@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from raftchat.backup.ended import kept_in_trash
+from raftchat.backup.restore_effects import kept_in_trash
 from raftchat.chat.commands import RoomTrim, remove_room, trim_json, trim_rooms
 from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level

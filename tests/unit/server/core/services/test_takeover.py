@@ -13,7 +13,7 @@ from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState
 from raftchat.chat.takeovers import TakeOver
 from raftchat.languages.catalog import ENGLISH
-from raftchat.server.core.services.wording import Markdown
+from raftchat.server.core.services.translation import Markdown
 from raftchat.server.jobs.health import frames
 from raftchat.server.jobs.timer.accounts import AccountDuties
 from raftchat.server.jobs.timer.timer import Timer

@@ -7,8 +7,8 @@ from datetime import UTC, datetime
 import pytest
 
 from raftchat.chat.feature_level import raise_level
-from raftchat.chat.set_backs import SetTimeBack
 from raftchat.chat.takeovers import TakeOver
+from raftchat.chat.time_corrections import SetTimeBack
 from raftchat.ipc import frames
 from raftchat.ipc.cluster_time import boot_ms
 from raftchat.server.core.views import slack_ts
@@ -144,7 +144,7 @@ def test_export_uses_original_dates_once_time_catches_up_with_an_uncertain_set_b
     chat.leap()
     id = chat.write(chat.ada, "x")
     chat.set_back(is_certain=is_certain)
-    assert [chat.state.set_backs.exported_until_ms(id, day(number)) for number in (2, 367)] == [day(1), until_ms]
+    assert [chat.state.time_corrections.exported_until_ms(id, day(number)) for number in (2, 367)] == [day(1), until_ms]
 
 
 def test_future_dated_takeover_keeps_its_age_after_a_set_back(chat):

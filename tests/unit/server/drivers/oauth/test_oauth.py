@@ -8,7 +8,7 @@ import pytest
 from click.testing import CliRunner
 from websockets.exceptions import InvalidStatus
 
-from raftchat.backup.ended import ended_by_restore
+from raftchat.backup.restore_effects import ended_by_restore
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.assistants import SetOAuth
 from raftchat.chat.domain import Certificate, Name

@@ -15,7 +15,7 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.schedule.commands import Fail
 from raftchat.chat.team.calls import set_calls
 from raftchat.languages.catalog import ENGLISH
-from raftchat.server.core.services.wording import Markdown, catalog_for
+from raftchat.server.core.services.translation import Markdown, catalog_for
 from raftchat.server.jobs.health import frames
 from raftchat.server.jobs.push.notification import of_message
 from raftchat.server.jobs.timer.accounts import alert_text

@@ -144,7 +144,9 @@ class Replica(SliceLoop):
     def is_from_wrong_clock(self, expires_ms: int, lifetime_ms: int) -> bool:
         """Whether a signed ticket lasts longer than a new one would, because the log's time has been set back."""
         latest_ms = self.log_time_ms + lifetime_ms + self._config.clock_leap_max_ms
-        return any(latest_ms < expires_ms and self.log_time_ms < each.from_ms for each in self.state.set_backs.all)
+        return any(
+            latest_ms < expires_ms and self.log_time_ms < each.from_ms for each in self.state.time_corrections.all
+        )
 
     def count_downtime(self, time_ms: Callable[[], int], leads: Callable[[], bool]) -> None:
         """Make a leader's `log_time_ms` follow its wall clock until the first new entry, ignoring forward jumps.

@@ -95,7 +95,7 @@ class Events:
 
     def expired_up_to(self) -> int:
         """A number up to which all events are too old, so that a bot that was away for a year reads a day."""
-        replica, ordered_ms = self._replica, self._replica.state.set_backs.ordered_ms
+        replica, ordered_ms = self._replica, self._replica.state.time_corrections.ordered_ms
 
         def is_recent(index: int) -> bool:
             found = replica.entries(index, replica.applied_index, 0)

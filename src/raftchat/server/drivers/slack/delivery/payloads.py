@@ -9,7 +9,7 @@ import orjson
 
 from raftchat.chat.bots.bot_passes import Pass
 from raftchat.chat.bots.layout import Block, Control, controls_in, layout_of
-from raftchat.server.core.actions.commanding import Use
+from raftchat.server.core.actions.slash_commands import Use
 from raftchat.server.core.services.interaction import Interaction, Offer
 from raftchat.server.core.views.slack_ts import message_ts
 from raftchat.server.drivers.slack import ids

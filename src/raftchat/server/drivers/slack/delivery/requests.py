@@ -17,7 +17,7 @@ from starlette.types import Scope
 
 from raftchat.languages.catalog import Catalog, Phrase
 from raftchat.server.core.access.caller import Caller
-from raftchat.server.core.actions.commanding import Use
+from raftchat.server.core.actions.slash_commands import Use
 from raftchat.server.core.actions.writing import admit
 from raftchat.server.core.feeds.ephemeral import EphemeralFeed, EphemeralMessage
 from raftchat.server.core.http.problems import Problem
@@ -25,7 +25,7 @@ from raftchat.server.core.services import bot_calls
 from raftchat.server.core.services.bot_refusals import BotRefusals
 from raftchat.server.core.services.interaction import Interaction, Reaction
 from raftchat.server.core.services.services import Services
-from raftchat.server.core.services.wording import Markdown, load_catalog_for
+from raftchat.server.core.services.translation import Markdown, load_catalog_for
 from raftchat.server.drivers.slack.calls import Call
 from raftchat.server.drivers.slack.delivery.payloads import Payloads, command_payload
 from raftchat.server.drivers.slack.errors import SlackError, name_of

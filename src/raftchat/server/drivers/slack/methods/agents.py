@@ -5,11 +5,11 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import Any
 
-from raftchat.server.core.actions.answering import add_to_answer, give_hint, start_answer
-from raftchat.server.core.actions.changing import edit
-from raftchat.server.core.actions.interacting import NEW_THREAD
+from raftchat.server.core.actions.bot_interactions import NEW_THREAD
+from raftchat.server.core.actions.editing import edit
 from raftchat.server.core.actions.message_fields import Draft
-from raftchat.server.core.actions.reach import thread_of
+from raftchat.server.core.actions.read_access import thread_of
+from raftchat.server.core.actions.streamed_answers import add_to_answer, give_hint, start_answer
 from raftchat.server.core.actions.writing import logged_in_bot
 from raftchat.server.core.feeds.answers import LINE_MAX, PROMPT_MAX, Hint, Prompt
 from raftchat.server.core.http.problems import Problem

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import orjson
 
-from raftchat.server.core.actions.changing import delete, edit
+from raftchat.server.core.actions.editing import delete, edit
 from raftchat.server.core.actions.message_fields import Draft
 from raftchat.server.core.actions.posting import post_draft
-from raftchat.server.core.actions.reach import stored_message
+from raftchat.server.core.actions.read_access import stored_message
 from raftchat.server.core.actions.rooms import open_direct
 from raftchat.server.core.views.slack_ts import message_ts, parent_of
 from raftchat.server.drivers.slack import ids

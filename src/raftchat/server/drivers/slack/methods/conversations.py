@@ -12,7 +12,7 @@ from raftchat.chat.rooms.visibility import is_in_room
 from raftchat.chat.text import room_key
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.rights import auth_open, refuse_external, require_all_rooms, require_unarchived
-from raftchat.server.core.actions.marking import change_record
+from raftchat.server.core.actions.read_marks import change_record
 from raftchat.server.core.actions.rooms import add_colleague, create_public, leave_private, open_direct, set_topic
 from raftchat.server.core.services.time_slices import TimeSlices
 from raftchat.server.core.views.rooms import page_of_rooms, people_in

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from raftchat.server.core.actions.commanding import show_to
+from raftchat.server.core.actions.slash_commands import show_to
 from raftchat.server.drivers.slack.calls import Call, method
 from raftchat.server.drivers.slack.drafts import linked_files, payload_of, required_draft
 from raftchat.server.drivers.slack.errors import SlackError

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from statistics import median_low
 
-from raftchat.chat import set_backs
+from raftchat.chat import time_corrections
 from raftchat.config import AUTH_MODES, FEATURE_LEVEL
 from raftchat.server.jobs.health.facts import Facts, Finding, format_time
 
@@ -45,7 +45,7 @@ def _log_time(facts: Facts) -> Iterator[Finding]:
             f"New messages are dated {format_time(log_ms)}, which is in the future by the servers' clocks.",
             "Check the clocks with `timedatectl`. If most of them agree, the chat's time is set back to theirs "
             "within ten minutes."
-            if facts.state.level >= set_backs.LEVEL
+            if facts.state.level >= time_corrections.LEVEL
             else "Check the clocks with `timedatectl`, and finish the upgrade. Then the chat's time is set back.",
         )
 

@@ -11,7 +11,7 @@ from typing import Any
 import httpx2
 import pytest
 
-from raftchat.backup.ended import ended_by_restore
+from raftchat.backup.restore_effects import ended_by_restore
 from raftchat.chat.bots.bot_places import TakeOver
 from raftchat.chat.events import AccountExported
 from raftchat.chat.state import ChatState

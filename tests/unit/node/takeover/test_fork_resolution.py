@@ -21,10 +21,10 @@ from raftchat.datadir.cluster_view import ClusterView, Standing
 from raftchat.datadir.histories import Addresses, Fork, History, Holdings
 from raftchat.datadir.segment_files import new_segment_id
 from raftchat.net import probe_answer
-from raftchat.node.takeover import fate
-from raftchat.node.takeover.fate import Fate
-from raftchat.node.takeover.holdings import Tally, last_shared
-from raftchat.node.takeover.signs import ways_to
+from raftchat.node.takeover import fork_resolution
+from raftchat.node.takeover.diverged_writes import Tally, last_shared
+from raftchat.node.takeover.fork_resolution import Fate
+from raftchat.node.takeover.liveness_probe import ways_to
 from raftchat.node.takeover.verdict import NoView, Place, Sign, Verdict
 from raftchat.peers import cluster_info
 from raftchat.peers.member_fields import decode_members, encode_members
@@ -62,7 +62,7 @@ def fellow(history: History | None, *, has_leader: bool = False) -> ClusterView:
     ],
 )
 def test_former_history_ends_only_if_it_had_downtime_and_no_later_writes(own, fellows, survivor, expected) -> None:
-    assert fate.of_former_member(own, fellows, survivor, NOW_MS) is expected
+    assert fork_resolution.of_former_member(own, fellows, survivor, NOW_MS) is expected
 
 
 def test_survivors_history_ends_only_if_the_majority_never_stopped_and_continues() -> None:
@@ -72,7 +72,7 @@ def test_survivors_history_ends_only_if_the_majority_never_stopped_and_continues
         goes_on, served_ms, posts, is_alone, presence = case
         holds = {9: Holdings(5, {"posts": posts})}
         former = replace(FORMER, goes_on=goes_on, served_ms=served_ms, holds=holds, presence=presence)
-        ending += [case] * (fate.of_survivor(SURVIVOR, former, is_alone=is_alone) is Fate.ENDS)
+        ending += [case] * (fork_resolution.of_survivor(SURVIVOR, former, is_alone=is_alone) is Fate.ENDS)
     assert ending == [({9: True}, 1, 2, True, "running")]
 
 
@@ -118,9 +118,9 @@ def test_holdings_count_a_reset_by_link_and_a_sign_up_but_no_login_and_no_expiry
 
 def test_history_whose_count_is_incomplete_does_not_end_by_itself() -> None:
     partial = Holdings(5, is_partial=True)
-    assert fate.of_former_member(replace(FORMER, holds={9: partial}), [], SURVIVOR, NOW_MS) is Fate.GOES_ON
+    assert fork_resolution.of_former_member(replace(FORMER, holds={9: partial}), [], SURVIVOR, NOW_MS) is Fate.GOES_ON
     former = replace(FORMER, goes_on={9: True}, served_ms=1, holds={9: Holdings(5, {"posts": 3})})
-    assert fate.of_survivor(replace(SURVIVOR, holds={1: partial}), former, is_alone=True) is Fate.GOES_ON
+    assert fork_resolution.of_survivor(replace(SURVIVOR, holds={1: partial}), former, is_alone=True) is Fate.GOES_ON
 
 
 def test_ended_survivor_that_joined_by_token_is_advised_to_get_a_new_invite(tmp_path) -> None:

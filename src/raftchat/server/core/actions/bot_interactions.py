@@ -18,9 +18,9 @@ from raftchat.chat.errors import Refused
 from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.rights import require_all_rooms, require_unarchived
 from raftchat.server.core.actions import posting
-from raftchat.server.core.actions.commanding import EPHEMERAL, holder_of, issue_pass, offline
-from raftchat.server.core.actions.reach import Message, reach_message, reach_room
+from raftchat.server.core.actions.read_access import Message, reach_message, reach_room
 from raftchat.server.core.actions.rooms import open_direct
+from raftchat.server.core.actions.slash_commands import EPHEMERAL, holder_of, issue_pass, offline
 from raftchat.server.core.actions.writing import Writer, logged_in
 from raftchat.server.core.bot_endpoints.status import is_called
 from raftchat.server.core.feeds.interactions import holder_of_clicks

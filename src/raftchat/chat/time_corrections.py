@@ -1,7 +1,7 @@
 """The entry that sets the log's time back to the present, after a wrong clock has left it ahead (kind 90).
 
 It is the only entry that may be older than the one before it. Messages keep their dates, so whoever searches the log by
-time orders entries by `SetBacks.ordered_ms`. `maintenance/time_correction.py` decides when the entry is written.
+time orders entries by `TimeCorrections.ordered_ms`. `maintenance/time_correction.py` decides when the entry is written.
 """
 
 from __future__ import annotations
@@ -22,8 +22,8 @@ if TYPE_CHECKING:
 
 KIND_SET_TIME_BACK = 90
 LEVEL = 6
-SET_BACKS_MAX = 100
-"""How many set-backs the state remembers."""
+CORRECTIONS_MAX = 100
+"""How many corrections the state remembers."""
 
 
 class SetTimeBack(Value):
@@ -32,22 +32,22 @@ class SetTimeBack(Value):
     """As in `TimeSetBack`."""
 
 
-class SetBack(NamedTuple):
+class TimeCorrection(NamedTuple):
     entry_index: Positive
     from_ms: Positive
     to_ms: Natural
     is_certain: bool
 
 
-class SetBacks(Part):
+class TimeCorrections(Part):
     member = "SetBacks"
-    # A restore leaves the set-backs in place, because the restored log keeps its dates.
+    # A restore leaves the corrections in place, because the restored log keeps its dates.
     unaffected_by = OF_EVERY_PART
 
     def __init__(self, journal: Journal) -> None:
         super().__init__(journal)
-        self.all: list[SetBack] = []
-        """The remembered set-backs, the oldest first."""
+        self.all: list[TimeCorrection] = []
+        """The remembered corrections, the oldest first."""
 
     def __len__(self) -> int:
         return len(self.all)
@@ -58,14 +58,15 @@ class SetBacks(Part):
         return self.all[-1].entry_index if self.all else 0
 
     def ordered_ms(self, index: int, time_ms: int) -> int:
-        """Return an entry's date, capped by all later set-backs, so that it never decreases along the log."""
+        """Return an entry's date, capped by all later corrections, so that it never decreases along the log."""
         for each in self.all:
             if index < each.entry_index:
                 time_ms = min(time_ms, each.to_ms)
         return time_ms
 
     def latest_ms(self, time_ms: int) -> int:
-        """Return the latest possible true time for `time_ms`, if the last set-back came from a clock that is behind."""
+        """Return the latest possible true time for `time_ms`, if the last correction came from a clock that is
+        behind."""
         if not self.all or (last := self.all[-1]).is_certain or time_ms >= last.from_ms:
             return time_ms
         return time_ms + last.from_ms - last.to_ms
@@ -73,7 +74,7 @@ class SetBacks(Part):
     def exported_until_ms(self, index: int, now_ms: int) -> int | None:
         """Return the cap on this entry's date in an export, or None if there is no cap.
 
-        An uncertain set-back caps dates only until `now_ms` reaches its `from_ms`, because they may have been true.
+        An uncertain correction caps dates only until `now_ms` reaches its `from_ms`, because they may have been true.
         """
         held = (each for each in self.all if index < each.entry_index and (each.is_certain or now_ms < each.from_ms))
         return min((each.to_ms for each in held), default=None)
@@ -95,7 +96,7 @@ class SetBacks(Part):
     def certainly_older(self, before_ms: int, now_ms: int) -> tuple[int, int]:
         """Return a date and an index: an entry with an earlier date, or a lower index, is older than `before_ms`.
 
-        An uncertain set-back may have come from a clock that was behind. Once `now_ms` reaches its `from_ms`, it no
+        An uncertain correction may have come from a clock that was behind. Once `now_ms` reaches its `from_ms`, it no
         longer ages the entries before it, and dates between its `to_ms` and `from_ms` do not prove an entry's age.
         """
         below = 0
@@ -112,7 +113,7 @@ class SetBacks(Part):
         given, from_ms = SetTimeBack.parse(entry), state.applied_time_ms
         if entry.time_ms >= from_ms:
             return
-        self.all = [*self.all, SetBack(entry.index, from_ms, entry.time_ms, given.is_certain)][-SET_BACKS_MAX:]
+        self.all = [*self.all, TimeCorrection(entry.index, from_ms, entry.time_ms, given.is_certain)][-CORRECTIONS_MAX:]
         state.tell(SettingTimeBack())
         state.applied_time_ms = entry.time_ms
         state.tell(TimeSetBack(entry.index, from_ms, entry.time_ms, given.is_certain))
@@ -123,4 +124,4 @@ class SetBacks(Part):
         return [list(each) for each in self.all]
 
     def load(self, value: Any, state: ChatState) -> None:
-        self.all = msgspec.convert(value, list[SetBack])
+        self.all = msgspec.convert(value, list[TimeCorrection])

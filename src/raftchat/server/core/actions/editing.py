@@ -22,7 +22,13 @@ from raftchat.server.core.access.commits import outcome_of
 from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.rights import auth_open, login_required, require_room, require_unarchived
 from raftchat.server.core.actions.message_fields import Draft, conversation_members
-from raftchat.server.core.actions.reach import Message, find_message, message_not_found, reach_message, stored_message
+from raftchat.server.core.actions.read_access import (
+    Message,
+    find_message,
+    message_not_found,
+    reach_message,
+    stored_message,
+)
 from raftchat.server.core.actions.writing import Writer, failed, logged_in, principal_of, propose
 from raftchat.server.core.http.problems import Kind, Problem, declare, refused_body, refused_command
 from raftchat.server.core.services.services import Services

@@ -5,6 +5,6 @@ from __future__ import annotations
 import orjson
 
 
-def kept_json(value: object) -> bytes:
+def compact_json(value: object) -> bytes:
     """Encode a value as JSON in a buffer of its own size. A result of `orjson.dumps` occupies at least 4 KiB."""
     return memoryview(orjson.dumps(value)).tobytes()

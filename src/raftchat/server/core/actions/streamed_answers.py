@@ -14,9 +14,15 @@ from raftchat.chat.bots.answers import ENDED, INTERRUPTED, LEVEL, OPEN, AddText,
 from raftchat.ipc.outcome import Posted
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.actions import posting
-from raftchat.server.core.actions.changing import edit_command
+from raftchat.server.core.actions.editing import edit_command
 from raftchat.server.core.actions.message_fields import Draft, require_text
-from raftchat.server.core.actions.reach import message_not_found, reach_message, reach_room, stored_message, thread_of
+from raftchat.server.core.actions.read_access import (
+    message_not_found,
+    reach_message,
+    reach_room,
+    stored_message,
+    thread_of,
+)
 from raftchat.server.core.actions.writing import Writer, logged_in_bot, principal_of
 from raftchat.server.core.feeds.answers import AnswersFeed, Hint
 from raftchat.server.core.http.problems import Kind, Problem, declare

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.attention import rule
-from raftchat.server.core.actions.reach import stored_message
+from raftchat.server.core.actions.read_access import stored_message
 from raftchat.server.core.services.keywords import keywords_of
 from raftchat.server.core.services.services import Services
 
