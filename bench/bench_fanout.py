@@ -25,7 +25,7 @@ from tests.support.waiting import wait_for
 SOCKETS = 500
 MESSAGES = 400
 BATCH = 20
-"""Messages committed in one turn of the loop, as under load."""
+"""Messages committed in one iteration of the loop, as under load."""
 TEXT = "The quick brown fox jumps over the lazy dog, again and again."
 
 

@@ -48,7 +48,7 @@ def new_log(tmp_path: Path) -> Iterator[Callable[[], Log]]:
 
 
 class InMemoryCluster:
-    """Three cores without a network: each turn delivers the messages of the previous turn."""
+    """Three cores without a network: each iteration delivers the messages of the previous iteration."""
 
     def __init__(self, new_log: Callable[[], Log]) -> None:
         self.logs = {node: new_log() for node in VOTERS.voters}
@@ -72,9 +72,9 @@ class InMemoryCluster:
 
     def settle(self) -> None:
         while any(raft.has_ready for raft in self.rafts.values()):
-            self.turn()
+            self.iterate()
 
-    def turn(self) -> None:
+    def iterate(self) -> None:
         """One `ready()` of each node that has something to say."""
         rafts = self.rafts
         for raft in rafts.values():
@@ -91,7 +91,7 @@ class InMemoryCluster:
         leader = self.rafts[1]
         for _ in range(batches):
             leader.propose(RECORDS, 1)
-            self.turn()
+            self.iterate()
         self.settle()
 
 

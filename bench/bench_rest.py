@@ -102,7 +102,7 @@ def bearer(node: Node) -> str:
 
 
 def test_posts_on_one_node(one: Cluster, measure: Measure) -> None:
-    """If every turn of the loop carried all connections' posts, there would be 64 for each fdatasync."""
+    """If every iteration of the loop carried all connections' posts, there would be 64 for each fdatasync."""
     ceiling = syncs_per_s(one.directory) * CONNECTIONS
     measure(
         lambda: post([one[1].url]),

@@ -91,9 +91,9 @@ class Config:
     ipc_frame_max_bytes: int = 4 * MIB
     """Size of a frame between the processes of a node."""
     commit_notice_interval_ms: int = 10
-    """An idle worker gets the commit index this often. Each notice costs it a turn of its loop. New entries carry the
-    index too, so this is longer than a batch of posts takes under load. A voter that the majority does not need gets
-    entries this often."""
+    """An idle worker gets the commit index this often. Each notice costs it an iteration of its loop. New entries carry
+    the index too, so this is longer than a batch of posts takes under load. A voter that the majority does not need
+    gets entries this often."""
     worker_active_ms: int = 1000
     """A worker that sent a request within this time gets each new commit index at once."""
     gc_threshold_objects: int = 20_000

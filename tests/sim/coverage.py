@@ -81,9 +81,9 @@ EXPECTED = (
     "probe refused",
     "read asked of a follower",
     "read index failed",
-    "read needed no turn",
-    "short turn",
-    "durable without a turn",
+    "read needed no iteration",
+    "short iteration",
+    "durable without an iteration",
     "post refused by its room",
     "read refused by one that does not lead",
     "read waited to be applied",
@@ -151,7 +151,7 @@ class Coverage(Checker):
         super().__init__(simulation)
         self._reached = simulation.trace.reached
         self._before: dict[int, tuple[Role, int, int]] = {}
-        """Node → role, term and commit index after its last turn."""
+        """Node → role, term and commit index after its last iteration."""
         self._handing_over: dict[int, int] = {}
         """Term → node that was told to campaign."""
 

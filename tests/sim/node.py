@@ -52,7 +52,7 @@ class SimNode:
         """Number of starts. What was scheduled in an earlier life is void."""
         self.storage = Storage(simulation, self)
         self.role, self.term, self.leader, self.commit_index = Role.FOLLOWER, 0, 0, 0
-        """As of the last turn."""
+        """As of the last iteration."""
         self._simulation = simulation
         self._scheduler = simulation.scheduler
         self._see = simulation.observers
@@ -78,7 +78,7 @@ class SimNode:
             return
         self.up = True
         self.role, self.term, self.leader, self.commit_index = self.raft.role, self.raft.term, 0, 0
-        self._turn_is_due = False
+        self._iteration_is_due = False
         self._timer = 0
         self._timer_deadline_ms = float("inf")
         self._state: tuple[Role, int, int, int] | None = None
@@ -140,7 +140,7 @@ class SimNode:
             keys=self.keys,
             incarnations=storage,
             own_url=self.url if self._simulation.moves else "",
-            on_short_turn=self._after_short_turn if plan.short_turns else None,
+            on_short_iteration=self._after_short_iteration if plan.short_iterations else None,
         )
         self._disk_was = self.driver.disk_state
 
@@ -198,13 +198,14 @@ class SimNode:
         if self.driver.receive(source, message, None if self.paused else self.clock.monotonic_ms()):
             self.wake()
         elif self.driver.fast_path_inputs > fast_path_inputs:
-            self._trace.reached["read needed no turn"] += 1
+            self._trace.reached["read needed no iteration"] += 1
 
     def _is_declined(self, message: WireMessage | Persisted) -> bool:
         return self.paused or not self.driver.short.step(message, self.clock.monotonic_ms())
 
     def _hand_to(self, take: Callable[..., bool], *arguments: Any) -> bool:
-        """Return whether the input needs a turn. A short turn may append it at once, and lose power over that."""
+        """Return whether the input needs an iteration. A short iteration may append it at once, and lose power over
+        that."""
         try:
             return take(*arguments)
         except PowerLoss:
@@ -224,7 +225,7 @@ class SimNode:
         if self.driver.persisted(persisted, None if self.paused else self.clock.monotonic_ms()):
             self.wake()
         elif self.driver.fast_path_inputs > fast_path_inputs:
-            self._trace.reached["durable without a turn"] += 1
+            self._trace.reached["durable without an iteration"] += 1
 
     def submit(self, asked: Request | Reading) -> bool:
         """From a client. False: there is nobody to connect to."""
@@ -260,28 +261,28 @@ class SimNode:
     # The loop
 
     def wake(self) -> None:
-        if not self._turn_is_due and not self.paused:
-            self._turn_is_due = True
-            self._scheduler.after(self._simulation.plan.turn_us, self._turn, self.life)
+        if not self._iteration_is_due and not self.paused:
+            self._iteration_is_due = True
+            self._scheduler.after(self._simulation.plan.iteration_us, self._iterate, self.life)
 
-    def _turn(self, life: int) -> None:
+    def _iterate(self, life: int) -> None:
         if life != self.life or not self.up:
             return
-        self._turn_is_due = False
+        self._iteration_is_due = False
         if self.paused:
             return
         try:
-            self.driver.turn(*self.clock.read_ms())
+            self.driver.iterate(*self.clock.read_ms())
         except PowerLoss:
             self.machine_stops()
             return
-        self._after_turn(self.driver.deadline_ms)
+        self._after_iteration(self.driver.deadline_ms)
 
-    def _after_short_turn(self, now_ms: float, deadline_ms: float, has_committed: bool) -> None:
-        self._trace.reached["short turn"] += 1
-        self._after_turn(deadline_ms)
+    def _after_short_iteration(self, now_ms: float, deadline_ms: float, has_committed: bool) -> None:
+        self._trace.reached["short iteration"] += 1
+        self._after_iteration(deadline_ms)
 
-    def _after_turn(self, deadline_ms: float) -> None:
+    def _after_iteration(self, deadline_ms: float) -> None:
         if self.driver.disk_state != self._disk_was:
             self._disk_was = self.driver.disk_state
             self.maintenance.wake()
@@ -297,7 +298,7 @@ class SimNode:
             self._state = state
             for see in self._see.turned:
                 see(self)
-        self._trace.event(self._scheduler.now_us, t.TURN, self.id, self.term, self.commit_index, digest)
+        self._trace.event(self._scheduler.now_us, t.ITERATION, self.id, self.term, self.commit_index, digest)
         self._set_timer(deadline_ms)
 
     def _set_timer(self, deadline_ms: float) -> None:
@@ -305,7 +306,7 @@ class SimNode:
         if deadline_ms < self._timer_deadline_ms:
             self._timer_deadline_ms = deadline_ms
             self._timer += 1
-            # A deadline that has passed takes a turn, and time goes on between two turns.
+            # A deadline that has passed takes an iteration, and time goes on between two iterations.
             delay_us = max(1, self.clock.true_us_until(deadline_ms))
             self._scheduler.after(delay_us, self._on_timer, self.life, self._timer)
 

@@ -47,8 +47,8 @@ class Plan:
     """At the end all nodes run; otherwise a random majority, and the rest stay down."""
     latency_us: int
     """Of a link when nothing is wrong."""
-    turn_us: int
-    """From the first input to the turn of the loop that takes it: more comes in meanwhile."""
+    iteration_us: int
+    """From the first input to the iteration of the loop that takes it: more comes in meanwhile."""
     sync_us: int
     """Of an fdatasync when nothing is wrong."""
     log_before_hard_state: bool
@@ -95,8 +95,8 @@ class Plan:
     """Bits flip on the disks."""
 
     @property
-    def short_turns(self) -> bool:
-        """Whether the nodes take short turns, as in production. Without them, more inputs share a turn."""
+    def short_iterations(self) -> bool:
+        """Whether the nodes take short iterations, as in production. Without them, more inputs share an iteration."""
         return self.seed % 3 > 0
 
     @property
@@ -109,7 +109,7 @@ def draw(seed: int) -> Plan:
     random = stream(seed, "plan")
     voters = random.choices((1, 2, 3, 4, 5, 6, 7), (3, 4, 54, 6, 27, 3, 3))[0]
     config = _config(random)
-    if seed % 10 == 3:  # Batches are small here, and turns are slow.
+    if seed % 10 == 3:  # Batches are small here, and iterations are slow.
         config = replace(config, post_return_min_posts=1, group_commit_max_ms=30)
     timeout_us = config.election_timeout_ms * MS
     changes = stream(seed, "plan/changes")
@@ -120,7 +120,7 @@ def draw(seed: int) -> Plan:
         heal_us=stream(seed, "plan/length").choice(FAULTS_S) * SECOND,
         restart_all=random.random() < 0.6,
         latency_us=random.choice((200, 1000, 5 * MS, timeout_us // 40)),
-        turn_us=random.choice((0, 200, 2 * MS)),
+        iteration_us=random.choice((0, 200, 2 * MS)),
         sync_us=random.choice((100, 1000, 8 * MS)),
         log_before_hard_state=random.random() < 0.5,
         restart_us=random.choice((5 * MS, 100 * MS, timeout_us, 4 * timeout_us)),

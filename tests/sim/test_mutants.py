@@ -13,7 +13,7 @@ from raftchat.raft import quorum
 
 from .__main__ import main
 from .checkers import Checker
-from .mutants import Edit, Mutant, StaleMutant, without_short_turns
+from .mutants import Edit, Mutant, StaleMutant, without_short_iterations
 from .mutants.planted import MUTANTS
 from .mutants.table import RARE, print_table
 from .run import CHECKERS, OUTSIDE, run_seed
@@ -62,7 +62,7 @@ def found(name: str, checkers: tuple[type[Checker], ...]) -> Result:
         with MUTANTS[name].planted():
             result = run_seed(seed, checkers=checkers)
         if result.violation:
-            with without_short_turns():
+            with without_short_iterations():
                 assert not run_seed(seed, checkers=checkers).violation, "not the mutant's fault"
             print(f"found by seed {seed}")
             return result

@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Callable
 
 # Numbers of the events in the hash.
-TURN, DELIVER, DROP, DISK, FAULT, CLIENT, BOOT = range(1, 8)
+ITERATION, DELIVER, DROP, DISK, FAULT, CLIENT, BOOT = range(1, 8)
 
 
 class Trace:

@@ -99,7 +99,7 @@ class SimWorker:
         applied, the key, and the post."""
 
     def propose(self, request: Request) -> bool:
-        """Return whether it needs a turn."""
+        """Return whether it needs an iteration."""
         self._batch += 1
         self.requests[self._batch] = request
         node, proposal = self._node, (self, self._batch, request.records, b"")

@@ -1,4 +1,4 @@
-"""Flushes the log and the hard state in background threads, one write at a time, so that turns continue.
+"""Flushes the log and the hard state in background threads, one write at a time, so that iterations continue.
 
 Most writes flush only the log. They run in a thread that never takes the GIL (`_log.SyncThread`), because passing the
 GIL back and forth costs more than the rest of a sync. A failed write is fatal: the state of the disk is unknown, and a
@@ -62,7 +62,7 @@ class Disk:
         try:
             point = self._log.begin_sync()
         except OSError as error:
-            # A short turn runs inside `data_received`, where uvloop mistakes an OSError for a broken connection.
+            # A short iteration runs inside `data_received`, where uvloop mistakes an OSError for a broken connection.
             self._on_failed(error)
             return
         if hard_state is None:

@@ -1,9 +1,9 @@
-"""Drives the Raft core in turns: all pending input goes in, then all resulting output goes out.
+"""Drives the Raft core in iterations: all pending input goes in, then all resulting output goes out.
 
     driver.short.propose(…), step(…)                                  take input at once, in the steady state
     driver.receive(…), propose(…), read(…), persisted(…), broken(…)   queue input, or take raft/fast_path.py
-    driver.turn(now_ms, wall_ms, boot_ms)                             processes the queued input
-    driver.deadline_ms                                                when the next turn is due without input
+    driver.iterate(now_ms, wall_ms, boot_ms)                             processes the queued input
+    driver.deadline_ms                                                when the next iteration is due without input
 
 All I/O is behind the interfaces of `driver_interfaces.py`, and the clocks are arguments. So the simulator runs the same
 code as production.
@@ -17,7 +17,7 @@ from math import inf
 from raftchat.config import Config
 from raftchat.ipc.frames import Buffer, Leader
 from raftchat.ipc.membership_requests import Change
-from raftchat.node._short_turns import ShortTurns
+from raftchat.node._short_iterations import ShortIterations
 from raftchat.node.cluster_clock import ClusterClock
 from raftchat.node.commit_notices import CommitNotices
 from raftchat.node.driver_interfaces import Clients, Disk, IncarnationStore, Network, NodeLog, Snapshots
@@ -62,11 +62,11 @@ class Driver:
         keys: KeyTable | None = None,
         incarnations: IncarnationStore | None = None,
         own_url: str = "",
-        on_short_turn: Callable[[float, float, bool], None] | None = None,
+        on_short_iteration: Callable[[float, float, bool], None] | None = None,
     ) -> None:
         """`check_unstamped`: see `_log.check_unstamped`; raises ValueError. `request`: see `Forwards`. Without `keys`,
         idempotency keys are ignored. `incarnations`: required if the member may recover.
-        `own_url`: see `MembershipRequests`. `on_short_turn`: `on_end` of `ShortTurns`."""
+        `own_url`: see `MembershipRequests`. `on_short_iteration`: `on_end` of `ShortIterations`."""
         self._incarnations = incarnations
         self._node_id = node_id
         self._raft = raft
@@ -100,26 +100,28 @@ class Driver:
         )
         pacing = self._notices, self._spare, self._proposals.group
         checks = keys, check_unstamped, self._full_disk.usable_bytes
-        self.short = ShortTurns(config, raft, node_log, disk, network, clients, *pacing, *checks, on_short_turn)
+        self.short = ShortIterations(
+            config, raft, node_log, disk, network, clients, *pacing, *checks, on_short_iteration
+        )
         self._messages: list[tuple[int, WireMessage]] = []
         self._persisted: list[Persisted] = []
         self._broken: list[int] = []
         self._now_ms = 0.0
         self.log_time_ms = 0
-        """The timestamp of entries appended in this turn."""
+        """The timestamp of entries appended in this iteration."""
         self._leader = Leader(0, 0, False)
         self._memberships = raft.memberships
-        self.turns = 0
+        self.iterations = 0
         self.fast_path_inputs = 0
-        """Number of inputs handled without a turn."""
+        """Number of inputs handled without an iteration."""
         self.syncs = 0
 
     # Input
 
     def receive(self, sender: int, message: WireMessage, now_ms: float | None = None) -> bool:
-        """Take a peer's message. Return whether it needs a turn now.
+        """Take a peer's message. Return whether it needs an iteration now.
 
-        With `now_ms` (the clock of `turn`), the message may be handled at once. Without, it is always queued.
+        With `now_ms` (the clock of `iterate`), the message may be handled at once. Without, it is always queued.
         """
         if now_ms is not None and isinstance(message, FAST_PATH_MESSAGES):
             done = self._raft.try_fast_path(now_ms, message)
@@ -137,7 +139,7 @@ class Driver:
         self._proposals.propose(client, batch, records, others)
 
     def read(self, client: Client, context: int, now_ms: float | None = None) -> bool:
-        """Answered by `read_at` of that client, once. False: it needs no turn. `now_ms`: as for `receive`."""
+        """Answered by `read_at` of that client, once. False: it needs no iteration. `now_ms`: as for `receive`."""
         done = None if now_ms is None else self._reads.try_fast_path(client, context, now_ms)
         if done is None or now_ms is None:
             self.short.suspend()
@@ -166,11 +168,11 @@ class Driver:
         self.short.suspend()
         self._broken.append(peer)
 
-    # One turn
+    # One iteration
 
-    def turn(self, now_ms: float, wall_ms: int, boot_ms: float | None = None) -> None:
+    def iterate(self, now_ms: float, wall_ms: int, boot_ms: float | None = None) -> None:
         """`now_ms`: monotonic; `wall_ms`: since 1970; `boot_ms`: as `LogClock` takes it, None: the same as `now_ms`."""
-        self.turns += 1
+        self.iterations += 1
         self._now_ms = self._leader_contact.now_ms = now_ms
         raft = self._raft
         leads = raft.leader == self._node_id
@@ -204,7 +206,7 @@ class Driver:
         self._proposals.submit_pending(self.log_time_ms)
         self._reads.submit_pending()
         self._membership_requests.stopping = self.stopping
-        self._membership_requests.turn(now_ms, self.log_time_ms)
+        self._membership_requests.iterate(now_ms, self.log_time_ms)
         self._reads.request_own_index()
         if raft.recovering:
             self._recover()
@@ -216,7 +218,7 @@ class Driver:
 
     @property
     def deadline_ms(self) -> float:
-        """When the next turn is due, on the clock of `turn`; inf if only input requires one."""
+        """When the next iteration is due, on the clock of `iterate`; inf if only input requires one."""
         return min(
             self._raft.deadline_ms,
             self._forwards.deadline_ms,
@@ -241,7 +243,8 @@ class Driver:
     def set_time_back(self, record: bytes, wall_ms: int, boot_ms: float) -> bool:
         """As the leader, append the record that sets the log's time back, if a majority's clocks confirm the present.
 
-        Return whether it was appended; a turn must then follow. It is never forwarded: another clock would date it.
+        Return whether it was appended; an iteration must then follow. It is never forwarded: another clock would date
+        it.
         """
         self.short.suspend()
         time_ms = self.clock.stamp(wall_ms, boot_ms, leads=self._raft.leader == self._node_id)
@@ -262,13 +265,13 @@ class Driver:
         return self._full_disk.is_full, self._full_disk.is_stuck
 
     def probe_disk(self, size_bytes: int) -> bool:
-        """Update `disk_state` as a post of this size would. Return whether a turn must follow."""
+        """Update `disk_state` as a post of this size would. Return whether an iteration must follow."""
         self.short.suspend()
         was_full = self._full_disk.is_full
         return not self.stopping and (not self._full_disk.fits_posts(size_bytes) or was_full)
 
     def pause_posts(self, wait: bool) -> None:
-        """Suspend or resume posts while disk space is reclaimed. A turn must follow."""
+        """Suspend or resume posts while disk space is reclaimed. An iteration must follow."""
         self.short.suspend()
         self._full_disk.pause_posts(wait)
 
@@ -308,7 +311,7 @@ class Driver:
             self._full_disk.raise_unless_disk_full(error)
 
     def _recover(self) -> None:
-        """Advance recovery after all input of the turn. Each step is made durable before the core learns of it.
+        """Advance recovery after all input of the iteration. Each step is made durable before the core learns of it.
 
         `raft/recovery.py` has the rule. A member of a new cluster has nothing to lose and no leader to confirm it. It
         counts as soon as all other members report that they have no history either.
@@ -360,7 +363,7 @@ class Driver:
         self._clients.flush()
 
     def _emit_fast_path(self, done: FastPathOutput, now_ms: float) -> None:
-        """Send the output of an input that needed no turn."""
+        """Send the output of an input that needed no iteration."""
         self.fast_path_inputs += 1
         if done.messages:
             self._notices.send(done.messages, now_ms, leads=self._raft.leader == self._node_id)

@@ -35,7 +35,7 @@ class Disk(Protocol):
     @property
     def busy(self) -> bool: ...
     def start(self, hard_state: HardState | None) -> None:
-        """Make the hard state (if any) and the log durable, then have `Driver.persisted` called, in another turn."""
+        """Make the hard state (if any) and the log durable. `Driver.persisted` is called in a later iteration."""
 
 
 class Network(Protocol):

@@ -6,7 +6,7 @@ Each change is logged once. A lasting problem is repeated at intervals, so the l
     WARNING  no leader for two election timeouts; a member that the leader has not heard from for three
     ERROR    a member lacks what it had acknowledged, or contradicts this node
 
-It inspects the core after each turn and changes nothing.
+It inspects the core after each iteration and changes nothing.
 """
 
 from __future__ import annotations

@@ -68,7 +68,7 @@ class Forwards:
                 self.refused(request, Refusal.LOST)
 
     def set_leader(self, leader: int, now_ms: float) -> None:
-        """Called every turn. A former leader is given an election timeout to answer what it was sent."""
+        """Called every iteration. A former leader is given an election timeout to answer what it was sent."""
         if leader == self._leader and not (self._pending or self._former_leaders):
             return
         while now_ms >= self._oldest_ms:

@@ -52,7 +52,7 @@ class FullDisk:
     def pause_posts(self, wait: bool) -> None:
         """The ballast was released (True) or restored (False)."""
         self._posts_paused = wait
-        # If the disk is still full, the next turn detects it.
+        # If the disk is still full, the next iteration detects it.
         self._no_next_segment = False
 
     def fits_posts(self, size_bytes: int) -> bool:
@@ -77,7 +77,7 @@ class FullDisk:
         self._found_full(error)
 
     def check(self) -> None:
-        """Called once per turn: the disk may have filled up, or have space again."""
+        """Called once per iteration: the disk may have filled up, or have space again."""
         if self.is_full or self._log.active_used_bytes > self.usable_bytes:
             self._probe()
         if self._full_at is not None and not self.is_full and self._log.last_index > self._full_at:

@@ -48,7 +48,7 @@ class GroupCommit:
         return now_ms < self._returning_until_ms and bool(self._returning)
 
     def holds(self, commit_index: int, now_ms: float) -> bool:
-        """Whether the batches that have arrived should wait. If not, the caller appends them. Ask in every turn."""
+        """Whether the arrived batches should wait. If not, the caller appends them. Ask in every iteration."""
         self.committed(commit_index, now_ms)
         self._returning -= self._queued
         # Later commits do not extend a wait that has begun.

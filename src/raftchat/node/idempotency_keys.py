@@ -172,6 +172,6 @@ class KeyTable:
 def follow_keys(config: Config, start: InitialState, log: FollowedLog, commit_index: Callable[[], int]) -> KeyTable:
     """Build the table from the snapshot's keys and the entries after it."""
     table = KeyTable(config, start.keys or Keys(config), start.state.applied_index, log, _log.keyed, commit_index)
-    # Read those entries now, so that they do not delay the first turn.
+    # Read those entries now, so that they do not delay the first iteration.
     table.follow()
     return table

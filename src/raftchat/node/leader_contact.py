@@ -14,7 +14,7 @@ class LeaderContact:
         self._raft = raft
         self._network = network
         self.now_ms = 0.0
-        """Start of the current turn; set by the driver."""
+        """Start of the current iteration; set by the driver."""
         self.stopping = False
         """Set at shutdown: nothing is retried."""
         self._tried = (0, 0)

@@ -201,7 +201,7 @@ class LogOwnerProxy:
         """Return path and used bytes of the sealed segment. None: the active segment is empty and was not sealed."""
         sealed, used_bytes = self._log.segments()[-1], self._log.active_used_bytes
         self._log.roll()
-        self._wake()  # The workers are told by the next turn.
+        self._wake()  # The workers are told by the next iteration.
         return (sealed.path, used_bytes) if self._log.active_sequence != sealed.sequence else None
 
     def pause_posts(self, wait: bool) -> None:

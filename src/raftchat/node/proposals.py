@@ -61,7 +61,7 @@ class Proposals:
         """Number of batches that this node appended as the leader."""
 
     def propose(self, client: Client, batch: int, records: Buffer, others: bytes = b"") -> None:
-        """Queue a batch for the next turn. See `Driver.propose`."""
+        """Queue a batch for the next iteration. See `Driver.propose`."""
         self._new.append((client, batch, records, others))
         self.group.arrived(client)
 

@@ -49,6 +49,7 @@ from raftchat.node.files.members import Members
 from raftchat.node.files.service import FileService
 from raftchat.node.freshness import answer_backups
 from raftchat.node.idempotency_keys import KeyTable, follow_keys
+from raftchat.node.iteration_scheduler import IterationScheduler
 from raftchat.node.level_gate import LevelGate
 from raftchat.node.login_attempts import LoginLimiter
 from raftchat.node.maintenance_thread import LogOwnerProxy, MaintenanceThread
@@ -70,7 +71,6 @@ from raftchat.node.status import status_of
 from raftchat.node.step_down import ShutdownTransfer, StepDownReason
 from raftchat.node.takeover.addresses import MemberAddresses
 from raftchat.node.takeover.histories import Histories, Host
-from raftchat.node.turn_scheduler import TurnScheduler
 from raftchat.node.vitals import Vitals
 from raftchat.node.workers import Workers
 from raftchat.peers.cluster_info import fetch
@@ -89,9 +89,10 @@ log = logging.getLogger("raftchat.node.raft_process")  # __name__ is "__main__"
 
 SWITCH_INTERVAL_S = 0.0005
 RECOVERY_LOG_INTERVAL_MS = 250
-"""How often a node that votes looks whether its files have arrived. Every turn would be a cost for every post."""
+"""How often a node that votes looks whether its files have arrived. Every iteration would be a cost for every post."""
 NOTIFY_INTERVAL_MS = 20
-"""The least time between two commit notices from short turns to maintenance. The next whole turn reports the rest."""
+"""The least time between two commit notices from short iterations to maintenance. The next whole iteration reports the
+rest."""
 
 
 class RaftProcess:
@@ -102,7 +103,7 @@ class RaftProcess:
         self._config = child.config
         self._channel = channel
         self._loop = asyncio.get_running_loop()
-        self._turns = TurnScheduler(self._loop, now_ms, self._turn, self._deadline_ms)
+        self._iterations = IterationScheduler(self._loop, now_ms, self._iterate, self._deadline_ms)
         self._ready_sent = self._has_leader = False
         self._recovery_log_ms = self._notify_ms = 0.0
         self._stopped = asyncio.Event()
@@ -120,7 +121,7 @@ class RaftProcess:
         node_log = cast("NodeLog", opened.log)
         random = Random()
         members = opened.identity.members
-        self._recovery = Recovery(child.data_dir, opened.life, members, child.node_id, self._turns.wake)
+        self._recovery = Recovery(child.data_dir, opened.life, members, child.node_id, self._iterations.wake)
         self._raft = self._new_core(node_log, random)
         self._flushes = FlushTimes(on_ended=SlowDisk(child.data_dir).flushed)
         self._disk = Disk(
@@ -140,7 +141,7 @@ class RaftProcess:
             lambda sequence: sequence in self._log_owner.indexed_segments,
             lambda: orjson.dumps(self._status()),
             lambda reply: self._reports.ask(reply),
-            self._turns.wake,
+            self._iterations.wake,
             lambda number: self._send_control({"Type": "serving", "Number": number}),
             lambda sequence: self._maintenance.distrust(sequence),
             now_ms,
@@ -286,10 +287,10 @@ class RaftProcess:
             keys,
             self._recovery,
             opened.identity.own_url,
-            self._after_short_turn,
+            self._after_short_iteration,
         )
         self._workers.requests, self._workers.attempts = self._driver, self._attempts
-        # A worker that connects before the first turn starts from the stored commit index.
+        # A worker that connects before the first iteration starts from the stored commit index.
         self._workers.commit(self._raft.commit_index)
 
     def _wire_clocks(self) -> None:
@@ -297,8 +298,8 @@ class RaftProcess:
             self._time.offset_ms = offset_ms
             self._workers.cluster_time(offset_ms)
             self._maintenance.committed()
-            self._driver.short.suspend()  # Short turns stamp with the wall clock as it is.
-            self._turns.wake()
+            self._driver.short.suspend()  # Short iterations stamp with the wall clock as it is.
+            self._iterations.wake()
 
         self._time = ClusterTime()
         self._clocks = ClockWatch(
@@ -331,7 +332,7 @@ class RaftProcess:
             self._raft,
             self._driver,
             self._workers,
-            self._turns.wake,
+            self._iterations.wake,
             opened.taken,
             keys,
             lacking=lambda: self._member_disk_space.lacking,
@@ -361,7 +362,9 @@ class RaftProcess:
 
     def _wire_files(self) -> None:
         members = Members(self._config, self._opened.identity, self._raft, self._driver, self._peers, self._security)
-        files = FileService(self._config, self._child.data_dir, self._raft, self._driver, members, self._turns.wake)
+        files = FileService(
+            self._config, self._child.data_dir, self._raft, self._driver, members, self._iterations.wake
+        )
         self._files = files.local
         self._files.time_ms = self._time.now_ms
         self._files.wake = self._maintenance.committed
@@ -384,7 +387,7 @@ class RaftProcess:
 
         def step_down() -> None:
             if self._driver.step_down(StepDownReason.FILES):
-                self._turns.wake()
+                self._iterations.wake()
 
         def can_be_spared() -> bool:
             voters = self._raft.membership.voters
@@ -423,7 +426,7 @@ class RaftProcess:
         # Exclude long-lived objects from future garbage collections.
         gc.collect()
         gc.freeze()
-        self._turns.wake()
+        self._iterations.wake()
         self._maintenance.start()
         self._repair_thread.start()
         self._vitals.start(self._log_owner.stopping, [*self._maintenance.threads, self._repair_thread])
@@ -432,16 +435,16 @@ class RaftProcess:
         self._spawn(self._histories.run())
         self._spawn(self._addresses.run())
         self._spawn(self._existing.find(lambda: self._raft.is_new and self._recovery.may_join_instead, self._restart))
-        self._spawn(answer_backups(self._child.data_dir, self._raft, self._driver, self._turns.wake))
+        self._spawn(answer_backups(self._child.data_dir, self._raft, self._driver, self._iterations.wake))
         await self._stopped.wait()
 
     def _deadline_ms(self) -> float:
         return min(self._driver.deadline_ms, self._event_logger.deadline_ms)
 
-    def _turn(self, now: float) -> None:
+    def _iterate(self, now: float) -> None:
         if self._maintenance.counters.level >= ENCRYPTED_LEVEL:
             self._peers.require_encryption()
-        self._driver.turn(now, wall_ms(), boot_ms())
+        self._driver.iterate(now, wall_ms(), boot_ms())
         raft = self._raft
         self._event_logger.check(now, raft.role, raft.term, raft.leader, self._followers, raft.contradictions)
         if raft.recovering or now >= self._recovery_log_ms:
@@ -459,9 +462,9 @@ class RaftProcess:
             self._send_control({"Type": "ready"})
         self._shutdown_transfer.check()
 
-    def _after_short_turn(self, now: float, deadline_ms: float, has_committed: bool) -> None:
-        if deadline_ms < self._turns.timer_due_ms:
-            self._turns.arm(now, deadline_ms)
+    def _after_short_iteration(self, now: float, deadline_ms: float, has_committed: bool) -> None:
+        if deadline_ms < self._iterations.timer_due_ms:
+            self._iterations.arm(now, deadline_ms)
         if has_committed and now >= self._notify_ms:
             self._notify_ms, self._notified_index = now + NOTIFY_INTERVAL_MS, self._raft.commit_index
             self._maintenance.committed()
@@ -486,7 +489,7 @@ class RaftProcess:
             return
         for_driver = self._reports.take(sender, message)
         if for_driver is not None and self._driver.receive(sender, for_driver, now_ms()):
-            self._turns.wake()
+            self._iterations.wake()
 
     def _heard(self, peer: int, is_new: bool) -> None:
         """Called after a handshake with a peer."""
@@ -529,11 +532,11 @@ class RaftProcess:
 
     def _broken(self, peer: int) -> None:
         self._driver.broken(peer)
-        self._turns.wake()
+        self._iterations.wake()
 
     def _persisted(self, persisted: Persisted) -> None:
         if not self._driver.short.step(persisted, now_ms()) and self._driver.persisted(persisted, now_ms()):
-            self._turns.wake()
+            self._iterations.wake()
 
     def _hello(self) -> Hello:
         taken = self._log_owner.taken
@@ -544,7 +547,7 @@ class RaftProcess:
     def _report(self) -> dict[str, Any]:
         """Return the status, after looking for a full disk. Otherwise only a refused post would reveal one."""
         if self._driver.probe_disk(self._config.message_size_max_bytes):
-            self._turns.wake()
+            self._iterations.wake()
         return self._status()
 
     def _status(self) -> dict[str, Any]:
@@ -597,10 +600,10 @@ class RaftProcess:
                 self._peer_files.reload(self._security)
             case "hand-over":
                 if self._shutdown_transfer.begin(now_ms()):
-                    self._turns.wake()
+                    self._iterations.wake()
             case "crash-loop":
                 if self._driver.step_down(StepDownReason.WORKER):
-                    self._turns.wake()
+                    self._iterations.wake()
             case "stop":
                 self._spawn(self._stop())
 
@@ -627,7 +630,7 @@ class RaftProcess:
 
     def _send_entries(self, peer: int) -> None:
         self._raft.snapshot_failed(peer)
-        self._turns.wake()
+        self._iterations.wake()
 
     def _restart(self, joins: Identity | None = None) -> None:
         """Exit without appending anything more. The supervisor restarts all processes."""
@@ -643,7 +646,7 @@ class RaftProcess:
         self._driver.stopping = True
         self._catch_up.close()
         await self._maintenance.close()
-        self._turns.turn()
+        self._iterations.iterate()
         await self._histories.stop()
         self._disk.close()
         last = self._raft.hard_state

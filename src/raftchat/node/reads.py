@@ -36,11 +36,11 @@ class Reads:
         """A read index that is not yet committed here, and the deadline for reaching it."""
 
     def read(self, client: Client, context: int) -> None:
-        """Queue a read for the next turn. `client.read_at` is called once with the answer."""
+        """Queue a read for the next iteration. `client.read_at` is called once with the answer."""
         self._new.append((client, context))
 
     def try_fast_path(self, client: Client, context: int, now_ms: float) -> FastPathOutput | None:
-        """Start a round without a turn. None: that is not possible, and nothing was changed."""
+        """Start a round without an iteration. None: that is not possible, and nothing was changed."""
         if self._new or self._queue.items or not self._leader_contact.has_leader():
             return None
         done = self._raft.try_fast_path(now_ms, None, self._round + 1)
@@ -86,7 +86,7 @@ class Reads:
 
     @property
     def deadline_ms(self) -> float:
-        """When the next turn is due; inf if only input requires one."""
+        """When the next iteration is due; inf if only input requires one."""
         own_due_ms = self._own_due()
         if self._unreached is not None and self._unreached[1] > self._leader_contact.now_ms:
             own_due_ms = min(own_due_ms, self._unreached[1])

@@ -38,7 +38,7 @@ class Recovery:
         wake: Callable[[], None],
         clock_s: Callable[[], float] = time.monotonic,
     ) -> None:
-        """`first_members`: the cluster's initial members, which may include this node. `wake()` schedules a turn."""
+        """`first_members`: the cluster's initial members, which may include this node. `wake()` wakes the driver."""
         self._data_dir = data_dir
         self._incarnation = own
         self._others = sorted(set(first_members) - {node_id})

@@ -30,7 +30,7 @@ cdef class SpareVoters:
         return self._until_ms if self.waiting else INFINITY
 
     def choose(self, double now_ms, size_t batches):
-        """Call it once in each turn, with the number of batches appended so far. Returns `waiting`."""
+        """Call it once in each iteration, with the number of batches appended so far. Returns `waiting`."""
         has_appended, self._batches = batches != self._batches, batches
         if now_ms >= self._until_ms:
             if has_appended or self.waiting:

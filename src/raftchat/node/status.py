@@ -1,6 +1,6 @@
 """Builds the answer to `GET /raft`: the state of this node and, on the leader, the progress of each member.
 
-It runs between turns, so it only reads memory and never touches a file.
+It runs between iterations, so it only reads memory and never touches a file.
 
 `Lag`: in entries.
 `LastContactMs`, `LeaderContactMs`: milliseconds ago; null if never, and the latter also on the leader.
@@ -99,7 +99,7 @@ def status_of(
 
 def _counters(driver: Driver, workers: Workers, peers: Peers, store: Counters) -> dict[str, int | float]:
     return {
-        "turns": driver.turns + driver.short.count,
+        "turns": driver.iterations + driver.short.count,
         "batches": driver.batches,
         "syncs": driver.syncs + driver.short.syncs,
         "peer_bytes_sent": peers.sent_bytes,

@@ -110,7 +110,7 @@ class ShutdownTransfer:
         self._under_way = False
 
     def begin(self, now_ms: float) -> bool:
-        """Return whether a transfer started. If so, a turn must follow. If not, `done` was already called."""
+        """Return whether a transfer started. If so, an iteration must follow. If not, `done` was already called."""
         status = self._raft.status()
         successor = rules.successor(status, now_ms, self._timeout_ms)
         self._under_way = True
@@ -123,7 +123,7 @@ class ShutdownTransfer:
         return True
 
     def check(self) -> None:
-        """Called after each turn."""
+        """Called after each iteration."""
         if self._under_way and self._raft.role is not Role.LEADER:
             self._end()
 

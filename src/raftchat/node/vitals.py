@@ -1,6 +1,6 @@
 """What a member reports about itself for the cluster's health (`server/jobs/health/`).
 
-A thread reads the files, so that a disk that hangs delays no turn of the Raft process.
+A thread reads the files, so that a disk that hangs delays no iteration of the Raft process.
 """
 
 from __future__ import annotations

@@ -46,7 +46,7 @@ LATE_SIGNALS_MAX_BYTES = 4 * MIB
 
 
 class Workers:
-    """All connected workers. `on_input` is called when their input needs a turn."""
+    """All connected workers. `on_input` is called when their input needs an iteration."""
 
     def __init__(
         self,
@@ -64,7 +64,7 @@ class Workers:
         """`hello()`: the greeting for a new worker. `segments()`: all segments, in order.
         `indexed(sequence)`: whether that segment's index is usable. `on_bad_index(sequence)` rebuilds it.
         `status()`: this node's status. `view(reply)`: see `MemberReports.ask`.
-        `on_serving(worker number)`. `now_ms()`: the clock of the driver's turns."""
+        `on_serving(worker number)`. `now_ms()`: the clock of the driver's iterations."""
         self.config = config
         self.hello = hello
         self.status = status
@@ -126,7 +126,7 @@ class Workers:
             worker.put(frames.encode_time(offset_ms))
 
     def flush(self) -> None:
-        """Write this turn's output, in one call per worker."""
+        """Write this iteration's output, in one call per worker."""
         for worker in self._workers:
             worker.flush()
 
@@ -254,7 +254,8 @@ class Worker(Outbox, asyncio.Protocol):
             self.transport.abort()
 
     def _propose(self, batch: int, records: Buffer, others: bytes, is_alone: bool) -> None:
-        """Propose a batch, in a short turn if it came alone. Batches that came together share a turn and a flush."""
+        """Propose a batch, in a short iteration if it came alone. Batches that came together share an iteration and a
+        flush."""
         workers, wall_ms = self._workers, time.time_ns() // 1_000_000
         assert workers.requests is not None
         if not (is_alone and workers.requests.short.propose(self, batch, records, others, workers.now_ms(), wall_ms)):

@@ -1,6 +1,6 @@
 """Authenticated records for a session with a key: `u32 size of what follows | MAC | frames`, little-endian.
 
-All frames for a peer in one turn share a record, and so one MAC (`key_proof.Mac`). The receiver parses frames only
+All frames for a peer in one iteration share a record, and so one MAC (`key_proof.Mac`). The receiver parses frames only
 after their record is complete and verified.
 
 Inside the cluster key's TLS, one MAC is enough: it binds the TLS stream to the handshake, and TLS protects the rest of

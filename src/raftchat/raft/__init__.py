@@ -7,14 +7,14 @@
         for message in inputs:
             raft.step(message)                             # from peers, and Persisted from the disk
         raft.propose(records, time_ms)                     # on the leader: appended, not yet replicated
-        ready = raft.ready()                               # once per turn: everything above as one batch
+        ready = raft.ready()                               # once per iteration: everything above as one batch
         send(ready.messages)                               # at once, while the disk syncs
         if ready.persist and disk_is_idle:                 # one write at a time, in another thread:
             persist(ready.persist)                         #   hard state and log, then step(Persisted(...))
         publish(ready.commit_index, ready.reads)
 
-Linearizable reads are frequent and change nothing, so `fast_path.py` serves them between two turns. `_steady.pyx` does
-the same for replication under a settled leader.
+Linearizable reads are frequent and change nothing, so `fast_path.py` serves them between two iterations. `_steady.pyx`
+does the same for replication under a settled leader.
 
 The core has no clock, I/O, asyncio or randomness of its own. It writes to the memory-mapped log but never waits for the
 disk: `Ready.persist` asks for a flush, and the message `Persisted` reports it. Replies that depend on durability are

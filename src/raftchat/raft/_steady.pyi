@@ -16,13 +16,13 @@ class SteadyState:
 
     def __init__(self, s: State) -> None: ...
     def begin(self, until_ms: float) -> bool:
-        """Return whether the last turn left a steady state. Only then may the other methods be called."""
+        """Return whether the last iteration left a steady state. Only then may the other methods be called."""
 
     def propose(self, now_ms: float, records: bytes | bytearray | memoryview, time_ms: int) -> tuple[int, int] | None:
-        """Append records as the leader, and return their first and last index. None: they need a whole turn."""
+        """Append records as the leader, and return their first and last index. None: they need a whole iteration."""
 
     def step(self, now_ms: float, m: AppendEntries | AppendReply | Persisted) -> bool:
-        """Handle a peer's message or a completed flush. False: nothing changed, and the input needs a whole turn."""
+        """Handle a peer's message or a completed flush. False: nothing changed; it needs a whole iteration."""
 
     def ready(self, waiting: Container[int]) -> list[tuple[int, PeerMessage]]:
         """Return the messages that `Raft.ready` would."""

@@ -24,7 +24,7 @@ cdef class SteadyState:
     cdef int64_t uncommitted_max_bytes
     cdef double hint_idle_ms
 
-    # Set by `begin`. Only a turn changes these.
+    # Set by `begin`. Only an iteration changes these.
     cdef object term, leader, lead, following, durable_hard, generation
     cdef dict progress
     cdef list voters                    # the progress of the other voters
@@ -63,7 +63,7 @@ cdef class SteadyState:
     def propose(self, now_ms, records, time_ms):
         cdef int64_t size_bytes = len(records), uncommitted_bytes
         lead = self.lead
-        if lead is None or self.needs_turn(now_ms):
+        if lead is None or self.needs_iteration(now_ms):
             return None
         uncommitted_bytes = <int64_t>lead.uncommitted_bytes + size_bytes
         if uncommitted_bytes > self.uncommitted_max_bytes:
@@ -71,14 +71,14 @@ cdef class SteadyState:
         try:
             appended = self.log.append(records, self.term, time_ms)
         except OSError:
-            return None  # The turn tries again, and handles the error.
+            return None  # The iteration tries again, and handles the error.
         lead.uncommitted.append((appended[1], size_bytes))
         lead.uncommitted_bytes = uncommitted_bytes
         self.s.now_ms = self.s.appended_ms = now_ms
         return appended
 
     def step(self, now_ms, m):
-        if self.needs_turn(now_ms):
+        if self.needs_iteration(now_ms):
             return False
         if type(m) is Persisted:
             return self.receive_persisted(now_ms, m)
@@ -98,7 +98,7 @@ cdef class SteadyState:
         self.deadline_ms = min(self.deadline_ms, <double>s.election_deadline_ms)
         return self.acknowledge()
 
-    cdef bint needs_turn(self, double now_ms) except -1:
+    cdef bint needs_iteration(self, double now_ms) except -1:
         """Whether reads wait for a round, or a heartbeat or the storing of the commit index is due."""
         if self.lead is not None and (self.lead.rounds or self.lead.new_reads):
             return True
@@ -203,7 +203,7 @@ cdef class SteadyState:
             try:
                 log.append_batch(batch, m.prev_index + 1)
             except (OSError, ValueError):
-                return False  # The turn tries again, and handles the error.
+                return False  # The iteration tries again, and handles the error.
             s.appended_ms = now_ms
         s.now_ms = s.heard_ms = now_ms
         s.election_deadline_ms = now_ms + s.election_timeout()

@@ -83,8 +83,8 @@ class Raft:
         )
         self.has_ready = True
         """Whether an input since the last `ready()` may have produced output."""
-        self._next_turn_ms = now_ms
-        """The time until which read rounds and steady-state inputs can be handled without a turn."""
+        self._next_iteration_ms = now_ms
+        """The time until which read rounds and steady-state inputs can be handled without an iteration."""
         self._steady = SteadyState(self._s)
 
     # Inputs
@@ -149,11 +149,11 @@ class Raft:
     ) -> FastPathOutput | None:
         """Do `step(message)`, or `read_index(context)` without a message, and return the results without a `ready()`.
 
-        None: the input needs a turn, and nothing has changed. Only the cases of `fast_path.py` need none, and only
-        within a heartbeat interval of the last turn.
+        None: the input needs an iteration, and nothing has changed. Only the cases of `fast_path.py` need none, and
+        only within a heartbeat interval of the last iteration.
         """
         s = self._s
-        if self.has_ready or not s.now_ms <= now_ms < self._next_turn_ms:
+        if self.has_ready or not s.now_ms <= now_ms < self._next_iteration_ms:
             return None
         before_ms, s.now_ms = s.now_ms, now_ms
         if not (fast_path.ask(s, context) if message is None else fast_path.step(s, message)):
@@ -167,11 +167,11 @@ class Raft:
 
     def steady(self) -> SteadyState | None:
         """Return the `SteadyState`, or None if the node is not in a steady state. Use it only until `has_ready`."""
-        return self._steady if self._steady.begin(self._next_turn_ms) else None
+        return self._steady if self._steady.begin(self._next_iteration_ms) else None
 
     def may_wait(self, message: AppendReply | Persisted) -> bool:
-        """Whether the message has no immediate effect and can wait for the next turn, a heartbeat at the latest. This
-        is typical of a reply that arrives after a majority has answered."""
+        """Whether the message has no immediate effect and can wait for the next iteration, a heartbeat at the latest.
+        This is typical of a reply that arrives after a majority has answered."""
         s = self._s
         if s.lead is None or not s.lead.progress:
             return False
@@ -206,7 +206,7 @@ class Raft:
     def read_index(self, context: int) -> None:
         """Ask for an index to read at (6.4). Answered exactly once, by a `Read` of a later `ready()`, 0 if refused.
 
-        `context` is the caller's; reads asked for within one turn share a round of heartbeats.
+        `context` is the caller's; reads asked for within one iteration share a round of heartbeats.
         """
         read_index.ask(self._s, context)
         self.has_ready = True
@@ -285,7 +285,7 @@ class Raft:
         """
         s = self._s
         self.has_ready = False
-        self._next_turn_ms = min(s.now_ms + s.config.heartbeat_interval_ms, self._beat_ms)
+        self._next_iteration_ms = min(s.now_ms + s.config.heartbeat_interval_ms, self._beat_ms)
         if s.lead is None:
             if s.following.fits:
                 durability.acknowledge(s)
@@ -371,7 +371,7 @@ class Raft:
         """Node → its recent claim that contradicts this node's state. The claim was ignored."""
         s = self._s
         if not s.contradictions:
-            return {}  # Fast path: called in every turn.
+            return {}  # Fast path: called in every iteration.
         since_ms = s.now_ms - CONTRADICTED_TIMEOUTS * s.config.election_timeout_ms
         return {node: what for node, (what, claimed_ms) in s.contradictions.items() if claimed_ms >= since_ms}
 

@@ -51,7 +51,7 @@ def to_persist(s: State) -> Persist | None:
 
 
 def acknowledge(s: State) -> None:
-    """A follower's success reply, at most one a turn, since `match_index` covers all before it (10.2.1).
+    """A follower's success reply, at most one an iteration, since `match_index` covers all before it (10.2.1).
 
     Nothing is sent without news: an AppendEntries that only moved the commit index needs no answer. The first matching
     one is answered when all of it is durable, because the leader continues from the answer's index.
@@ -73,7 +73,7 @@ def acknowledge(s: State) -> None:
 def commit_hint_due_ms(s: State) -> float:
     """When to write the commit index to the hard state: once nothing was appended for a while. inf: never."""
     if s.hint >= s.commit_index and s.hint >= s.durable_hard.commit:
-        return inf  # Fast path for an idle node: called in every turn.
+        return inf  # Fast path for an idle node: called in every iteration.
     return s.appended_ms + s.config.commit_hint_idle_ms if s.hint < s.commit_hint else inf
 
 

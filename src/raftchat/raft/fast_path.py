@@ -1,8 +1,8 @@
-"""Fast path that handles read rounds (6.4) and a follower's completed flush on arrival, without a turn.
+"""Fast path that handles read rounds (6.4) and a follower's completed flush on arrival, without an iteration.
 
-A read round is a few messages between nodes that may be idle otherwise, and a turn has a fixed cost. Each function
-returns whether it handled its input completely. If not, it changed nothing and a turn must follow. A message handled
-here may overtake messages that wait for a turn. To Raft, those were merely delayed.
+A read round is a few messages between nodes that may be idle otherwise, and an iteration has a fixed cost. Each
+function returns whether it handled its input completely. If not, it changed nothing and an iteration must follow. A
+message handled here may overtake messages that wait for an iteration. To Raft, those were merely delayed.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from raftchat.raft.quorum import majority
 from raftchat.raft.state import Leadership, State
 
 FAST_PATH_MESSAGES = (AppendEntries, AppendReply, ReadIndexRequest, ReadIndexReply)
-"""Messages that may need no turn."""
+"""Messages that may need no iteration."""
 
 
 def step(s: State, m: PeerMessage | Persisted) -> bool:

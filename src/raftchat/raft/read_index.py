@@ -85,7 +85,7 @@ def answer_voter(s: State, lead: Leadership, m: ReadIndexRequest) -> bool:
 
 
 def forward(s: State) -> None:
-    """Send all reads of this turn to the leader as one request."""
+    """Send all reads of this iteration to the leader as one request."""
     if s.forward_contexts:
         request = s.forward_next
         s.forward_next += 1

@@ -3,8 +3,8 @@
 A follower gets InstallSnapshot instead if the log lacks its next entry, or if it is below the threshold that
 `node/catch_up.py` sets.
 
-`replicate` runs once per turn, so all proposals of a turn leave together. Does not know elections or the disk, whose
-progress arrives as `State.durable_index`.
+`replicate` runs once per iteration, so all proposals of an iteration leave together. Does not know elections or the
+disk, whose progress arrives as `State.durable_index`.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from raftchat.raft.progress import Flow, Progress
 from raftchat.raft.quorum import majority, reached_by_majority
 from raftchat.raft.state import Leadership, State
 
-# AppendEntries of this turn by (next index, bytes allowed; 0: none): followers at one place get one object.
+# AppendEntries of this iteration by (next index, bytes allowed; 0: none): followers at one place get one object.
 MessageCache = dict[tuple[int, int], AppendEntries]
 
 

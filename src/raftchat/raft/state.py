@@ -173,7 +173,7 @@ class State:
         """
         if self.recovering:
             return False
-        # The usual case first: this runs in every turn while there is no leader.
+        # The usual case first: this runs in every iteration while there is no leader.
         return self.id in self.history[-1][1].voters or any(self.id in before.voters for _, before in self.history)
 
     @property

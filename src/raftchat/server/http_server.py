@@ -26,11 +26,12 @@ from raftchat.server.drivers.fast_path.request_head_cache import RequestHeadCach
 from raftchat.server.drivers.fast_path.selection import cycle_selector
 from raftchat.server.drivers.websocket.protocol import SocketProtocol, socket_protocol
 
-_ACCEPTS_PER_TURN = 32
-"""libuv accepts one connection for each descriptor in a turn of the loop, so each socket is watched through this many.
-With one, thousands who return at once wait in the kernel's queue until they give up, and are then answered in vain."""
+_ACCEPTS_PER_ITERATION = 32
+"""libuv accepts one connection for each descriptor in an iteration of the loop, so each socket is watched through this
+many. With one, thousands who return at once wait in the kernel's queue until they give up, and are then answered in
+vain."""
 _LAST_ACCEPTS_S = 0.001
-"""uvicorn learns of a connection one turn of the loop after it was accepted."""
+"""uvicorn learns of a connection one iteration of the loop after it was accepted."""
 
 
 class HttpServer(uvicorn.Server):
@@ -93,7 +94,7 @@ class HttpServer(uvicorn.Server):
                 ssl_handshake_timeout=None if tls is None else self._handshake_timeout_s,
             )
             for sock in sockets
-            for number in range(_ACCEPTS_PER_TURN)
+            for number in range(_ACCEPTS_PER_ITERATION)
         ]
 
     async def main_loop(self) -> None:

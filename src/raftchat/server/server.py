@@ -209,7 +209,7 @@ class WorkerServer:
             commit=replica.commit,
             leader=replica.leader_is,
             signal=lambda payload: self._signals.received(payload),
-            turn=replica.advance,
+            iterate=replica.advance,
             lost=self._on_lost,
             join=lambda context, request: Admissions.of(self._services).answer(context, request),
             time=self._on_time,

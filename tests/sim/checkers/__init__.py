@@ -52,7 +52,7 @@ class Checker:
         """It is durable now."""
 
     def turned(self, node: SimNode) -> None:
-        """One turn of the node's loop is over, in which its role, term, commit index or log has changed."""
+        """One iteration of the node's loop is over, in which its role, term, commit index or log has changed."""
 
     def kept(self, node: SimNode) -> None:
         """One round of the node's maintenance is over."""

@@ -19,11 +19,11 @@ class Durability(Checker):
         commit = node.commit_index
         if commit <= self._committed:
             return
-        # Whoever knows it first: a leader may have stepped down in the turn in which it committed.
+        # Whoever knows it first: a leader may have stepped down in the iteration in which it committed.
         digest = node.view.digests[commit]
         nodes = self.simulation.nodes.values()
         holders = {holder.id for holder in nodes if holder.storage.has_durable(commit, digest)}
-        # The last configuration may have been appended in this turn, after the commit.
+        # The last configuration may have been appended in this iteration, after the commit.
         self.require(
             any(2 * len(holders & m.voters.keys()) > len(m.voters) for m in node.raft.memberships),
             f"node {node.id} knows entry {commit} to be committed; only {holders} hold it durably",

@@ -19,7 +19,7 @@ class ElectionSafety(Checker):
             self._leads(node.id, node.term)
 
     def sending(self, node: SimNode, target: int, message: PeerMessage) -> None:
-        # A leader that steps down within the turn in which it was elected may still have spoken.
+        # A leader that steps down within the iteration in which it was elected may still have spoken.
         if type(message) is AppendEntries:
             self._leads(node.id, message.term)
 

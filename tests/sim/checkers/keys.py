@@ -31,7 +31,8 @@ class IdempotencyKeys(Checker):
         self._deleted: dict[int, int] = {}
         """Message → the first entry that may have deleted it."""
         self._told: list[Post] = []
-        """Acknowledged by who knew the entry to be committed in a turn that is not over, or that a crash cut short."""
+        """Acknowledged by who knew the entry to be committed in an iteration that is not over, or that a crash cut
+        short."""
 
     def turned(self, node: SimNode) -> None:
         entries = self.simulation.committed.entries

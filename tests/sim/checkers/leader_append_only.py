@@ -13,7 +13,7 @@ class LeaderAppendOnly(Checker):
     def __init__(self, simulation: Simulation) -> None:
         super().__init__(simulation)
         self._seen: dict[int, tuple[int, int, int]] = {}
-        """Leader → its term, and last index with its digest, after its last turn."""
+        """Leader → its term, and last index with its digest, after its last iteration."""
 
     def booted(self, node: SimNode) -> None:
         self._seen.pop(node.id, None)

@@ -13,7 +13,7 @@ class Memberships(Checker):
     def __init__(self, simulation: Simulation) -> None:
         super().__init__(simulation)
         self._led_with: dict[int, tuple[int, Membership]] = {}
-        """Leader → its term, and the configuration that it had in force after its last turn."""
+        """Leader → its term, and the configuration that it had in force after its last iteration."""
 
     def booted(self, node: SimNode) -> None:
         self._led_with.pop(node.id, None)

@@ -166,5 +166,5 @@ class _Trigger(Checker):
             self._soon()
 
     def _soon(self) -> None:
-        """Not from within a turn."""
+        """Not from within an iteration."""
         self.simulation.scheduler.after(0, self._amnesia.forget, self._amnesia.number)

@@ -104,5 +104,5 @@ class _Trigger(Checker):
         commits = node.commit_index > self._commit_index
         self._commit_index = max(self._commit_index, node.commit_index)
         if commits and node is self._relay.watched and self._relay.at_commit and node.role is Role.LEADER:
-            # Not from within its turn.
+            # Not from within its iteration.
             self.simulation.scheduler.after(0, self._relay.remove, node.term)

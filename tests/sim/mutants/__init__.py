@@ -41,15 +41,15 @@ class Mutant:
         """Within this block the code has the bug."""
         places = {edit.place: [e for e in self.edits if e.place == edit.place] for edit in self.edits}
         with ExitStack() as stack:
-            stack.enter_context(without_short_turns())
+            stack.enter_context(without_short_iterations())
             for place, edits in places.items():
                 stack.enter_context(_edited(place, edits))
             yield
 
 
-def without_short_turns() -> AbstractContextManager[object]:
-    """Bugs are planted in Python, and short turns would mostly go around them."""
-    return patch.object(Plan, "short_turns", False)
+def without_short_iterations() -> AbstractContextManager[object]:
+    """Bugs are planted in Python, and short iterations would mostly go around them."""
+    return patch.object(Plan, "short_iterations", False)
 
 
 @contextmanager

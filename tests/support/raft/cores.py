@@ -161,7 +161,7 @@ class Cluster:
     def __getitem__(self, node: int) -> Node:
         return self.nodes[node]
 
-    def turn(self, node: Node) -> bool:
+    def iterate(self, node: Node) -> bool:
         """One `ready()`: messages to the network, writes to the disk unless it is held. False if nothing was due."""
         if node.down or not node.raft.has_ready:
             return False
@@ -178,14 +178,14 @@ class Cluster:
             persist, node.persist = node.persist, None
             node.raft.step(node.write(persist))
 
-    def turns(self) -> None:
-        while sum(self.turn(node) for node in self.nodes.values()):
+    def iterate_all(self) -> None:
+        while sum(self.iterate(node) for node in self.nodes.values()):
             pass
 
     def settle(self, limit: int = 10_000) -> None:
         """Deliver and write until nothing happens any more (time stands still)."""
         for _ in range(limit):
-            self.turns()
+            self.iterate_all()
             if not self.network:
                 return
             self.deliver(self.network.pop(0))
@@ -206,7 +206,7 @@ class Cluster:
 
     def sent_by(self, node: int) -> list[tuple[int, PeerMessage]]:
         """What a node has sent and the network not yet delivered, taken from the network."""
-        while self.turn(self.nodes[node]):
+        while self.iterate(self.nodes[node]):
             pass
         sent = [(to, m) for sender, to, m in self.network if sender == node]
         self.network = [packet for packet in self.network if packet[0] != node]

@@ -58,7 +58,7 @@ class Node:
         recovering: IncarnationStore | None = None,
         node_id: int = 1,
         config: Config = CONFIG,
-        on_short_turn: Any = None,
+        on_short_iteration: Any = None,
     ) -> None:
         self.log = LogThatMayBeFull(
             _log.Log(
@@ -98,7 +98,7 @@ class Node:
             _log.check_unstamped,
             keys=KeyTable(config, Keys(config), 0, self.log, _log.keyed, lambda: self.raft.commit_index),  # type: ignore[arg-type]
             incarnations=recovering,
-            on_short_turn=on_short_turn,
+            on_short_iteration=on_short_iteration,
         )
 
     # Disk
@@ -165,14 +165,14 @@ class Node:
 
     # Time
 
-    def turn(self, ms: float = 0.0) -> None:
+    def iterate(self, ms: float = 0.0) -> None:
         self.now_ms += ms
-        self.driver.turn(self.now_ms, 1_000_000 + int(self.now_ms))
+        self.driver.iterate(self.now_ms, 1_000_000 + int(self.now_ms))
 
     def settle(self) -> None:
-        """Turn until nothing is written or due at once any more."""
+        """Iterate until nothing is written or due at once any more."""
         for _ in range(20):
-            self.turn()
+            self.iterate()
             if not self.writing:
                 return
             self.write()
@@ -180,7 +180,7 @@ class Node:
 
     def lead(self) -> None:
         """Win an election against voters that say yes."""
-        self.turn(2 * CONFIG.election_timeout_ms)
+        self.iterate(2 * CONFIG.election_timeout_ms)
         for _ in range(2):
             self.settle()
             for to, message in self.sent:

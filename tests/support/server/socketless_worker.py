@@ -17,7 +17,7 @@ from tests.support.server.fake_raft import FakeRaft
 
 Way = Literal["C", "parser", "ASGI"]
 """How far a request may get: into C, into the Python cycles of the fast path, or only into the application."""
-_QUIET_TURNS = 6
+_QUIET_ITERATIONS = 6
 
 
 class Transport(asyncio.Transport):
@@ -126,9 +126,9 @@ class Worker:
         return Transport(write)
 
     async def settle(self) -> None:
-        """Let the loop turn until nothing is written any more."""
+        """Let the loop run until nothing is written any more."""
         quiet = 0
-        while quiet < _QUIET_TURNS:
+        while quiet < _QUIET_ITERATIONS:
             await asyncio.sleep(0)
             quiet, self.is_busy = 0 if self.is_busy else quiet + 1, False
 

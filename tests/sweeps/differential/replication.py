@@ -1,4 +1,4 @@
-"""Runs two clusters on the same inputs. Where a node of one takes a short turn, its twin takes a whole one.
+"""Runs two clusters on the same inputs. Where a node of one takes a short iteration, its twin takes a whole one.
 
 After each input, the twins must have the same state of the core, and have sent and told the same.
 """
@@ -42,10 +42,10 @@ def difference(one, other):
 
 class Twins:
     def __init__(self, directory, voters, node_id, config, cases):
-        self.timer_ms, self.needs_turn, self._cases = 0.0, False, cases
+        self.timer_ms, self.needs_iteration, self._cases = 0.0, False, cases
         for name in "ab":
             (directory / name).mkdir(parents=True)
-        self.short = Node(directory / "a", voters, node_id=node_id, config=config, on_short_turn=self._arm)
+        self.short = Node(directory / "a", voters, node_id=node_id, config=config, on_short_iteration=self._arm)
         self.whole = Node(directory / "b", voters, node_id=node_id, config=config)
         self.both = self.short, self.whole
 
@@ -53,23 +53,25 @@ class Twins:
         self.timer_ms = min(self.timer_ms, deadline_ms)
         assert self.timer_ms <= self.short.driver.deadline_ms, "a deadline has no timer"
 
-    def turn(self, clocks):
+    def iterate(self, clocks):
         for node in self.both:
-            node.driver.turn(*clocks)
-        self.timer_ms, self.needs_turn = self.short.driver.deadline_ms, False
+            node.driver.iterate(*clocks)
+        self.timer_ms, self.needs_iteration = self.short.driver.deadline_ms, False
         self._wall_offset_ms = clocks[1] - int(clocks[0])
 
     def give(self, kind, clocks, to):
-        """`to(node, now_ms)` hands the input over, and returns whether it needs a turn. Without a time, it queues."""
+        """`to(node, now_ms)` hands the input over, and returns whether it needs an iteration. Without a time, it
+        queues."""
         before = self.short.driver.short.count
-        self.needs_turn |= to(self.short, clocks[0])
+        self.needs_iteration |= to(self.short, clocks[0])
         if self.short.driver.short.count > before:
             to(self.whole, None)
-            # Only a proposal reads the wall clock. Otherwise it is the next whole turn that notices a leap.
-            self.whole.driver.turn(
+            # Only a proposal reads the wall clock. Otherwise it is the next whole iteration that notices a leap.
+            self.whole.driver.iterate(
                 clocks[0], clocks[1] if kind == "proposal" else self._wall_offset_ms + int(clocks[0])
             )
-            self.whole.raft._next_turn_ms = self.short.raft._next_turn_ms  # So both take the same fast paths for reads.
+            # So both take the same fast paths for reads.
+            self.whole.raft._next_iteration_ms = self.short.raft._next_iteration_ms
             self._cases[kind] += 1
         else:
             to(self.whole, clocks[0])
@@ -121,7 +123,7 @@ class Run:
         ready = [(self.deliver, link[1], link) for link, frames in self.links.items() if frames]
         for n, twins in self.nodes.items():
             ready += [(self.flush, n)] * twins.short.busy
-            ready += [(Twins.turn, n, self.clocks)] * 3 * (twins.needs_turn or twins.timer_ms <= self.now_ms)
+            ready += [(Twins.iterate, n, self.clocks)] * 3 * (twins.needs_iteration or twins.timer_ms <= self.now_ms)
         leaders = [n for n, twins in self.nodes.items() if twins.short.raft.leader == n != self.cut_off]
         if not ready and (not leaders or random.random() < 0.1):
             self.now_ms = min(self.now_ms + 500, *(twins.timer_ms for twins in self.nodes.values()))
@@ -195,11 +197,11 @@ class Run:
                 change = Change(random.choice((Action.DEMOTE, Action.PROMOTE, Action.TRANSFER)), other)
                 for node in twins.both:
                     node.driver.change(node, self.number, change)
-                twins.needs_turn = True
+                twins.needs_iteration = True
             case "broken":
                 for node in twins.both:
                     node.driver.broken(other)
-                twins.needs_turn = True
+                twins.needs_iteration = True
 
 
 def fuzz(seed):

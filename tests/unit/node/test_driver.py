@@ -1,4 +1,4 @@
-"""The driver's turn, with a real Raft core and log. Lists stand in for the disk, network and workers."""
+"""The driver's iteration, with a real Raft core and log. Lists stand in for the disk, network and workers."""
 
 from __future__ import annotations
 
@@ -39,56 +39,56 @@ def one_of_three(tmp_path: Path) -> Node:
 
 def test_a_proposal_is_accepted_at_once_and_committed_only_when_durable(alone: Node) -> None:
     alone.driver.propose(alone, 7, post() + post())
-    alone.turn()
+    alone.iterate()
     assert alone.told == [Accepted(7, 2, 1, 1_000_000 + int(alone.now_ms))]
     assert alone.writing
-    alone.turn()
+    alone.iterate()
     assert len(alone.told) == 1, "told of a commit before the disk had it"
     alone.write()
-    alone.turn()
+    alone.iterate()
     assert alone.told[1:] == [("commit", 3)]
 
 
-def test_everything_of_a_turn_is_one_write_and_one_more_is_begun_only_after_it(alone: Node) -> None:
+def test_everything_of_an_iteration_is_one_write_and_one_more_is_begun_only_after_it(alone: Node) -> None:
     for batch in range(5):
         alone.driver.propose(alone, batch, post())
-    alone.turn()
+    alone.iterate()
     before = alone.driver.syncs
     alone.driver.propose(alone, 9, post())
-    alone.turn()
+    alone.iterate()
     assert alone.driver.syncs == before
     alone.write()
-    alone.turn()
+    alone.iterate()
     assert alone.driver.syncs == before + 1
     assert [t for t in alone.told if isinstance(t, tuple) and t[0] == "commit"] == [("commit", 6)]
 
 
 def test_log_time_never_goes_back_with_the_wall_clock(alone: Node) -> None:
     alone.driver.propose(alone, 1, post())
-    alone.driver.turn(alone.now_ms, 1_050_000)
+    alone.driver.iterate(alone.now_ms, 1_050_000)
     alone.driver.propose(alone, 2, post())
-    alone.driver.turn(alone.now_ms, 1_040_000)
+    alone.driver.iterate(alone.now_ms, 1_040_000)
     assert [t.time_ms for t in alone.told if isinstance(t, Accepted)] == [1_050_000, 1_050_000]
 
 
 def test_a_leap_of_the_wall_clock_does_not_take_the_log_time_along(alone: Node) -> None:
     year_ms = 365 * 86_400_000
     alone.driver.propose(alone, 1, post())
-    alone.driver.turn(alone.now_ms, 1_000_000 + int(alone.now_ms) + year_ms)
+    alone.driver.iterate(alone.now_ms, 1_000_000 + int(alone.now_ms) + year_ms)
     assert alone.told[0].time_ms == 1_000_000 + int(alone.now_ms)
 
 
-def test_reads_of_a_turn_share_a_round_and_each_is_answered(one_of_three: Node) -> None:
+def test_reads_of_an_iteration_share_a_round_and_each_is_answered(one_of_three: Node) -> None:
     node = one_of_three
     lead_with_two_followers(node)
     for context in (11, 12, 13):
         node.driver.read(node, context)
-    node.turn()
+    node.iterate()
     rounds = {message.round for _, message in node.sent if isinstance(message, AppendEntries)}
     assert len(rounds) == 1
     assert node.told == []
     node.driver.receive(2, AppendReply(2, 1, True, 1, rounds.pop()))
-    node.turn()
+    node.iterate()
     assert node.told == [("read", context, 1) for context in (11, 12, 13)]
 
 
@@ -110,7 +110,7 @@ def test_workers_hear_of_a_new_segment_before_the_commit_that_needs_it(alone: No
 def test_what_is_not_made_of_records_is_refused_as_bad(alone: Node, records: bytes) -> None:
     last = alone.log.last_index
     alone.driver.propose(alone, 1, records)
-    alone.turn()
+    alone.iterate()
     assert alone.told == [(1, Refusal.BAD)]
     assert alone.log.last_index == last
 
@@ -129,7 +129,7 @@ def test_a_full_disk_refuses_posts_serves_reads_and_recovers_by_itself(
     alone.settle()
     assert alone.told[2].first_index == 2
     assert alone.told[3] == ("commit", 2)
-    alone.turn(CONFIG.full_disk_retry_ms)
+    alone.iterate(CONFIG.full_disk_retry_ms)
     assert [r.levelname for r in caplog.records] == ["ERROR", "INFO"]
 
 
@@ -169,11 +169,11 @@ def test_who_wins_with_a_full_disk_goes_on_and_leads_once_there_is_room(tmp_path
     """The vote that wins alone comes from the disk, not from a peer."""
     node = Node(tmp_path, 1)
     node.log.full = True
-    node.turn(2 * CONFIG.election_timeout_ms)
+    node.iterate(2 * CONFIG.election_timeout_ms)
     node.settle()
     assert node.raft.role is Role.CANDIDATE
     node.log.full = False
-    node.turn(2 * CONFIG.election_timeout_ms)
+    node.iterate(2 * CONFIG.election_timeout_ms)
     node.settle()
     assert node.raft.role is Role.LEADER
 
@@ -185,7 +185,7 @@ def test_other_errors_of_the_log_end_the_process(alone: Node, monkeypatch: pytes
     monkeypatch.setattr(alone.log, "append", fails)
     alone.driver.propose(alone, 1, post())
     with pytest.raises(OSError, match="Input/output"):
-        alone.turn()
+        alone.iterate()
 
 
 def full_at_the_second_roll(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -208,7 +208,7 @@ def test_a_disk_that_is_full_in_the_middle_of_a_batch_ends_the_process(
     full_at_the_second_roll(monkeypatch)
     alone.driver.propose(alone, 1, b"".join(post("x" * 200_000) for _ in range(4)))
     with pytest.raises(OSError, match="No space left"):
-        alone.turn()
+        alone.iterate()
     assert alone.log.last_index > 1
     assert alone.told == []
 
@@ -223,7 +223,7 @@ def test_a_follower_whose_disk_is_full_in_the_middle_of_a_batch_ends(
     full_at_the_second_roll(monkeypatch)
     node.driver.receive(2, AppendEntries(2, 1, 0, 0, 0, 0, source.slice(1, 1 << 20)))
     with pytest.raises(OSError, match="No space left"):
-        node.turn()
+        node.iterate()
 
 
 def test_a_follower_with_a_full_disk_takes_the_entries_later(one_of_three: Node, tmp_path: Path) -> None:
@@ -240,7 +240,7 @@ def test_a_follower_with_a_full_disk_takes_the_entries_later(one_of_three: Node,
     assert node.log.last_index == 0
     assert not [m for _, m in node.sent if isinstance(m, AppendReply) and m.match_index > 0]
     node.driver.propose(node, 1, post())
-    node.turn()
+    node.iterate()
     assert (1, Refusal.DISK_FULL) in node.told, "it could not see what becomes of a post"
     assert not [m for _, m in node.sent if isinstance(m, Forward)]
     node.log.full = False
@@ -254,11 +254,11 @@ def test_without_a_leader_proposals_and_reads_wait_their_time_and_are_then_refus
     node = one_of_three
     node.driver.propose(node, 1, post())
     node.driver.read(node, 2)
-    node.turn()
-    node.turn(CONFIG.leader_wait_max_ms - 1)
+    node.iterate()
+    node.iterate(CONFIG.leader_wait_max_ms - 1)
     assert node.told == []
     assert node.driver.deadline_ms <= node.now_ms + 1
-    node.turn(1)
+    node.iterate(1)
     assert node.told == [(1, Refusal.NO_LEADER), ("read", 2, 0)]
 
 
@@ -267,23 +267,23 @@ def test_proposals_that_waited_for_the_election_are_forwarded_in_order_and_reads
     batches = [post(str(n)) for n in range(4)]
     for batch, records in enumerate(batches[:3]):
         node.driver.propose(node, batch, records)
-        node.turn()
+        node.iterate()
     node.driver.read(node, 9)
-    node.turn()
+    node.iterate()
     node.driver.propose(node, 3, batches[3])
     node.follow()
     assert [m.records for _, m in node.sent if isinstance(m, Forward)] == batches
     request = next(m for _, m in node.sent if isinstance(m, ReadIndexRequest))
     node.driver.receive(2, ReadIndexReply(2, 1, request.context, 7))
-    node.turn()
+    node.iterate()
     assert ("read", 9, 7) in node.told
 
 
 def test_who_becomes_leader_appends_what_waited_for_one(one_of_three: Node) -> None:
     node = one_of_three
     node.driver.propose(node, 1, post())
-    node.turn(1)
-    node.turn(2 * CONFIG.election_timeout_ms - 2)
+    node.iterate(1)
+    node.iterate(2 * CONFIG.election_timeout_ms - 2)
     for _ in range(2):
         node.settle()
         for to, message in node.sent:
@@ -299,11 +299,11 @@ def test_a_proposal_waits_for_the_connection_to_a_new_leader(one_of_three: Node)
     node.follow()
     node.reachable = False
     node.driver.propose(node, 1, post())
-    node.turn()
+    node.iterate()
     assert node.told == []
     node.reachable = True
     node.sent.clear()
-    node.turn(10)
+    node.iterate(10)
     assert len([m for _, m in node.sent if isinstance(m, Forward)]) == 1
 
 
@@ -312,21 +312,21 @@ def test_what_the_leader_refused_because_it_leads_no_more_is_asked_again_but_not
     node.follow()
     for batch in (1, 2):
         node.driver.propose(node, batch, post(str(batch)))
-    node.turn()
+    node.iterate()
     first = [m for _, m in node.sent if isinstance(m, Forward)]
     node.sent.clear()
     for forward in reversed(first):
         node.driver.receive(2, ForwardRefused(forward.request, Refusal.NO_LEADER))
-    node.turn(1)
+    node.iterate(1)
     assert not [m for _, m in node.sent if isinstance(m, Forward)], "two nodes play ball"
     assert node.now_ms < node.driver.deadline_ms <= node.now_ms + CONFIG.heartbeat_interval_ms
-    node.turn(CONFIG.heartbeat_interval_ms)
+    node.iterate(CONFIG.heartbeat_interval_ms)
     again = [m for _, m in node.sent if isinstance(m, Forward)]
     assert [m.records for m in again] == [m.records for m in first], "in the order of their arrival"
     assert node.told == []
     node.driver.receive(2, ForwardRefused(again[1].request, Refusal.NO_LEADER))
     node.driver.receive(2, ForwardAccepted(again[0].request, 40, 1, 9))
-    node.turn(CONFIG.leader_wait_max_ms)
+    node.iterate(CONFIG.leader_wait_max_ms)
     assert [t for t in node.told if not isinstance(t, Leader)] == [(2, Refusal.NO_LEADER), Accepted(1, 40, 1, 9)]
 
 
@@ -334,10 +334,10 @@ def test_what_was_sent_to_a_leader_and_lost_is_never_sent_again(one_of_three: No
     node = one_of_three
     node.follow()
     node.driver.propose(node, 1, post())
-    node.turn()
+    node.iterate()
     node.driver.broken(2)
     node.sent.clear()
-    node.turn()
+    node.iterate()
     node.driver.receive(3, AppendEntries(3, 2, 0, 0, 0))
     node.settle()
     assert (1, Refusal.LOST) in node.told
@@ -350,14 +350,14 @@ def test_more_than_may_wait_is_refused_as_overload(tmp_path: Path) -> None:
     fits = CONFIG.leader_wait_max_bytes // len(records)
     for batch in range(fits + 1):
         node.driver.propose(node, batch, records)
-    node.turn()
+    node.iterate()
     assert node.told == [(fits, Refusal.OVERLOADED)]
     node.told.clear()
-    node.turn(CONFIG.leader_wait_max_ms)
+    node.iterate(CONFIG.leader_wait_max_ms)
     assert len(node.told) == fits
     node.driver.propose(node, 1, records)
     node.told.clear()
-    node.turn()
+    node.iterate()
     assert node.told == [], "there is room again"
 
 
@@ -366,11 +366,11 @@ def test_a_follower_forwards_the_same_bytes_and_passes_the_answer_on(one_of_thre
     node.follow()
     records = post()
     node.driver.propose(node, 3, records)
-    node.turn()
+    node.iterate()
     (forward,) = [m for to, m in node.sent if to == 2 and isinstance(m, Forward)]
     assert forward.records is records
     node.driver.receive(2, ForwardAccepted(forward.request, 40, 1, 9))
-    node.turn()
+    node.iterate()
     assert Accepted(3, 40, 1, 9) in node.told
 
 
@@ -378,9 +378,9 @@ def test_a_broken_connection_to_the_leader_loses_what_was_forwarded_and_the_read
     node = one_of_three
     node.follow()
     node.driver.propose(node, 3, post())
-    node.turn()
+    node.iterate()
     node.driver.broken(2)
-    node.turn()
+    node.iterate()
     assert (3, Refusal.LOST) in node.told
     assert not node.driver.caught_up
 
@@ -389,21 +389,21 @@ def test_a_forward_whose_answer_never_comes_is_lost_in_bounded_time(one_of_three
     """The leader had no connection to send its answer on, and came back before anybody missed it."""
     node = one_of_three
     node.follow()
-    node.turn(5_000)
+    node.iterate(5_000)
     node.driver.receive(2, AppendEntries(2, 1, 0, 0, 0))
     node.driver.propose(node, 3, post())
-    node.turn()
+    node.iterate()
     (forward,) = [m for to, m in node.sent if to == 2 and isinstance(m, Forward)]
     asked_ms = node.now_ms
     while (3, Refusal.LOST) not in node.told:
         assert node.now_ms < asked_ms + CONFIG.request_timeout_ms
         node.now_ms = max(node.now_ms + 1, min(node.driver.deadline_ms, node.now_ms + CONFIG.heartbeat_interval_ms))
         node.driver.receive(2, AppendEntries(2, 1, 0, 0, 0))
-        node.turn()
+        node.iterate()
     assert node.now_ms == asked_ms + CONFIG.request_timeout_ms
     assert node.driver._forwards.waiting == 0
     node.driver.receive(2, ForwardAccepted(forward.request, 40, 1, 9))
-    node.turn()
+    node.iterate()
     assert not [told for told in node.told if isinstance(told, Accepted)], "answered twice"
 
 
@@ -413,10 +413,10 @@ def test_a_leader_that_cannot_send_its_answer_goes_on(one_of_three: Node) -> Non
     last = node.log.last_index
     node.reachable = False
     node.driver.receive(3, Forward(77, post()))
-    node.turn()
+    node.iterate()
     node.reachable = True
     node.driver.receive(3, Forward(78, post()))
-    node.turn()
+    node.iterate()
     assert node.log.last_index == last + 2
     assert [m.request for _, m in node.sent if isinstance(m, ForwardAccepted)] == [78]
 
@@ -429,7 +429,7 @@ def test_the_leader_appends_for_a_follower_and_answers_before_it_commits(one_of_
     node.settle()
     node.sent.clear()
     node.driver.receive(3, Forward(77, post()))
-    node.turn()
+    node.iterate()
     answers = [m for to, m in node.sent if to == 3]
     assert isinstance(answers[0], ForwardAccepted)
     assert (answers[0].request, answers[0].first_index) == (77, 2)
@@ -439,7 +439,7 @@ def test_a_forward_to_who_does_not_lead_is_refused_not_passed_on(one_of_three: N
     node = one_of_three
     node.follow()
     node.driver.receive(3, Forward(77, post()))
-    node.turn()
+    node.iterate()
     assert (3, ForwardRefused(77, Refusal.NO_LEADER)) in node.sent
     assert not [m for to, m in node.sent if isinstance(m, Forward)]
 
@@ -447,20 +447,20 @@ def test_a_forward_to_who_does_not_lead_is_refused_not_passed_on(one_of_three: N
 def test_a_node_that_is_stopping_takes_nothing_new(alone: Node) -> None:
     alone.driver.stopping = True
     alone.driver.propose(alone, 1, post())
-    alone.turn()
+    alone.iterate()
     assert alone.told == [(1, Refusal.SHUTTING_DOWN)]
 
 
 def test_ready_means_having_what_was_committed_when_the_leader_was_asked(one_of_three: Node, tmp_path: Path) -> None:
     node = one_of_three
     node.follow()
-    node.turn()
+    node.iterate()
     assert not node.driver.caught_up
     node.driver.receive(2, AppendEntries(2, 1, 0, 0, 0))
-    node.turn(CONFIG.heartbeat_interval_ms)
+    node.iterate(CONFIG.heartbeat_interval_ms)
     requests = [m for _, m in node.sent if isinstance(m, ReadIndexRequest)]
     node.driver.receive(2, ReadIndexReply(2, 1, requests[-1].context, 1))
-    node.turn()
+    node.iterate()
     assert not node.driver.caught_up, "one entry was committed, and it is not here"
     source = _log.Log(
         str(tmp_path / "leader"), new_segment_id=lambda: 500, segment_size_bytes=CONFIG.segment_size_bytes
@@ -490,7 +490,7 @@ def test_a_follower_with_a_full_disk_is_not_ready_and_says_that_it_is_behind(
     node.settle()
     assert node.told[-1] == Leader(2, 1, False, True)
     node.log.full = False
-    node.turn(CONFIG.full_disk_retry_ms)
+    node.iterate(CONFIG.full_disk_retry_ms)
     assert node.told[-1] == Leader(2, 1, True)
 
 
@@ -500,17 +500,17 @@ def test_a_follower_that_does_not_get_what_is_committed_is_behind_after_a_while(
     node = one_of_three
     node.follow()
     node.driver.read(node, 5)
-    node.turn()
+    node.iterate()
     for request in [m for _, m in node.sent if isinstance(m, ReadIndexRequest)]:
         node.driver.receive(2, ReadIndexReply(2, 1, request.context, 1))
-    node.turn()
+    node.iterate()
     assert ("read", 5, 1) in node.told
     patience_ms = CONFIG.leader_wait_max_ms
     for passed_ms in range(100, patience_ms + 100, 100):
         assert not [leader for leader in node.told if isinstance(leader, Leader)], passed_ms
         assert node.driver.deadline_ms <= patience_ms + 1
         node.driver.receive(2, AppendEntries(2, 1, 0, 0, 0, passed_ms))
-        node.turn(100)
+        node.iterate(100)
     assert node.told[-1] == Leader(2, 1, False, True)
     source = _log.Log(str(tmp_path / "other"), new_segment_id=lambda: 500, segment_size_bytes=1 << 20)
     source.append(post(), 1, 1000)
@@ -522,31 +522,31 @@ def test_a_follower_that_does_not_get_what_is_committed_is_behind_after_a_while(
 def test_an_idle_leader_is_due_no_more_often_than_its_heartbeat(one_of_three: Node) -> None:
     node = one_of_three
     node.lead()
-    turns = 0
+    iterations = 0
     end = node.now_ms + 2000
     while node.driver.deadline_ms < end:
         node.now_ms = max(node.now_ms + 0.01, node.driver.deadline_ms)  # a clock always moves
         for follower in (2, 3):
             node.driver.receive(follower, AppendReply(follower, 1, True, 1, node.raft._s.lead.round))  # type: ignore[union-attr]
-        node.turn()
+        node.iterate()
         if node.writing:
             node.write()
-        turns += 1
-    assert turns <= 2000 / CONFIG.heartbeat_interval_ms + 5
+        iterations += 1
+    assert iterations <= 2000 / CONFIG.heartbeat_interval_ms + 5
 
 
 def test_a_new_member_takes_part_once_all_others_are_new(tmp_path: Path) -> None:
     lives = IncarnationStore()
     node = Node(tmp_path, 3, lives)
-    node.turn()
+    node.iterate()
     assert node.raft.recovering
     lives.new_cluster, lives.writable = True, False
-    node.turn()
+    node.iterate()
     assert node.raft.recovering, "not before that is durable"
     lives.writable = True
-    node.turn()
+    node.iterate()
     assert not node.raft.recovering
-    node.turn()
+    node.iterate()
     assert lives.ended == 1
 
 
@@ -555,7 +555,7 @@ def test_who_heard_of_a_term_waits_for_the_leader(tmp_path: Path) -> None:
     node = Node(tmp_path, 3, lives)
     lives.new_cluster = True
     node.driver.receive(2, AppendEntries(2, 1, 0, 0, 0))
-    node.turn()
+    node.iterate()
     assert node.raft.recovering
 
 
@@ -566,41 +566,41 @@ def test_who_is_told_that_its_disk_was_put_back_begins_another_life(tmp_path: Pa
     node.follow()
     lives.writable = False
     node.driver.receive(2, RolledBack(2, 1, 7, 5))
-    node.turn()
+    node.iterate()
     assert node.raft.rolled_back
     assert node.raft.recovering
     lives.writable = True
     node.sent.clear()
     node.driver.receive(2, AppendEntries(2, 1, 5, 1, 0, 9))
-    node.turn()
+    node.iterate()
     node.driver.receive(2, AppendEntries(2, 1, 5, 1, 0, 10))
-    node.turn()
+    node.iterate()
     lives_told = [(m.incarnation, m.recovering) for _, m in node.sent if isinstance(m, AppendReply)]
     assert lives_told == [(7, True), (8, True)]
 
 
-def test_who_answers_after_a_majority_has_is_not_worth_a_turn(one_of_three: Node) -> None:
+def test_who_answers_after_a_majority_has_is_not_worth_an_iteration(one_of_three: Node) -> None:
     """It would find nothing to do, and cost as much as one that does."""
     node = one_of_three
     lead_with_two_followers(node)
     node.driver.propose(node, 1, post())
-    node.turn()
+    node.iterate()
     assert not node.driver.persisted(Persisted(node.written, 2, node.log.generation)), "one of three"
     assert node.driver.receive(2, AppendReply(2, 1, True, 2, 0)), "two of three"
-    node.turn()
+    node.iterate()
     assert node.told[1:] == [("commit", 2)]
     assert not node.driver.receive(3, AppendReply(3, 1, True, 2, 0)), "three of three"
     assert node.driver.deadline_ms < node.now_ms + 2 * CONFIG.heartbeat_interval_ms
-    node.turn()
+    node.iterate()
     assert {p.match_index for p in node.raft._s.lead.progress.values()} == {2}  # type: ignore[union-attr]
 
 
-def test_a_disk_that_has_more_to_write_is_worth_a_turn(one_of_three: Node) -> None:
+def test_a_disk_that_has_more_to_write_is_worth_an_iteration(one_of_three: Node) -> None:
     node = one_of_three
     lead_with_two_followers(node)
     for batch in range(2):
         node.driver.propose(node, batch, post())
-        node.turn()
+        node.iterate()
     assert node.driver.persisted(Persisted(node.written, 2, node.log.generation))
 
 
@@ -611,10 +611,10 @@ def test_a_follower_hears_of_a_commit_with_the_next_entries_or_soon(one_of_three
     node.settle()
     node.sent.clear()
     node.driver.receive(2, AppendReply(2, 1, True, 2, 0))
-    node.turn()
+    node.iterate()
     assert node.sent == []
     assert node.driver.deadline_ms == node.now_ms + CONFIG.commit_notice_interval_ms
-    node.turn(CONFIG.commit_notice_interval_ms)
+    node.iterate(CONFIG.commit_notice_interval_ms)
     assert [(to, m.commit_index) for to, m in node.sent if isinstance(m, AppendEntries)] == [(2, 2), (3, 2)]
 
 
@@ -625,7 +625,7 @@ def test_a_follower_that_forwarded_a_post_hears_of_its_commit_at_once(one_of_thr
     node.settle()
     node.sent.clear()
     node.driver.receive(2, AppendReply(2, 1, True, 2, 0))
-    node.turn()
+    node.iterate()
     assert [(to, m.commit_index) for to, m in node.sent if isinstance(m, AppendEntries)] == [(3, 2)]
 
 
@@ -638,7 +638,7 @@ def test_who_goes_still_gets_what_was_said_to_it(alone: Node, monkeypatch: pytes
     for membership in (both, alone.raft.membership):
         alone.raft.propose_membership(membership, 0)
         done.clear()
-        alone.turn()
+        alone.iterate()
         assert done.index("flush") < done.index("refresh")
         alone.settle()
 
@@ -652,14 +652,14 @@ def entries_sent(node: Node) -> list[tuple[int, int]]:
 def post_after_both_have_answered(node: Node) -> None:
     """Node 3 answers first."""
     lead_with_two_followers(node)
-    node.turn(CONFIG.commit_notice_interval_ms)
+    node.iterate(CONFIG.commit_notice_interval_ms)
     entries_sent(node)
     node.driver.propose(node, 1, post())
     node.settle()
     assert entries_sent(node) == [(2, 2), (3, 2)]
     for follower in (3, 2):
         node.driver.receive(follower, AppendReply(follower, 1, True, 2, 0))
-        node.turn(1)
+        node.iterate(1)
     for batch in (2, 3):
         node.driver.propose(node, batch, post())
         node.settle()
@@ -669,7 +669,7 @@ def post_after_both_have_answered(node: Node) -> None:
 def test_a_spare_voter_gets_close_batches_together_and_replaces_one_that_stalls(one_of_three: Node) -> None:
     post_after_both_have_answered(node := one_of_three)
     assert node.driver.deadline_ms <= node.now_ms + CONFIG.commit_notice_interval_ms
-    node.turn(CONFIG.commit_notice_interval_ms)
+    node.iterate(CONFIG.commit_notice_interval_ms)
     assert entries_sent(node) == [(2, 4)]
     node.driver.receive(2, AppendReply(2, 1, True, 4, 0))
     node.driver.propose(node, 4, post())

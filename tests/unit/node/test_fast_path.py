@@ -1,4 +1,4 @@
-"""The driver's fast path: a read round between members that agree is completed and answered without a turn."""
+"""The driver's fast path: a read round between members that agree is completed and answered without an iteration."""
 
 from __future__ import annotations
 
@@ -28,18 +28,18 @@ def follower(tmp_path: Path) -> Node:
     return node
 
 
-def test_a_leaders_read_is_asked_and_answered_between_two_turns(leader: Node) -> None:
-    turns = leader.driver.turns
+def test_a_leaders_read_is_asked_and_answered_between_two_iterations(leader: Node) -> None:
+    iterations = leader.driver.iterations
     assert not leader.driver.read(leader, 9, leader.now_ms)
     [(to, asked)] = leader.sent
     assert isinstance(asked, AppendEntries)
     round = asked.round
     assert not leader.driver.receive(to, AppendReply(2, 1, True, 1, round), leader.now_ms)
     assert leader.told == [("read", 9, 1)]
-    assert leader.driver.turns == turns
+    assert leader.driver.iterations == iterations
 
 
-def test_a_voters_reads_are_answered_between_two_turns(leader: Node) -> None:
+def test_a_voters_reads_are_answered_between_two_iterations(leader: Node) -> None:
     assert not leader.driver.receive(3, ReadIndexRequest(3, 1, 77), leader.now_ms)
     assert leader.sent == [(3, ReadIndexReply(1, 1, 77, 1))]
 
@@ -48,10 +48,10 @@ def test_reads_that_came_meanwhile_are_worth_a_turn_once_the_round_is_over(leade
     assert not leader.driver.read(leader, 9, leader.now_ms)
     (round,) = {m.round for _, m in leader.sent if isinstance(m, AppendEntries)}
     assert leader.driver.read(leader, 10, leader.now_ms), "one round at a time"
-    leader.turn()
+    leader.iterate()
     assert leader.driver.receive(2, AppendReply(2, 1, True, 1, round), leader.now_ms)
     assert leader.told == [("read", 9, 1)]
-    leader.turn()
+    leader.iterate()
     (_, last) = (m.round for _, m in leader.sent[-2:] if isinstance(m, AppendEntries))
     leader.driver.receive(3, AppendReply(3, 1, True, 1, last), leader.now_ms)
     assert leader.told == [("read", 9, 1), ("read", 10, 1)]
@@ -60,7 +60,7 @@ def test_reads_that_came_meanwhile_are_worth_a_turn_once_the_round_is_over(leade
 def test_what_waits_for_its_turn_is_not_lost_by_what_needs_none(leader: Node) -> None:
     leader.driver.propose(leader, 5, post())
     assert not leader.driver.receive(3, ReadIndexRequest(3, 1, 77), leader.now_ms)
-    leader.turn()
+    leader.iterate()
     assert any(isinstance(m, AppendEntries) and m.batch is not None for _, m in leader.sent)
 
 
@@ -69,27 +69,27 @@ def test_a_followers_read_goes_to_the_leader_and_its_answer_to_the_worker(follow
     [(to, request)] = follower.sent
     assert to == 2
     assert isinstance(request, ReadIndexRequest)
-    # What it is to apply first is not known to be committed here: that is for the turn in which it will be.
+    # What it is to apply first is not known to be committed here: that is for the iteration in which it will be.
     assert follower.driver.receive(2, ReadIndexReply(2, 1, request.context, 1), follower.now_ms)
     assert follower.told == []
-    follower.turn()
+    follower.iterate()
     assert ("read", 9, 1) in follower.told
 
 
 def test_reads_wait_while_the_leader_cannot_be_reached(follower: Node) -> None:
     follower.reachable = False
     assert follower.driver.read(follower, 9, follower.now_ms)
-    follower.turn()
+    follower.iterate()
     assert follower.sent == []
     # One that comes now does not overtake it.
     follower.reachable = True
     assert follower.driver.read(follower, 10, follower.now_ms)
-    follower.turn()
+    follower.iterate()
     [(_, request)] = [(to, m) for to, m in follower.sent if isinstance(m, ReadIndexRequest)]
     follower.driver.receive(2, ReadIndexReply(2, 1, request.context, 1))
-    follower.turn()
+    follower.iterate()
     assert [told for told in follower.told if told[0] == "read"] == [("read", 9, 1), ("read", 10, 1)]
 
 
-def test_a_turn_is_due_once_in_a_heartbeat_interval(leader: Node) -> None:
+def test_an_iteration_is_due_once_in_a_heartbeat_interval(leader: Node) -> None:
     assert leader.driver.read(leader, 9, leader.now_ms + CONFIG.heartbeat_interval_ms)

@@ -70,7 +70,7 @@ class RecoveryCandidate:
 
     def go_on(self, ms: float = 0.0) -> None:
         for node in self.nodes.values():
-            node.turn(ms)
+            node.iterate(ms)
             if node.writing and self.random.random() < 0.9:
                 node.write()
         self.deliver()

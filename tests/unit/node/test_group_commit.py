@@ -24,7 +24,7 @@ def leader(tmp_path: Path) -> Node:
 def commit(node: Node) -> None:
     node.settle()
     node.driver.receive(2, AppendReply(2, 1, True, node.log.last_index, 0))
-    node.turn()
+    node.iterate()
     assert node.raft.commit_index == node.log.last_index
     node.sent.clear()
 
@@ -45,12 +45,12 @@ def test_senders_that_were_answered_together_share_the_next_round(leader: Node) 
     all_post(leader, LARGE)
     before, syncs = leader.log.last_index, leader.driver.syncs
     leader.driver.propose(leader, 2, LARGE)
-    leader.turn()
+    leader.iterate()
     leader.driver.receive(2, Forward(2, LARGE))
-    leader.turn()
+    leader.iterate()
     assert leader.log.last_index == before
     leader.driver.receive(3, Forward(2, LARGE))
-    leader.turn()
+    leader.iterate()
     batches = [message.batch for message in sent(leader, AppendEntries) if message.batch]
     whole = before + 1, before + 3 * CONFIG.post_return_min_posts
     assert [(batch.first_index, batch.last_index) for batch in batches] == [whole, whole]
@@ -62,20 +62,20 @@ def test_a_sender_that_does_not_return_is_waited_for_once(leader: Node) -> None:
     all_post(leader, LARGE)
     before = leader.log.last_index
     leader.driver.receive(2, Forward(2, LARGE))
-    leader.turn()
+    leader.iterate()
     assert leader.driver.deadline_ms == leader.now_ms + CONFIG.group_commit_max_ms
-    leader.turn(CONFIG.group_commit_max_ms)
+    leader.iterate(CONFIG.group_commit_max_ms)
     assert leader.log.last_index > before
     commit(leader)
     leader.driver.receive(2, Forward(3, LARGE))
-    leader.turn()
+    leader.iterate()
     assert sent(leader, ForwardAccepted)
 
 
 def test_nothing_is_held_after_small_batches(leader: Node) -> None:
     all_post(leader, post())
     leader.driver.receive(2, Forward(2, post()))
-    leader.turn()
+    leader.iterate()
     assert sent(leader, ForwardAccepted)
 
 
@@ -85,7 +85,7 @@ def test_a_lone_sender_does_not_wait_for_itself(leader: Node) -> None:
     last_index = leader.log.last_index
     leader.driver.receive(2, Forward(2, LARGE))
     leader.driver.receive(2, AppendReply(2, 1, True, last_index, 0))
-    leader.turn()
+    leader.iterate()
     assert leader.log.last_index > last_index
 
 
@@ -97,27 +97,27 @@ def test_later_commits_do_not_prolong_a_wait(leader: Node, early_ms: int) -> Non
     last_index = leader.log.last_index
     leader.driver.receive(2, AppendReply(2, 1, True, last_index - CONFIG.post_return_min_posts, 0))
     leader.driver.propose(leader, 1, post())
-    leader.turn()
+    leader.iterate()
     assert leader.log.last_index == last_index
     leader.driver.receive(2, AppendReply(2, 1, True, last_index, 0))
-    leader.turn(CONFIG.group_commit_max_ms - early_ms)
-    leader.turn(early_ms)
+    leader.iterate(CONFIG.group_commit_max_ms - early_ms)
+    leader.iterate(early_ms)
     assert leader.log.last_index == last_index + 1
 
 
 def test_a_deposed_leader_refuses_what_it_held(leader: Node) -> None:
     all_post(leader, LARGE)
     leader.driver.receive(2, Forward(2, LARGE))
-    leader.turn()
+    leader.iterate()
     leader.driver.receive(3, AppendEntries(3, 2, 0, 0, 0))
-    leader.turn()
+    leader.iterate()
     assert sent(leader, ForwardRefused) == [ForwardRefused(2, Refusal.NO_LEADER)]
 
 
 def test_a_stopping_leader_refuses_what_it_held(leader: Node) -> None:
     all_post(leader, LARGE)
     leader.driver.receive(2, Forward(2, LARGE))
-    leader.turn()
+    leader.iterate()
     leader.driver.stopping = True
-    leader.turn()
+    leader.iterate()
     assert sent(leader, ForwardRefused) == [ForwardRefused(2, Refusal.SHUTTING_DOWN)]

@@ -88,7 +88,7 @@ def test_what_was_cut_from_the_log_is_forgotten_and_what_took_its_place_is_known
 
 
 def test_what_was_cut_is_forgotten_although_what_took_its_place_is_committed_already(node: Node) -> None:
-    """Both within one turn: a lost post was acknowledged to who asked again under its key."""
+    """Both within one iteration: a lost post was acknowledged to who asked again under its key."""
     node.append(post("a"), post("b"), post("c"))
     node.table.follow()
     node.log.truncate_suffix(1)

@@ -34,7 +34,7 @@ def test_it_has_the_id_and_the_time_of_the_first(leader: Node) -> None:
     last_index = leader.log.last_index
     leader.driver.propose(leader, 2, keyed("k"))
     leader.driver.propose(leader, 3, keyed("k", "other"))
-    leader.turn(1000)
+    leader.iterate(1000)
     assert leader.told[-2:] == [Accepted(2, first.first_index, 0, first.time_ms), (3, Refusal.KEY_REUSED)]
     assert leader.log.last_index == last_index
 
@@ -42,7 +42,7 @@ def test_it_has_the_id_and_the_time_of_the_first(leader: Node) -> None:
 def test_it_may_come_twice_before_the_first_is_committed(leader: Node) -> None:
     for batch in (2, 3):
         leader.driver.propose(leader, batch, keyed("another"))
-    leader.turn()
+    leader.iterate()
     second, third = leader.told[-2:]
     assert second._replace(batch=3) == third
     assert third.term == 1, "its fate is that of the entry"
@@ -56,7 +56,7 @@ def test_it_may_come_through_a_follower(leader: Node) -> None:
     leader.driver.receive(2, Forward(8, keyed("k")))
     leader.driver.receive(2, Forward(9, keyed("k", "other")))
     leader.driver.receive(2, Forward(10, keyed("k") + keyed("new")))
-    leader.turn()
+    leader.iterate()
     assert [message for _, message in leader.sent] == [
         ForwardAccepted(8, first.first_index, 0, first.time_ms),
         ForwardRefused(9, Refusal.KEY_REUSED),
@@ -76,12 +76,12 @@ def test_a_follower_asks_the_leader_although_it_has_the_key_in_its_own_log(tmp_p
     node.told.clear()
     node.sent.clear()
     node.driver.propose(node, 2, keyed("k"))
-    node.turn()
+    node.iterate()
     assert [bytes(message.records) for _, message in node.sent if isinstance(message, Forward)] == [keyed("k")]
     assert not [told for told in node.told if isinstance(told, Accepted)]
 
 
-def test_turns_read_the_keys_of_a_growing_log_before_anybody_asks(leader: Node) -> None:
+def test_iterations_read_the_keys_of_a_growing_log_before_anybody_asks(leader: Node) -> None:
     """Otherwise the first post with a key would wait for a scan of the whole log."""
     keys = leader.driver._keys
     assert keys is not None

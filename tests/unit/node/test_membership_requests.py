@@ -41,7 +41,7 @@ class Desk:
         self.changes = MembershipRequests(CONFIG, node.id, node.raft, node.log, self.transport, 100)
         self.told: list[tuple[int, str]] = []
         self.details: list[str] = []
-        self.turn()
+        self.iterate()
 
     def changed(self, context: int, ended: ChangeResult) -> None:
         self.told.append((context, ended.code))
@@ -49,12 +49,12 @@ class Desk:
 
     def ask(self, change: Change = ADD, context: int = 7) -> None:
         self.changes.ask(self, context, change)
-        self.turn()
+        self.iterate()
 
-    def turn(self, ms: float = 0) -> None:
+    def iterate(self, ms: float = 0) -> None:
         self.node.elapse(ms)
-        self.changes.turn(self.node.now_ms, 0)
-        self.cluster.turns()
+        self.changes.iterate(self.node.now_ms, 0)
+        self.cluster.iterate_all()
         self.changes.committed()
 
 
@@ -94,8 +94,8 @@ def test_the_leader_answers_once_it_is_committed() -> None:
     desk.ask()
     assert desk.told == []
     desk.cluster.settle()
-    desk.turn()
-    desk.turn()
+    desk.iterate()
+    desk.iterate()
     assert desk.told == [(7, "")]
     assert 9 in desk.node.raft.membership
 
@@ -126,10 +126,10 @@ def test_a_second_one_waits_a_moment_for_the_first() -> None:
     desk.ask(Change(Action.REMOVE, 3), 8)
     assert desk.told == []
     desk.cluster.settle()
-    desk.turn()
-    desk.turn(CONFIG.heartbeat_interval_ms)
+    desk.iterate()
+    desk.iterate(CONFIG.heartbeat_interval_ms)
     desk.cluster.settle()
-    desk.turn()
+    desk.iterate()
     assert desk.told == [(7, ""), (8, "")]
     assert desk.node.raft.membership == members([1, 2, 3]).add(9, ADD.url, learner=True).remove(3)
 
@@ -141,9 +141,9 @@ def test_a_second_one_is_a_conflict_if_the_first_is_not_committed() -> None:
     desk.ask(Change(Action.REMOVE, 3), 8)
     for _ in range(CONFIG.election_timeout_ms // CONFIG.heartbeat_interval_ms // 2 - 1):
         assert desk.changes.deadline_ms <= desk.node.now_ms + CONFIG.heartbeat_interval_ms
-        desk.turn(CONFIG.heartbeat_interval_ms)
+        desk.iterate(CONFIG.heartbeat_interval_ms)
         assert desk.told == []
-    desk.turn(CONFIG.heartbeat_interval_ms)
+    desk.iterate(CONFIG.heartbeat_interval_ms)
     assert desk.told == [(8, "change_in_progress")]
 
 
@@ -155,7 +155,7 @@ def test_what_a_new_leader_overwrites_was_not_done() -> None:
     desk.cluster.heal()
     desk.cluster.beat(2)
     desk.cluster.beat(2)
-    desk.turn()
+    desk.iterate()
     assert desk.told == [(7, "not_committed")]
 
 
@@ -164,7 +164,7 @@ def test_what_is_never_decided_is_unknown() -> None:
     desk.cluster.isolate(1)
     desk.ask()
     for _ in range(3):
-        desk.turn(CONFIG.request_timeout_ms)
+        desk.iterate(CONFIG.request_timeout_ms)
     assert desk.told == [(7, "outcome_unknown")]
 
 
@@ -174,7 +174,7 @@ def test_a_follower_asks_the_leader_and_hands_its_answer_on() -> None:
     assert desk.transport.sent == [(2, ChangeRequest(101, ADD))]
     desk.changes.answered(101, DONE)
     desk.changes.answered(101, ChangeResult("late"))
-    desk.turn()
+    desk.iterate()
     assert desk.told == [(7, "")]
 
 
@@ -182,10 +182,10 @@ def test_a_connection_that_breaks_leaves_the_outcome_unknown() -> None:
     desk = follower()
     desk.ask()
     desk.changes.broken(3)
-    desk.turn()
+    desk.iterate()
     assert desk.told == []
     desk.changes.broken(2)
-    desk.turn()
+    desk.iterate()
     assert desk.told == [(7, "outcome_unknown")]
 
 
@@ -193,10 +193,10 @@ def test_what_was_certainly_not_done_is_asked_for_again() -> None:
     desk = follower()
     desk.ask()
     desk.changes.answered(101, ChangeResult(RETRY))
-    desk.turn()
+    desk.iterate()
     assert len(desk.transport.sent) == 1, "not at once"
     assert desk.changes.deadline_ms == desk.node.now_ms + CONFIG.heartbeat_interval_ms
-    desk.turn(CONFIG.heartbeat_interval_ms)
+    desk.iterate(CONFIG.heartbeat_interval_ms)
     assert desk.transport.sent[1:] == [(2, ChangeRequest(101, ADD))]
 
 
@@ -205,16 +205,16 @@ def test_without_a_way_to_the_leader_it_waits_and_then_says_so() -> None:
     desk.transport.up = False
     desk.ask()
     assert desk.told == []
-    desk.turn(CONFIG.leader_wait_max_ms)
+    desk.iterate(CONFIG.leader_wait_max_ms)
     assert desk.told == []
-    desk.turn(2 * CONFIG.election_timeout_ms)
+    desk.iterate(2 * CONFIG.election_timeout_ms)
     assert desk.told == [(7, "no_leader")]
 
 
 def test_who_does_not_lead_says_so_to_followers_that_think_it_does() -> None:
     desk = follower()
     desk.changes.forwarded(3, 55, ADD)
-    desk.turn()
+    desk.iterate()
     assert desk.transport.sent == [(3, ChangeAnswer(55, ChangeResult(RETRY)))]
 
 
@@ -226,8 +226,8 @@ def test_a_leader_that_is_to_go_hands_over_first() -> None:
     desk.cluster.settle()
     assert desk.node.raft.role is Role.FOLLOWER
     successor = desk.node.raft.leader
-    desk.turn()
-    desk.turn(CONFIG.heartbeat_interval_ms)
+    desk.iterate()
+    desk.iterate(CONFIG.heartbeat_interval_ms)
     assert desk.transport.sent == [(successor, ChangeRequest(101, REMOVE_SELF))]
     assert desk.told == []
 
@@ -240,7 +240,7 @@ def test_a_leader_that_is_to_go_and_cannot_hand_over_says_so() -> None:
     terms = [desk.node.raft.term]
     for _ in range(40):
         desk.cluster.beat(1)
-        desk.turn()
+        desk.iterate()
     assert desk.told == [(7, "transfer_failed")]
     assert desk.details == ["Node 3 did not take over in time; node 1 still leads."]
     assert len(swallowed) == 2
@@ -252,8 +252,8 @@ def test_a_leader_that_ends_while_it_hands_over_has_its_successor_asked() -> Non
     nobody_takes_over(desk.cluster)
     desk.ask(REMOVE_SELF)
     desk.cluster.elect(2)
-    desk.turn()
-    desk.turn(CONFIG.heartbeat_interval_ms)
+    desk.iterate()
+    desk.iterate(CONFIG.heartbeat_interval_ms)
     assert desk.transport.sent == [(2, ChangeRequest(101, REMOVE_SELF))]
 
 
@@ -262,7 +262,7 @@ def test_a_transfer_is_done_when_the_other_leads() -> None:
     desk.ask(Change(Action.TRANSFER, 3))
     assert desk.told == []
     desk.cluster.settle()
-    desk.turn()
+    desk.iterate()
     assert desk.told == [(7, "")]
     assert desk.node.raft.leader == 3
 
@@ -273,7 +273,7 @@ def test_a_transfer_that_is_not_taken_up_failed() -> None:
     desk.ask(Change(Action.TRANSFER, 3))
     for _ in range(12):
         desk.cluster.beat(1)
-        desk.turn()
+        desk.iterate()
     assert desk.told == [(7, "transfer_failed")]
 
 
@@ -285,13 +285,13 @@ def test_a_node_that_is_ending_changes_nothing() -> None:
 
 
 def test_one_that_comes_after_hours_of_silence_has_its_time() -> None:
-    """A sole voter turns only when something arrives: the turn before is no time to count from."""
+    """A sole voter iterates only when something arrives: the iteration before is no time to count from."""
     desk = leader(1)
     desk.cluster.settle()
     desk.node.elapse(3_600_000)
     desk.ask()
     desk.cluster.settle()
-    desk.turn()
+    desk.iterate()
     assert desk.told == [(7, "")]
 
 
@@ -307,11 +307,11 @@ def at(url: str, *voters: int) -> Desk:
 
 def test_the_only_voter_tells_where_it_is() -> None:
     desk = at("http://elsewhere:1", 1)
-    desk.turn()
+    desk.iterate()
     desk.cluster.settle()
     index, membership = desk.node.raft.committed_membership
     assert membership.voters == {1: "http://elsewhere:1"}
-    desk.turn()
+    desk.iterate()
     assert desk.node.raft.committed_membership[0] == index
 
 
@@ -323,15 +323,15 @@ def test_once_there_is_room_to_write_it_down() -> None:
         raise OSError(errno.ENOSPC, "No space left on device")
 
     desk.node.log.append = full  # type: ignore[method-assign]
-    desk.turn()
+    desk.iterate()
     assert desk.node.raft.membership == members([1])
     desk.node.log.append = append  # type: ignore[method-assign]
-    desk.turn()
+    desk.iterate()
     assert desk.node.raft.membership.voters == {1: "http://elsewhere:1"}
 
 
 def test_one_of_several_does_not() -> None:
     """The others would believe it, and may have been right."""
     desk = at("http://elsewhere:1", 1, 2, 3)
-    desk.turn()
+    desk.iterate()
     assert desk.node.raft.membership == members([1, 2, 3])

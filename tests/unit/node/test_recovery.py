@@ -21,14 +21,14 @@ class Node:
     def __init__(self, directory: Path, why: str) -> None:
         self.directory = str(directory)
         hard_state.create(str(directory / "hard-state"))
-        self.turns = 0
+        self.iterations = 0
         self.now_s = 0.0
         self.recovery = Recovery(
             self.directory, life.begin(self.directory, why), {1, 2, 3}, 1, self.wake, lambda: self.now_s
         )
 
     def wake(self) -> None:
-        self.turns += 1
+        self.iterations += 1
 
     def waits_for(self, status: Status = STATUS, connected: tuple[int, ...] = (2, 3)) -> str:
         told = self.recovery.status(status, lambda peer: peer in connected)
@@ -43,7 +43,7 @@ def test_a_new_cluster_begins_once_all_its_members_have_met(tmp_path: Path) -> N
     assert "not heard yet: node 3" in node.waits_for()
     node.recovery.heard(3, True)
     assert node.recovery.is_new_cluster()
-    assert node.turns == 2
+    assert node.iterations == 2
     assert node.recovery.end_recovery()
     assert not node.recovery.recovering
     assert node.waits_for() == "nothing"

@@ -59,9 +59,9 @@ def test_it_goes_to_one_that_has_room(leader: Node) -> None:
     assert leader.told == [(1, Refusal.DISK_FULL)], "of three disks two are full: nobody could store it"
     leader.told.clear()
     answer(leader, 3)
-    leader.turn(CONFIG.election_timeout_ms / 2)
+    leader.iterate(CONFIG.election_timeout_ms / 2)
     answer(leader, 2, 3)
-    leader.turn(CONFIG.election_timeout_ms / 2)
+    leader.iterate(CONFIG.election_timeout_ms / 2)
     leader.settle()
     assert told_to_campaign(leader) == [3]
 
@@ -71,18 +71,18 @@ def test_nobody_is_asked_again_and_again(leader: Node) -> None:
     leader.log.full = True
     leader.driver.propose(leader, 1, post())
     for _ in range(int(CONFIG.store_retry_ms / 100) - 1):
-        leader.turn(100)
+        leader.iterate(100)
         answer(leader, 2, 3)
         leader.settle()
     assert told_to_campaign(leader) == [3]
     assert leader.told == [(1, Refusal.DISK_FULL)]
     leader.driver.read(leader, 5)
-    leader.turn()
+    leader.iterate()
     answer(leader, 2, 3)
     leader.settle()
     assert leader.told[1:] == [("read", 5, 1)]
     for _ in range(2):
-        leader.turn(100)
+        leader.iterate(100)
         answer(leader, 2, 3)
         leader.settle()
     assert told_to_campaign(leader) == [3, 3]
@@ -107,7 +107,7 @@ def test_the_end_of_a_segment_is_kept_for_elections(tmp_path: Path, monkeypatch:
     batch = b"".join(post("x" * 100) for _ in range(10))
     while not [told for told in node.told if isinstance(told, tuple) and told[1:] == (Refusal.DISK_FULL,)]:
         node.driver.propose(node, 1, batch)
-        node.turn(10)
+        node.iterate(10)
         node.settle()
     left_bytes = CONFIG.segment_size_bytes - node.log.active_used_bytes
     assert CONFIG.segment_size_bytes / 16 <= left_bytes < CONFIG.segment_size_bytes / 16 + len(batch)
@@ -125,21 +125,21 @@ def test_a_follower_says_that_its_disk_is_full_and_that_it_is_not_any_more(tmp_p
         node.settle()
         return [message.full for _, message in node.sent if isinstance(message, AppendReply)]
 
-    node.turn(1)
+    node.iterate(1)
     assert says() == [True]
     node.log.full = False
-    node.turn(CONFIG.full_disk_retry_ms)
+    node.iterate(CONFIG.full_disk_retry_ms)
     assert says() == [False]
 
 
 def test_a_leader_whose_clock_leapt_hands_over(leader: Node) -> None:
-    leader.driver.turn(leader.now_ms, 1_000_000 + int(leader.now_ms) + 86_400_000)
+    leader.driver.iterate(leader.now_ms, 1_000_000 + int(leader.now_ms) + 86_400_000)
     assert told_to_campaign(leader) == [3]
 
 
 def lead_on(node: Node, ms: float) -> None:
     for _ in range(int(ms / 100)):
-        node.turn(100)
+        node.iterate(100)
         answer(node, 2, 3)
         node.settle()
 
@@ -161,7 +161,7 @@ def test_leadership_that_comes_back_much_later_is_handed_over_again(leader: Node
     step_down = leader.driver._step_down
     assert step_down.ask(StepDownReason.CLOCK)
     leader.follow(2)
-    leader.turn(2 * CONFIG.clock_settle_ms)
+    leader.iterate(2 * CONFIG.clock_settle_ms)
     leader.lead()
     lead_on(leader, 1000)
     assert step_down.ask(StepDownReason.CLOCK)

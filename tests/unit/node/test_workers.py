@@ -28,7 +28,7 @@ class Node:
     def __init__(self) -> None:
         self.asked: list[tuple[Worker, str, int, bytes]] = []
         self.inputs = 0
-        self.needs_turn = True
+        self.needs_iteration = True
         self.serving: list[int] = []
         self.bad: list[int] = []
         self.segments = [Segment(1, 1), Segment(2, 10)]
@@ -68,7 +68,7 @@ class Node:
 
     def read(self, client: Worker, context: int, now_ms: float | None = None) -> bool:
         self.asked.append((client, "read", context, b""))
-        return self.needs_turn
+        return self.needs_iteration
 
 
 class FakeWorker:
@@ -176,10 +176,10 @@ def test_requests_reach_the_driver_and_answers_come_before_the_commit_that_cover
         client = node.asked[0][0]
         assert [asked[1:] for asked in node.asked] == [("propose", 5, b"records"), ("read", 6, b"")]
         assert node.inputs == 2
-        node.needs_turn = False
+        node.needs_iteration = False
         await worker.send(frames.encode_read(7))
         await until("asked again", lambda: len(node.asked) == 3)
-        assert node.inputs == 2, "a read that needed no turn"
+        assert node.inputs == 2, "a read that needed no iteration"
         node.workers.commit(9)
         client.accepted(Accepted(5, 9, 1, 1000))
         client.refused(6, Refusal.LOST)
@@ -283,7 +283,7 @@ def test_that_a_batch_was_accepted_comes_with_its_commit_and_soon_without_one() 
     run(scenario())
 
 
-def test_a_post_for_the_next_index_is_refused_and_never_queued_if_no_short_turn_takes_it() -> None:
+def test_a_post_for_the_next_index_is_refused_and_never_queued_if_no_short_iteration_takes_it() -> None:
     async def scenario() -> None:
         node, conditions = Node(), []
         node.short = SimpleNamespace(propose=lambda *arguments: conditions.append(arguments[-1]))

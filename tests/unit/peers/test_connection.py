@@ -14,7 +14,7 @@ from raftchat.peers.connection import Outgoing, tune
 
 
 def test_writing_to_a_connection_that_was_just_lost_is_no_error() -> None:
-    """uvloop raises RuntimeError for a closed transport; a turn may come before the dialler's task has run."""
+    """uvloop raises RuntimeError for a closed transport; an iteration may come before the dialler's task has run."""
 
     async def scenario() -> None:
         loop = asyncio.get_running_loop()

@@ -13,9 +13,9 @@ from raftchat.peers.sealed_frames import RECORD_FULL_BYTES, Buffer, Opener, seal
 KEY = b"k" * 32
 
 
-def sealed(*turns: list[Buffer]) -> list[bytes]:
+def sealed(*iterations: list[Buffer]) -> list[bytes]:
     mac = Mac(KEY)
-    return [b"".join(seal(mac, turn)) for turn in turns]
+    return [b"".join(seal(mac, iteration)) for iteration in iterations]
 
 
 def opened(*wire: bytes, buffer_max_bytes: int = 1 << 20) -> list[bytes]:
@@ -26,12 +26,12 @@ def opened(*wire: bytes, buffer_max_bytes: int = 1 << 20) -> list[bytes]:
 @pytest.mark.parametrize("step", [1, 5, 20, 21, 4096, 1 << 22])
 def test_what_went_in_comes_out_however_it_is_cut(step: int) -> None:
     rng = random.Random(step)
-    turns: list[list[Buffer]] = [
+    iterations: list[list[Buffer]] = [
         [rng.randbytes(rng.randrange(1, 60)) for _ in range(rng.randrange(1, 5))] for _ in range(40)
     ]
-    wire = b"".join(sealed(*turns))
+    wire = b"".join(sealed(*iterations))
     pieces = [wire[at : at + step] for at in range(0, len(wire), step)]
-    assert opened(*pieces) == [b"".join(turn) for turn in turns], "one record for each turn"
+    assert opened(*pieces) == [b"".join(iteration) for iteration in iterations], "one record for each iteration"
 
 
 def test_a_backlog_goes_in_several_records_and_no_buffer_is_cut() -> None:

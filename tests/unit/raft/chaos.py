@@ -60,7 +60,7 @@ class Chaos:
         if draw > 0.6 and cluster.network:
             self.deliver()
         elif draw > 0.45:
-            cluster.turn(node)
+            cluster.iterate(node)
         elif draw > 0.35:
             cluster.persist(node)
         elif draw > 0.25:

@@ -214,7 +214,8 @@ def test_a_later_leaders_prefix_does_not_shorten_the_log() -> None:
 
 
 def test_a_follower_answers_every_round_once() -> None:
-    """6.4: the heartbeat's number comes back, so that a leader knows which one was heard. At most one reply a turn."""
+    """6.4: the heartbeat's number comes back, so that a leader knows which one was heard. At most one reply an
+    iteration."""
     cluster = follower(1)
     raft = cluster[1].raft
     for round_ in (1, 2, 3):

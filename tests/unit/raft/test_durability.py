@@ -17,7 +17,7 @@ def held(*terms: int, hard_state: HardState | None = None, voters: int = 3) -> C
     """Node 1 with a durable log of these terms, and a disk that writes only when told."""
     cluster = Cluster(Node(1, members(range(1, voters + 1)), log_of(*terms), hard_state))
     cluster.held = {1}
-    cluster.turns()
+    cluster.iterate_all()
     return cluster
 
 
@@ -151,12 +151,12 @@ def test_the_leaders_own_share_counts_when_it_is_durable() -> None:
     """10.2.1 (row 13): also with a single node, where it is the only share."""
     cluster = held(voters=1)
     cluster[1].time_out()
-    cluster.turns()
+    cluster.iterate_all()
     cluster.persist(cluster[1])
-    cluster.turns()
+    cluster.iterate_all()
     cluster.persist(cluster[1])
     cluster.post(1, "a")
-    cluster.turns()
+    cluster.iterate_all()
     assert cluster[1].raft.commit_index == 1
     cluster.persist(cluster[1])
     assert cluster[1].raft.commit_index == 2

@@ -30,7 +30,7 @@ def candidate(size: int = 3, node_id: int = 1) -> tuple[Cluster, Raft]:
     for other in range(1, size + 1):
         if other != node_id:
             node.raft.step(VoteReply(other, 1, True, pre=True))
-    cluster.turns()
+    cluster.iterate_all()
     return cluster, node.raft
 
 
@@ -46,7 +46,7 @@ def in_role(role: Role) -> tuple[Cluster, Raft]:
         cluster, raft = candidate()
         if role is Role.LEADER:
             raft.step(VoteReply(2, 1, True))
-    cluster.turns()
+    cluster.iterate_all()
     raft = cluster[1].raft
     assert (raft.role, raft.term) == (role, 1)
     return cluster, raft
@@ -122,7 +122,7 @@ def test_replies_of_a_lower_term_change_nothing(role: Role) -> None:
             TimeoutNow(sender, 0),
         ):
             raft.step(message)
-    cluster.turns()
+    cluster.iterate_all()
     assert raft.status() == before
 
 
@@ -144,7 +144,7 @@ def test_a_candidate_without_majority_starts_over_after_a_timeout() -> None:
     cluster, raft = candidate()
     cluster[1].time_out()
     assert (raft.role, raft.term) == (Role.PRECANDIDATE, 1)
-    cluster.turns()
+    cluster.iterate_all()
     raft.step(VoteReply(2, 2, True, pre=True))
     assert (raft.role, raft.term) == (Role.CANDIDATE, 2)
 
@@ -182,7 +182,7 @@ def test_a_single_voter_elects_itself_once_its_vote_is_durable() -> None:
     cluster = Cluster(Node(1, members([1])))
     cluster.held = {1}
     cluster[1].time_out()
-    cluster.turns()
+    cluster.iterate_all()
     assert cluster[1].raft.role is Role.CANDIDATE
     cluster.persist(cluster[1])
     assert cluster[1].raft.role is Role.LEADER
@@ -199,11 +199,11 @@ def test_who_cannot_open_its_term_does_not_lead() -> None:
     append, node.log.append = node.log.append, full  # type: ignore[method-assign]
     node.time_out()
     with pytest.raises(OSError, match="No space"):
-        cluster.turns()
+        cluster.iterate_all()
     assert (node.raft.role, node.raft.term, node.log.last_index) == (Role.CANDIDATE, 1, 0)
     node.log.append = append  # type: ignore[method-assign]
     node.time_out()
-    cluster.turns()
+    cluster.iterate_all()
     assert (node.raft.role, node.raft.term, node.raft.commit_index) == (Role.LEADER, 2, 1)
 
 
@@ -225,7 +225,7 @@ def test_votes_of_outsiders_and_learners_do_not_count() -> None:
         raft.step(VoteReply(stranger, 1, True, pre=True))
     assert raft.role is Role.PRECANDIDATE
     raft.step(VoteReply(2, 1, True, pre=True))
-    cluster.turns()
+    cluster.iterate_all()
     for stranger in (4, 5, 6, 7, 8):
         raft.step(VoteReply(stranger, 1, True))
     assert raft.role is Role.CANDIDATE
@@ -237,7 +237,7 @@ def test_votes_for_an_earlier_candidacy_do_not_count() -> None:
     cluster[1].time_out()
     for voter in (2, 3):
         raft.step(VoteReply(voter, 2, True, pre=True))
-    cluster.turns()
+    cluster.iterate_all()
     assert (raft.role, raft.term) == (Role.CANDIDATE, 2)
     for voter in (2, 3, 4, 5):
         raft.step(VoteReply(voter, 1, True))
@@ -294,7 +294,7 @@ def test_stepping_down_within_a_term_keeps_the_vote() -> None:
     """3.4; known_faults.py 2: a candidate that finds a leader of its term has voted all the same."""
     cluster, raft = candidate()
     raft.step(AppendEntries(2, 1, 0, 0, 0))
-    cluster.turns()
+    cluster.iterate_all()
     cluster[1].elapse(10 * T)
     cluster.sent_by(1)
     sent = cluster.step(1, RequestVote(3, 1, 9, 9))
@@ -376,7 +376,7 @@ def test_only_voters_campaign() -> None:
     """4.2.1: a learner, and a server that no configuration knows, waits to be told."""
     for membership in (members([2, 3], [1]), members([2, 3]), members([])):
         cluster = Cluster(Node(1, membership))
-        cluster.turns()
+        cluster.iterate_all()
         cluster[1].elapse(100 * T)
         assert cluster.sent_by(1) == []
         assert (cluster[1].raft.term, cluster[1].raft.deadline_ms) == (0, float("inf"))

@@ -1,4 +1,4 @@
-"""The core's fast path (`raft/fast_path.py`): the only two cases that need no turn.
+"""The core's fast path (`raft/fast_path.py`): the only two cases that need no iteration.
 
 They are a read round between nodes that agree, and a follower's report that its whole log is durable.
 """
@@ -22,7 +22,7 @@ from tests.support.raft.cores import CONFIG, Cluster, T, members
 
 
 def led(size: int = 3) -> Cluster:
-    """Just elected, everybody at the same place, and a heartbeat ago everybody had a turn."""
+    """Just elected, everybody at the same place, and a heartbeat ago everybody had an iteration."""
     cluster = Cluster.of(size)
     cluster.settle()
     cluster.elect(1)
@@ -36,7 +36,7 @@ def try_fast_path(
     return cluster[node].raft.try_fast_path(cluster[node].now_ms, message, context)
 
 
-def test_a_read_of_the_leader_takes_nobody_a_turn() -> None:
+def test_a_read_of_the_leader_takes_nobody_an_iteration() -> None:
     cluster = led()
     asked = try_fast_path(cluster, 1, None, 7)
     assert asked is not None
@@ -48,7 +48,7 @@ def test_a_read_of_the_leader_takes_nobody_a_turn() -> None:
     [(to, reply)] = answered.messages
     assert (to, answered.reads) == (1, [])
     assert try_fast_path(cluster, 1, reply) == FastPathOutput([], [Read(7, 1)])
-    # Who answers too says nothing new, and that needs no turn either.
+    # Who answers too says nothing new, and that needs no iteration either.
     late = try_fast_path(cluster, 3, heartbeat)
     assert late is not None
     assert try_fast_path(cluster, 1, late.messages[0][1]) == FastPathOutput([], [])
@@ -84,7 +84,7 @@ def test_who_answered_last_is_asked_again_until_it_goes_silent() -> None:
     assert first[0] not in second
 
 
-def test_a_read_of_a_follower_takes_nobody_a_turn() -> None:
+def test_a_read_of_a_follower_takes_nobody_an_iteration() -> None:
     cluster = led()
     asked = try_fast_path(cluster, 2, None, 7)
     assert asked is not None
@@ -95,7 +95,7 @@ def test_a_read_of_a_follower_takes_nobody_a_turn() -> None:
     assert try_fast_path(cluster, to, reply) == FastPathOutput([], [Read(7, 1)])
 
 
-def test_reads_that_came_meanwhile_begin_the_next_round_in_a_turn() -> None:
+def test_reads_that_came_meanwhile_begin_the_next_round_in_an_iteration() -> None:
     cluster = led()
     asked = try_fast_path(cluster, 1, None, 7)
     assert asked is not None
@@ -121,8 +121,8 @@ def test_a_follower_that_is_heard_so_is_not_out_for_an_election() -> None:
     assert follower.election_deadline_ms == before_ms + CONFIG.heartbeat_interval_ms - 1
 
 
-def test_a_turn_is_taken_once_in_a_heartbeat_interval() -> None:
-    """What only a turn looks at is not put off by reads that never end."""
+def test_an_iteration_is_taken_once_in_a_heartbeat_interval() -> None:
+    """What only an iteration looks at is not put off by reads that never end."""
     cluster = led()
     for node in (1, 2):
         cluster[node].now_ms += CONFIG.heartbeat_interval_ms
@@ -148,7 +148,7 @@ def test_inputs_that_wait_for_their_turn_come_first() -> None:
         VoteReply(3, 1, True),
     ],
 )
-def test_a_follower_takes_a_turn_for_anything_else(message: PeerMessage) -> None:
+def test_a_follower_takes_an_iteration_for_anything_else(message: PeerMessage) -> None:
     cluster = led()
     assert try_fast_path(cluster, 2, message) is None
     assert not cluster[2].raft.has_ready
@@ -168,13 +168,13 @@ def test_a_follower_takes_a_turn_for_anything_else(message: PeerMessage) -> None
         AppendEntries(3, 1, 1, 1, 1, 9),
     ],
 )
-def test_a_leader_takes_a_turn_for_anything_else(message: PeerMessage) -> None:
+def test_a_leader_takes_an_iteration_for_anything_else(message: PeerMessage) -> None:
     cluster = led()
     assert try_fast_path(cluster, 1, message) is None
     assert not cluster[1].raft.has_ready
 
 
-def test_a_leader_whom_too_few_follow_takes_a_turn() -> None:
+def test_a_leader_whom_too_few_follow_takes_an_iteration() -> None:
     """Heartbeats would not be enough: those who do not follow are to be found first."""
     cluster = led()
     for node in (2, 3):
@@ -183,13 +183,13 @@ def test_a_leader_whom_too_few_follow_takes_a_turn() -> None:
     assert try_fast_path(cluster, 1, None, 7) is None
 
 
-def test_a_leader_that_stood_still_takes_a_turn() -> None:
+def test_a_leader_that_stood_still_takes_an_iteration() -> None:
     cluster = led()
     cluster[1].now_ms += 2 * T
     assert try_fast_path(cluster, 1, None, 7) is None
 
 
-def test_who_does_not_know_a_leader_takes_a_turn_to_refuse() -> None:
+def test_who_does_not_know_a_leader_takes_an_iteration_to_refuse() -> None:
     cluster = Cluster.of(3)
     cluster.settle()
     assert try_fast_path(cluster, 1, None, 7) is None
@@ -221,7 +221,7 @@ def written(cluster: Cluster, node: int) -> Persisted:
     return cluster[node].write(persist)
 
 
-def test_a_follower_tells_without_a_turn_that_all_it_has_is_durable() -> None:
+def test_a_follower_tells_without_an_iteration_that_all_it_has_is_durable() -> None:
     cluster = led()
     told = try_fast_path(cluster, 2, written(cluster, 2))
     assert told is not None
@@ -231,7 +231,7 @@ def test_a_follower_tells_without_a_turn_that_all_it_has_is_durable() -> None:
     assert not cluster[2].raft.has_ready
 
 
-def test_a_disk_takes_a_turn_if_more_is_to_be_written_or_decided() -> None:
+def test_a_disk_takes_an_iteration_if_more_is_to_be_written_or_decided() -> None:
     cluster = led()
     older = written(cluster, 2)
     written(cluster, 2)

@@ -60,14 +60,14 @@ def test_timeout_now_waits_until_the_target_has_the_uncommitted_entries(delay: s
     _, last_index = cluster.post(1, *"abc"[:lacking])
     posted = leader.log.entries()
     if delay == "on its way":
-        cluster.turns()
+        cluster.iterate_all()
     else:
         cluster.settle()
     assert leader.raft.commit_index == cluster[3].log.synced_index == last_index - lacking
 
     cluster.heal()
     leader.raft.transfer_leadership(3)
-    cluster.turns()
+    cluster.iterate_all()
     assert not [message for _, _, message in cluster.network if isinstance(message, TimeoutNow)]
 
     cluster.held.clear()
@@ -111,7 +111,7 @@ def test_a_transfer_that_does_not_succeed_is_given_up() -> None:
     cluster = led()
     cluster.isolate(3)
     cluster[1].raft.transfer_leadership(3)
-    cluster.turns()
+    cluster.iterate_all()
     for _ in range(T // CONFIG.heartbeat_interval_ms):
         with pytest.raises(NotLeader):
             cluster.post(1, "a")

@@ -131,9 +131,9 @@ def test_no_change_before_an_entry_of_the_own_term_is_committed() -> None:
     cluster[3].elapse(T)
     cluster[2].time_out()
     while cluster[2].raft.role is not Role.LEADER:
-        cluster.turns()
+        cluster.iterate_all()
         cluster.persist(cluster[3])
-        cluster.turns()
+        cluster.iterate_all()
         cluster.deliver(cluster.network.pop(0))
     with pytest.raises(ChangeRefused, match="no entry of this leader's term") as refused:
         change(cluster, members([2, 3]), leader=2)
@@ -191,7 +191,7 @@ def test_a_change_is_rolled_back_with_its_entry() -> None:
     cluster = led()
     cluster.isolate(1)
     change(cluster, members([1, 2, 3, 4]))
-    cluster.turns()
+    cluster.iterate_all()
     cluster.elect(3)
     cluster.post(3, "a")
     cluster.settle()
@@ -243,8 +243,8 @@ def test_a_removed_leader_steps_down_once_that_is_committed() -> None:
 
 
 def test_a_leader_whose_end_is_committed_serves_no_change_any_more() -> None:
-    """It steps down with the turn that tells the others, and until then is asked by who came first (simulator, seed
-    13541)."""
+    """It steps down with the iteration that tells the others, and until then is asked by who came first (simulator,
+    seed 13541)."""
     cluster = led()
     index = change(cluster, members([2, 3]))
     cluster.cut = {(1, 3)}
@@ -261,7 +261,7 @@ def test_a_leader_that_demoted_itself_and_crashed_before_telling_leads_again() -
     cluster = led(voters=2)
     cluster.isolate(1)
     index = change(cluster, members([2], [1]))
-    cluster.turns()
+    cluster.iterate_all()
     cluster.crash(1)
     cluster.restart(1)
     cluster.heal()

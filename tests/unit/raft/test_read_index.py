@@ -27,7 +27,7 @@ def heartbeats(sent: list[tuple[int, object]]) -> list[tuple[int, int]]:
     return [(to, m.round) for to, m in sent if isinstance(m, AppendEntries)]
 
 
-def test_reads_of_one_turn_share_a_round() -> None:
+def test_reads_of_one_iteration_share_a_round() -> None:
     """6.4: amortized over all reads that have gathered."""
     cluster = led()
     raft = cluster[1].raft
@@ -89,7 +89,7 @@ def test_a_later_round_confirms_earlier_reads() -> None:
 
 
 def test_the_round_travels_with_entries() -> None:
-    """A follower that gets entries in the same turn gets no heartbeat besides."""
+    """A follower that gets entries in the same iteration gets no heartbeat besides."""
     cluster = led()
     cluster[1].raft.read_index(1)
     cluster.post(1, "a")
@@ -172,7 +172,7 @@ def test_a_single_voter_answers_at_once() -> None:
     """6.4: it is its own majority."""
     cluster = led(1)
     cluster[1].raft.read_index(5)
-    cluster.turns()
+    cluster.iterate_all()
     assert cluster[1].reads == [Read(5, 1)]
 
 
@@ -187,12 +187,12 @@ def test_a_new_leader_waits_for_its_own_entry() -> None:
     cluster[2].time_out()
     cluster.crash(1)
     for _ in range(20):
-        cluster.turns()
+        cluster.iterate_all()
         if cluster[2].raft.role is Role.LEADER:
             break
         for node in (cluster[2], cluster[3]):
             cluster.persist(node)
-        cluster.turns()
+        cluster.iterate_all()
         for packet in cluster.network[:]:
             cluster.network.remove(packet)
             cluster.deliver(packet)
@@ -315,7 +315,7 @@ def test_a_paused_leader_serves_no_stale_read(ticked: bool) -> None:
     if ticked:
         cluster[1].elapse(2 * T)
     cluster[1].raft.read_index(1)
-    cluster.turns()
+    cluster.iterate_all()
     assert (cluster[1].raft.role, cluster[1].reads) == (Role.LEADER, [])
     cluster.heal()
     cluster[1].raft.read_index(2)

@@ -281,10 +281,10 @@ def test_reads_through_it_are_served() -> None:
     cluster.elect(1)
     cluster.put_back(3)
     cluster[1].elapse(100)
-    cluster.turns()
+    cluster.iterate_all()
     while cluster.network and cluster[3].raft.leader == 0:
         cluster.deliver(cluster.network.pop(0))
-    cluster.turns()
+    cluster.iterate_all()
     cluster[3].raft.read_index(5)
     cluster.settle()
     assert cluster[3].reads[0].index >= 1

@@ -22,7 +22,7 @@ def leader(*terms: int, size: int = 3, config: Config = CONFIG, learners: list[i
     node.time_out()
     for voter in range(2, size + 1):
         node.raft.step(VoteReply(voter, node.raft.term + 1, True, pre=True))
-    cluster.turns()
+    cluster.iterate_all()
     for voter in range(2, size + 1):
         if node.raft.role is not Role.LEADER:
             node.raft.step(VoteReply(voter, node.raft.term, True))
@@ -34,7 +34,7 @@ def leader(*terms: int, size: int = 3, config: Config = CONFIG, learners: list[i
 def acknowledge(cluster: Cluster, follower: int, match_index: int, round_: int = 0) -> None:
     raft = cluster[1].raft
     raft.step(AppendReply(follower, raft.term, True, match_index, round_))
-    cluster.turns()
+    cluster.iterate_all()
 
 
 def appends(cluster: Cluster, follower: int) -> list[tuple[int, int | None, int]]:
@@ -50,7 +50,7 @@ def test_a_leader_opens_its_term_with_a_noop() -> None:
     assert cluster[1].log.record(3) == NOOP
     assert cluster[1].log.term_at(3) == 3
     cluster = leader(1, 2)
-    cluster.turns()
+    cluster.iterate_all()
     batches = [m.batch for _, m in cluster.sent_by(1) if isinstance(m, AppendEntries) and m.batch]
     assert [(b.first_index, b.last_index, bytes(b.data)) for b in batches] == [(3, 3, NOOP)] * 2
 
@@ -70,7 +70,7 @@ def test_proposals_are_appended_and_sent_to_all_with_the_entry_before_them() -> 
     assert message is sent[1][1], "the same object, to be encoded once"
     assert (message.prev_index, message.prev_term, message.commit_index) == (1, 1, 1)
     assert message.batch is not None
-    assert bytes(message.batch.data) == post("a") + post("b") + post("c"), "one batch a turn"
+    assert bytes(message.batch.data) == post("a") + post("b") + post("c"), "one batch per iteration"
 
 
 def test_replication_does_not_wait_for_the_own_disk() -> None:
@@ -107,11 +107,11 @@ def test_replication_does_not_wait_for_the_own_disk() -> None:
 def test_an_entry_is_committed_once_a_majority_has_it(size: int, acks: list[int], committed: bool) -> None:
     """3.5: "committed" when the leader that created it has it on a majority of the servers."""
     cluster = leader(size=size)
-    cluster.turns()
+    cluster.iterate_all()
     for follower in range(2, size + 1):
         acknowledge(cluster, follower, 1)
     cluster.post(1, "a")
-    cluster.turns()
+    cluster.iterate_all()
     for follower in acks:
         acknowledge(cluster, follower, 2)
     assert cluster[1].raft.commit_index == (2 if committed else 1)
@@ -131,7 +131,7 @@ def test_the_commit_index_is_sent_at_once_and_once() -> None:
 
 
 def test_the_commit_index_travels_with_entries_if_there_are_any() -> None:
-    """At most one message a turn where one will do."""
+    """At most one message per iteration where one will do."""
     cluster = leader()
     for follower in (2, 3):
         acknowledge(cluster, follower, 1)
@@ -146,7 +146,7 @@ def test_the_commit_index_travels_with_entries_if_there_are_any() -> None:
 def test_earlier_terms_are_committed_with_the_first_own_entry(earlier: list[int]) -> None:
     """3.5: committing an entry commits all before it in the leader's log."""
     cluster = leader(*earlier)
-    cluster.turns()
+    cluster.iterate_all()
     acknowledge(cluster, 2, len(earlier) + 1)
     assert cluster[1].raft.commit_index == len(earlier) + 1
 
@@ -155,7 +155,7 @@ def test_earlier_terms_are_committed_with_the_first_own_entry(earlier: list[int]
 def test_only_entries_of_the_own_term_are_committed_by_counting(match_index: int, committed: int) -> None:
     """3.6.2, figure 3.7 (row 8): an entry of an earlier term may be on a majority and still be replaced."""
     cluster = leader(1, 2)
-    cluster.turns()
+    cluster.iterate_all()
     for follower in (2, 3):
         acknowledge(cluster, follower, match_index)
     assert cluster[1].raft.commit_index == committed
@@ -302,7 +302,7 @@ def test_a_silent_follower_gets_heartbeats_and_no_more() -> None:
     for i in range(50):
         cluster[1].elapse(CONFIG.heartbeat_interval_ms)
         _, last = cluster.post(1, "a")
-        cluster.turns()
+        cluster.iterate_all()
         acknowledge(cluster, 3, last, i)
     entries = [m for to, m in cluster.sent_by(1) if to == 2 and isinstance(m, AppendEntries) and m.batch]
     assert len(entries) == 3
@@ -390,7 +390,7 @@ def test_status_shows_each_followers_progress() -> None:
     cluster[1].elapse(7)
     acknowledge(cluster, 2, 1)
     cluster.post(1, "a")
-    cluster.turns()
+    cluster.iterate_all()
     status = cluster[1].raft.status()
     two, four = status.followers[2], status.followers[4]
     assert (two.match_index, two.next_index, two.state, two.inflight_messages) == (1, 3, "replicate", 1)
@@ -405,7 +405,7 @@ def test_an_answer_that_confirms_what_is_committed_may_wait() -> None:
     for follower in (2, 3):
         acknowledge(cluster, follower, 1)
     cluster.post(1, "a")
-    cluster.turns()
+    cluster.iterate_all()
     raft = cluster[1].raft
 
     def answer(follower: int, match_index: int, *, success: bool = True, term: int = raft.term) -> AppendReply:
@@ -419,7 +419,7 @@ def test_an_answer_that_confirms_what_is_committed_may_wait() -> None:
     assert not raft.may_wait(structs.replace(answer(3, 2), incarnation=9)), "it is another life"
     assert not raft.may_wait(structs.replace(answer(3, 2), recovering=True))
     raft.read_index(1)
-    cluster.turns()
+    cluster.iterate_all()
     assert not raft.may_wait(answer(3, 2)), "a read waits for answers"
 
 
@@ -429,10 +429,10 @@ def test_an_answer_that_makes_room_in_the_window_may_not_wait() -> None:
     for follower in (2, 3):
         acknowledge(cluster, follower, 1)
     cluster.post(1, "a")
-    cluster.turns()
+    cluster.iterate_all()
     acknowledge(cluster, 2, 2)
     raft = cluster[1].raft
     assert raft.may_wait(AppendReply(3, raft.term, True, 2, 0))
     cluster.post(1, "b")
-    cluster.turns()
+    cluster.iterate_all()
     assert not raft.may_wait(AppendReply(3, raft.term, True, 2, 0)), "what was posted since is still to be sent"

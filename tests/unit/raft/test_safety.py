@@ -1,6 +1,6 @@
 """Safety and recovery of three to five cores under random delivery, loss, duplication, slow disks, crashes and time.
 
-A small, fast relative of the simulator: it explores turns of single cores rather than hours of a cluster.
+A small, fast relative of the simulator: it explores iterations of single cores rather than hours of a cluster.
 """
 
 from __future__ import annotations

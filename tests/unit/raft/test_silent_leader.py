@@ -41,7 +41,7 @@ def ms_until_led(cluster: Cluster, among: Iterable[int], limit_ms: float, mute_a
         under_way, cluster.network = cluster.network, []
         for packet in under_way:
             cluster.deliver(packet)
-        cluster.turns()
+        cluster.iterate_all()
     return elapsed_ms
 
 
@@ -98,7 +98,7 @@ def test_two_that_ask_at_almost_the_same_moment_do_not_split_the_vote(seed: int)
     random.shuffle(waiting)
     waiting.pop().time_out()
     while not leaders(cluster, (1, 2)):
-        cluster.turns()
+        cluster.iterate_all()
         # The next of a link: messages do not overtake each other.
         links = sorted({packet[:2] for packet in cluster.network if packet[1] != 3})
         step = random.randrange(len(links) + len(waiting))

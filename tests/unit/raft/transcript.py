@@ -4,13 +4,13 @@
     > a command
     what came of it
 
-Commands (N is a node); what stands on one line, between semicolons, happens in one turn:
+Commands (N is a node); what stands on one line, between semicolons, happens in one iteration:
 
     cluster N N … [learners N …]     new nodes; `join N …` are members of nothing yet
     log N TERM TERM … [seen TERM]    start a node anew with one durable entry of each term, in this or the last term
     time-out N                       it hears nothing for its election timeout
     elapse MS [N …]                  so much time passes for these (else all) nodes
-    deliver [N→N …]                  until nothing is under way; or one turn's messages of these links
+    deliver [N→N …]                  until nothing is under way; or one iteration's messages of these links
     lose [N→N …]                     drop what is under way (on these links)
     cut N→N … / isolate N … / heal   links that lose everything from now on
     disk N slow|fast|writes          a slow disk writes only when told
@@ -80,7 +80,7 @@ class Teller:
                 do(*words)
             except (Refused, ValueError) as error:
                 self.out.append(f"{type(error).__name__}: {error}")
-        self.cluster.turns()
+        self.cluster.iterate_all()
         return self.out
 
     # Commands
@@ -114,7 +114,7 @@ class Teller:
                 self.cluster[node].elapse(float(ms))
 
     def do_deliver(self, *links: str) -> None:
-        self.cluster.turns()
+        self.cluster.iterate_all()
         if not links:
             self.cluster.settle()
         for packet in [p for p in self.cluster.network if p[:2] in set(_links(links))]:
@@ -122,7 +122,7 @@ class Teller:
             self.cluster.deliver(packet)
 
     def do_lose(self, *links: str) -> None:
-        self.cluster.turns()
+        self.cluster.iterate_all()
         for packet in [p for p in self.cluster.network if not links or p[:2] in set(_links(links))]:
             self.cluster.network.remove(packet)
             self.out.append(f"{_packet(packet)}  lost")
@@ -141,7 +141,7 @@ class Teller:
             self.cluster.held.add(int(node))
         elif what == "fast":
             self.cluster.held.discard(int(node))
-        self.cluster.turns()
+        self.cluster.iterate_all()
         it = self.cluster[int(node)]
         if what == "begins":
             self.begun = it.persist

@@ -37,7 +37,7 @@ class FileService:
     def __init__(
         self, config: Config, data_dir: str, raft: Raft, driver: Driver, members: Members, wake: Callable[[], None]
     ) -> None:
-        """`wake()` asks for a turn of the driver."""
+        """`wake()` asks for an iteration of the driver."""
         self._config = config
         self._raft = raft
         self._driver = driver

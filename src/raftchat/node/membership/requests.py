@@ -1,8 +1,8 @@
 """Carries membership change requests from a worker to the leader's log, and their results back.
 
-`Driver` calls it each turn. Like a post, a request waits a limited time for a leader. It also waits briefly for the
-previous change, which may be an automatic promotion. If the answer is lost, the result is `outcome_unknown`. A leader
-that must leave the voters transfers leadership first, and its successor gets the request.
+`Driver` calls it each iteration. Like a post, a request waits a limited time for a leader. It also waits briefly for
+the previous change, which may be an automatic promotion. If the answer is lost, the result is `outcome_unknown`. A
+leader that must leave the voters transfers leadership first, and its successor gets the request.
 
 `rules.py` maps requests to steps. `raft/membership_change.py` decides which steps are safe.
 """
@@ -53,7 +53,7 @@ class _Request:
     context: int
     change: Change
     wait_until_ms: float = 0.0
-    """Deadline for finding a leader. Both deadlines count from the next turn, since the last may be hours ago."""
+    """Deadline for finding a leader. Both deadlines count from the next iteration, since the last may be hours ago."""
     decide_until_ms: float = 0.0
     not_before_ms: float = 0.0
     sent_to: int = 0
@@ -103,7 +103,7 @@ class MembershipRequests:
         self._transport = transport
         self._request = request
         self._arrived: list[_Request] = []
-        """Since the last turn."""
+        """Since the last iteration."""
         self._pending: dict[int, _Request] = {}
         """By request number, oldest first."""
         self._forwarded: list[tuple[int, int, Change]] = []
@@ -132,9 +132,9 @@ class MembershipRequests:
         """The connection to or from this peer is gone: requests or their answers may have been on it."""
         self._broken.append(peer)
 
-    # Turn by turn
+    # In each iteration
 
-    def turn(self, now_ms: float, wall_ms: int) -> None:
+    def iterate(self, now_ms: float, wall_ms: int) -> None:
         """Forward or append pending requests. Called before `Raft.ready`."""
         self._now_ms = now_ms
         if self._own_url and self._raft.is_ready:
@@ -180,7 +180,7 @@ class MembershipRequests:
 
     @property
     def deadline_ms(self) -> float:
-        """When the next turn is due, on the clock of `turn`; inf if only input requires one."""
+        """When the next iteration is due, on the clock of `iterate`; inf if only input requires one."""
         deadline_ms = inf
         if not (self._pending or self._appended or self._transfers):
             return deadline_ms
@@ -306,7 +306,7 @@ class MembershipRequests:
         try:
             index = self._raft.propose_membership(after, wall_ms)
         except ChangeRefused:
-            return  # A later turn retries.
+            return  # A later iteration retries.
         except OSError as error:
             if error.errno not in DISK_FULL or self._log.failed:
                 raise

@@ -100,7 +100,7 @@ class Pages(Feature):
     def render(self, request: PageRequest, session: Session | None) -> tuple[bytes, bytes]:
         """The page as JSON, and its Link header (may be empty). Raises the log's read errors: see `unreadable`.
 
-        The session's access to the room is checked now, not when the request arrived. This runs in one turn of the
+        The session's access to the room is checked now, not when the request arrived. This runs in one iteration of the
         event loop, so neither the state nor the view of the log changes. The selected messages can therefore be
         rendered, whatever is removed meanwhile.
         """

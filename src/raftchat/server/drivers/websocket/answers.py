@@ -46,7 +46,7 @@ class SocketAnswers:
         heappush(self._held, (posted.id, frame))
         self.held_bytes += len(frame)
         if not self._scheduled:
-            # Deferred, because the messages of this slice are published later in the same loop turn.
+            # Deferred, because the messages of this slice are published later in the same loop iteration.
             self._scheduled = True
             self._loop.call_soon(self._send)
 

@@ -93,7 +93,7 @@ class SocketProtocol(WebSocketsSansIOProtocol):
         super().handle_connect(event)
         if not self.close_sent:
             self._bound_unsent()
-            # The application's task, made just now, runs in a later turn.
+            # The application's task, made just now, runs in a later iteration.
             extensions: dict[str, Any] = self.scope["extensions"]
             extensions[EXTENSION] = self
 

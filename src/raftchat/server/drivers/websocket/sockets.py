@@ -11,7 +11,7 @@ from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.websocket.audience import Audience
 from raftchat.server.drivers.websocket.socket_login import SocketLogins
 
-_RESUMES_PER_TURN = 32
+_RESUMES_PER_ITERATION = 32
 
 
 class OpenSockets(Feature):
@@ -24,8 +24,8 @@ class OpenSockets(Feature):
         self.reactions = ReactionFrames(
             services.replica, services.visibility, self.audience.sockets_of, services.focuses.gets
         )
-        self.resumes = asyncio.Semaphore(_RESUMES_PER_TURN)
-        """Limits the sockets that read history in one turn of the event loop."""
+        self.resumes = asyncio.Semaphore(_RESUMES_PER_ITERATION)
+        """Limits the sockets that read history in one iteration of the event loop."""
 
     def tick(self) -> None:
         self.logins.sweep()

@@ -37,7 +37,7 @@ def test_a_raft_process_that_does_not_read_costs_bounded_memory_and_posts_are_re
         outcomes: list[Outcome] = []
         most = proposed = 0
         while Failure.OVERLOADED not in outcomes[-1:] or len(link.pending):
-            # A turn's posts, and then time enough for them to be given up.
+            # An iteration's posts, and then time enough for them to be given up.
             for _ in range(4):
                 link.propose(RECORD, outcomes.append)
                 proposed += 1
@@ -99,7 +99,7 @@ def batches(theirs: socket.socket) -> list[tuple[int, int]]:
     return [(batch, len(records)) for batch, records in proposed]
 
 
-async def turns() -> None:
+async def run_loop() -> None:
     """What is ready is done, and no time passes to speak of."""
     for _ in range(5):
         await asyncio.sleep(0)
@@ -126,22 +126,22 @@ def test_posts_gather_while_as_many_are_under_way_and_leave_with_those_that_foll
                 link.propose(b"r", outcomes.append)
 
         post(4)
-        await turns()
+        await run_loop()
         assert batches(theirs) == [(1, 4)], "nothing was under way"
         post(3)
-        await turns()
+        await run_loop()
         assert batches(theirs) == []
         post(1)
-        await turns()
+        await run_loop()
         assert batches(theirs) == [(2, 4)], "as many as were under way"
         post(5)
-        await turns()
+        await run_loop()
         assert batches(theirs) == []
         commit(theirs, 1, 1, 4)
         await until(lambda: outcomes)
         assert outcomes == [Posted(index, outcomes[0].posted_at) for index in range(1, 5)]  # type: ignore[union-attr]
         post(2)
-        await turns()
+        await run_loop()
         assert batches(theirs) == [(3, 7)], "more than were still under way"
 
     # So long that no test waits for it.
@@ -151,7 +151,7 @@ def test_posts_gather_while_as_many_are_under_way_and_leave_with_those_that_foll
 async def lone_posts(link: RaftLink, theirs: socket.socket) -> None:
     for number in range(1, 17):
         link.propose(b"r", lambda _: None)
-        await turns()
+        await run_loop()
         assert batches(theirs) == [(number, 1)]
         commit(theirs, number, number, number)
         await until(lambda: not link.pending)
@@ -163,7 +163,7 @@ def test_after_lone_posts_the_next_leaves_at_once_and_the_rest_of_a_burst_is_bat
         for _ in range(5):
             link.propose(b"r", lambda _: None)
         assert link.pending.posts == 1
-        await turns()
+        await run_loop()
         assert batches(theirs) == [(17, 1), (18, 4)]
 
     play(scenario, Config())
@@ -177,7 +177,7 @@ def test_after_lone_posts_catching_up_starts_a_round_at_once_which_no_later_post
         link.catch_up(first.append)
         assert link.rounds == 1
         link.catch_up(second.append)
-        await turns()
+        await run_loop()
         theirs.send(frames.encode_read_at(1, 7))
         await until(lambda: first)
         assert (first, second, link.rounds) == ([7], [], 2)
@@ -191,7 +191,7 @@ def test_a_post_does_not_wait_for_read_marks_that_the_node_holds() -> None:
         for _ in range(3):
             link.propose_alone(_log.pack(KIND_MARKS, b"", b"[]"), outcomes.append)
         link.propose(b"r", outcomes.append)
-        await turns()
+        await run_loop()
         assert len(batches(theirs)) == 4
         link.pending.abandon()
         assert (len(outcomes), link._in_flight()) == (4, 0)
@@ -205,12 +205,12 @@ def test_what_is_no_post_leaves_at_once_and_alone() -> None:
     async def scenario(link: RaftLink, theirs: socket.socket) -> None:
         outcomes: list[Outcome] = []
         link.propose(b"r", outcomes.append)
-        await turns()
+        await run_loop()
         assert batches(theirs) == [(1, 1)]
         link.propose(b"r", outcomes.append)
         link.propose_alone(b"r", outcomes.append)
         link.propose(b"r", outcomes.append)
-        await turns()
+        await run_loop()
         assert batches(theirs)[0] == (2, 1)
 
     play(scenario, CONFIG)
@@ -225,16 +225,16 @@ def test_of_many_that_were_answered_the_next_posts_are_waited_for() -> None:
                 link.propose(b"r", outcomes.append)
 
         post(10)
-        await turns()
+        await run_loop()
         assert batches(theirs) == [(1, 10)]
         post(2)
         commit(theirs, 1, 1, 10)
         await until(lambda: outcomes)
         post(7)
-        await turns()
+        await run_loop()
         assert batches(theirs) == [], "ten were answered, nine wait"
         post(1)
-        await turns()
+        await run_loop()
         assert batches(theirs) == [(2, 10)]
 
     play(scenario, Config(post_gather_max_ms=100_000, post_return_max_ms=100_000))
@@ -245,7 +245,7 @@ def test_those_who_do_not_come_back_are_not_waited_for_long() -> None:
         outcomes: list[Outcome] = []
         for _ in range(10):
             link.propose(b"r", outcomes.append)
-        await turns()
+        await run_loop()
         assert batches(theirs) == [(1, 10)]
         commit(theirs, 1, 1, 10)
         await until(lambda: outcomes)
@@ -262,10 +262,10 @@ def test_a_post_that_finds_no_company_leaves_all_the_same() -> None:
         outcomes: list[Outcome] = []
         for _ in range(4):
             link.propose(b"r", outcomes.append)
-        await turns()
+        await run_loop()
         assert batches(theirs) == [(1, 4)]
         link.propose(b"r", outcomes.append)
-        await turns()
+        await run_loop()
         assert batches(theirs) == []
         arrived: list[tuple[int, int]] = []
         await until(lambda: arrived.extend(batches(theirs)) or arrived)  # type: ignore[func-returns-value]
@@ -279,7 +279,7 @@ def test_posts_that_gather_count_as_waiting_for_the_quorum_and_end_with_the_conn
         outcomes: list[Outcome] = []
         for _ in range(5):
             link.propose(RECORD, outcomes.append)
-        await turns()
+        await run_loop()
         link.pending.propose(100, [outcomes.append], CONFIG.uncommitted_max_bytes - link.pending.size_bytes, 1e9)
         link.propose(RECORD, outcomes.append)
         link.propose(RECORD, outcomes.append)
@@ -306,7 +306,7 @@ async def ten_reads(link: RaftLink, theirs: socket.socket) -> list[int]:
     answered: list[int] = []
     for _ in range(10):
         link.read(answered.append)
-    await turns()
+    await run_loop()
     assert reads(theirs) == [1]
     return answered
 
@@ -320,10 +320,10 @@ def test_of_many_reads_that_were_answered_the_next_are_waited_for() -> None:
         assert answered == [7] * 10
         for _ in range(9):
             link.read(answered.append)
-        await turns()
+        await run_loop()
         assert reads(theirs) == [], "ten were answered, one came meanwhile, ten wait"
         link.read(answered.append)
-        await turns()
+        await run_loop()
         assert reads(theirs) == [2]
 
     play(scenario, Config(read_return_max_ms=100_000))
@@ -346,28 +346,28 @@ def test_a_read_is_answered_behind_the_commit_that_it_came_with() -> None:
     """The index is what is to be applied first: then nobody need wait for it."""
     told: list[tuple[str, int]] = []
     listener = DEAF._replace(
-        commit=lambda index: told.append(("committed", index)), turn=lambda: told.append(("turn", 0))
+        commit=lambda index: told.append(("committed", index)), iterate=lambda: told.append(("iteration", 0))
     )
 
     async def scenario(link: RaftLink, theirs: socket.socket) -> None:
         link.read(lambda index: told.append(("read", index)))
-        await turns()
+        await run_loop()
         assert reads(theirs) == [1]
         theirs.send(frames.encode_read_at(1, 7) + frames.encode_commit(7))
         await until(lambda: told)
-        assert told == [("committed", 7), ("turn", 0), ("read", 7)]
+        assert told == [("committed", 7), ("iteration", 0), ("read", 7)]
 
     play(scenario, Config(), listener)
 
 
 def test_whoever_waits_is_told_when_the_raft_process_goes_whatever_they_asked_for() -> None:
-    """What left is not known; what had not left, for want of company or of a turn, was not posted."""
+    """What left is not known; what had not left, for want of company or of an iteration, was not posted."""
 
     async def scenario(link: RaftLink, theirs: socket.socket) -> None:
         ended: dict[str, Outcome | int] = {}
         for name in ("one", "two", "gathers"):
             link.propose(b"r", partial(ended.__setitem__, name))
-            await turns()
+            await run_loop()
         link.propose(b"r", partial(ended.__setitem__, "keyed"), b"o" * 16)
         link.catch_up(partial(ended.__setitem__, "catches up"))
         link.read(partial(ended.__setitem__, "read"))

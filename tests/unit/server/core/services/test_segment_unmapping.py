@@ -1,4 +1,5 @@
-"""Segments replaced by compaction are unmapped one a turn, because each unmap can take as long as a post may wait."""
+"""Segments replaced by compaction are unmapped one per iteration, because each unmap can take as long as a post may
+wait."""
 
 from __future__ import annotations
 
@@ -16,25 +17,25 @@ SEGMENTS = 8
 
 
 class Mapped:
-    """Notes in which turn of the loop it goes."""
+    """Notes in which iteration of the loop it goes."""
 
-    def __init__(self, went: list[int], turns: list[int]) -> None:
-        self._went, self._turns = went, turns
+    def __init__(self, went: list[int], iterations: list[int]) -> None:
+        self._went, self._iterations = went, iterations
 
     def __del__(self) -> None:
-        self._went.append(self._turns[0])
+        self._went.append(self._iterations[0])
 
 
-def test_replaced_segments_are_unmapped_one_a_turn() -> None:
+def test_replaced_segments_are_unmapped_one_per_iteration() -> None:
     went: list[int] = []
-    turns = [0]
+    iterations = [0]
 
     class Reader:
         def add_segment(self, sequence: int, base_index: int, revision: int = 0) -> list[object]:
-            return [Mapped(went, turns) for _ in range(SEGMENTS)]
+            return [Mapped(went, iterations) for _ in range(SEGMENTS)]
 
         def drop_prefix(self, first_index: int) -> list[object]:
-            return [Mapped(went, turns) for _ in range(SEGMENTS)]
+            return [Mapped(went, iterations) for _ in range(SEGMENTS)]
 
     async def run(what: str, *values: int) -> list[int]:
         loop = asyncio.get_running_loop()
@@ -51,11 +52,11 @@ def test_replaced_segments_are_unmapped_one_a_turn() -> None:
         getattr(copy, what)(*values)
         deadline = time.monotonic() + 10
         while len(went) < SEGMENTS and time.monotonic() < deadline:
-            turns[0] += 1
+            iterations[0] += 1
             await asyncio.sleep(0)
         return went
 
     for call in (("add_segment", 1, 1, 1), ("drop_prefix", 100)):
         seen = asyncio.run(run(*cast("Any", call)))
         assert len(seen) == SEGMENTS, "all go in the end"
-        assert len(set(seen)) == SEGMENTS, f"several went in one turn: {seen}"
+        assert len(set(seen)) == SEGMENTS, f"several went in one iteration: {seen}"

@@ -69,7 +69,7 @@ class SliceLoop:
         """Entries up to `index` are committed. They are applied by `advance`."""
 
     def advance(self) -> None:
-        """Apply the next slice. The rest follows in later loop turns, so that a long replay does not block the loop."""
+        """Apply the next slice. The rest follows in later loop iterations, so a long replay does not block them."""
 
     def _decide(self, applied: Slice | None) -> None:
         """Answer the proposals that the applied entries decide."""

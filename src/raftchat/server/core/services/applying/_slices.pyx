@@ -116,14 +116,14 @@ cdef class SliceLoop:
         self.advance()
 
     cdef int64_t _slice_size(self) except -1:
-        """The maximum number of entries to apply in one loop turn."""
+        """The maximum number of entries to apply in one loop iteration."""
         if not self.replayed:
             return _SLICE_MAX           # Nothing is served during replay, and large slices are faster overall.
         # A slice becomes one write per socket, which must fit into the socket's queue.
         return SLICE_MIN if self._hub.watched else self._slice
 
     cdef _apply(self, int64_t first, int64_t last):
-        """Apply one turn's entries, and adjust their number so that a turn takes at most about `SLICE_TIME_MAX_S`."""
+        """Apply one iteration's entries, and adjust their number so that an iteration takes at most about `SLICE_TIME_MAX_S`."""
         cdef double began_s = self._clock_s()
         cdef int64_t applied = first - 1
         while applied < last:

@@ -22,7 +22,7 @@ class PostLink:
     _write_paused: bool
     """The Raft process is not reading. Timed-out proposals are no longer pending, but still fill the buffer."""
     _flushing: bool
-    """Whether a flush of the queued proposals and reads is scheduled for the end of this loop turn."""
+    """Whether a flush of the queued proposals and reads is scheduled for the end of this loop iteration."""
     _is_quiet: bool
     """Whether the next proposal is sent at once, because nothing is in flight and the last proposals came alone."""
     _answered: tuple[int, int] | None
@@ -44,7 +44,7 @@ class PostLink:
         loop: asyncio.AbstractEventLoop,
         pending: PendingPosts,
         commit: Callable[[int], None],
-        turn: Callable[[], None],
+        iterate: Callable[[], None],
     ) -> None: ...
     def propose(self, record: bytes, resolve: Resolve, other: bytes = b"") -> None:
         """Propose an unstamped record. `resolve` is called exactly once, at the latest on timeout.

@@ -67,18 +67,18 @@ cdef class PostLink:
     cdef public Py_ssize_t _carried
     cdef readonly uint64_t _batch
     cdef readonly dict _keyed_batches, _retries
-    cdef object _time, _commit, _turn, _reader
+    cdef object _time, _commit, _iterate, _reader
     cdef Py_ssize_t _uncommitted_max_bytes
     cdef Py_ssize_t _partial_bytes      # of an incomplete frame, which the reader holds
     cdef Py_ssize_t _marks              # pending proposals of read marks
     cdef uint64_t _lone_in_a_row
     cdef double _timeout_ms
 
-    def __init__(self, config, loop, PendingPosts pending not None, commit, turn):
+    def __init__(self, config, loop, PendingPosts pending not None, commit, iterate):
         self.pending = pending
         self.outbox = Outbox()
         self._keyed_batches, self._retries = {}, {}
-        self._time, self._commit, self._turn = loop.time, commit, turn
+        self._time, self._commit, self._iterate = loop.time, commit, iterate
         self._reader = frames.FrameReader(config.ipc_frame_max_bytes)
         self._uncommitted_max_bytes = config.uncommitted_max_bytes
         self._timeout_ms = config.request_timeout_ms
@@ -91,7 +91,7 @@ cdef class PostLink:
             return
         self.outbox.add(record, resolve, other)
         self._flush_soon()
-        # For the rest of this loop turn, the fast path may add posts to the outbox directly.
+        # For the rest of this loop iteration, the fast path may add posts to the outbox directly.
         self.outbox.open_bytes = self._uncommitted_max_bytes - self.pending.size_bytes
 
     @property
@@ -156,9 +156,9 @@ cdef class PostLink:
         except frames.BadFrame as error:
             self._on_bad_frame(error)
             return
-        self._turn()
+        self._iterate()
         if self._answered is not None:
-            # Answer after the listener's turn, which may have applied the entries that these reads need.
+            # Answer after the listener's iteration, which may have applied the entries that these reads need.
             self._answer_reads()
         cdef Py_ssize_t decided = in_flight - self._in_flight()
         if decided == in_flight == 1 and not self.outbox.records and not self._catching_up:

@@ -1,9 +1,9 @@
 """Decides when waiting posts go to the Raft process as one batch, and waiting reads as one round.
 
-A batch of any size costs every node several loop turns and a flush, far more than a post costs. So new posts are held
-until as many wait as are in flight, but only for a few milliseconds. The senders of a large batch that was just decided
-mostly post again at once. They briefly still count as in flight, so that the next batch does not leave half full. A
-single post leaves at once, and so does the second.
+A batch of any size costs every node several loop iterations and a flush, far more than a post costs. So new posts are
+held until as many wait as are in flight, but only for a few milliseconds. The senders of a large batch that was just
+decided mostly post again at once. They briefly still count as in flight, so that the next batch does not leave half
+full. A single post leaves at once, and so does the second.
 """
 
 from __future__ import annotations

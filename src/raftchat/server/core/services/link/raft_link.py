@@ -62,7 +62,7 @@ class Listener(NamedTuple):
     commit: Callable[[int], None]
     leader: Callable[[Leader], None]
     signal: Callable[[bytes], None]
-    turn: Callable[[], None]
+    iterate: Callable[[], None]
     """Called once after all frames that arrived together."""
     lost: Callable[[Exception | None], None]
     """The connection has ended."""
@@ -75,7 +75,7 @@ class RaftLink(PostLink, asyncio.Protocol):
     def __init__(
         self, config: Config, loop: asyncio.AbstractEventLoop, pending: PendingPosts, listener: Listener
     ) -> None:
-        super().__init__(config, loop, pending, listener.commit, listener.turn)
+        super().__init__(config, loop, pending, listener.commit, listener.iterate)
         self.leader = Leader(0, 0, False)
         self._listener = listener
         self.node_id: int | None = None
@@ -149,7 +149,7 @@ class RaftLink(PostLink, asyncio.Protocol):
         deadline_ms = self._deadline_ms()
         self.read_rounds.join(deadline_ms, resolve)
         self._flush_soon()
-        # For the rest of this loop turn, the fast path may add reads directly.
+        # For the rest of this loop iteration, the fast path may add reads directly.
         self.waiting.deadline_ms = deadline_ms
 
     def read_index(self, *, to_post: bool = False) -> asyncio.Future[int]:

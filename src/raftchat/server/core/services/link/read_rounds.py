@@ -47,7 +47,7 @@ class ReadRounds:
         return len(self._in_flight) + len(self.waiting.reads)
 
     def join(self, deadline_ms: float, resolve: Resolve) -> None:
-        """Wait for a round that has not begun yet; `begin` must be called at the end of the turn."""
+        """Wait for a round that has not begun yet; `begin` must be called at the end of the iteration."""
         self.waiting.reads.append((deadline_ms, resolve))
 
     def begin(self) -> None:

@@ -36,7 +36,7 @@ HANDOVER_S = 0.3
 """A new holder waits this long for the last report of the one before, so that less is repeated."""
 LEADER_CHECK_S = 5.0
 _STEP = 50
-"""Events that are rendered in one turn of the event loop."""
+"""Events that are rendered in one iteration of the event loop."""
 _ENVELOPE = re.compile(r"([0-9]{1,20})-([0-9]{1,25})-[0-9]{1,5}")
 """The holder that sent it, the event's number, and the attempt."""
 

@@ -1,4 +1,4 @@
-"""Each condition of a short turn: an input that it would take is declined when one thing is unusual.
+"""Each condition of a short iteration: an input that it would take is declined when one thing is unusual.
 
 `tests/sweeps/differential/replication.py` checks the results of those that are taken.
 """
@@ -25,7 +25,7 @@ URLS = {n: f"http://n{n}" for n in (1, 2, 3)}
 
 @pytest.fixture
 def leader(tmp_path):
-    node = Node(tmp_path, 3, config=SMALL, on_short_turn=lambda *_: None)
+    node = Node(tmp_path, 3, config=SMALL, on_short_iteration=lambda *_: None)
     lead_with_two_followers(node)
     return node
 
@@ -33,7 +33,7 @@ def leader(tmp_path):
 @pytest.fixture
 def follower(tmp_path):
     """Has two entries of term 1, and node 2, which leads term 2, has confirmed the first."""
-    node = Node(tmp_path, 3, on_short_turn=lambda *_: None)
+    node = Node(tmp_path, 3, on_short_iteration=lambda *_: None)
     node.log.append(post() * 2, 1, 0)
     node.driver.receive(2, AppendEntries(2, 2, 1, 1, 1))
     node.settle()
@@ -60,13 +60,13 @@ def assert_declined(take, node, *arguments, **keywords):
 
 
 def test_a_post_is_committed_without_a_whole_turn_once_a_majority_has_flushed(leader):
-    turns = leader.driver.turns
+    iterations = leader.driver.iterations
     assert propose(leader)
     assert step(leader, AppendReply(2, 1, True, 2))
     assert leader.raft.commit_index == 1
     assert not leader.write(leader.now_ms)
     assert leader.told[1:] == [("commit", 2)]
-    assert leader.driver.turns == turns
+    assert leader.driver.iterations == iterations
 
 
 def test_a_learner_counts_for_no_commit(leader):

@@ -1,4 +1,4 @@
-"""Schedules the driver's turns: one for all input that arrived together, and one at each deadline."""
+"""Schedules the driver's iterations: one for all input that arrived together, and one at each deadline."""
 
 from __future__ import annotations
 
@@ -7,34 +7,34 @@ import math
 from collections.abc import Callable
 
 
-class TurnScheduler:
+class IterationScheduler:
     def __init__(
         self,
         loop: asyncio.AbstractEventLoop,
         now_ms: Callable[[], float],
-        on_turn: Callable[[float], None],
+        on_iteration: Callable[[float], None],
         deadline_ms: Callable[[], float],
     ) -> None:
-        """`on_turn(now_ms)` is called in the loop. `deadline_ms()`: when the next one is due; asked after each."""
+        """`on_iteration(now_ms)` is called in the loop. `deadline_ms()`: when the next one is due; asked after each."""
         self._loop = loop
         self._now_ms = now_ms
-        self._on_turn = on_turn
+        self._on_iteration = on_iteration
         self._deadline_ms = deadline_ms
         self._scheduled = False
         self._timer: asyncio.TimerHandle | None = None
         self.timer_due_ms = math.inf
 
     def wake(self) -> None:
-        """Schedule a turn for when all input of this loop iteration has been read."""
+        """Schedule an iteration for when all input that the event loop has found is read."""
         if not self._scheduled:
             self._scheduled = True
-            self._loop.call_soon(self.turn)
+            self._loop.call_soon(self.iterate)
 
-    def turn(self) -> None:
-        """Run a turn immediately."""
+    def iterate(self) -> None:
+        """Run an iteration immediately."""
         self._scheduled = False
         now_ms = self._now_ms()
-        self._on_turn(now_ms)
+        self._on_iteration(now_ms)
         self.arm(now_ms, self._deadline_ms())
 
     def arm(self, now_ms: float, deadline_ms: float) -> None:

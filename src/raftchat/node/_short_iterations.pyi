@@ -11,12 +11,12 @@ from raftchat.node.spare_voters import SpareVoters
 from raftchat.peers.codec import AnyMessage
 from raftchat.raft import Persisted, Raft
 
-class ShortTurns:
+class ShortIterations:
     count: int
     batches: int
     syncs: int
     deadline_ms: float
-    """When a whole turn must send the queued ACCEPTED frames to the workers, unless a commit sends them first."""
+    """When a whole iteration must send the queued ACCEPTED frames to the workers, unless a commit sends them first."""
 
     def __init__(
         self,
@@ -34,17 +34,18 @@ class ShortTurns:
         usable_bytes: int,
         on_end: Callable[[float, float, bool], None] | None,
     ) -> None:
-        """`on_end(now_ms, deadline_ms, has_committed)` is called after each short turn, and must schedule a whole turn
-        by that deadline. If `on_end` is None, every input is declined. `usable_bytes`: see `FullDisk`."""
+        """`on_end(now_ms, deadline_ms, has_committed)` is called after each short iteration, and must schedule a
+        whole iteration by that deadline. If `on_end` is None, every input is declined. `usable_bytes`: see `FullDisk`.
+        """
 
     def allow(self, until_ms: float, wall_offset_ms: float, leads: bool, other_batches: int) -> None:
-        """Allow short turns until `until_ms`. Call this at the end of each whole turn.
+        """Allow short iterations until `until_ms`. Call this at the end of each whole iteration.
 
-        `other_batches`: the number of batches that whole turns have appended so far.
+        `other_batches`: the number of batches that whole iterations have appended so far.
         """
 
     def suspend(self) -> None:
-        """Decline everything until the next whole turn, so that no input overtakes one that is queued."""
+        """Decline everything until the next whole iteration, so that no input overtakes one that is queued."""
 
     def propose(
         self,

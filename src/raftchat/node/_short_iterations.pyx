@@ -1,6 +1,6 @@
 """Handles a batch, its flush and its acknowledgement on arrival, while no other part of the driver has work.
 
-A short turn has the result of a whole one with that single input. An input that is declined needs a whole turn.
+A short iteration has the result of a whole one with that single input. An input that is declined needs a whole iteration.
 """
 
 cimport cython
@@ -9,12 +9,12 @@ from libc.math cimport INFINITY, fabs
 from raftchat.ipc.frames import Accepted
 from raftchat.raft.messages import AppendEntries, AppendReply, Persisted
 
-# If the wall clock has drifted more than this from the monotonic clock, `LogClock` must check it in a whole turn.
+# If the wall clock has drifted more than this from the monotonic clock, `LogClock` must check it in a whole iteration.
 cdef double CLOCKS_AGREE_MS = 10
 
 
 @cython.final
-cdef class ShortTurns:
+cdef class ShortIterations:
     cdef readonly size_t count, batches, syncs
     cdef readonly double deadline_ms
     cdef object raft, log, disk, network, clients, notices, spare, group, keys, check_unstamped, on_end
@@ -51,7 +51,7 @@ cdef class ShortTurns:
     def propose(self, client, batch, records, others, now_ms, wall_ms, last_index=None):
         if last_index is not None and last_index != self.log.last_index:
             return False
-        # Batches that arrive during a flush gain more by sharing a turn.
+        # Batches that arrive during a flush gain more by sharing an iteration.
         if not (self.leads and self.is_allowed(now_ms, len(records))) or self.disk.busy:
             return False
         if fabs(<double>wall_ms - <double>now_ms - self.wall_offset_ms) > CLOCKS_AGREE_MS:
