@@ -71,6 +71,8 @@ def apply_runs(state: ChatState, last_index: int, runs: Sequence[Run]) -> None:
     """Apply the entries after those applied so far, up to `last_index`; no commands among them.
 
     Raises as `advance` does.
+
+    Cython twin: `chat/rooms/_posts.pyx::apply_plain_posts`.
     """
     assert last_index >= state.applied_index
     time_ms, posts = state.applied_time_ms, []

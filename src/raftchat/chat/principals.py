@@ -53,7 +53,10 @@ def of_guest(state: ChatState, *, may_use_any_name: bool) -> bytes:
 
 
 def in_meta(meta: bytes) -> int:
-    """Return the principal in a record's `meta`, or 0 if it has none. `log/scan.pyx` does the same."""
+    """Return the principal in a record's `meta`, or 0 if it has none.
+
+    Cython twin: `log/scan.pyx`.
+    """
     rest = meta[META_SIZE_BYTES:] if len(meta) >= META_SIZE_BYTES else meta
     return int.from_bytes(rest, "little") if len(rest) <= 8 else 0
 

@@ -74,7 +74,10 @@ def _user(name: str, size_max_bytes: int) -> None:
 
 
 def check_text(text: str, config: Config) -> None:
-    """Raises Refused: `message_empty`, `message_too_long`, `message_invalid_utf8`, `message_nul`."""
+    """Raises Refused: `message_empty`, `message_too_long`, `message_invalid_utf8`, `message_nul`.
+
+    Cython twin: `server/drivers/fast_path/_post_parser.pyx::write_text`.
+    """
     try:
         # ASCII text, the common case, can be measured without encoding it.
         size_bytes = len(text) if text.isascii() else len(text.encode())

@@ -47,6 +47,8 @@ After BEGIN the Raft process sends HELLO, each SEGMENT in sequence order, INDEXE
 LEADER. From then on it sends changes. A SEGMENT comes before the first COMMIT that needs it. A segment with a revision
 above 0 is compacted. It replaces all segments whose sequence is at most its own and whose base index is at least its
 own. Its INDEXED follows.
+
+Cython twin: `server/core/services/link/_post_link.pyx`.
 """
 
 from __future__ import annotations

@@ -1,5 +1,8 @@
 """Groups a range of entries by kind and key, and collects postings in the same pass. Does not know segments or
-rooms."""
+rooms.
+
+Python twin: `chat/principals.py::in_meta`.
+"""
 
 from cpython cimport array
 from cpython.bytes cimport PyBytes_FromStringAndSize

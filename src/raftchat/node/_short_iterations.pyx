@@ -1,6 +1,8 @@
 """Handles a batch, its flush and its acknowledgement on arrival, while no other part of the driver has work.
 
 A short iteration has the result of a whole one with that single input. An input that is declined needs a whole iteration.
+
+Python twins: `node/driver.py`, `node/proposals.py`.
 """
 
 cimport cython

@@ -7,6 +7,8 @@
 
 All I/O is behind the interfaces of `driver_interfaces.py`, and the clocks are arguments. So the simulator runs the same
 code as production.
+
+Cython twin: `node/_short_iterations.pyx`.
 """
 
 from __future__ import annotations

@@ -2,6 +2,8 @@
 
 The leader appends them, and a follower forwards them. Without a leader they wait, limited in time and size. An answer
 is not an acknowledgement: it only names the entries whose commit the worker must wait for.
+
+Cython twin: `node/_short_iterations.pyx`.
 """
 
 from __future__ import annotations

@@ -1,6 +1,8 @@
 """Encodes and decodes the two messages that each batch needs: an ordinary AppendEntries and a successful AppendReply.
 
 All other messages and all invalid frames are left to `codec.py`. `tests/sweeps/differential/frames.py` compares both codecs.
+
+Python twin: `peers/codec.py`.
 """
 
 from cpython.buffer cimport PyBUF_READ

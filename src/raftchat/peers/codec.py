@@ -12,6 +12,8 @@ term is at most the message's, and below it in a RequestVote. Times are before t
 membership has a voter, ids from 1, and URLs that can be dialled.
 
 Does not know sockets, nor what a message means.
+
+Cython twin: `peers/_fast_codec.pyx`.
 """
 
 from __future__ import annotations

@@ -1,7 +1,8 @@
 """Replication in the steady state: a settled leader, one membership, and logs that match.
 
-This repeats the usual case of `append.py`, `replication.py` and `durability.py`, on the same `State`. An input is either
-handled exactly as they would, or declined without any change. `tests/sweeps/differential/replication.py` compares the two.
+This repeats the usual case of `append.py`, `replication.py` and `durability.py`, on the same `State`. An input is
+either handled exactly as they would, or declined without any change. Each method names its twins: change both.
+`tests/sweeps/differential/replication.py` compares the two.
 """
 
 cimport cython
@@ -61,6 +62,7 @@ cdef class SteadyState:
         return True
 
     def propose(self, now_ms, records, time_ms):
+        """Python twin: `raft/core.py::propose`."""
         cdef int64_t size_bytes = len(records), uncommitted_bytes
         lead = self.lead
         if lead is None or self.needs_iteration(now_ms):
@@ -78,6 +80,7 @@ cdef class SteadyState:
         return appended
 
     def step(self, now_ms, m):
+        """Python twin: `raft/dispatch.py::_check_term`."""
         if self.needs_iteration(now_ms):
             return False
         if type(m) is Persisted:
@@ -89,6 +92,7 @@ cdef class SteadyState:
         return type(m) is AppendReply and self.receive_reply(now_ms, m)
 
     def ready(self, waiting):
+        """Python twin: `raft/core.py::ready`."""
         s = self.s
         self.commit_index = s.commit_index
         self.needs_flush = s.durable_index != self.log.last_index
@@ -105,12 +109,14 @@ cdef class SteadyState:
         return not <double>self.s.now_ms <= now_ms < min(self.until_ms, self.hint_due_ms())
 
     cdef double hint_due_ms(self) except? -1:
+        """Python twin: `raft/durability.py::commit_hint_due_ms`."""
         s = self.s
         if self.hint < self.durable_hint or self.hint < min(<int64_t>s.commit_index, <int64_t>s.durable_index):
             return <double>s.appended_ms + self.hint_idle_ms
         return INFINITY
 
     cdef bint receive_persisted(self, now_ms, m) except -1:
+        """Python twin: `raft/durability.py::receive_persisted`."""
         s, hard_state = self.s, m.hard_state
         if m.generation != self.generation or not (hard_state is None or hard_state is self.durable_hard):
             return False
@@ -124,6 +130,7 @@ cdef class SteadyState:
     # The leader
 
     cdef bint receive_reply(self, now_ms, m) except -1:
+        """Python twins: `raft/replication.py::receive_append_reply`, `raft/progress.py::acknowledged`."""
         cdef int64_t match_index = m.match_index
         p = self.progress.get(m.sender)
         if p is None or p.flow is not REPLICATE or match_index >= <int64_t>p.next_index:
@@ -145,6 +152,9 @@ cdef class SteadyState:
         """Commit the entries that a majority has flushed.
 
         Counting replicas is safe (3.6.2), because `begin` has checked that the term's first entry is committed.
+
+        Python twins: `raft/replication.py::advance_commit`, `raft/replication.py::durable_on_majority`,
+        `raft/quorum.py::reached_by_majority`.
         """
         cdef list durable = [p.match_index for p in self.voters]
         durable.append(self.s.durable_index)
@@ -156,6 +166,7 @@ cdef class SteadyState:
         return 0
 
     cdef list replicate(self, waiting):
+        """Python twins: `raft/replication.py::replicate`, `raft/replication.py::_send_entries`."""
         cdef list messages = []
         cdef int64_t next_index, last_index = self.log.last_index
         message = None
@@ -188,12 +199,14 @@ cdef class SteadyState:
         return messages
 
     cdef object append_entries(self, int64_t next_index):
+        """Python twin: `raft/replication.py::_send`."""
         prev_term, batch = self.log.term_at(next_index - 1), self.log.slice(next_index, self.append_max_bytes)
         return AppendEntries(self.id, self.term, next_index - 1, prev_term, self.commit_index, self.lead.round, batch)
 
     # A follower
 
     cdef bint receive_entries(self, now_ms, m) except -1:
+        """Python twins: `raft/append.py::receive_append_entries`, `raft/append.py::_matches_prev`."""
         s, log, f, batch = self.s, self.log, self.following, m.batch
         if m.sender != self.leader or m.prev_index != log.last_index or m.prev_term != log.last_term:
             return False
@@ -214,6 +227,7 @@ cdef class SteadyState:
         return True
 
     cdef list acknowledge(self):
+        """Python twin: `raft/durability.py::acknowledge`."""
         f = self.following
         match_index = min(f.verified_index, self.s.durable_index)
         if match_index <= f.acked_index and f.round <= f.acked_round:

@@ -13,7 +13,10 @@ from raftchat.raft.state import State
 
 
 def receive_append_entries(s: State, m: AppendEntries) -> None:
-    """The caller has checked terms: `m` is of the current term, so its sender is the leader."""
+    """The caller has checked terms: `m` is of the current term, so its sender is the leader.
+
+    Cython twin: `raft/_steady.pyx::receive_entries`.
+    """
     assert m.term == s.term
     roles.follow(s, m.term, m.sender)
     f = s.following
@@ -51,7 +54,10 @@ def commit(s: State, index: int) -> None:
 
 
 def _matches_prev(s: State, m: AppendEntries) -> bool:
-    """Figure 3.1: our log contains an entry at prevLogIndex whose term matches prevLogTerm."""
+    """Figure 3.1: our log contains an entry at prevLogIndex whose term matches prevLogTerm.
+
+    Cython twin: `raft/_steady.pyx::receive_entries`.
+    """
     if m.prev_index <= s.commit_index:
         # Every leader's log holds what is committed (3.6.3). It may not be in ours any more.
         if m.prev_index >= s.log.first_index - 1:

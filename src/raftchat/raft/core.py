@@ -183,6 +183,8 @@ class Raft:
         """Append unstamped records: first and last index. The term is `term`. Not committed yet.
 
         Raises NotLeader, Overloaded; OSError from the log (then nothing was appended).
+
+        Cython twin: `raft/_steady.pyx::propose`.
         """
         s, lead = self._s, self._leading()
         size_bytes = len(records)
@@ -282,6 +284,8 @@ class Raft:
         """What follows from the inputs so far, as one batch. Messages and reads are given out once.
 
         `waiting`: members to which a leader sends nothing this time, unless a heartbeat is due.
+
+        Cython twin: `raft/_steady.pyx::ready`.
         """
         s = self._s
         self.has_ready = False

@@ -42,7 +42,10 @@ def receive(s: State, m: PeerMessage) -> None:
 
 
 def _check_term(s: State, m: PeerMessage) -> bool:
-    """Adopt a later term, refuse an earlier one. False if the message needs no further handling."""
+    """Adopt a later term, refuse an earlier one. False if the message needs no further handling.
+
+    Cython twin: `raft/_steady.pyx::step`.
+    """
     if m.term == s.term:
         return True
     if m.term > s.term + TERM_LEAP_MAX:

@@ -14,6 +14,7 @@ from raftchat.raft.state import Leadership, State
 
 
 def receive_persisted(s: State, m: Persisted) -> None:
+    """Cython twin: `raft/_steady.pyx::receive_persisted`."""
     if m.hard_state is not None:
         assert m.hard_state.term >= s.durable_hard.term, "the hard state never goes back"
         s.durable_hard = m.hard_state
@@ -55,6 +56,8 @@ def acknowledge(s: State) -> None:
 
     Nothing is sent without news: an AppendEntries that only moved the commit index needs no answer. The first matching
     one is answered when all of it is durable, because the leader continues from the answer's index.
+
+    Cython twin: `raft/_steady.pyx::acknowledge`.
     """
     f = s.following
     if not f.fits or not s.leader or not s.hard_is_durable:
@@ -71,7 +74,10 @@ def acknowledge(s: State) -> None:
 
 
 def commit_hint_due_ms(s: State) -> float:
-    """When to write the commit index to the hard state: once nothing was appended for a while. inf: never."""
+    """When to write the commit index to the hard state: once nothing was appended for a while. inf: never.
+
+    Cython twin: `raft/_steady.pyx::hint_due_ms`.
+    """
     if s.hint >= s.commit_index and s.hint >= s.durable_hard.commit:
         return inf  # Fast path for an idle node: called in every iteration.
     return s.appended_ms + s.config.commit_hint_idle_ms if s.hint < s.commit_hint else inf

@@ -122,7 +122,10 @@ class Progress:
         self.next_index = last_index + 1
 
     def acknowledged(self, match_index: int) -> bool:
-        """Record an acknowledgement. False if it is no news (late, repeated or reordered)."""
+        """Record an acknowledgement. False if it is no news (late, repeated or reordered).
+
+        Cython twin: `raft/_steady.pyx::receive_reply`.
+        """
         if match_index <= self.match_index:
             return False
         self.match_index = match_index

@@ -21,7 +21,10 @@ def majority(voters: int) -> int:
 
 
 def reached_by_majority(values: Sequence[Value]) -> Value:
-    """The highest value that a majority of these has reached: of match indexes, what may be committed (figure 3.1)."""
+    """The highest value that a majority of these has reached: of match indexes, what may be committed (figure 3.1).
+
+    Cython twin: `raft/_steady.pyx::advance_commit`.
+    """
     assert values, "no voters: nothing can be decided"
     return sorted(values)[(len(values) - 1) // 2]
 

@@ -29,6 +29,8 @@ def replicate(s: State, lead: Leadership, waiting: Container[int] = ()) -> None:
     """Send everybody what is due: entries, else the commit index if it moved, else a heartbeat if it is time.
 
     Those in `waiting` get theirs with the next heartbeat, or when they no longer wait.
+
+    Cython twin: `raft/_steady.pyx::replicate`.
     """
     cache: MessageCache = {}
     beat, lead.beat = lead.beat, False
@@ -73,7 +75,10 @@ def _needs_snapshot(s: State, p: Progress) -> bool:
 
 
 def _send_entries(s: State, lead: Leadership, node: int, p: Progress, cache: MessageCache) -> bool:
-    """Pipelining (10.2.1): send batches without waiting for replies, as far as the window allows."""
+    """Pipelining (10.2.1): send batches without waiting for replies, as far as the window allows.
+
+    Cython twin: `raft/_steady.pyx::replicate`.
+    """
     config, last_index = s.config, s.log.last_index
     sent = False
     while p.next_index <= last_index and len(p.inflight) < config.inflight_max_messages:
@@ -103,6 +108,7 @@ def _probe(s: State, lead: Leadership, node: int, p: Progress, beat: bool, cache
 def _send(
     s: State, lead: Leadership, node: int, p: Progress, next_index: int, max_bytes: int, cache: MessageCache
 ) -> AppendEntries:
+    """Cython twin: `raft/_steady.pyx::append_entries`."""
     message = cache.get((next_index, max_bytes))
     if message is None:
         prev_index = next_index - 1
@@ -125,6 +131,7 @@ def _send_snapshot(s: State, lead: Leadership, node: int, p: Progress) -> None:
 
 
 def receive_append_reply(s: State, lead: Leadership, m: AppendReply) -> None:
+    """Cython twin: `raft/_steady.pyx::receive_reply`."""
     assert m.term == s.term
     p = lead.progress.get(m.sender)
     if p is None:
@@ -211,7 +218,10 @@ def _refused(s: State, p: Progress, m: AppendReply) -> None:
 
 
 def advance_commit(s: State, lead: Leadership) -> None:
-    """3.6.2: only entries of the current term are committed by counting. Earlier entries are committed with them."""
+    """3.6.2: only entries of the current term are committed by counting. Earlier entries are committed with them.
+
+    Cython twin: `raft/_steady.pyx::advance_commit`.
+    """
     index = durable_on_majority(s, lead, s.durable_index)
     if index <= s.commit_index or index < lead.term_start_index:
         return
@@ -224,7 +234,10 @@ def advance_commit(s: State, lead: Leadership) -> None:
 
 
 def durable_on_majority(s: State, lead: Leadership, own_index: int) -> int:
-    """The highest index that is durable on a majority, if the leader's log is durable up to `own_index`."""
+    """The highest index that is durable on a majority, if the leader's log is durable up to `own_index`.
+
+    Cython twin: `raft/_steady.pyx::advance_commit`.
+    """
     progress = lead.progress
     return reached_by_majority(
         [own_index if v == s.id else progress[v].match_index if progress[v].counts else 0 for v in s.membership.voters]

@@ -3,6 +3,8 @@
 ` :rgeneral :uzoe hello world : ` is a post of Zoe in `general`. A word, a phrase and a prefix are all substrings of it.
 Terms that are no words begin with a colon (docs/log-format.md). A lone colon ends a text, so no phrase spans two texts.
 After a text's words come its other spellings (`spelling.py`).
+
+Python twin: `search/folding.py`.
 """
 
 from libc.stdint cimport uint8_t, uint32_t, uint64_t
@@ -309,6 +311,7 @@ cdef inline void put_if_signed(Terms *terms, Text text, size_t at) noexcept nogi
 
 
 cdef void put_spellings(Terms *terms, Text text) noexcept nogil:
+    """Python twin: `search/spelling.py`."""
     cdef size_t first, at, version_end = 0, decoded_end = 0
     cdef uint64_t eight, ascii, signs
     for first in range(0, text.size, 8):

@@ -2,7 +2,9 @@
 
 Scripts without spaces between words have one term for each character. A word in them is searched as a phrase, which
 needs no dictionary. A change of these rules needs a new `index_file.VERSION`. For speed, `put_ascii` in
-`_terms.pyx` repeats those for ASCII; a test compares the two.
+Its twin repeats those for ASCII; a test compares the two.
+
+Cython twin: `search/_terms.pyx`.
 """
 
 from __future__ import annotations

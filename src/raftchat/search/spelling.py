@@ -1,6 +1,8 @@
 """Words as programmers write them, in a query and in a found text: `C++`, `--force`, `v1.2.3`, `My%20Plan.pdf`.
 
-`put_spellings` in `_terms.pyx` finds the same in records; a test compares the two.
+Its twin finds the same in records; a test compares the two.
+
+Cython twin: `search/_terms.pyx::put_spellings`.
 """
 
 from __future__ import annotations

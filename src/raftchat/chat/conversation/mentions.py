@@ -88,7 +88,10 @@ def means_everybody(typed: str) -> bool:
 
 
 def may_mention(text: str) -> bool:
-    """False is certain, and cheap."""
+    """False is certain, and cheap.
+
+    Cython twin: `server/drivers/fast_path/_post_parser.pyx::_silences_at`.
+    """
     return "@" in text and _MAY_START.search(text) is not None
 
 

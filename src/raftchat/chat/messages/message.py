@@ -51,7 +51,10 @@ Members = Mapping[str, Any]
 
 
 def encode_post(user: str, text: str, members: Members | None = None) -> bytes:
-    """The value of a post record. Checks nothing."""
+    """The value of a post record. Checks nothing.
+
+    Cython twin: `server/drivers/fast_path/_post_parser.pyx::write_text`.
+    """
     value = {"User": user, "Message": text}
     return orjson.dumps(members_of(members) | value if members else value)[1:-1]
 

@@ -45,6 +45,7 @@ cpdef bint are_rightful(state, run) except -1:
 
 
 def apply_plain_posts(state, runs, last_index):
+    """Python twin: `chat/apply.py::apply_runs`."""
     cdef PyObject *found
     cdef list posted_to = []
     rooms, restricted = state.rooms, state.room_settings.restricted

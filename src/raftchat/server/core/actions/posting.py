@@ -6,6 +6,8 @@ they call `check` and propose its result at once.
 A repeated post usually gets the first answer. If somebody has removed the room since, or the log refused it, the
 message is posted again. Its new key is derived from the old key and the old ID. So it is reposted only once, whichever
 nodes are asked and whatever version leads.
+
+Cython twin: `server/drivers/fast_path/_fast_posts.pyx`.
 """
 
 from __future__ import annotations

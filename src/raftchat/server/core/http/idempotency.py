@@ -36,6 +36,7 @@ def key_parameter(config: Config) -> Json:
 
 
 def is_key(key: bytes, size_max_bytes: int) -> bool:
+    """Cython twin: `server/drivers/fast_path/_post_parser.pyx::_take_value`."""
     return len(key) <= size_max_bytes and _VISIBLE.fullmatch(key) is not None
 
 

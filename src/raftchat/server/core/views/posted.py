@@ -1,4 +1,7 @@
-"""The HTTP answer to a post. `server/drivers/fast_path/_fast_posts.pyx` writes the same in C."""
+"""The HTTP answer to a post.
+
+Cython twin: `server/drivers/fast_path/_fast_posts.pyx`.
+"""
 
 from __future__ import annotations
 

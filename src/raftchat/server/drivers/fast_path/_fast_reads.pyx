@@ -2,6 +2,8 @@
 
 It takes a read whose head is cached (`request_head_cache.py`), so that the response depends only on
 the head and the current state. `PageCycle` handles the others. Callbacks check the rights and render the page.
+
+Python twin: `server/drivers/fast_path/pages.py`.
 """
 
 cimport cython

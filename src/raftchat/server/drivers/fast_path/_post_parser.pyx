@@ -35,7 +35,10 @@ cdef inline bint _is_field(const char *line, size_t size, const char *name, size
 
 
 cdef bint _take_value(const char *at, const char *end, Span *value) noexcept:
-    """Whether this is one space and visible characters, in a field that did not come before."""
+    """Whether this is one space and visible characters, in a field that did not come before.
+
+    Python twin: `server/core/http/idempotency.py::is_key`.
+    """
     if value.at != NULL or end - at < 2 or at[0] != c" ":
         return False
     value[0] = Span(at + 1, end - at - 1)
@@ -273,7 +276,10 @@ cdef char *_write_character(uint32_t code, char *out) noexcept:
 
 
 cdef inline bint _silences_at(uint32_t before) noexcept:
-    """A mail address mentions nobody, nor does an escaped or doubled `@`."""
+    """A mail address mentions nobody, nor does an escaped or doubled `@`.
+
+    Python twin: `chat/conversation/mentions.py::may_mention`.
+    """
     return c"a" <= before | 32 <= c"z" or c"0" <= before <= c"9" or before == c"\\" or before == c"@"
 
 
@@ -281,6 +287,8 @@ cdef Py_ssize_t write_text(const Span *text, size_t size_max, char *out, bint *m
     """Write the inside of a JSON string as `encode_post` does, and return its size, which is at most `text.size`.
 
     -1 if `check_text` would refuse it. `may_mention`: as the function of that name says.
+
+    Python twins: `chat/text.py::check_text`, `chat/messages/message.py::encode_post`.
     """
     cdef const unsigned char *at = <const unsigned char *>text.at
     cdef const unsigned char *end = at + text.size

@@ -1,4 +1,7 @@
-"""The fast path for `GET /rooms/{room}`. `server/core/views/pages.py` renders the page."""
+"""The fast path for `GET /rooms/{room}`. `server/core/views/pages.py` renders the page.
+
+Cython twin: `server/drivers/fast_path/_fast_reads.pyx`.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,8 @@
 
 It encodes PROPOSE and PROPOSE_KEYED, and decodes ACCEPTED and COMMIT. `tests/sweeps/differential/` compares that with
 `ipc/frames.py`. Batches, reads and all other frames are left to the subclass.
+
+Python twins: `server/core/services/link/raft_link.py`, `ipc/frames.py`.
 """
 
 from cpython.bytes cimport PyBytes_AS_STRING, PyBytes_FromStringAndSize, PyBytes_GET_SIZE

@@ -2,6 +2,8 @@
 
 Proposals are sent in batches (`batch_timer.py`), and reads share rounds (`read_rounds.py`). A post that must catch up
 with the leader first waits for a batch of other posts instead of a round, if there is one.
+
+Cython twin: `server/core/services/link/_post_link.pyx`.
 """
 
 from __future__ import annotations
