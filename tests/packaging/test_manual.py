@@ -120,7 +120,7 @@ def test_an_imported_server_grows_to_three_closed_and_under_posts(operator: Oper
 
     code, password = (first.home / "people.csv").read_text().strip().rpartition("/")[2], visitor.ACCOUNT["Password"]
     token = json.loads(curl(1, "/login/reset", f"--json '{json.dumps({'Code': code, 'Password': password})}'"))["Token"]
-    announce, start = blocks("Behind a proxy: grow by hand")
+    announce, start = blocks("Add a node by hand")
     texts, strangers_got = ["imported"], set[str]()
     with ThreadPoolExecutor(1) as pool:
         growing = pool.submit(operator.follow, firewall, key, announce, start)
