@@ -204,7 +204,7 @@ class EntriesLost(NamedTuple):
 
 
 class Exported(Struct, frozen=True):
-    """A line of an export (docs/import.md), to which each part adds its members. Parts get one of the subclasses."""
+    """A line of an export (docs/export-format.md), to which each part adds its members. Parts get a subclass."""
 
     line: dict[str, Any]
     is_whole: bool
