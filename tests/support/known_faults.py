@@ -1,7 +1,7 @@
 """Known faults of chat servers, Raft implementations and this program, and the tests that detect each.
 
 An entry names a test, a file of tests, or a bug that is planted into the simulator (`sim:`, see `tests/sim/mutants`).
-`tests/unit/repository/test_tidy.py` checks that each of them exists. Tests refer to the numbers in `SYSTEMS`.
+`tests/unit/repository/test_documents.py` checks that each of them exists. Tests refer to the numbers in `SYSTEMS`.
 """
 
 from __future__ import annotations

@@ -7,6 +7,7 @@ import re
 
 import pytest
 
+from tests.support.repository import ROOT
 from tests.unit.repository.sources import imported, modules
 
 ANY = {"common", "config", "languages", "net"}
@@ -113,6 +114,17 @@ def test_folders_have_no_import_cycle(package: str) -> None:
 def test_packages_import_only_what_the_architecture_allows() -> None:
     pairs = imports_between_parts("raftchat")
     assert not [each for (here, there), each in pairs.items() if there not in ANY | {*PACKAGES[here].split()}]
+
+
+def test_architecture_page_lists_each_package_in_or_above_the_layers_that_it_imports() -> None:
+    table = (ROOT / "docs/architecture.md").read_text().partition("| layer | package |")[2].partition("\n\n")[0]
+    depth, depths = 0, {}
+    for layer, packages in re.findall(r"^\|([^|]*)\| (`[^|]*)\|", table, re.M):
+        depth += bool(layer.strip())
+        depths |= dict.fromkeys(re.findall(r"`(\w+)", packages), depth)
+    assert depths.keys() == PACKAGES.keys() - {"__main__", "__init__"}
+    pairs = imports_between_parts("raftchat")
+    assert not [each for (here, there), each in pairs.items() if depths.get(here, 0) > depths[there]]
 
 
 def test_server_imports_point_from_drivers_to_jobs_to_the_core() -> None:
