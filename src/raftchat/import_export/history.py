@@ -14,7 +14,7 @@ from raftchat.chat.attention.threads import accounts_in
 from raftchat.chat.commands import KIND_NOOP, Command, delete_message
 from raftchat.chat.conversation.commands import is_emoji, pin, react
 from raftchat.chat.conversation.mentions import EVERYBODY, fitting, mentions_in
-from raftchat.chat.conversation.polls import Poll, new_poll, replaced_by
+from raftchat.chat.conversation.polls import Poll, checked_poll, replaced_by
 from raftchat.chat.events import MessageImported
 from raftchat.chat.files.attachments import ATTACHMENTS_MAX
 from raftchat.chat.links.preview import if_linked
@@ -100,7 +100,8 @@ class History:
         id = self._log.last_index + 1
         members["Guest"], members["Call"] = message.guest, message.call
         members["LinkPreview"] = if_linked(message.link_preview, text, self._log.config.message_size_max_bytes)
-        poll = members["Poll"] = self._poll(key, message)
+        if poll := self._poll(key, message):
+            members["Poll"] = poll.to_member()
         if message.of_bot:
             members |= checked_members(message.of_bot, text, self._log.config, self._lose, _where(key, message))
         if message.reminds_of and (saved_id := self.id_of((source, *message.reminds_of))):
@@ -140,12 +141,10 @@ class History:
 
     def _poll(self, key: bytes, message: Message) -> Poll | None:
         """Return the message's poll. One that this version could not have posted is reported and left out."""
-        if (given := message.poll) is None:
+        if message.poll is None:
             return None
-        with suppress(*MALFORMED):
-            options = [option["Text"] for option in given["Options"]]
-            if (poll := new_poll(given["Question"], options, multiple=bool(given["Multiple"]))) == given:
-                return poll
+        with suppress(ValueError):
+            return checked_poll(message.poll)
         self._lose("malformed poll: only its text and reactions are kept", _where(key, message))
         return None
 

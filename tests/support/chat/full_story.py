@@ -203,7 +203,7 @@ class FullStory(Story):
         poll = polls.new_poll(TEXT, ["yes", "no"], multiple=False)
         emoji, message = self.random.choice(polls.option_emoji(poll)), self._message() or 1
         return [
-            Command(KIND_POST, self.key, encode_post(self._name(self.account), TEXT, {"Poll": poll})),
+            Command(KIND_POST, self.key, encode_post(self._name(self.account), TEXT, {"Poll": poll.to_member()})),
             react(self.key, message, self.account, emoji, replaces=polls.replaced_by(poll, emoji)),
         ]
 

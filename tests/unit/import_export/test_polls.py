@@ -9,7 +9,7 @@ from raftchat.chat.conversation.polls import OPTION_EMOJI, new_poll
 from tests.support.server.lived_in import Team
 
 ONE, TWO = OPTION_EMOJI[:2]
-LUNCH = new_poll("Lunch?", ["Pizza", "Soup"], multiple=False)
+LUNCH = new_poll("Lunch?", ["Pizza", "Soup"], multiple=False).to_member()
 
 
 def moved(folder, poll):

@@ -6,11 +6,15 @@ Each option has an emoji, and a vote is a reaction with that emoji. So polls hav
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
+
+import msgspec
 
 from raftchat.chat.conversation.escaping import as_sentence
 from raftchat.chat.errors import Refused
+from raftchat.chat.messages.message import Members
+from raftchat.chat.values import Value
 
 LEVEL = 5
 """The feature level of a post's `Poll` and of a reaction's `Replaces`."""
@@ -22,12 +26,43 @@ OPTION_MAX_CHARACTERS = 100
 _BLANKS = re.compile(r"[\s\x00-\x1f\x7f-\x9f\u200b\u202a-\u202e\u2066-\u2069\ufeff]+")
 """White space, and the characters that are invisible or would reverse the text after them."""
 
-Poll = Mapping[str, Any]
-"""A message's member `Poll`, as `new_poll` makes it."""
+
+class Option(Value):
+    emoji: str
+    text: str
+
+
+class Poll(Value):
+    """A message's member `Poll`, as it is stored, served and exported.
+
+    A new field needs a feature level, and a default, because the polls in logs and exports lack it.
+    """
+
+    question: str
+    options: list[Option]
+    multiple: bool
+
+    def to_member(self) -> dict[str, Any]:
+        member: dict[str, Any] = msgspec.to_builtins(self)
+        return member
+
+
+def poll_in(members: Members) -> Poll | None:
+    """Return the poll of a stored or served message, if it has one."""
+    return msgspec.convert(members["Poll"], Poll) if "Poll" in members else None
+
+
+def checked_poll(exported: Any) -> Poll:
+    """Return the poll of an export, which may be edited by hand. Raises ValueError if nobody could have posted it."""
+    poll = msgspec.convert(exported, Poll, strict=False)  # Takes 0 and 1 for `Multiple`.
+    posted = new_poll(poll.question, [option.text for option in poll.options], multiple=poll.multiple)
+    if _texts(poll) != _texts(posted):
+        raise ValueError("a poll's texts must be single lines, and its options must be numbered in order")
+    return poll
 
 
 def new_poll(question: str, options: Sequence[str], *, multiple: bool) -> Poll:
-    """Return the member `Poll`, with each text on one line. Raises Refused `question_invalid`, `options_invalid`."""
+    """Return a poll with each text on one line. Raises Refused `question_invalid`, `options_invalid`."""
     if len(question) > QUESTION_MAX_CHARACTERS or not (question := _one_line(question)):
         raise Refused("question_invalid", f"A poll needs a question of 1 to {QUESTION_MAX_CHARACTERS} characters.")
     if not OPTIONS_MIN <= len(options) <= OPTIONS_MAX:
@@ -39,26 +74,29 @@ def new_poll(question: str, options: Sequence[str], *, multiple: bool) -> Poll:
         if text in texts:
             raise Refused("options_invalid", f"The option “{text}” is there twice.")
         texts.append(text)
-    numbered = [{"Emoji": emoji, "Text": text} for emoji, text in zip(OPTION_EMOJI, texts, strict=False)]
-    return {"Question": question, "Options": numbered, "Multiple": multiple}
+    return Poll(question, [Option(emoji, text) for emoji, text in zip(OPTION_EMOJI, texts, strict=False)], multiple)
 
 
 def poll_text(poll: Poll) -> str:
     """Return the Markdown of a poll's message, for search, pushes and every program that does not know polls."""
-    options = (f"{option['Emoji']} {as_sentence(option['Text'])}" for option in poll["Options"])
-    return "\n".join((f"Poll: {as_sentence(poll['Question'])}", *options))
+    options = (f"{option.emoji} {as_sentence(option.text)}" for option in poll.options)
+    return "\n".join((f"Poll: {as_sentence(poll.question)}", *options))
 
 
 def option_emoji(poll: Poll | None) -> list[str]:
     """Return the emoji that count as votes. A message without a poll has none."""
-    return [option["Emoji"] for option in poll["Options"]] if poll else []
+    return [option.emoji for option in poll.options] if poll else []
 
 
 def replaced_by(poll: Poll | None, emoji: str) -> tuple[str, ...]:
     """Return the reactions that one with `emoji` takes back: the other options, if a poll allows only one vote."""
-    if poll is None or poll["Multiple"] or emoji not in (options := option_emoji(poll)):
+    if poll is None or poll.multiple or emoji not in (options := option_emoji(poll)):
         return ()
     return tuple(other for other in options if other != emoji)
+
+
+def _texts(poll: Poll) -> tuple[str, list[tuple[str, str]]]:
+    return poll.question, [(option.emoji, option.text) for option in poll.options]
 
 
 def _one_line(text: str) -> str:

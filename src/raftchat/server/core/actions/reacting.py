@@ -25,7 +25,7 @@ async def react(services: Services, writer: Writer, room: bytes, message_id: int
     if not (commands.is_emoji(emoji) or await _is_teams(services, emoji, may_be_removed=not on)):
         raise Problem("emoji_invalid", "A reaction is one emoji: the character, or :name: for one of the team's.")
     found = await find_message(services, writer, room, message_id, level=commands.LEVEL)
-    emoji, poll = usual_form(emoji), found.members.get("Poll") if found and on else None
+    emoji, poll = usual_form(emoji), polls.poll_in(found.members) if found and on else None
     options, conversation = polls.option_emoji(poll), services.replica.state.conversation
     if options and emoji not in options and not conversation.has_room_for(room, message_id, [*options, emoji]):
         raise refused_command("too_many_reactions")  # It would leave no room for an option's first vote.

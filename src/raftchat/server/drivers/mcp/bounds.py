@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 import orjson
 
-from raftchat.chat.conversation.polls import option_emoji
+from raftchat.chat.conversation.polls import option_emoji, poll_in
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
 
@@ -61,8 +61,8 @@ def brief(post: Json, *, whole_text: bool = False) -> Json:
         shown["Hook"] = True
     if files := post.get("Files"):
         shown["Files"] = [{name: file[name] for name in _FILE} for file in files]
-    if poll := post.get("Poll"):
-        shown["Poll"] = "multiple choice" if poll["Multiple"] else "single choice"
+    if poll := poll_in(post):
+        shown["Poll"] = "multiple choice" if poll.multiple else "single choice"
     options = option_emoji(poll)
     # Votes go first, so that the limit cuts off only other reactions.
     if reactions := sorted(post.get("Reactions", ()), key=lambda each: each["Emoji"] not in options):

@@ -71,7 +71,7 @@ async def _post_poll(services: Services, request: Request) -> Response:
         raise refused_body(refused) from None
     await services.wait_current()
     await services.require_level(polls.LEVEL)
-    draft = Draft(polls.poll_text(poll), mentioning="", members={"Poll": poll})
+    draft = Draft(polls.poll_text(poll), mentioning="", members={"Poll": poll.to_member()})
     reply = {"ReplyTo": new.reply_to, "ThreadOnly": new.thread_only}
     posted = await post_draft(services, writer, room, draft, reply, key)
     return json_response(services, PostedPoll(posted.id), status=201)
