@@ -59,7 +59,7 @@ def assert_declined(take, node, *arguments, **keywords):
     assert (plain(node.raft._s), node.log.last_index, len(node.sent), len(node.told)) == before
 
 
-def test_a_post_is_committed_without_a_whole_turn_once_a_majority_has_flushed(leader):
+def test_a_post_is_committed_without_a_whole_iteration_once_a_majority_has_flushed(leader):
     iterations = leader.driver.iterations
     assert propose(leader)
     assert step(leader, AppendReply(2, 1, True, 2))
