@@ -299,6 +299,7 @@ times: $(VENV)/.installed-quick-test
 	@$(BIN)/python -m tests.support.lanes $(TIMES_ARGS)
 
 mutants: $(VENV)/.installed-test
+	$(BIN)/python -m tests.sim.mutants.twins
 	$(BIN)/python -m tests.sim --mutants $(SIM_ARGS)
 
 soak: $(VENV)/.installed-test $(VENV)/.installed-soak

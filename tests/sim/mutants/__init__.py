@@ -48,13 +48,13 @@ class Mutant:
 
 
 def without_short_iterations() -> AbstractContextManager[object]:
-    """Bugs are planted in Python, and short iterations would mostly go around them."""
+    """Short iterations would mostly go around a bug in Python. `twins.py` plants the bugs in their code."""
     return patch.object(Plan, "short_iterations", False)
 
 
 @contextmanager
 def _edited(place: str, edits: list[Edit]) -> Iterator[None]:
-    function = _function(place)
+    function = function_at(place)
     source = textwrap.dedent(inspect.getsource(function))
     for edit in edits:
         if source.count(edit.old) != 1:
@@ -72,7 +72,7 @@ def _edited(place: str, edits: list[Edit]) -> Iterator[None]:
         function.__code__ = code
 
 
-def _function(place: str) -> FunctionType:
+def function_at(place: str) -> FunctionType:
     module, _, path = place.partition(":")
     found: object = importlib.import_module(module)
     try:
