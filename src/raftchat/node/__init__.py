@@ -5,7 +5,7 @@ Does not know HTTP, nor what an entry means, apart from membership and idempoten
     raft_process        entry point; builds and wires everything below
     open_directory      opens, checks and repairs the data directory
     driver              one iteration: all input goes into the core, one `ready()` comes out; no I/O
-    _short_iterations        one input at a time, in C, while the cluster is in its steady state
+    _short_iterations   one input at a time, in C, while the cluster is in its steady state
     proposals, forward  appends batches, or forwards them to the leader
     reads               linearizable reads
     disk, full_disk     flushes; behaviour when the disk is full

@@ -233,7 +233,7 @@ def test_deleted_messages_beside_a_page_are_looked_up_once():
 @pytest.mark.parametrize("live_every", [20_000, 100])
 @pytest.mark.parametrize(("how", "cursor"), [("newest", 0), ("after", 50)])
 def test_a_later_page_does_not_walk_over_deleted_messages_again(live_every, how, cursor):
-    ids, known = CountedIds(range(1, 10_001)), sparse_ranges.Thinned()
+    ids, known = CountedIds(range(1, 10_001)), sparse_ranges.SparseRanges()
     source = pagination.Undeleted(ids, Deleted(n for n in range(60, 9_990) if n % live_every), known)
     first = pagination.select(source, room_of(ids.ids), KEY, 10_000, how, cursor, 50)
     ids.found = 0
@@ -246,7 +246,7 @@ def test_what_earlier_pages_found_changes_no_later_page(seed, monkeypatch):
     monkeypatch.setattr(pagination, "_STEP_MIN", 3)
     monkeypatch.setattr(sparse_ranges, "_DELETED_MIN", 2)
     monkeypatch.setattr(sparse_ranges, "_NUMBERS_MAX", (8, 100)[seed % 2])
-    random, known, ids, deleted, floor = Random(seed), sparse_ranges.Thinned(), {1}, set(), 1
+    random, known, ids, deleted, floor = Random(seed), sparse_ranges.SparseRanges(), {1}, set(), 1
     for last_index in range(2, LAST_INDEX + 1):
         ids |= {last_index} if random.random() < 0.8 else set()
         deleted |= set(random.sample(sorted(ids), min(len(ids), random.choice((0, 3)))))

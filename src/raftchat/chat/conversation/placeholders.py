@@ -14,7 +14,7 @@ from raftchat.chat.compact_json import compact_json
 from raftchat.chat.conversation.expired_threads import ExpiredThreads
 from raftchat.chat.messages.pagination import Page, Undeleted, select
 from raftchat.chat.messages.rendering import Reader
-from raftchat.chat.messages.sparse_ranges import Source, Thinned
+from raftchat.chat.messages.sparse_ranges import Source, SparseRanges
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import ChatState
 from raftchat.common.units import rfc3339
@@ -50,20 +50,20 @@ def select_with_placeholders(
     state: ChatState,
     log: Source,
     expired: ExpiredThreads,
-    thinned: Thinned,
+    sparse: SparseRanges,
     room: Room,
     how: str,
     cursor: int,
     limit: int,
 ) -> Page:
-    """Select a page of a room's messages and placeholders. Do not share the cache `thinned` with plain pages."""
+    """Select a page of a room's messages and placeholders. Do not share the cache `sparse` with plain pages."""
     key, source = room.key, log
 
     def with_replies(ids: Sequence[int]) -> list[int]:
         return [root for root in state.threads.roots_among(key, ids) if state.conversation.replies(key, root)]
 
     if state.changes.deleted_in(key):
-        source = Undeleted(log, state.changes, thinned, with_replies)
+        source = Undeleted(log, state.changes, sparse, with_replies)
     whole = Room(room.name, 0)
     whole.first_id, whole.last_id, whole.count = 0, room.last_id, room.count
     source = _WithExpired(source, state, expired, room.floor)

@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from raftchat.chat.messages.message_edits import Changes
-from raftchat.chat.messages.sparse_ranges import Source, Thinned
+from raftchat.chat.messages.sparse_ranges import Source, SparseRanges
 from raftchat.chat.rooms.room import Room
 
 _STEP_MIN, _STEP_MAX = 100, 10_000
@@ -24,17 +24,17 @@ class Undeleted:
         self,
         source: Source,
         changes: Changes,
-        thinned: Thinned | None = None,
+        sparse: SparseRanges | None = None,
         kept_among: Callable[[Sequence[int]], list[int]] | None = None,
     ) -> None:
-        """`thinned`: what earlier pages have found in the one room that is asked for.
+        """`sparse`: what earlier pages have found in the one room that is asked for.
 
         `kept_among(ids)`: those of these deleted messages that stay.
         """
         self._kept_among = kept_among
         self._source = source
         self._changes = changes
-        self._thinned = thinned or Thinned()
+        self._sparse = sparse or SparseRanges()
         self.is_deleted = changes.is_deleted
 
     def _shown_among(self, key: bytes, ids: Sequence[int]) -> list[int]:
@@ -47,9 +47,9 @@ class Undeleted:
         found: list[int] = []
         step = max(limit, _STEP_MIN)
         while len(found) < limit and index > floor:
-            ids, reached = self._thinned.below(self._source, key, index, step, floor)
+            ids, reached = self._sparse.below(self._source, key, index, step, floor)
             found[:0] = live = self._shown_among(key, ids)
-            is_thin = self._thinned.note(reached, index - 1, live, len(ids) - len(live))
+            is_thin = self._sparse.note(reached, index - 1, live, len(ids) - len(live))
             index, step = reached, min(2 * step, _STEP_MAX) if is_thin else max(limit, _STEP_MIN)
         return found[-limit:]
 
@@ -57,9 +57,9 @@ class Undeleted:
         found: list[int] = []
         step = max(limit, _STEP_MIN)
         while len(found) < limit and index < last_index:
-            ids, reached = self._thinned.above(self._source, key, index, step, last_index)
+            ids, reached = self._sparse.above(self._source, key, index, step, last_index)
             found += (live := self._shown_among(key, ids))
-            is_thin = self._thinned.note(index + 1, reached, live, len(ids) - len(live))
+            is_thin = self._sparse.note(index + 1, reached, live, len(ids) - len(live))
             index, step = reached, min(2 * step, _STEP_MAX) if is_thin else max(limit, _STEP_MIN)
         return found[:limit]
 

@@ -25,7 +25,7 @@ class Source(Protocol):
         """The first `limit` with index < ID ≤ last_index."""
 
 
-class Thinned:
+class SparseRanges:
     """Of one room name. Its lookups end at the border of a stretch, and also return how far they came."""
 
     def __init__(self) -> None:

@@ -7,13 +7,13 @@ A driver authenticates, parses, calls and encodes:
 
 | module | actions |
 |---|---|
-| `reach` | `reach_room`, `reach_message`: what the caller may see, once this worker knows enough to tell |
+| `read_access` | `reach_room`, `reach_message`: what the caller may see, once this worker knows enough to tell |
 | `posting` | `post`, and its steps for the drivers that cannot afford a task for each post |
-| `changing` | `edit`, `delete` |
+| `editing` | `edit`, `delete` |
 | `reacting` | `react`, `pin` |
 | `rooms` | `open_direct`, `leave_private`, `set_topic` |
 | `uploading` | `upload` |
-| `marking` | `change_record`, `prepare_mark`: a read mark, or another change of an account's record of a room |
+| `read_marks` | `change_record`, `prepare_mark`: a read mark, or another change of an account's record of a room |
 | `login` | `log_in` |
 | `writing` | `admit`, which every write begins with |
 

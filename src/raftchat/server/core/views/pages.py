@@ -19,7 +19,7 @@ from raftchat.chat.conversation.store import Changed
 from raftchat.chat.conversation.threads import page_of_thread
 from raftchat.chat.messages import pagination
 from raftchat.chat.messages.pagination import Page
-from raftchat.chat.messages.sparse_ranges import Source, Thinned
+from raftchat.chat.messages.sparse_ranges import Source, SparseRanges
 from raftchat.chat.rooms.room import Room
 from raftchat.server.core.http.problems import Problem, unreadable
 from raftchat.server.core.http.query import INDEX_MAX, Query
@@ -56,9 +56,9 @@ class Pages(Feature):
         super().__init__(services)
         self._cache = PageCache(services.config.known_pages_max_bytes).follow(services.replica)
         self._parse_cached = lru_cache(maxsize=4096)(self._parse)
-        self._thinned_in = lru_cache(maxsize=64)(lambda key: Thinned())
-        self._thinned_with_placeholders_in = lru_cache(maxsize=64)(lambda key: Thinned())
-        forget = self._thinned_with_placeholders_in.cache_clear
+        self._sparse_in = lru_cache(maxsize=64)(lambda key: SparseRanges())
+        self._sparse_with_placeholders_in = lru_cache(maxsize=64)(lambda key: SparseRanges())
+        forget = self._sparse_with_placeholders_in.cache_clear
         services.replica.subscribe(self._notice_new_placeholders, Stage.FIRST, recover=forget)
 
     def _notice_new_placeholders(self, applied: Slice) -> None:
@@ -68,7 +68,7 @@ class Pages(Feature):
             if state.changes.deleted_in(changed.key) and state.changes.is_deleted(changed.id):
                 replies = state.conversation.replies(changed.key, changed.id)
                 if replies and replies[0] >= applied.first_index:
-                    self._thinned_with_placeholders_in.cache_clear()
+                    self._sparse_with_placeholders_in.cache_clear()
 
     def request(self, segment: bytes, query_string: bytes) -> PageRequest:
         """Parse a request. `segment`: the raw path segment that names the room. Raises Problem."""
@@ -136,11 +136,11 @@ class Pages(Feature):
                 ids = [root, *ids]
             return page_of_thread(ids, request.how, request.cursor, request.limit)
         if request.placeholders:
-            sources = replica.reader, replica.expired_threads, self._thinned_with_placeholders_in(request.key)
+            sources = replica.reader, replica.expired_threads, self._sparse_with_placeholders_in(request.key)
             return select_with_placeholders(replica.state, *sources, room, request.how, request.cursor, request.limit)
         source: Source = replica.reader
         if replica.state.changes.deleted_in(request.key):
-            source = pagination.Undeleted(source, replica.state.changes, self._thinned_in(request.key))
+            source = pagination.Undeleted(source, replica.state.changes, self._sparse_in(request.key))
         return pagination.select(
             source, room, request.key, replica.applied_index, request.how, request.cursor, request.limit
         )
