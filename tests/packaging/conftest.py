@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import fcntl
 import os
+import shlex
 import shutil
 import sys
 import tomllib
@@ -25,7 +26,7 @@ def packages(tmp_path_factory: pytest.TempPathFactory, request: pytest.FixtureRe
     if "PYTEST_XDIST_WORKER" in os.environ:
         shared = shared.parent
     done = shared / "packages"
-    # The deep tests build in other environments too. A lone wheel takes this one's Cython, and what it has translated.
+    # The deep tests build in other environments too. A lone wheel takes this one's Cython, and what that has built.
     has_own_tools = FRESH or any(item.get_closest_marker("deep") for item in request.session.items)
     reuse = {
         # Cython's cache works for one installation of it only. So all builds share the tools; "0" turns isolation off.
@@ -33,8 +34,11 @@ def packages(tmp_path_factory: pytest.TempPathFactory, request: pytest.FixtureRe
         "PIP_NO_BUILD_ISOLATION": "0",
         "CYTHON_CACHE_DIR": str(shared / "translated" if has_own_tools else ROOT / "build/translated"),
     }
-    if shutil.which("ccache"):
-        reuse |= {"CC": f"ccache {os.environ.get('CC', 'gcc')}", "CCACHE_DIR": str(shared / "compiled")}
+    compiler = os.environ.get("CC", "gcc")
+    if not has_own_tools:
+        reuse["CC"] = f"{shlex.join([sys.executable, '-S', str(ROOT / 'tests/packaging/reusing_cc.py')])} {compiler}"
+    elif shutil.which("ccache"):
+        reuse |= {"CC": f"ccache {compiler}", "CCACHE_DIR": str(shared / "compiled")}
     with (shared / "packages.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not done.exists():
