@@ -237,9 +237,9 @@ nodes: released
 browser: $(TOOLS)
 	@$(CI_LANE) $(SHARED_OUT) $(WORKERS) tests/browser
 
-# The releases that tests run. A test would build them too, but on a busy machine that uses up its timeout.
+# The only release that CI's tests run. A test would build it too, but on a busy machine that uses up its timeout.
 released: $(VENV)/.installed-test
-	@$(BIN)/python -c 'from tests.support.released import LATEST, THIRD; LATEST.build(); THIRD.build()'
+	@$(BIN)/python -c 'from tests.support.released import LATEST; LATEST.build()'
 
 all-released: $(VENV)/.installed-test
 	@$(BIN)/python -c 'from tests.support.released import RELEASES; [release.build() for release in RELEASES]'

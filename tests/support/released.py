@@ -62,21 +62,22 @@ class Release(NamedTuple):
 
 def take_unchanged_modules(checkout: Path, release: Path) -> None:
     """Replace each `.pyx` file of a release by the checkout's module, if that was compiled from the same sources."""
+    # Not at the top: many tests import this module, and Cython is slow to load.
+    from Cython.Build.Dependencies import DependencyTree
+    from Cython.Compiler.Main import CompilationOptions, Context, default_options
 
-    def common_sources(root: Path) -> dict[Path, bytes]:
-        return {path.relative_to(root): path.read_bytes() for path in [root / "setup.py", *root.glob("src/**/*.pxd")]}
-
-    common = common_sources(checkout)
-    if common != common_sources(release):
-        return
-    for theirs in list(release.glob("src/**/*.pyx")):
+    def is_built_from(module: Path, theirs: Path) -> bool:
         ours = checkout / theirs.relative_to(release)
-        module = ours.with_suffix(EXTENSION_SUFFIXES[0])
-        if ours.exists() and module.exists() and ours.read_bytes() == theirs.read_bytes():
-            changed = max((checkout / source).stat().st_mtime for source in [ours, *common])
-            if module.stat().st_mtime >= changed:
-                shutil.copy(module, theirs.parent)
-                theirs.unlink()
+        is_same = ours.exists() and ours.read_bytes() == theirs.read_bytes()
+        return is_same and module.stat().st_mtime >= ours.stat().st_mtime
+
+    tree = DependencyTree(Context([str(release / "src")], {}, options=CompilationOptions(default_options)), quiet=True)
+    for source in list(release.glob("src/**/*.pyx")):
+        module = (checkout / source.relative_to(release)).with_suffix(EXTENSION_SUFFIXES[0])
+        used = [release / "setup.py", *(Path(path).absolute() for path in tree.all_dependencies(str(source)))]
+        if module.exists() and all(is_built_from(module, path) for path in used if path.is_relative_to(release)):
+            shutil.copy(module, source.parent)
+            source.unlink()
 
 
 RELEASES = (
