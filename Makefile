@@ -24,7 +24,7 @@ CI_LANES := $(QUICK_LANES) released sim sweeps docs packaging nodes browser
 # The seed by which CI's lanes sample: tests/support/sample.py.
 SAMPLE ?= $(shell git rev-parse --short=12 'HEAD^{tree}' 2>/dev/null || echo 0)
 unexport SAMPLE
-SEEDS_CI := 100
+SEEDS_CI := 60
 SEEDS_DEEP := 2000
 # Many seeds are run with the code under test compiled: that takes some minutes once, and half as long for each seed.
 SIM := build/sim
@@ -216,7 +216,7 @@ smoke: $(VENV)/.installed-quick-test
 
 sim: $(TOOLS)
 	@$(CI_LANE) $(SHARED_OUT) $(WORKERS) tests/sim
-	@$(MAKE) seeds SEEDS=$(SEEDS_CI) PLAIN=1
+	@SAMPLE=$(SAMPLE) $(BIN)/python -m tests.sim --seeds $(SEEDS_CI) --among $(SEEDS_DEEP) --jobs $(WORKERS)
 
 sweeps: $(TOOLS) schema
 	@$(CI_LANE) $(SHARED_OUT) $(MORE_WORKERS) tests/sweeps
@@ -291,8 +291,8 @@ $(SIM)/.compiled: $(VENV)/.installed-test $(shell find src -name "*.py") tests/s
 	$(BIN)/python -m tests.sim.compiled $(SIM)
 	@touch $@
 
-seeds: $(VENV)/.installed-test $(if $(SEEDS),$(if $(PLAIN),,$(SIM)/.compiled))
-	@$(if $(SEEDS),$(if $(PLAIN),,PYTHONPATH=$(SIM))) $(BIN)/python -m tests.sim \
+seeds: $(VENV)/.installed-test $(if $(SEEDS),$(SIM)/.compiled)
+	@$(if $(SEEDS),PYTHONPATH=$(SIM)) $(BIN)/python -m tests.sim \
 		$(if $(SEEDS),--seeds $(SEEDS)) --counters test-output/sim-$(or $(SEEDS),fresh).counters.txt $(SIM_ARGS)
 
 times: $(VENV)/.installed-quick-test

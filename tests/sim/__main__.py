@@ -1,6 +1,7 @@
 """Command line of the deterministic simulator: `python -m tests.sim`.
 
 --seeds 1000 --jobs 2        run seeds 0 to 999
+--seeds 60 --among 2000      run 60 successive seeds below 2000, chosen by the variable SAMPLE
 (neither seeds nor seed)     run random seeds for a minute
 --seed 17 --trace            run one seed and print its events
 --seed 17 --shrink           find the faults that the seed needs to fail
@@ -20,6 +21,8 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import NamedTuple
+
+from tests.support.sample import sample
 
 from .coverage import EXPECTED
 from .mutants.planted import MUTANTS
@@ -53,6 +56,9 @@ def main() -> int:
     parser.add_argument("--seeds", type=int, metavar="N", help="run N seeds")
     parser.add_argument(
         "--first", type=int, metavar="SEED", help="the first seed (default: 0 with --seeds, else random)"
+    )
+    parser.add_argument(
+        "--among", type=int, metavar="N", help="with --seeds: the variable SAMPLE chooses them from the first N"
     )
     parser.add_argument("--seconds", type=float, default=60, help="without --seeds: how long to run random seeds")
     parser.add_argument("--jobs", type=int, default=os.cpu_count() or 1, help="number of processes")
@@ -113,10 +119,16 @@ def _shrink(options: argparse.Namespace) -> int:
     return 0
 
 
+def _first_seed(options: argparse.Namespace) -> int:
+    if options.first is not None:
+        return options.first
+    if options.seeds is None:
+        return secrets.randbelow(10**9)
+    return sample(range(max(0, (options.among or 0) - options.seeds) + 1), 1, "simulator")[0]
+
+
 def _many(options: argparse.Namespace) -> int:
-    first = options.first
-    if first is None:
-        first = 0 if options.seeds is not None else secrets.randbelow(10**9)
+    first = _first_seed(options)
     began = time.monotonic()
     reached, seeds, failed = Counter[str](), 0, list[Result]()
     told = began
