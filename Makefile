@@ -225,7 +225,7 @@ schema: $(TOOLS)
 	@$(CI_LANE) -p schemathesis $(SCHEMA)
 
 docs: $(TOOLS)
-	@$(CI_LANE) $(SHARED_OUT) $(MORE_WORKERS) tests/docs
+	@$(CI_LANE) $(SHARED_OUT) $(WORKERS) tests/docs
 
 packaging: $(TOOLS)
 	@$(CI_LANE) tests/packaging

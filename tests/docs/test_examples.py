@@ -13,12 +13,15 @@ from pathlib import Path
 from typing import IO
 
 import httpx2
+import pytest
 
 from tests.support.examples import EXAMPLES, finish
 from tests.support.nodes.cluster import Node
 from tests.support.plain import NO_TLS
 from tests.support.storage.exports import Outcome
 from tests.support.waiting import wait_for
+
+pytestmark = pytest.mark.sampled(2, group="examples")
 
 
 @contextlib.contextmanager
@@ -31,6 +34,7 @@ def running(output: IO[str], name: str, *arguments: str) -> Iterator[None]:
         process.wait(10)
 
 
+@pytest.mark.sampled(1, group="long")
 def test_what_is_exported_can_be_imported_and_an_import_again_posts_nothing_twice(node: Node, tmp_path: Path) -> None:
     rooms = ("general", "größe", "a b")
     lines = [{"RoomName": rooms[n % 3], "User": "ada", "Message": f"line\n{n}"} for n in range(300)]
@@ -137,6 +141,7 @@ def test_a_reader_that_has_gone_ends_an_export_quietly(node: Node, tmp_path: Pat
         assert errors.read() == ""
 
 
+@pytest.mark.sampled(1, group="long")
 def test_examples_are_an_accounts_by_its_password_or_a_token(node: Node, tmp_path: Path) -> None:
     who = {"User": "zoe", "Password": "correct horse"}
     with httpx2.Client(base_url=node.url, verify=NO_TLS) as client:

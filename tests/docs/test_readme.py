@@ -9,6 +9,8 @@ from __future__ import annotations
 import json
 import re
 
+import pytest
+
 from tests.docs.reader import Reader
 from tests.support.documents import ONE, POST_HELLO, README
 from tests.support.nodes.terminal import Terminal, terminal
@@ -56,6 +58,7 @@ def test_the_readme_can_be_followed_from_top_to_bottom(terminal: Terminal) -> No
     assert len(said) > 15
 
 
+@pytest.mark.sampled(1, group="long")
 def test_the_backup_of_the_manual_can_be_restored(terminal: Terminal) -> None:
     reader = Reader(terminal)
     reader.follow(ONE)

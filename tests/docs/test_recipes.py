@@ -157,6 +157,7 @@ def machines() -> Iterator[Machines]:
     made.close()
 
 
+@pytest.mark.sampled(1, group="long")
 def test_from_one_node_to_three_to_another_machine_and_to_other_addresses_for_all(machines: Machines) -> None:
     """Beginning with the node of the README's first example, which others cannot reach. No message is lost."""
     machines.run("alpha", "raft-chat --id 1 --cluster http://127.0.0.1:12379 --port 12380")
@@ -183,6 +184,7 @@ def test_from_one_node_to_three_to_another_machine_and_to_other_addresses_for_al
     assert machines.texts("alpha") == ["alone", "as three", "from delta"]
 
 
+@pytest.mark.sampled(1, group="long")
 def test_the_refusals_lead_to_what_was_wanted(machines: Machines) -> None:
     """One node is given three, then one of the three another port: what each refusal says is typed."""
     alpha = "--port 12380 --cluster-key-file cluster.key"

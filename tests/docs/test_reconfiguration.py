@@ -24,6 +24,7 @@ def done(terminal: Terminal, command: str) -> None:
     assert (ended.returncode, ended.stdout) == (0, ""), command
 
 
+@pytest.mark.sampled(1, group="long")
 def test_a_node_joins_and_another_is_removed(terminal: Terminal) -> None:
     nodes = [terminal.start(command) for command in THREE]
     terminal.wait_ready()
