@@ -14,8 +14,6 @@ import pytest
 from tests.packaging.installing import Packages, run
 from tests.support.repository import ROOT
 
-pytestmark = [pytest.mark.deep, pytest.mark.timeout(900)]
-
 # The tests in which those libraries matter most. The others run with `make full FULL=versions`.
 NEAR_THE_LIBRARIES = [
     "tests/unit/server/test_uvicorn.py",
@@ -47,6 +45,13 @@ def versions_in(path: list[str]) -> set[tuple[str, str]]:
     return {(found.name, found.version) for found in metadata.distributions(path=path)}
 
 
+def test_files_that_are_run_on_other_versions_exist() -> None:
+    """`make package-test` is run too seldom to notice that one has moved."""
+    assert [name for name in NEAR_THE_LIBRARIES if not (ROOT / name).is_file()] == []
+
+
+@pytest.mark.deep
+@pytest.mark.timeout(900)
 @pytest.mark.parametrize("versions", [oldest(), {}], ids=["oldest", "newest"])
 def test_a_workers_tests_pass(packages: Packages, tmp_path: Path, versions: dict[str, str]) -> None:
     constraints, installed = tmp_path / "constraints.txt", tmp_path / "installed"
