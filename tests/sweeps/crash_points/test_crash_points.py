@@ -2,6 +2,7 @@
 
 The page cache survives a kill. So the test also computes what a power loss at each call could leave, from the calls and
 the files' contents before each. Each call is also made to fail, as on a full or failing disk.
+CI crashes each operation at a sample of its calls, and always cuts the power after the last one.
 
 Other crash tests: the reference log between writes to a mapping and on a simulated disk
 (tests/unit/log/test_recovery.py, test_disk.py); the order of maintenance steps
@@ -22,6 +23,7 @@ from random import Random
 import pytest
 
 from raftchat.backup.verify import BY_ITSELF, verify
+from tests.support.sample import sample
 from tests.sweeps.crash_points.crash_inspect import Found, find
 from tests.sweeps.crash_points.crash_kit import Operation
 from tests.sweeps.crash_points.crash_operations import ALL
@@ -38,6 +40,7 @@ MEMORY = "/dev/shm" if Path("/dev/shm").is_dir() else None
 POINTS_MIN = {"append": 40, "compact": 15, "receive": 40, "restore": 30, "vote": 8, "flush and merge": 30}
 OPERATIONS = [pytest.param(name, marks=pytest.mark.deep if name.endswith(" tables") else ()) for name in ALL]
 """Copies of the table's files take the same steps as those of other files."""
+ONE_CALL_IN = 12
 
 
 @pytest.fixture(scope="module")
@@ -115,17 +118,28 @@ class Trial:
         assert self.operation.permitted(after, before, after, run.said)
         self.whole = Whole(template, changing(run.calls), run.said, before, after, final)
 
-    def runs(self, program: Traced) -> Iterator[tuple[int, Call, Run, Image]]:
-        """Each call killed or refused: its place, itself, what came of it, and what it left."""
+    def sampled_calls(self, purpose: str) -> set[int]:
+        """Return the numbers of the calls that this run of the tests disturbs."""
+        count = len(self.whole.calls)
+        return set(sample(range(count), 1 + count // ONE_CALL_IN, f"{purpose} {self.operation.name}"))
+
+    def file_flushes(self) -> set[int]:
+        """Return the numbers of the calls that flush a file, and not a directory."""
+        directories = {".", *(path for path, content in self.whole.final.items() if content is None)}
+        calls = enumerate(self.whole.calls)
+        return {number for number, call in calls if "sync" in call.name and call.paths[0] not in directories}
+
+    def runs(self, program: Traced, numbers: set[int]) -> Iterator[tuple[int, Call, Run, Image]]:
+        """Each of these calls killed or refused: its place, itself, what came of it, and what it left."""
         calls = self.whole.calls
         root = self.copy()
-        program.begin(self.operation.name, root, calls[0])
-        for number, call in enumerate(calls):
+        program.begin(self.operation.name, root, calls[min(numbers)])
+        for number, following in itertools.pairwise([*sorted(numbers), None]):
             run, left = program.end(), root
-            if number + 1 < len(calls):
+            if following is not None:
                 root = self.copy()
-                program.begin(self.operation.name, root, calls[number + 1])
-            yield number, call, run, image_of(left)
+                program.begin(self.operation.name, root, calls[following])
+            yield number, calls[number], run, image_of(left)
             shutil.rmtree(left)
 
     def check(self, what: str, image: Image, said: Sequence[str], *, torn: bool = False, done: bool = False) -> None:
@@ -169,23 +183,30 @@ class Trial:
 
 
 def crash_at_each_call(trial: Trial, killer: Traced) -> None:
-    calls, random = trial.whole.calls, Random(trial.operation.name)
-    disk = PowerLoss(image_of(trial.whole.template))
-    for number, call, run, image in trial.runs(killer):
+    name, calls, chosen = trial.operation.name, trial.whole.calls, trial.sampled_calls("kill")
+    disk, applied = PowerLoss(image_of(trial.whole.template)), 0
+    # Only a kill shows the content that a flush makes durable.
+    for number, call, run, image in trial.runs(killer, chosen | trial.file_flushes()):
         what = f"call {number}, {call.name} {' '.join(call.paths)}"
         assert run.code == -9, f"{what}: was not killed"
         made = changing(run.calls)
         assert [(c.name, c.paths) for c in made] == [(c.name, c.paths) for c in calls[: number + 1]], what
-        trial.check(f"killed before {what}", image, run.said)
+        for earlier in calls[applied:number]:
+            disk.apply(earlier)
+        applied = number
         disk.look(image)
-        for lost in disk.lost(random):
-            trial.check(f"power lost before {what}", lost, run.said, torn=True)
+        if number in chosen:
+            trial.check(f"killed before {what}", image, run.said)
+            for lost in disk.lost(Random(f"{name} {number}")):
+                trial.check(f"power lost before {what}", lost, run.said, torn=True)
+    for call in calls[applied:]:
         disk.apply(call)
     disk.look(trial.whole.final)
-    for lost in disk.lost(random):
+    for lost in disk.lost(Random(name)):
         trial.check("power lost when all was done", lost, trial.whole.said, torn=True)
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("name", OPERATIONS)
 def test_killed_and_without_power_at_each_call(
     place: Path, killer: Traced, name: str, figure: Callable[[str], None]
@@ -215,12 +236,15 @@ def test_a_planted_bug_still_has_its_place(name: str) -> None:
         pass
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("name", OPERATIONS)
 def test_refused_at_each_call(place: Path, refuser: Traced, name: str) -> None:
     trial = Trial(ALL[name], place)
     trial.record(refuser)
     refused = 0
-    for number, call, run, image in trial.runs(refuser):
+    flushes = [number for number, call in enumerate(trial.whole.calls) if "sync" in call.name]
+    chosen = trial.sampled_calls("refuse").union(sample(flushes, 1, name))  # Other failures may be ignored.
+    for number, call, run, image in trial.runs(refuser, chosen):
         what = f"call {number}, {call.name} {' '.join(call.paths)}"
         if run.code == REFUSED:
             refused += 1
