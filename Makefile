@@ -218,8 +218,9 @@ sim: $(TOOLS)
 	@$(CI_LANE) $(SHARED_OUT) $(WORKERS) tests/sim
 	@SAMPLE=$(SAMPLE) $(BIN)/python -m tests.sim --seeds $(SEEDS_CI) --among $(SEEDS_DEEP) --jobs $(WORKERS)
 
+# File by file, because the tests of one share dear fixtures.
 sweeps: $(TOOLS) schema
-	@$(CI_LANE) $(SHARED_OUT) $(MORE_WORKERS) tests/sweeps
+	@$(CI_LANE) --dist loadfile -n $(WORKERS) tests/sweeps
 
 schema: $(TOOLS)
 	@$(CI_LANE) -p schemathesis $(SCHEMA)

@@ -17,6 +17,8 @@ from tests.support.storage.table import file_of
 from tests.sweeps.state_memory import memory_of
 
 ENTRIES = 1000
+LIKELY = (34, 17, 15, 14, 10, 8)
+"""The seeds that last had the rarest operations. If the stories have changed since, the search only takes longer."""
 
 
 @pytest.fixture(autouse=True)
@@ -44,19 +46,14 @@ def refusals(state, indexes):
     return {index: state.refusal(index) or state.refused_writes.get(index) for index in indexes}
 
 
-def check_seed(seed, unseen):
-    """Removes the operations from `unseen` that change the state."""
+def check_seed(seed):
     story, random = FullStory(seed), Random(seed)
     log, state, batched, reloaded = story.log, story.state, ChatState(), ChatState()
     try:
         for entry in story.entries(ENTRIES):
-            before = content(state) if operation(entry) in unseen else None
             # As in a worker. The other two states go without that shortcut.
             if not apply_plain_posts(state, log.scan(entry.index, entry.index), entry.index):
                 advance(state, log, entry.index, entry.index)
-            # Many commands have no effect although they are not refused.
-            if before and state.refusal(entry.index) is None and content(state) != before:
-                unseen.remove(operation(entry))
             if random.random() < 0.04 or entry.index == ENTRIES:
                 batch = range(batched.applied_index + 1, entry.index + 1)
                 for name, other in (("batches", batched), ("snapshots", reloaded)):
@@ -68,17 +65,34 @@ def check_seed(seed, unseen):
                 for path, value in memory_of(state).items():
                     assert loaded.get(path) == value, f"a snapshot changes {path} after {batch}"
     except Exception as error:
-        error.add_note(f"To repeat it: check_seed({seed}, set()). The last entry: {log.all[-1:]}")
+        error.add_note(f"To repeat it: check_seed({seed}). The last entry: {log.all[-1:]}")
         raise
 
 
-def test_every_operation_takes_effect_and_replicas_agree():
+def remove_effective_operations(seed, unseen):
+    story = FullStory(seed)
+    state = story.state
+    for entry in story.entries(ENTRIES):
+        before = content(state) if operation(entry) in unseen else None
+        advance(state, story.log, entry.index, entry.index)
+        # Many commands have no effect although they are not refused.
+        if before and state.refusal(entry.index) is None and content(state) != before:
+            unseen.remove(operation(entry))
+
+
+def test_every_operation_takes_effect():
     unseen = set(OPERATIONS)
-    for seed in range(50):
+    for seed in dict.fromkeys((*LIKELY, *range(50))):
         # Any change of a part changes the stories, and then a rare operation may need some more seeds.
-        if seed < 12 or unseen:
-            check_seed(seed, unseen)
+        if unseen:
+            remove_effective_operations(seed, unseen)
     assert not unseen, "`full_story.py` makes no command of this kind and Act that changes the state"
+
+
+@pytest.mark.sampled(3)
+@pytest.mark.parametrize("seed", range(35))
+def test_replicas_agree(seed):
+    check_seed(seed)
 
 
 @pytest.mark.deep
@@ -86,4 +100,4 @@ def test_every_operation_takes_effect_and_replicas_agree():
 def test_replicas_agree_on_many_seeds(first):
     first = secrets.randbelow(10**9) if FRESH else first
     for seed in range(first, first + 20):
-        check_seed(seed, set())
+        check_seed(seed)

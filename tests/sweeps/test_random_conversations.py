@@ -215,6 +215,7 @@ async def run(cluster: Cluster, tokens: dict[str, str]) -> None:
     print(f"{dict(done.acts)}; {len(messages)} messages in {len(done.readers)} rooms")
 
 
+@pytest.mark.sampled(1, group="stories of three nodes")
 def test_all_nodes_and_clients_agree() -> None:
     # Small segments and a short grace bring snapshots and compaction into the run.
     with Cluster(3, "--segment-size", "1MiB", "--delete-grace", "2s") as cluster:

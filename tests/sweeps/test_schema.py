@@ -1,7 +1,8 @@
 """The server conforms to `/openapi.json`, tested with requests generated from it.
 
 Valid requests are accepted and invalid ones refused. Every response is documented, and nothing makes the server fail or
-hang. `SCHEMA_CASES` sets the minimum number of requests, spread evenly over all operations.
+hang. `SCHEMA_CASES` sets the minimum number of requests, spread evenly over all operations. CI tests a sample of
+the operations.
 """
 
 from __future__ import annotations
@@ -25,13 +26,17 @@ from raftchat.server.core.http.query import INDEX_MAX
 from raftchat.server.drivers.openapi import document
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import PASSWORD
+from tests.support.sample import sample
 
 DOCUMENT = document(Config())
-OPERATIONS = sum(
-    method in item for item in DOCUMENT["paths"].values() for method in ("get", "post", "put", "patch", "delete")
-)
+OPERATIONS = [
+    item[method]["operationId"]
+    for item in DOCUMENT["paths"].values()
+    for method in ("get", "post", "put", "patch", "delete")
+    if method in item
+]
 MANY = "SCHEMA_CASES" in os.environ
-CASES = int(os.environ.get("SCHEMA_CASES", str(10 * OPERATIONS)))
+CASES = int(os.environ.get("SCHEMA_CASES", str(10 * len(OPERATIONS))))
 DEADLINE_S = 15.0
 """Of one request: what cannot be decided is answered after 10 s."""
 
@@ -115,11 +120,12 @@ def stays_open(node: Node) -> Iterator[None]:
 
 OPENS_CONNECTIONS = ["putHookPolicy", "putTeamPush", "putLinkPreviewSettings"]
 """These settings stay as they are, so that the node never connects to a generated address."""
+CHOSEN = sample(OPERATIONS, 25, "schema")
 
 
-@SCHEMA.exclude(path="/ws").exclude(operation_id=OPENS_CONNECTIONS).parametrize()
+@SCHEMA.include(operation_id=CHOSEN).exclude(path="/ws").exclude(operation_id=OPENS_CONNECTIONS).parametrize()
 @settings(
-    max_examples=max(1, CASES // OPERATIONS),
+    max_examples=max(1, CASES // len(OPERATIONS)),
     deadline=None,
     derandomize=not MANY,
     suppress_health_check=list(HealthCheck),

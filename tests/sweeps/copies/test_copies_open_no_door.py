@@ -7,19 +7,19 @@ tells what each account and a guest get from the original and from the copy.
 import re
 from contextlib import closing
 from functools import cache
-from random import randrange
 
 import pytest
 
 from raftchat.backup.backup import backup
 from raftchat.import_export.importing import REPORT
-from tests.support.fresh import FRESH
+from tests.support.fresh import fresh_seeds
+from tests.support.sample import sample
 from tests.support.server.lived_in import RandomTeam, as_of_0_4_0
 from tests.support.storage.data_dir import restored
 from tests.support.storage.exports import exported, imported
 from tests.sweeps.copies.rights import rights_in
 
-SEEDS = [randrange(10**6) for _ in range(40)] if FRESH else range(4)
+SEEDS = [*sample(range(4), 1, "copies"), *fresh_seeds(40)]
 """A failed test has its seed in its name. Put it here to repeat it."""
 REPORTED_AS = {
     "can restore": "room in the trash",
@@ -61,11 +61,13 @@ def original(tmp_path_factory):
     return cache(lambda seed: Original(tmp_path_factory.mktemp("team"), seed))
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("seed", SEEDS)
 def test_import_gives_no_right_and_reports_each_lost_one(original, seed, tmp_path):
     assert original(seed).changes_by_import(tmp_path) == (set(), set())
 
 
+@pytest.mark.sampled
 @pytest.mark.parametrize("seed", SEEDS)
 def test_restore_changes_no_right_but_holds_scheduled_messages_back(original, seed, tmp_path):
     restored(original(seed).backup, tmp_path)
@@ -74,6 +76,7 @@ def test_restore_changes_no_right_but_holds_scheduled_messages_back(original, se
     assert original(seed).rights_in(tmp_path) == original(seed).rights - waiting | held_back
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("right", "wrong", "verb"),
     [

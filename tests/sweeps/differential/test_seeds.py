@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-import secrets
 from collections import Counter
 
 import pytest
 
-from tests.support.fresh import FRESH
+from tests.support.fresh import fresh_seeds
+from tests.support.sample import sample
 from tests.sweeps.differential.fuzzers import FUZZERS
 
+FIRST_SEEDS = (0, 4, 8)
 OUTCOMES = {
     "bodies": ("taken", "mentions", "replies", "declined", "left to the skeleton"),
     "requests": ("in C", "in Python", "replies in C"),
@@ -26,9 +27,10 @@ OUTCOMES = {
 }
 
 
+@pytest.mark.sampled
+@pytest.mark.parametrize("first", [*sample(FIRST_SEEDS, 1, "differential"), *fresh_seeds(1)])
 @pytest.mark.parametrize("name", FUZZERS)
-def test_c_and_python_agree(name: str) -> None:
-    first = secrets.randbelow(10**9) if FRESH else 0
+def test_c_and_python_agree(name: str, first: int) -> None:
     print(f'To repeat it: make fuzz MINUTES=1 FUZZ_ARGS="--seed {first}"')
     cases = sum((FUZZERS[name](seed) for seed in range(first, first + 4)), Counter[str]())
-    assert FRESH or all(cases[outcome] >= 20 for outcome in OUTCOMES[name]), cases
+    assert first not in FIRST_SEEDS or all(cases[outcome] >= 20 for outcome in OUTCOMES[name]), cases

@@ -1,7 +1,7 @@
 """No value that a route, a frame, a method of Slack's API or a tool accepts harms the node or its copies.
 
 The inputs come from the server's own declarations, so a new one is covered without a change. A real node runs, because
-its maintenance reads some of the values too.
+its maintenance reads some of the values too. CI sends the usual request to each input, and extreme values to a sample.
 """
 
 import contextlib
@@ -22,10 +22,12 @@ from websockets.sync.client import connect
 from raftchat.server.core.feeds.feed import declared_feeds
 from raftchat.server.drivers.slack.dispatch import METHODS
 from raftchat.server.drivers.websocket.frames import FROM_CLIENT
+from tests.support.command_line import invoke
 from tests.support.fresh import FRESH
-from tests.support.nodes.cluster import command, with_limits
+from tests.support.nodes.cluster import with_limits
 from tests.support.nodes.people import register, token_of
 from tests.support.rest import bearer
+from tests.support.sample import sample
 from tests.support.server.mcp import META, MODERN, request
 from tests.support.server.socket_mode import Socket
 from tests.support.server.sockets import heard
@@ -192,6 +194,11 @@ def encoded(value):
     return quote(str(value), safe="", errors="surrogatepass")
 
 
+def is_sampled(name):
+    """Return whether this run sends extreme values to that input. In CI, one in six gets them."""
+    return 0 in sample(range(6), 1, f"extremes {name}")
+
+
 def try_routes(team, extremes, is_chosen):
     """Send extreme values to the chosen routes. Returns the routes that refuse even the usual request."""
     not_reached = set()
@@ -210,7 +217,8 @@ def try_routes(team, extremes, is_chosen):
         else:
             token = team.ada
             not_reached |= {f"{method} {path}"} if method != "delete" else set()
-        extremes.try_all(schema, usual, partial(team.call_route, method, path, token))
+        if is_sampled(f"{method} {path}"):
+            extremes.try_all(schema, usual, partial(team.call_route, method, path, token))
     return not_reached
 
 
@@ -228,8 +236,8 @@ def try_frames(team, extremes):
     schemas = {shape.__name__: team.schemas[shape.__name__] for shape in shapes if shape.name() != "Token"}
     # First, because the refusal of an extreme value may come late.
     assert [name for name, schema in schemas.items() if not accepts(extremes.usual(schema))] == []
-    for schema in schemas.values():
-        extremes.try_all(schema, extremes.usual(schema), accepts)
+    for name in filter(is_sampled, schemas):
+        extremes.try_all(schemas[name], extremes.usual(schemas[name]), accepts)
     team.sockets.append(socket)
 
     def opens(given):
@@ -243,7 +251,8 @@ def try_frames(team, extremes):
 
     (schema,) = (schema for _, path, schema in team.operations() if path == "/ws")
     assert opens(extremes.usual(schema))
-    extremes.try_all(schema, extremes.usual(schema), opens)
+    if is_sampled("/ws"):
+        extremes.try_all(schema, extremes.usual(schema), opens)
 
 
 def try_slack(team, extremes):
@@ -272,7 +281,8 @@ def try_slack(team, extremes):
         if not team.slack(name, own)["ok"]:
             refusing.add(name)
         schema = {"properties": {each: {"type": ["string", "integer"]} for each in sorted(arguments)}}
-        extremes.try_all(schema, own, lambda given, name=name: team.slack(name, given)["ok"])
+        if is_sampled(name):
+            extremes.try_all(schema, own, lambda given, name=name: team.slack(name, given)["ok"])
     assert refusing == {"files.completeUploadExternal"}, "only this one needs more: an uploaded file"
 
     def posts(given):
@@ -297,7 +307,13 @@ def try_tools(team, extremes):
 
         usual = extremes.usual(tool["inputSchema"])
         assert accepts(usual), tool["name"]
-        extremes.try_all(tool["inputSchema"], usual, accepts)
+        if is_sampled(tool["name"]):
+            extremes.try_all(tool["inputSchema"], usual, accepts)
+
+
+def command(*arguments):
+    result = invoke(*map(str, arguments))
+    assert result.exit_code == 0, result.output
 
 
 def with_times(export, time):
@@ -308,6 +324,7 @@ def with_times(export, time):
     return export
 
 
+@pytest.mark.sampled
 @pytest.mark.timeout(900)
 def test_extreme_values_harm_no_socket_read_export_or_import(new_cluster, tmp_path):
     seed = random.randrange(2**32) if FRESH else 1

@@ -39,7 +39,7 @@ class Extremes:
     def __init__(self, schemas: Json, samples: Json, seed: int) -> None:
         """`schemas`: of OpenAPI, by name. `samples`: usual values, by the name of their field."""
         self._schemas, self._samples = schemas, samples
-        self._random = random.Random(seed)
+        self._seed, self._random = seed, random.Random(seed)
         self._lowest: list[Callable[[], bool]] = []
 
     def _resolved(self, schema: Json) -> Json:
@@ -98,7 +98,7 @@ class Extremes:
             def takes(value: Any, place: Place = place) -> bool:
                 return accepts(self._with(schema, usual, place, value)[0])
 
-            accepted = list(filter(takes, self._values(leaf, takes)))
+            accepted = list(filter(takes, self._values(leaf, takes, place)))
             self._lowest += [partial(takes, lowest) for lowest in accepted[:1]]
 
     def set_lowest(self) -> None:
@@ -106,7 +106,7 @@ class Extremes:
         while self._lowest:
             self._lowest.pop(0)()
 
-    def _values(self, leaf: Json, takes: Callable[[Any], bool]) -> list[Any]:
+    def _values(self, leaf: Json, takes: Callable[[Any], bool], place: Place) -> list[Any]:
         values: list[Any] = []
         if "string" in _types(leaf):
             # No schema says that a text is a duration or a zone. The input shows it, by taking a usual one.
@@ -115,7 +115,8 @@ class Extremes:
             values = values or [*_FREE_TEXTS, "\U0010fffd" * min(leaf.get("maxLength", 200), 4000)]
         if {"integer", "number"} & {*_types(leaf)}:
             limits = [leaf[limit] for limit in ("minimum", "maximum") if limit in leaf]
-            values += sorted({*NUMBERS, *limits, self._random.getrandbits(self._random.randrange(20, 64))})
+            own = random.Random(f"{self._seed} {place}")  # The same number, whichever inputs were tried before.
+            values += sorted({*NUMBERS, *limits, own.getrandbits(own.randrange(20, 64))})
         return values
 
 

@@ -24,6 +24,7 @@ from raftchat.server.drivers.slack import ids
 from raftchat.server.drivers.slack.dispatch import METHODS
 from tests.support.nodes.files import PNG
 from tests.support.rest import bearer
+from tests.support.sample import sample
 from tests.support.server.files import Archive
 from tests.support.server.mcp import META, MODERN, request
 from tests.support.server.people import PASSWORD
@@ -142,8 +143,17 @@ def walk_routes(company, token, room, user, text="hi"):
             yield f"{route.request} {query}", answer
 
 
+def rooms_and_users(users, walk):
+    """Return the pairs to walk with. CI takes a hidden public room, a private one, an own one, and one more pair."""
+    pairs = list(itertools.product((*ROOMS, *OWN_ROOMS), users))
+    always = [("xqpublic", users[0]), ("xqprivate", users[1]), ("shared", users[0])]
+    chosen = always + sample([pair for pair in pairs if pair not in always], 1, walk)
+    return [pair for pair in pairs if pair in chosen]
+
+
+@pytest.mark.sampled
 def test_routes(company):
-    for room, user in itertools.product((*ROOMS, *OWN_ROOMS), ("xqzoe", "bob")):
+    for room, user in rooms_and_users(("xqzoe", "bob"), "routes"):
         for name, answer in walk_routes(company, company.eve, room, user):
             assert not met(company, answer, f"{room} {user}"), (name, room, user, answer.text)
     assert company.must("GET", "/rooms", company.eve)[-2:] == ["project", "shared"]
@@ -167,6 +177,7 @@ def test_the_walk_finds_the_words_for_a_member(company):
     assert found >= {"secretpoll", "secretreminder"}
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("room", "user"),
     [*((room, "ada") for room in ROOMS), *zip(OWN_ROOMS * 2, PEOPLE, strict=True), ("shared", "xqgroup")],
@@ -216,8 +227,9 @@ def walk_slack(company, token, room, user):
                 yield name, met(company, answer, f"{json.dumps(given)} {room} {typed}"), answer.text
 
 
+@pytest.mark.sampled
 def test_slacks_methods(company):
-    for room, user in itertools.product((*ROOMS, *OWN_ROOMS), PEOPLE[:3]):
+    for room, user in rooms_and_users(PEOPLE[:3], "slack"):
         for name, found, text in walk_slack(company, company.eve, room, user):
             assert not found, (name, room, user, text)
     listed = company.must("POST", "/slack/api/users.list", company.eve)["members"]

@@ -6,11 +6,11 @@ chat answers.
 
 from contextlib import ExitStack, suppress
 from itertools import product
-from random import Random, randrange
+from random import Random
 
 import pytest
 
-from tests.support.fresh import FRESH
+from tests.support.fresh import fresh_seeds
 from tests.support.nodes import namespaces
 from tests.support.nodes.clocks import needs_faketime
 from tests.support.nodes.cluster import Node
@@ -24,7 +24,7 @@ pytestmark = [
 ]
 MOMENTS = ("cut_off", "behind", "full", "wrongly_dated")
 MANNERS = ("once", "twice", "on two servers")
-SEED = randrange(10**6) if FRESH else 0
+(SEED,) = fresh_seeds(1) or [0]
 """The seed of the generated cases. To repeat a failed test, put the seed from its name here."""
 IN_EVERY_RUN = ("recover", "cut_off")
 
