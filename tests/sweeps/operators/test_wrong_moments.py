@@ -25,20 +25,24 @@ pytestmark = [
 MOMENTS = ("cut_off", "behind", "full", "wrongly_dated")
 MANNERS = ("once", "twice", "on two servers")
 (SEED,) = fresh_seeds(1) or [0]
-"""The seed of the generated cases. To repeat a failed test, put the seed from its name here."""
-IN_EVERY_RUN = ("recover", "cut_off")
+"""The seed of the deep cases. To repeat a failed test, put the seed from its name here."""
+IN_CI = {("recover", "cut_off"), ("restore", "full"), ("trust", "behind")}
+"""With seed 0, these days cost about the same, and CI runs one at a time."""
 
 
-def days():
+def days(seed):
     """Yield each grave command at each moment. The seed spreads the manners and the harmless commands over these."""
-    random = Random(SEED)
+    random = Random(seed)
     harmless = random.sample(sorted(HARMLESS), len(HARMLESS))
     for number, (grave, moment) in enumerate(product(GRAVE, MOMENTS)):
         row, column = divmod(number, len(MOMENTS))
-        manner, others = MANNERS[(row + column + SEED) % len(MANNERS)], harmless[row % 4 :: 4]
-        marks = () if (grave, moment) == IN_EVERY_RUN else pytest.mark.deep
-        name = f"{grave}-{moment}-{manner}-{SEED}"
-        yield pytest.param([*others, grave], moment, manner, random.randrange(10**6), id=name, marks=marks)
+        manner, others = MANNERS[(row + column + seed) % len(MANNERS)], harmless[row % 4 :: 4]
+        arguments = [*others, grave], moment, manner, random.randrange(10**6)
+        name = f"{grave}-{moment}-{manner}-{seed}"
+        if seed == 0 and (grave, moment) in IN_CI:
+            yield pytest.param(*arguments, id=name, marks=pytest.mark.sampled(1, group="stories of three nodes"))
+        elif seed == SEED:
+            yield pytest.param(*arguments, id=name, marks=pytest.mark.deep)
 
 
 @pytest.fixture
@@ -74,7 +78,7 @@ def unnamed_losses(day):
     return lost and lost - day.named_messages(first[0])
 
 
-@pytest.mark.parametrize(("commands", "moment", "manner", "seed"), list(days()))
+@pytest.mark.parametrize(("commands", "moment", "manner", "seed"), [*days(0), *(days(SEED) if SEED else ())])
 def test_mistimed_command_loses_no_message_unreported_and_health_stays_true(day, commands, moment, manner, seed):
     first, second = Random(seed).sample(day.cluster.nodes, 2)
     day.post_everywhere()
