@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import json
-import subprocess
 
 from tests.support.command_line import tailing
 from tests.support.nodes.cluster import Cluster, raft_chat
+from tests.support.nodes.starts import run_command
 
 
 def test_both_go_on_when_their_node_is_killed() -> None:
@@ -15,7 +15,7 @@ def test_both_go_on_when_their_node_is_killed() -> None:
         urls = ",".join(node.url for node in (leader, *cluster.followers()))
 
         def post(text: str) -> None:
-            subprocess.run([*raft_chat(), "post", "general", text, "--url", urls, "--key", text], check=True)
+            run_command([*raft_chat(), "post", "general", text, "--url", urls, "--key", text], check=True)
 
         post("a")
         with tailing(urls, "--json") as tail:

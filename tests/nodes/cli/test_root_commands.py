@@ -201,7 +201,7 @@ def accounts(root: Root) -> None:
 def members(root: Root, cluster: Cluster) -> None:
     token, port = root("member invite").split()[-1], free_port()
     command = [*raft_chat(), "serve", "--join-token", token, "--port", str(port)]
-    second = Node(2, command, f"http://127.0.0.1:{port}", cluster.directory, environment=root.node.environment)
+    second = Node(2, command, f"http://127.0.0.1:{port}", cluster.directory)
     cluster.nodes.append(second)
     second.start()
     second.wait_ready()

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import shutil
-import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -20,6 +19,7 @@ from tests.support.nodes.cluster import Cluster, Node, command, raft_chat, tell_
 from tests.support.nodes.people import asked, token_of
 from tests.support.nodes.posting import post_all
 from tests.support.nodes.rot import live_segments, tables
+from tests.support.nodes.starts import run_command
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.timeout(200)
@@ -54,7 +54,7 @@ def start_filled(cluster: Cluster, **limits: int) -> Admin:
 
 
 def run(*arguments: object) -> tuple[int, str]:
-    done = subprocess.run([*raft_chat(), *map(str, arguments)], capture_output=True, text=True)
+    done = run_command([*raft_chat(), *map(str, arguments)])
     assert "Traceback" not in done.stderr
     return done.returncode, done.stdout + done.stderr
 

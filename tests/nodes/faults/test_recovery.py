@@ -18,6 +18,7 @@ import pytest
 from raftchat.datadir.hard_state import commit_hint
 from tests.nodes.hot_copy import Chatter, copy_in_disorder
 from tests.support.nodes.cluster import Cluster, Node, command, raft_chat, tell_the_same
+from tests.support.nodes.starts import run_command
 from tests.support.plain import NO_TLS
 from tests.support.waiting import wait_for
 
@@ -105,9 +106,7 @@ def test_a_directory_that_was_rolled_back_counts_for_nothing_until_the_others_ar
         answer = node.post("general", "must not be taken", timeout_s=20)
         assert answer.status_code == 503
     assert status(rolled)["Role"] == "follower"
-    told = subprocess.run(
-        [*rolled.command[:1], "status", "--url", rolled.url], capture_output=True, text=True, check=False
-    ).stdout
+    told = run_command([*rolled.command[:1], "status", "--url", rolled.url]).stdout
     assert "recovering" in told
     leader.start()
     leader.wait_ready()
@@ -145,7 +144,7 @@ def test_every_node_names_the_member_that_holds_posts_which_a_disk_snapshot_has_
 
     def told(node):
         asks = [node.command[0], "status", "--url", node.url]
-        said = subprocess.run(asks, capture_output=True, text=True, check=False)
+        said = run_command(asks)
         return " ".join(said.stdout.split())
 
     for node in cluster:
@@ -154,7 +153,7 @@ def test_every_node_names_the_member_that_holds_posts_which_a_disk_snapshot_has_
         assert "raft-chat recover" not in told(node)
     leader.stop()
     exported = cluster.directory / "lost.jsonl"
-    subprocess.run([leader.command[0], "export", exported, "--data-dir", leader.data_dir], check=True)
+    run_command([leader.command[0], "export", exported, "--data-dir", leader.data_dir], check=True)
     assert all(f'"{text}"' in exported.read_text() for text in lost)
 
 
@@ -205,7 +204,7 @@ def test_a_cluster_that_was_copied_as_a_whole_goes_on_once_it_is_trusted(new_clu
     for node in cluster:
         assert status(node)["Leader"] == 0
         said = node.output.read_text().partition(remedy)[2].partition("`")[0]
-        running = subprocess.run([*raft_chat(), "trust", said], capture_output=True, text=True, check=False)
+        running = run_command([*raft_chat(), "trust", said])
         assert (running.returncode, "is in use" in running.stderr) == (3, True)
         node.stop()
         command("trust", said)
@@ -282,7 +281,7 @@ def test_a_directory_belongs_to_one_node_of_one_cluster(new_cluster: Callable[..
 
     def refused() -> str:
         command = [*other[1].command, "--data-dir", str(cluster[1].data_dir)]
-        ended = subprocess.run(command, capture_output=True, text=True, timeout=30, check=False)
+        ended = run_command(command, timeout=30)
         assert ended.returncode == 3
         return ended.stderr
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import shutil
 import socket
-import subprocess
 import time
 from functools import partial
 from pathlib import Path
@@ -25,6 +24,7 @@ from tests.support.nodes import aged
 from tests.support.nodes.cluster import Node, command, new_key, raft_chat, tell_the_same, with_limits
 from tests.support.nodes.people import account, asked
 from tests.support.nodes.rot import flip, live_segments, spoil_table, spoil_text, tables
+from tests.support.nodes.starts import run_command
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.timeout(200)
@@ -300,7 +300,7 @@ def test_what_a_backup_or_verify_finds_is_repaired(new_cluster, tmp_path):
     backup = ["backup", tmp_path, "--keep", "7", "--data-dir", node.data_dir]
     for number, arguments in enumerate((backup, ["verify", node.data_dir]), 1):
         spoil_text(node, "<7> ")
-        assert subprocess.run([*raft_chat(), *arguments], capture_output=True).returncode == 4
+        assert run_command([*raft_chat(), *arguments]).returncode == 4
         wait_for("the repair", lambda number=number: node.metrics()["raftchat_repairs_total"] == number)
         command(*arguments)
 

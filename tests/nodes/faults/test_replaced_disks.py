@@ -21,6 +21,7 @@ from tests.nodes.steady_load import Steady
 from tests.support.nodes.cluster import Cluster, Node, command, raft_chat
 from tests.support.nodes.files import FLAGS, Person, code, path_of, stored
 from tests.support.nodes.namespaces import AVAILABLE, NetworkCluster
+from tests.support.nodes.starts import run_command
 from tests.support.waiting import wait_for
 
 FILES = int(os.environ.get("REPLACED_FILES", "60"))
@@ -29,7 +30,7 @@ FILES = int(os.environ.get("REPLACED_FILES", "60"))
 
 def status(node: Node, *flags: str, timeout_s: float = 60) -> str:
     arguments = [*raft_chat(), "status", "--url", node.url, *flags]
-    return subprocess.run(arguments, capture_output=True, text=True, timeout=timeout_s, check=True).stdout
+    return run_command(arguments, timeout=timeout_s, check=True).stdout
 
 
 def wipe(node: Node) -> None:

@@ -27,6 +27,7 @@ from raftchat.datadir import snapshot
 from tests.support.nodes.cluster import Cluster, Node, command, raft_chat, with_limits
 from tests.support.nodes.people import account, asked
 from tests.support.nodes.small_disk import TEXT, fill_all, mounted
+from tests.support.nodes.starts import run_command
 from tests.support.rest import bearer
 from tests.support.storage.data_dir import DataDir, new_segment_id
 from tests.support.waiting import wait_for
@@ -223,7 +224,7 @@ def test_a_single_node_refuses_damage_and_is_salvaged(new_cluster: Callable[...,
     assert node.process.wait(60) == 4
     assert ".table, byte" in node.tail(1)
     assert "raft-chat restore" in node.tail(1)
-    checked = subprocess.run([*raft_chat(), "verify", node.data_dir], capture_output=True, text=True)
+    checked = run_command([*raft_chat(), "verify", node.data_dir])
     assert (checked.returncode, ".table, byte 4096" in checked.stdout) == (4, True)
     found = restored(new_cluster, node.data_dir, "--up-to-fault")
     assert {number: text for number, (text, _) in found.items()} == {n: text for n, (text, _) in expected.items()}

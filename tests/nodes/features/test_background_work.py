@@ -21,7 +21,7 @@ from tests.support.nodes.small_disk import mounted
 from tests.support.rest import bearer
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.no_fork, pytest.mark.timeout(200)]
+pytestmark = pytest.mark.timeout(200)
 
 CRASHING = "keep crashing"
 FIRST_WORKER_CRASHES = """

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import contextlib
 import os
-import subprocess
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -34,6 +33,7 @@ from tests.nodes.retention_kit import (
 )
 from tests.nodes.steady_load import Steady
 from tests.support.nodes.cluster import Cluster, Node, raft_chat
+from tests.support.nodes.starts import run_command
 from tests.support.plain import NO_TLS
 from tests.support.waiting import wait_for
 
@@ -198,7 +198,7 @@ def test_nodes_killed_at_different_moments_hold_the_same_and_all_that_the_polici
     for node in cluster:
         assert node.stop() == 0
         verify = [*raft_chat(), "verify", str(node.data_dir)]
-        done = subprocess.run(verify, capture_output=True, text=True, timeout=60)
+        done = run_command(verify, timeout=60)
         assert done.returncode == 0, done.stdout + done.stderr
     figure(
         f"{KILLS} kills, {in_the_act} of them while a file was being written; {len(acknowledged)} of"

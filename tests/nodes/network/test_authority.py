@@ -5,7 +5,6 @@ import json
 import os
 import socket
 import ssl
-import subprocess
 import time
 from datetime import datetime
 
@@ -13,9 +12,10 @@ import pytest
 from cryptography import x509
 
 from tests.support import released
-from tests.support.nodes.cluster import _WITH_LIMITS, command, raft_chat
+from tests.support.nodes.cluster import command, raft_chat
 from tests.support.nodes.internet import DOMAIN, HUB, Internet, needs_internet
 from tests.support.nodes.notices import INBOX, labels_in
+from tests.support.nodes.starts import WITH_LIMITS, run_command
 from tests.support.stand_ins import acme_proxy as acme
 from tests.support.stand_ins.acme_proxy import problem
 from tests.support.waiting import wait_for
@@ -62,7 +62,7 @@ class ProxiedInternet(Internet):
         return [*super().first_options(), "--acme-directory", acme.DIRECTORY_URL]
 
     def install(self, *options, program=None):
-        self.first.serve(*self.first_options(), *options, program=program or [*_WITH_LIMITS, json.dumps(QUICK)])
+        self.first.serve(*self.first_options(), *options, program=program or [*WITH_LIMITS, json.dumps(QUICK)])
 
     def wait_for_https(self):
         wait_for("HTTPS", lambda: self.is_served(self.first), 60)
@@ -91,7 +91,7 @@ class ProxiedInternet(Internet):
         """Run a command that must fail, and return its output on one line."""
         environment = os.environ | ({"RAFTCHAT_TOKEN": self.token} if self.token else {})
         line = [*self.first.inside, *raft_chat(), *arguments]
-        done = subprocess.run(line, env=environment, capture_output=True, text=True, timeout=150)
+        done = run_command(line, env=environment, timeout=150)
         assert done.returncode == 1, done.stdout + done.stderr
         return " ".join((done.stdout + done.stderr).split())
 

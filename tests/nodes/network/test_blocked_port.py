@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import os
-import subprocess
 import time
 
 import pytest
@@ -14,6 +13,7 @@ from tests.support import released
 from tests.support.nodes.cluster import raft_chat
 from tests.support.nodes.internet import DOMAIN, Internet, needs_internet
 from tests.support.nodes.nat import BehindNat, nft
+from tests.support.nodes.starts import run_command
 from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.deep, pytest.mark.timeout(400), needs_internet]
@@ -31,7 +31,7 @@ def blocked(machines, sources="0.0.0.0/0"):
 
 def said(machine, *words, code=0):
     command, environment = [*machine.inside, *raft_chat(), *words], os.environ | {"RAFTCHAT_TOKEN": machine.token}
-    done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=100)
+    done = run_command(command, env=environment, timeout=100)
     print(f"$ raft-chat {' '.join(words)}\n{done.stdout}")
     assert done.returncode == code, done.stdout + done.stderr
     return " ".join(done.stdout.split())

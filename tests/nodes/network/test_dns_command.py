@@ -12,6 +12,7 @@ import pytest
 from tests.support import released
 from tests.support.nodes.cluster import raft_chat
 from tests.support.nodes.internet import DOMAIN, HUB, Internet, Machine, needs_internet
+from tests.support.nodes.starts import run_command
 from tests.support.stand_ins.dns import Dns
 from tests.support.waiting import wait_for
 
@@ -21,7 +22,7 @@ pytestmark = [pytest.mark.timeout(300), needs_internet]
 def typed(machine: Machine, line: str, code: int = 0) -> subprocess.CompletedProcess[str]:
     environment = os.environ | ({"RAFTCHAT_TOKEN": machine.token} if machine.token else {})
     command = [*machine.inside, *raft_chat(), *line.split()]
-    done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=100)
+    done = run_command(command, env=environment, timeout=100)
     print(f"$ raft-chat {line}\n{done.stdout}{done.stderr}")
     assert done.returncode == code, done.stdout + done.stderr
     return done
@@ -133,7 +134,7 @@ def test_advice_leads_through_growing_replacing_removing_and_the_loss_of_the_lea
         del net.dns.records[first.name]
 
         def advice() -> str:
-            return subprocess.run([*first.inside, *raft_chat(), "dns"], capture_output=True, text=True).stdout
+            return run_command([*first.inside, *raft_chat(), "dns"]).stdout
 
         wait_for("advice without a leader", lambda: "add     A     10.0.0.1 (node 1)" in advice(), 60, 0.5)
         assert "Not confirmed: node 2 does not answer" in typed(first, "dns", 1).stdout

@@ -7,7 +7,6 @@ import os
 import signal
 import socket
 import ssl
-import subprocess
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -19,6 +18,7 @@ from websockets.sync.client import connect
 
 from tests.support.certificates import Authority, without_tls_13
 from tests.support.nodes.cluster import Cluster, Node, raft_chat
+from tests.support.nodes.starts import run_command
 from tests.support.waiting import wait_for
 
 
@@ -75,9 +75,7 @@ def test_https_serves_all_and_takes_new_certificates_while_it_runs(
             assert old.post(f"{node.url}/rooms/general", json={"Message": "again", "User": "u"}).status_code == 201
             while orjson.loads(stream.recv(10)).get("Post", {}).get("Message") != "again":
                 pass
-        status = subprocess.run(
-            [*raft_chat(), "status", "--url", node.url], capture_output=True, text=True, env=os.environ
-        )
+        status = run_command([*raft_chat(), "status", "--url", node.url], env=os.environ)
         assert status.returncode == 0, status.stderr
         parts = urlsplit(node.url)
         with socket.create_connection((str(parts.hostname), int(parts.port or 0)), 5) as sock:

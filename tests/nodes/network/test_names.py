@@ -13,11 +13,12 @@ import pytest
 from websockets.sync.client import connect
 
 from tests.support import released
-from tests.support.nodes.cluster import _WITH_LIMITS, command
+from tests.support.nodes.cluster import command
 from tests.support.nodes.internet import DOMAIN, HUB, Internet, needs_internet
 from tests.support.nodes.namespaces import HOSTS_FILES
 from tests.support.nodes.notices import INBOX, notices_in
 from tests.support.nodes.people import PASSWORD
+from tests.support.nodes.starts import WITH_LIMITS
 from tests.support.stand_ins.dns import CachingResolver, Dns
 from tests.support.waiting import wait_for
 
@@ -31,7 +32,7 @@ BROWSER = {"Accept": "text/html", "User-Agent": "Mozilla/5.0", "Sec-Fetch-Site":
 def telling_after(delay_ms):
     """The program of a node that tells its administrators of a problem after this time."""
     limits = {"health_interval_ms": 200, "health_delay_ms": delay_ms, "disk_free_min_percent": 0}
-    return [*_WITH_LIMITS, json.dumps(limits)]
+    return [*WITH_LIMITS, json.dumps(limits)]
 
 
 def until(what, condition):
@@ -307,7 +308,7 @@ def test_name_of_a_joining_node_is_ordered_only_once_it_listens():
     with Internet() as net:
         first, second = start_one(net), net.machines[1]
         net.dns.records[DOMAIN] = [first.address, second.address]
-        join(net, second, [*_WITH_LIMITS, json.dumps({"domain": ""})])
+        join(net, second, [*WITH_LIMITS, json.dumps({"domain": ""})])
         until("the first node's own certificate", lambda: expiries(first).get(first.name))
         del net.dns.records[first.name]
         until("a survey while both are connected", lambda: ("dns_wrong", 1) in first.problems())

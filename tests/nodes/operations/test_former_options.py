@@ -1,10 +1,9 @@
 """A restored node reports the options that it had before, and lacks now."""
 
-import subprocess
-
 from raftchat.datadir import saved_options
 from tests.support.nodes.administrator import Admin
 from tests.support.nodes.cluster import command, raft_chat
+from tests.support.nodes.starts import run_command
 from tests.support.waiting import wait_for
 
 
@@ -14,7 +13,7 @@ def test_restored_node_reports_missing_options_until_former_options_toml_is_dele
     command("backup", tmp_path / "backups", "--keep", 1, "--data-dir", node.data_dir)
     node.stop()
     latest = tmp_path / "backups" / "latest"
-    refused = subprocess.run([*raft_chat(), "--port", "0", "--data-dir", latest], capture_output=True, text=True)
+    refused = run_command([*raft_chat(), "--port", "0", "--data-dir", latest])
     assert (refused.returncode, "is a backup" in refused.stderr) == (3, True)
     said = command("restore", latest, "--data-dir", copy[1].data_dir, "--cluster", copy.peers[0])
     assert "  --allow-origins https://wiki.example.org\n" in said

@@ -21,6 +21,7 @@ from tests.support.nodes.cluster import command, raft_chat, with_limits
 from tests.support.nodes.people import asked, register, token_of
 from tests.support.nodes.rot import flip, spoil_text
 from tests.support.nodes.small_disk import mounted
+from tests.support.nodes.starts import run_command
 from tests.support.rest import bearer
 from tests.support.server.sockets import closed, heard
 from tests.support.stand_ins.hook_receiver import Receiver
@@ -116,7 +117,7 @@ def test_a_restart_makes_a_second_backup_on_one_day_only_after_a_failure(new_clu
     wait_for("the decision", lambda: "No backup is due" in node.said())
     assert len(list(tmp_path.glob("2*Z"))) == 1
     mistyped = [*raft_chat(), "backup", str(tmp_path), "--data-dir", str(node.data_dir)]
-    assert subprocess.run(mistyped, capture_output=True).returncode == 3
+    assert run_command(mistyped).returncode == 3
     restart(node)
     wait_for("another backup", lambda: "up to entry" in node.said())
 
@@ -155,7 +156,7 @@ def test_a_stale_and_an_overdue_backup(new_cluster, tmp_path):
     admin.is_told("backup_overdue", "A backup is overdue")
     for node in cluster.nodes[:2]:
         node.kill()
-    assert subprocess.run([*raft_chat(), *backup], capture_output=True).returncode == 1
+    assert run_command([*raft_chat(), *backup]).returncode == 1
     for node in cluster.nodes[:2]:
         node.start()
     admin.is_told("backup_stale", "may lack messages")

@@ -3,7 +3,6 @@
 import json
 import shutil
 import socket
-import subprocess
 import time
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -17,6 +16,7 @@ from tests.support.certificates import Authority
 from tests.support.nodes import aged
 from tests.support.nodes.cluster import HOST, Node, command, free_port, new_key, raft_chat
 from tests.support.nodes.people import asked, register, token_of
+from tests.support.nodes.starts import run_command
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.timeout(200)
@@ -41,7 +41,7 @@ def joined(node):
 
 def refusal(cluster, token, *flags, code=3):
     arguments = [*raft_chat(), "--join-token", token, "--port", "0", *flags]
-    done = subprocess.run(arguments, cwd=cluster.directory, capture_output=True, text=True, timeout=60)
+    done = run_command(arguments, cwd=cluster.directory, timeout=60)
     assert done.returncode == code, done.stderr
     assert not token or token[20:40] not in done.stderr
     return done.stderr

@@ -4,7 +4,6 @@ import os
 import re
 import shutil
 import socket
-import subprocess
 
 import pytest
 
@@ -17,6 +16,7 @@ from tests.support.nodes.internet import DOMAIN, LOCAL_URL, Internet, Machine, n
 from tests.support.nodes.nat import PRIVATE, BehindNat, close_peer_port, open_peer_port
 from tests.support.nodes.notices import INBOX, paragraphs_in
 from tests.support.nodes.people import ask, register, token_of
+from tests.support.nodes.starts import run_command
 from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.timeout(300), needs_internet]
@@ -32,7 +32,7 @@ def serve(machine, *options):
 def typed(machine, *arguments, program=None):
     command = [*machine.inside, *(program or raft_chat()), *map(str, arguments)]
     environment = os.environ | ({"RAFTCHAT_TOKEN": machine.token} if machine.token else {})
-    return subprocess.run(command, env=environment, capture_output=True, text=True, timeout=60)
+    return run_command(command, env=environment, timeout=60)
 
 
 def invite(machine, *options):

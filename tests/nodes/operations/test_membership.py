@@ -20,6 +20,7 @@ from tests.nodes.frames import next_frame
 from tests.nodes.timed import Growing, grow_to_five_and_shrink
 from tests.support.nodes.aged import also_aged
 from tests.support.nodes.cluster import HOST, Cluster, Node, free_port, raft_chat, tell_the_same
+from tests.support.nodes.starts import run_command
 from tests.support.plain import NO_TLS
 from tests.support.timing import longest_s, on_a_slow_machine
 from tests.support.waiting import wait_for
@@ -165,7 +166,7 @@ def test_the_command_line_shows_and_changes_members(new_cluster: Callable[..., C
 
     def run(*words: str) -> subprocess.CompletedProcess[str]:
         command = [*raft_chat(), *words, "--url", url]
-        return subprocess.run(command, capture_output=True, text=True, timeout=60)
+        return run_command(command, timeout=60)
 
     added = run("member", "add", "2", f"http://{HOST}:{free_port()}", "--learner")
     assert (added.returncode, added.stdout) == (0, "Node 2 is a member. Start it with --id 2 --join.\n"), added.stderr

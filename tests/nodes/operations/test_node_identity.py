@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import shutil
-import subprocess
 from collections.abc import Callable
 
 import httpx2
 import pytest
 
 from tests.support.nodes.cluster import HOST, Cluster, Node, free_port, raft_chat
+from tests.support.nodes.starts import run_command
 from tests.support.plain import NO_TLS
 from tests.support.waiting import wait_for
 
@@ -167,9 +167,7 @@ def test_one_directory_is_not_started_twice(new_cluster: Callable[..., Cluster])
     node = cluster[1]
 
     def again(*more: str) -> str:
-        ended = subprocess.run(
-            [*node.command, *more], cwd=node.directory, capture_output=True, text=True, timeout=30, check=False
-        )
+        ended = run_command([*node.command, *more], cwd=node.directory, timeout=30)
         assert ended.returncode == 3, ended.stderr
         return ended.stderr
 

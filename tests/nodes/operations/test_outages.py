@@ -51,7 +51,6 @@ class Site:
 
     def prepare(self, node, **limits):
         with_limits(node, **QUICK | limits)
-        node.environment = {"NO_COLOR": "1"}  # So it is started from this namespace, and not by the fork server.
 
     def start_team(self):
         self.cluster.start()
@@ -300,7 +299,6 @@ def join(site, program):
     node = site.cluster.new_node()
     port = node.url.rpartition(":")[2]
     node.command = [*program, "--join-token", token, "--port", port, "--data-dir", str(node.data_dir)]
-    node.environment = site.node.environment
     node.start()
     node.wait_ready()
     return node

@@ -16,15 +16,17 @@ from tests.support.nodes.administrator import Admin
 from tests.support.nodes.cluster import Cluster, new_key, raft_chat
 from tests.support.nodes.load import Load
 from tests.support.nodes.own_machine import own_cluster, own_machine
+from tests.support.nodes.starts import run_command
 from tests.support.waiting import wait_for
 
-pytestmark = pytest.mark.timeout(300)
+# `restart` reads the node's command line in /proc.
+pytestmark = [pytest.mark.no_fork, pytest.mark.timeout(300)]
 
 
 def restart(node, *flags):
     """Return the exit code of `raft-chat restart`, and its output as one line."""
     command = [*raft_chat(), "restart", "--data-dir", str(node.data_dir), *flags]
-    done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=200)
+    done = run_command(command, stderr=subprocess.STDOUT, timeout=200)
     print(done.stdout)
     return done.returncode, " ".join(done.stdout.split())
 
@@ -82,7 +84,7 @@ def test_command_says_why_it_does_not_restart_a_node(tmp_path):
         assert "would not start again: HTTP port" in restart(node)[1]
         config.write_text("")
         taken = [*node.command, "--check", "--data-dir", node.data_dir, "--port", other.url.rpartition(":")[2]]
-        assert "is in use by another program" in subprocess.run(taken, capture_output=True, text=True).stderr
+        assert "is in use by another program" in run_command(taken).stderr
         other.stop()
         assert "No node runs" in restart(other)[1]
         code, said = restart(node, "--timeout", "1s")

@@ -1,7 +1,6 @@
 """Real nodes: one server's wrong clock misdates no entry, and a log that is ahead already is set back."""
 
 import json
-import subprocess
 import time
 from datetime import UTC, datetime, timedelta
 
@@ -14,6 +13,7 @@ from tests.support.nodes.administrator import QUICK, Admin
 from tests.support.nodes.clocks import needs_faketime, set_clock, with_settable_clock
 from tests.support.nodes.cluster import raft_chat, with_limits
 from tests.support.nodes.people import ask, asked, register, token_of
+from tests.support.nodes.starts import run_command
 from tests.support.rest import bearer
 from tests.support.server.oauth import Assistant
 from tests.support.server.socket_mode import Socket
@@ -147,7 +147,7 @@ def test_single_server_works_normally_a_day_after_a_clock_correction_without_res
         return httpx2.post(f"{node.url}/rooms/hall", json={"Message": "word ahead"}, headers=headers).json()
 
     def run(*arguments):
-        return subprocess.run([*raft_chat(), *map(str, arguments)], check=True, capture_output=True, text=True)
+        return run_command([*raft_chat(), *map(str, arguments)], check=True)
 
     restart("+366d")
     admin.token = token_of(node, "ada")

@@ -8,6 +8,7 @@ from tests.support.nodes.clocks import needs_faketime, set_clock, with_settable_
 from tests.support.nodes.cluster import raft_chat, with_limits
 from tests.support.nodes.notices import INBOX, labels_in
 from tests.support.nodes.people import ask, asked, register, token_of
+from tests.support.nodes.starts import run_command
 from tests.support.waiting import wait_for
 
 pytestmark = needs_faketime
@@ -41,7 +42,7 @@ def test_start_with_a_wrong_clock_and_a_restore_destroy_nothing(new_cluster, tmp
     ask(node, ada, "POST", "/me/scheduled", {"RoomName": "hall", "Message": "tomorrow", "At": in_time(days=1)})
     trash, scheduled = (ask(node, ada, "GET", path) for path in ("/team/trash", "/me/scheduled"))
     node.stop()
-    subprocess.run([*raft_chat(), "backup", tmp_path / "copy", "--data-dir", node.data_dir], check=True)
+    run_command([*raft_chat(), "backup", tmp_path / "copy", "--data-dir", node.data_dir], check=True)
 
     # Access ends at once, and returns with the right time as long as nothing was written.
     set_clock(node, "+10d")

@@ -22,6 +22,7 @@ from tests.support.nodes.files import Person
 from tests.support.nodes.people import account
 from tests.support.nodes.rot import flip
 from tests.support.nodes.small_disk import mounted
+from tests.support.nodes.starts import run_command
 from tests.support.nodes.third_party import DEPLOY, adapted, require, running
 from tests.support.plain import NO_TLS
 from tests.support.stand_ins.push_service import Phone, PushService
@@ -121,7 +122,7 @@ def test_each_alert_fires_and_each_panel_has_data(
             prometheus.wait_firing("PushesFailing")
 
         backup = [*raft_chat(), "backup", str(tmp_path), "--data-dir", str(disks[0] / "node")]
-        assert subprocess.run(backup, capture_output=True).returncode == 3
+        assert run_command(backup).returncode == 3
         prometheus.wait_firing("Problem", code="backup_failed")
 
         authority.issue(str(other.id), ends=datetime.now(UTC) + timedelta(days=3))

@@ -1,13 +1,13 @@
 """An administrator of real nodes, who reads their health and the notices about it."""
 
 import os
-import subprocess
 
 import httpx2
 
 from tests.support.nodes.cluster import raft_chat, with_limits
 from tests.support.nodes.notices import INBOX, labels_in
 from tests.support.nodes.people import asked, register, token_of
+from tests.support.nodes.starts import run_command
 from tests.support.rest import bearer
 from tests.support.waiting import wait_for
 
@@ -34,9 +34,7 @@ class Admin:
 
     def run(self, *arguments):
         arguments = [*raft_chat(), *map(str, arguments), "--url", self.node.url]
-        return subprocess.run(
-            arguments, env=os.environ | {"RAFTCHAT_TOKEN": self.token}, capture_output=True, text=True
-        )
+        return run_command(arguments, env=os.environ | {"RAFTCHAT_TOKEN": self.token})
 
     def post_file(self):
         upload = httpx2.post(f"{self.node.url}/files?name=a.txt", content=b"<upload>", headers=bearer(self.token))

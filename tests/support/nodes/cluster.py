@@ -16,7 +16,6 @@ import signal
 import socket
 import ssl
 import subprocess
-import sys
 import tempfile
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
@@ -36,22 +35,18 @@ START_TIMEOUT_S = 60.0
 STOP_TIMEOUT_S = 30.0
 TRANSCRIPT_LINES = 200
 SEED_PORTS = {12379, 12380, 22379, 22380, 32379, 32380, 42379, 42380}
-_WITH_LIMITS = [sys.executable, "-P", str(Path(__file__).with_name("run_with_limits.py"))]
 
 
 def raft_chat() -> list[str]:
     """The command: the console script beside this interpreter."""
-    script = Path(sys.executable).with_name("raft-chat")
-    if not script.exists():
-        raise RuntimeError(f"{script} is missing: make install")
-    return [str(script)]
+    if not Path(starts.SCRIPT).exists():
+        raise RuntimeError(f"{starts.SCRIPT} is missing: make install")
+    return [starts.SCRIPT]
 
 
 def command(*arguments: object) -> str:
     """Run a subcommand, and return its output. Raises AssertionError with what it said if it fails."""
-    done = subprocess.run([*raft_chat(), *map(str, arguments)], capture_output=True, text=True, timeout=60)
-    assert done.returncode == 0, f"{arguments}: {done.returncode}\n{done.stdout}\n{done.stderr}"
-    return done.stdout
+    return starts.run_command([*raft_chat(), *arguments], timeout=60, check=True).stdout
 
 
 def new_key(directory: Path, name: str = "cluster.key") -> str:
@@ -133,16 +128,15 @@ class Node:
         with self.output.open("ab") as output:
             output.write(f"--- start {self.starts}\n".encode())
             output.flush()
-            if starts.may_fork and not prefix and not self.environment and (script := _as_script(self.command)):
-                self.process = starts.fork_node(self.id, script, self.directory, self.output)
-                return
-            self.process = starts.start_node(
-                [*prefix, *self.command],
+            command, environment = [*prefix, *self.command], {**os.environ, **self.environment}
+            forked = starts.fork_node(self.id, command, self.directory, self.output, environment)
+            self.process = forked or starts.start_node(
+                command,
                 cwd=self.directory,
                 stdin=subprocess.DEVNULL,
                 stdout=output,
                 stderr=output,
-                env={**os.environ, **self.environment},
+                env=environment,
                 start_new_session=True,
             )
 
@@ -400,13 +394,6 @@ class Cluster:
         shutil.rmtree(self.directory, ignore_errors=True)
 
 
-def _as_script(command: Sequence[str]) -> Sequence[str] | None:
-    """Return the script and the arguments of a command that runs this version directly, and None for any other."""
-    if list(command[:3]) == _WITH_LIMITS:
-        return command[2:]
-    return command if list(command[:1]) == raft_chat() else None
-
-
 def _waits(thread: Path) -> str:
     """What it waits for in the kernel: a function, or its system call, as far as this system tells."""
     try:
@@ -430,6 +417,6 @@ def tell_the_same(nodes: Sequence[Node]) -> None:
 
 def with_limits(node: Node, **limits: int) -> None:
     """From its next start on, the node has these values for fields of `Config` that no option sets."""
-    has_limits = _WITH_LIMITS[-1] in node.command
+    has_limits = starts.WITH_LIMITS[-1] in node.command
     earlier, arguments = (json.loads(node.command[3]), node.command[4:]) if has_limits else ({}, node.command[1:])
-    node.command = [*_WITH_LIMITS, json.dumps(earlier | limits), *arguments]
+    node.command = [*starts.WITH_LIMITS, json.dumps(earlier | limits), *arguments]

@@ -13,6 +13,7 @@ from pathlib import Path
 
 from tests.support.nodes.administrator import Admin
 from tests.support.nodes.cluster import Cluster, Node, raft_chat
+from tests.support.nodes.starts import run_command
 from tests.support.nodes.third_party import require
 from tests.support.waiting import wait_for
 
@@ -21,9 +22,7 @@ def recover(node: Node, *flags: str, code: int = 0, answer: str = "y") -> str:
     """Run the command on the node's directory, and return its output as one line."""
     key = node.command[node.command.index("--cluster-key-file") :][:2] if "--cluster-key-file" in node.command else []
     command = [*raft_chat(), "recover", "--data-dir", str(node.data_dir), "--wait", "0", *key, *flags]
-    done = subprocess.run(
-        command, input=answer, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=90
-    )
+    done = run_command(command, input=answer, stderr=subprocess.STDOUT, timeout=90)
     assert done.returncode == code, done.stdout
     return " ".join(done.stdout.split())
 
@@ -72,6 +71,6 @@ def named_messages(told: str, directory: Path) -> list[str]:
     """Type the `export` command of a notice, a remedy or a log, and return the texts of the messages that it writes."""
     command = shlex.split(re.findall(r"`raft-chat (export [^`]*)`", told)[-1])
     with tempfile.TemporaryDirectory(dir=directory) as folder:
-        subprocess.run([*raft_chat(), *command], cwd=folder, check=True, capture_output=True)
+        run_command([*raft_chat(), *command], cwd=folder, check=True)
         lines = [json.loads(line) for line in Path(folder, "lost.jsonl").read_text().splitlines()]
     return [line["Message"] for line in lines if "Message" in line and line["User"] != "raft-chat"]

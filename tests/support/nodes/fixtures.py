@@ -8,7 +8,6 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.nodes import starts
 from tests.support.nodes.aged import age
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.own_machine import own_machine
@@ -47,9 +46,8 @@ def new_cluster(request: pytest.FixtureRequest) -> Iterator[Callable[..., Cluste
 
 
 @pytest.fixture
-def inside(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
+def inside() -> Iterator[None]:
     """Move the test, and all that it starts, into a network namespace in which no other test takes a freed port."""
-    monkeypatch.setattr(starts, "may_fork", False)  # The fork server is outside.
     with own_machine():
         yield
 

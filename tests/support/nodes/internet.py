@@ -25,6 +25,7 @@ from tests.support.nodes import namespaces
 from tests.support.nodes.cluster import Node, raft_chat
 from tests.support.nodes.namespaces import HOSTS_FILES, _ip, _remove
 from tests.support.nodes.people import PASSWORD, setup_link
+from tests.support.nodes.starts import run_command
 from tests.support.stand_ins.dns import Dns
 from tests.support.waiting import wait_for
 
@@ -92,7 +93,7 @@ class Machine(Place):
         """A subcommand, as its administrator types it there."""
         environment = os.environ | ({"RAFTCHAT_TOKEN": self.token} if self.token else {})
         command = [*self.inside, *raft_chat(), *map(str, arguments)]
-        done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=60)
+        done = run_command(command, env=environment, timeout=60)
         assert done.returncode == 0, done.stdout + done.stderr
         return done.stdout
 

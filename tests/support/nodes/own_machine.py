@@ -45,9 +45,6 @@ def own_cluster(size: int, *flags: str) -> Iterator[Cluster]:
     """A cluster on `own_machine` that is not started yet."""
     with own_machine(), Cluster(size, *flags) as cluster:
         password_file(cluster[1]).write_text(PASSWORD)
-        for node in cluster:
-            # A node with an environment does not come from a fork server, which lives in another namespace.
-            node.environment = {"TZ": "UTC"}
         yield cluster
 
 
