@@ -19,7 +19,6 @@ from tests.support.nodes.own_machine import own_cluster, own_machine
 from tests.support.nodes.starts import run_command
 from tests.support.waiting import wait_for
 
-# `restart` reads the node's command line in /proc.
 pytestmark = [pytest.mark.no_fork, pytest.mark.timeout(300)]
 
 

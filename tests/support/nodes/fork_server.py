@@ -1,8 +1,8 @@
 """Starts nodes and commands by forking an interpreter that has imported their modules, which saves most of a start.
 
 The fork runs a script with its arguments. Like one that `subprocess` starts, it is a child of the test's process, and
-is in the calling thread's namespaces. It leads a session, and has the server's command line in /proc. Run as a script,
-this file is that interpreter; it ends when its stdin is closed.
+is in the calling thread's namespaces. It leads a session. Run as a script, this file is that interpreter; it ends when
+its stdin is closed.
 """
 
 import atexit
@@ -18,6 +18,7 @@ import runpy
 import select
 import signal
 import socket
+import struct
 import subprocess
 import sys
 import tempfile
@@ -30,7 +31,7 @@ LIBRARIES = ("argon2", "cryptography.x509", "httpcore2", "prometheus_client", "u
 """Those that many nodes or commands import at first use."""
 READ_LATE = ("RAFTCHAT_", "NOTIFY_SOCKET", "PYTEST_CURRENT_TEST")
 """Prefixes of the environment variables that no import reads, so that each fork can have its own."""
-PR_SET_CHILD_SUBREAPER = 36
+PR_SET_MM, PR_SET_MM_MAP, PR_SET_CHILD_SUBREAPER = 35, 14, 36
 _adopting = threading.Lock()
 
 
@@ -208,6 +209,26 @@ def _take_request(client):
     return arguments, is_node
 
 
+def _show_in_proc(arguments):
+    """Show these arguments and the current environment in /proc, where `raft-chat restart` reads a node's.
+
+    Some sandboxes refuse that, so the tests of that command have the marker `no_fork`.
+    """
+    libc = ctypes.CDLL(None)
+    libc.malloc.restype = libc.sbrk.restype = ctypes.c_ulong
+    ranges = []
+    for words in (map(os.fsencode, arguments), map(b"=".join, os.environb.items())):
+        text = b"".join(word + b"\0" for word in words)
+        start = ctypes.memmove(libc.malloc(len(text)), text, len(text))
+        ranges += start, start + len(text)
+    with open("/proc/self/stat") as file:
+        stat = dict(enumerate(file.read().rpartition(")")[2].split(), 3))  # Numbered as in proc(5).
+    code_data_and_heap = (int(stat[number]) for number in (26, 27, 45, 46, 47))
+    unchanged_auxv_and_exe = 0, 0, -1
+    layout = struct.pack("12QIi", *code_data_and_heap, libc.sbrk(0), int(stat[28]), *ranges, *unchanged_auxv_and_exe)
+    libc.prctl(PR_SET_MM, ctypes.c_ulong(PR_SET_MM_MAP), layout, ctypes.c_ulong(len(layout)), ctypes.c_ulong(0))
+
+
 def _fork_later_children(address):
     """Give this supervisor a fork server for the children that it starts after a join, a repair or a crash.
 
@@ -261,6 +282,7 @@ def main():
     try:
         if is_node:
             own_server = _fork_later_children(f"{address}-{uuid.uuid4().hex[:8]}")
+            _show_in_proc(sys.orig_argv)
         runpy.run_path(sys.argv[0], run_name="__main__")
     except SystemExit as error:
         code = error.code
