@@ -266,12 +266,11 @@ def main():
     from raftchat.supervisor import forks
 
     listener = socket.socket(fileno=int(sys.argv[1]))
-    address, pid_of_script, own_server, code = listener.getsockname(), None, None, None
+    address, own_server, code = listener.getsockname(), None, None
 
     @atexit.register  # The first to be registered runs last.
     def end():
-        if own_server and os.getpid() == pid_of_script:
-            own_server.discard()
+        """Freeing each object would first copy all memory that is shared with the server."""
         if isinstance(code, int):
             forks._exit_without_teardown(code)
 
@@ -287,6 +286,9 @@ def main():
     except SystemExit as error:
         code = error.code
         raise
+    finally:
+        if own_server and os.getpid() == pid_of_script:
+            own_server.discard()
 
 
 if __name__ == "__main__":
