@@ -1,4 +1,4 @@
-"""What a capture between the nodes shows, before and after an upgrade from 0.3.0, which did not encrypt."""
+"""What a capture between the nodes shows, also before and after an upgrade from 0.3.0, which did not encrypt."""
 
 import contextlib
 import socket
@@ -50,6 +50,19 @@ def run(node, program):
     node.command = [*command[:4], *program, *command[command.index("--id") :]]
 
 
+def test_capture_shows_no_message_and_no_file():
+    with NetworkCluster(2) as cluster, captured(cluster.link(2)) as seen:
+        with Person(cluster.start()[1]) as sending, Person(cluster[2]) as receiving:
+            seen.clear()
+            cluster[1].must_post("talk", "<message>")
+            sending.share("talk", data := b"<file>" * 2000)
+            assert receiving.sees(data)
+        assert "<message>" in cluster[2].texts("talk")
+        wait_for("the capture has the file", lambda: len(seen) > len(data))
+        assert not [word for word in (b"<message>", b"<file>") if word in seen]
+
+
+@pytest.mark.deep
 def test_an_upgrade_hides_messages_and_files_and_an_old_node_stays_out():
     with NetworkCluster(3) as cluster, captured(cluster.link(3)) as seen:
         for node in cluster:

@@ -8,6 +8,7 @@ from raftchat.client import Refused, Repeat, SyncClient
 from tests.support import released
 from tests.support.nodes.people import account
 
+pytestmark = pytest.mark.deep
 DAILY = Repeat("day", "09:00", "UTC")
 
 

@@ -21,7 +21,7 @@ RENAMED = {"orphans": "leftovers", "tests.support.chat.full_story": "tests.chat.
 """What the stories import by another name than in the release."""
 
 
-def printed_by_the_release(file, seeds, directory):
+def printed_by_the_release(file, arguments, directory):
     """The output of a file below `tests/`, with the release's source and the release's other test helpers."""
     archive = subprocess.check_output(["git", "archive", LATEST.commit, "tests/chat", "tests/support"], cwd=ROOT)
     subprocess.run(["tar", "-x", "-C", directory], input=archive, check=True)
@@ -30,7 +30,7 @@ def printed_by_the_release(file, seeds, directory):
     for name, released_name in RENAMED.items():
         source = source.replace(name, released_name)
     (directory / "tests/chat" / Path(file).name).write_text(source)
-    command = [sys.executable, "-m", f"tests.chat.{Path(file).stem}", *map(str, seeds)]
+    command = [sys.executable, "-m", f"tests.chat.{Path(file).stem}", *map(str, arguments)]
     environment = os.environ | {"PYTHONPATH": str(LATEST.build())}
     return subprocess.check_output(command, cwd=directory, env=environment, text=True).rstrip("\n").split("\n")
 
@@ -41,7 +41,7 @@ def in_batches(*ends):
     return pytest.mark.parametrize("seeds", [range(ends[0]), *deep], ids=map(str, ends))
 
 
-@in_batches(5, 25, 50, 75, 100)
+@in_batches(3, 25, 50, 75, 100)
 def test_each_entry_gives_the_released_bytes_refusal_and_hash(seeds, tmp_path):
     for line, theirs in zip(
         stories(seeds), printed_by_the_release("support/chat/random_story.py", seeds, tmp_path), strict=True
@@ -50,14 +50,17 @@ def test_each_entry_gives_the_released_bytes_refusal_and_hash(seeds, tmp_path):
 
 
 @in_batches(15, 30, 45)
-def test_replaying_the_last_releases_log_gives_the_same_refusals_and_state_hashes(seeds, tmp_path):
-    applied = set()
-    for seed, line in zip(seeds, printed_by_the_release("nodes/releases/print_story.py", seeds, tmp_path), strict=True):
+@pytest.mark.parametrize("hash_every", [20, pytest.param(1, marks=pytest.mark.deep)])
+def test_replaying_the_last_releases_log_gives_the_same_refusals_and_state_hashes(seeds, hash_every, tmp_path):
+    """A hash takes far longer than an entry, and most differences last until a later one."""
+    applied, lines = set(), printed_by_the_release("nodes/releases/print_story.py", [hash_every, *seeds], tmp_path)
+    for seed, line in zip(seeds, lines, strict=True):
         log, state = MemoryLog(), ChatState()
         for kind, key, value, time_ms, refusal, state_hash in json.loads(line):
             index = log.append(kind, bytes.fromhex(key), bytes.fromhex(value), time_ms)
             advance(state, log, index, index)
-            assert (state.refusal(index), state.state_hash()) == (refusal, state_hash), f"seed {seed}: {log.all[-1]}"
+            assert state.refusal(index) == refusal, f"seed {seed}: {log.all[-1]}"
+            assert state_hash is None or state.state_hash() == state_hash, f"seed {seed}: {log.all[-1]}"
             if refusal is None:
                 applied.add(kind)
     assert applied >= {kind for kind, row in COMMANDS.items() if row.since_level <= LATEST.feature_level}
