@@ -60,9 +60,9 @@ def test_posts_wait_through_an_election_however_long_its_timeout_is(new_cluster:
 
 
 @pytest.mark.parametrize("what", ["whole node", "raft process"])
-def test_a_leader_that_stood_still_for_2_s_never_reads_stale(new_cluster: Callable[..., Cluster], what: str) -> None:
+def test_a_leader_that_stood_still_for_2_s_never_reads_stale(shared_cluster: Cluster, what: str) -> None:
     """Requests lie in its sockets when it wakes up, and its clock says that no time has passed since its last round."""
-    cluster = new_cluster(3).start()
+    cluster = shared_cluster
     load = Load(cluster.nodes, ["general"], seed=1)
 
     async def scenario() -> None:
@@ -98,9 +98,8 @@ def test_a_leader_that_stood_still_for_2_s_never_reads_stale(new_cluster: Callab
     assert not check(load.history)
 
 
-@pytest.mark.smoke
-def test_two_of_three_nodes_down_refuse_posts_and_serve_local_reads(three_nodes: Cluster) -> None:
-    survivor, *others = three_nodes.nodes
+def test_two_of_three_nodes_down_refuse_posts_and_serve_local_reads(shared_cluster: Cluster) -> None:
+    survivor, *others = shared_cluster.nodes
     survivor.must_post("general", "hello")
     wait_for("node 1 has it", lambda: survivor.texts("general", consistency="local") == ["hello"], 60)
     for node in others:

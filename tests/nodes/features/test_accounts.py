@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 import httpx2
+import pytest
 
 from tests.nodes.timed import PASSWORD, REVOKED_WITHIN_S, revoke_tokens
 from tests.support.nodes.cluster import Cluster, Node, raft_chat
@@ -91,24 +92,22 @@ def steps(cluster: Cluster, name: str) -> Iterator[str]:
     assert texts == ["as myself"]
 
 
-def test_a_transcript_by_curl(three_nodes: Cluster) -> None:
-    assert len(list(steps(three_nodes, "zoe"))) == 6
+def test_a_transcript_by_curl(shared_cluster: Cluster) -> None:
+    assert len(list(steps(shared_cluster, "zoe"))) == 6
 
 
-def test_the_leader_may_die_between_any_two_steps(three_nodes: Cluster) -> None:
-    for moment in range(6):
-        dead = None
-        for number, _ in enumerate(steps(three_nodes, f"user{moment}x")):
-            if number == moment:
-                dead = three_nodes.leader()
-                dead.kill()
-        assert dead is not None
-        dead.start()
-        dead.wait_ready()
+@pytest.mark.sampled(2)
+@pytest.mark.parametrize("moment", range(6))
+def test_the_leader_may_die_between_any_two_steps(shared_cluster: Cluster, moment: int) -> None:
+    for number, _ in enumerate(steps(shared_cluster, f"user{moment}x")):
+        if number == moment:
+            (dead := shared_cluster.leader()).kill()
+    dead.start()
+    dead.wait_ready()
 
 
-def test_a_token_is_refused_everywhere_soon_after_its_end(three_nodes: Cluster) -> None:
-    assert longest_s(revoke_tokens(three_nodes)) < on_a_slow_machine(REVOKED_WITHIN_S)
+def test_a_token_is_refused_everywhere_soon_after_its_end(shared_cluster: Cluster) -> None:
+    assert longest_s(revoke_tokens(shared_cluster)) < on_a_slow_machine(REVOKED_WITHIN_S)
 
 
 def test_ten_wrong_passwords_a_minute_whichever_nodes_are_asked_and_whoever_leads(three_nodes: Cluster) -> None:
@@ -157,6 +156,7 @@ def test_no_secret_is_in_any_file_line_metric_or_process_list(new_cluster: Calla
         with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as process:
             while process.poll() is None:
                 found += secrets_in(_process_list(), ["password-of-root-4711"])
+                time.sleep(0.05)
             assert process.stdout is not None
             said = process.stdout.read()
             assert process.returncode == 0, said

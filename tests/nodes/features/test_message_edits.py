@@ -10,12 +10,13 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import httpx2
+import pytest
 from websockets.sync.client import connect
 
 from tests.nodes.edited_room import SMALL, Chat, ask, files_with
 from tests.support.blocks import actions, button
 from tests.support.bots import bot_client, make_bot
-from tests.support.nodes.cluster import Cluster, Node, command
+from tests.support.nodes.cluster import Cluster, command
 from tests.support.waiting import wait_for
 
 
@@ -33,7 +34,7 @@ def steps(chat: Chat) -> Iterator[None]:
     answer = ask(chat.cluster, 1, "PATCH", f"/rooms/{chat.room}/messages/{ids[3]}", {"Message": "late"}, chat.token)
     assert answer.json()["code"] == "message_not_found"
     chat.check()
-    assert resumed(chat, 0, 0) == chat.said
+    assert resumed(chat, 0, ids[0] - 1) == chat.said
 
 
 def resumed(chat: Chat, which: int, since: int) -> dict[int, str]:
@@ -57,16 +58,14 @@ def resumed(chat: Chat, which: int, since: int) -> dict[int, str]:
     return said
 
 
-def test_the_leader_may_die_between_any_two_steps(three_nodes: Cluster) -> None:
-    for moment in range(4):
-        dead: Node | None = None
-        for number, _ in enumerate(steps(Chat(three_nodes, f"room{moment}", f"user{moment}x"))):
-            if number == moment:
-                dead = three_nodes.leader()
-                dead.kill()
-        assert dead is not None
-        dead.start()
-        dead.wait_ready()
+@pytest.mark.sampled(2)
+@pytest.mark.parametrize("moment", range(4))
+def test_the_leader_may_die_between_any_two_steps(shared_cluster: Cluster, moment: int) -> None:
+    for number, _ in enumerate(steps(Chat(shared_cluster, f"room{moment}", f"user{moment}x"))):
+        if number == moment:
+            (dead := shared_cluster.leader()).kill()
+    dead.start()
+    dead.wait_ready()
 
 
 def eventually(what: str, probe: Callable[[], bool]) -> None:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
 
 import httpx2
 import pytest
@@ -20,9 +19,9 @@ from tests.support.plain import NO_TLS
 
 @pytest.mark.parametrize("victim", ["follower", "leader"])
 def test_a_stream_sees_everything_once_while_another_node_dies_and_returns(
-    new_cluster: Callable[..., Cluster], victim: str
+    shared_cluster: Cluster, victim: str
 ) -> None:
-    cluster = new_cluster(3).start()
+    cluster = shared_cluster
     leader = cluster.leader()
     follower, other = (node for node in cluster if node is not leader)
     dies = other if victim == "follower" else leader
@@ -49,10 +48,10 @@ def test_a_stream_sees_everything_once_while_another_node_dies_and_returns(
     assert load.history.count(Outcome.OK) >= 200
 
 
-def test_a_node_that_is_removed_says_that_it_does_not_come_back(three_nodes: Cluster) -> None:
+def test_a_node_that_is_removed_says_that_it_does_not_come_back(shared_cluster: Cluster) -> None:
     """1001, where a node that is only stopped says 1012 (RFC 6455, 7.4.1)."""
-    leader = three_nodes.leader()
-    goes = three_nodes.followers()[0]
+    leader = shared_cluster.leader()
+    goes = shared_cluster.followers()[0]
     with connect(f"{goes.url.replace('http', 'ws', 1)}/ws", compression=None) as stream:
         assert httpx2.delete(f"{leader.url}/raft/{goes.id}", timeout=30, verify=NO_TLS).status_code == 204
         with pytest.raises(ConnectionClosed) as closed:

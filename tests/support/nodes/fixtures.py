@@ -1,4 +1,4 @@
-"""Fixtures for real nodes: a shared one, and clusters that stop with the test. A conftest.py imports them."""
+"""Fixtures for real nodes: shared ones, and clusters that stop with the test. A conftest.py imports them."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import pytest
 from tests.support.nodes.aged import age
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.own_machine import own_machine
-from tests.support.nodes.shared import SharedNode
+from tests.support.nodes.shared import SharedCluster, SharedNode
 
 CLUSTERS = pytest.StashKey[list[Cluster]]()
 
@@ -28,6 +28,21 @@ def node(node_of_this_process: SharedNode, request: pytest.FixtureRequest) -> No
     cluster = node_of_this_process.take()
     request.node.stash.setdefault(CLUSTERS, []).append(cluster)
     return cluster[1]
+
+
+@pytest.fixture(scope="module")
+def cluster_of_this_module() -> Iterator[SharedCluster]:
+    """Not for the session: in half a minute, three idle nodes take as much CPU time as their start."""
+    with closing(SharedCluster(3)) as shared:
+        yield shared
+
+
+@pytest.fixture
+def shared_cluster(cluster_of_this_module: SharedCluster, request: pytest.FixtureRequest) -> Cluster:
+    """Three running nodes with default options, and no rooms or accounts. A test may kill them, and leave them dead."""
+    cluster = cluster_of_this_module.take()
+    request.node.stash.setdefault(CLUSTERS, []).append(cluster)
+    return cluster
 
 
 @pytest.fixture

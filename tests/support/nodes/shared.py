@@ -1,8 +1,8 @@
-"""One node for many tests in turn. Each finds it without rooms, accounts or settings, as if it were new.
+"""One cluster for many tests in turn. Each finds it without rooms, accounts or settings, as if it were new.
 
-Before each test, the rooms and accounts of the last one are deleted over REST. The chat state in the node's log is then
-compared with that of its start. If anything else is left, or the node was stopped, a new node takes its place. So a
-test may do anything to it: the worst outcome is that the next test pays for a start.
+Before each test, the members that the last one has ended are started, and its rooms and accounts are deleted over REST.
+The chat state in the leader's log is then compared with that of its start. If anything else is left, or the members or
+their options have changed, a new cluster takes its place. So the worst outcome is that the next test pays for a start.
 """
 
 from __future__ import annotations
@@ -28,25 +28,26 @@ DELETIONS_MAX = 200
 """More take longer than a start."""
 
 
-class SharedNode:
-    def __init__(self, **limits: int) -> None:
+class SharedCluster:
+    def __init__(self, size: int, **limits: int) -> None:
+        self._size = size
         self._limits = limits
         self._launch: object = None
         self._cluster: Cluster | None = None
         self._when_new: dict[str, Any] = {}
 
     def take(self) -> Cluster:
-        """Return a running cluster of one empty node: the same as last time if that can be emptied."""
-        # The node may replace its files while they are read, or no longer answer.
-        with suppress(StorageError, LogError, OSError, StopIteration, httpx2.TransportError):
-            if self._cluster is not None and self._empty():
+        """Return a running, empty cluster: the same as last time if that can be emptied."""
+        # A node may replace its files while they are read, no longer answer, or refuse to start.
+        with suppress(StorageError, LogError, OSError, StopIteration, RuntimeError, httpx2.TransportError):
+            if self._cluster is not None and self._revive() and self._empty():
                 return self._cluster
         self.close()
-        self._cluster = Cluster(1)
-        if self._limits:
-            with_limits(self._cluster[1], **self._limits)
-        self._launch = _launch_of(self._cluster.start()[1])
-        self._when_new = _contents(self._state())
+        self._cluster = Cluster(self._size)
+        for node in self._cluster if self._limits else ():
+            with_limits(node, **self._limits)
+        self._launch = _launch_of(self._cluster.start())
+        self._when_new = _contents(_state_of(self._cluster.leader()))
         return self._cluster
 
     def close(self) -> None:
@@ -54,12 +55,21 @@ class SharedNode:
             self._cluster.close()
             self._cluster = None
 
-    def _empty(self) -> bool:
-        """Delete all accounts and rooms. Return whether the node is as new then."""
-        node = self._cluster[1]
-        if not node.running() or _launch_of(node) != self._launch:
+    def _revive(self) -> bool:
+        """Start the members that have ended. Return whether all are then launched as at first."""
+        ended = [node for node in self._cluster if not node.running()]
+        if len(ended) == self._size:
             return False
-        state = self._state()
+        for node in ended:
+            node.start()
+        for node in self._cluster if self._size > 1 else ():
+            node.wait_ready()
+        return _launch_of(self._cluster) == self._launch
+
+    def _empty(self) -> bool:
+        """Delete all accounts and rooms. Return whether the chat is as new then."""
+        node = self._cluster.leader() if self._size > 1 else self._cluster[1]
+        state = _state_of(node)
         rooms = {*state.rooms, *state.my_rooms.created, *state.access.rooms} - state.directs.people.keys()
         # The last administrator cannot be deleted. Without one, a guest on the node's machine has that role.
         if state.accounts.admins or len(rooms) + len(state.accounts.by_id) > DELETIONS_MAX:
@@ -71,17 +81,26 @@ class SharedNode:
                 guest.delete(path := f"/rooms/{quote(room, safe='')}")
                 if room in state.access.rooms:
                     guest.put(path, json={"Private": False})
-        return _contents(self._state()) == self._when_new
-
-    def _state(self) -> ChatState:
-        copy = Copy(str(self._cluster[1].data_dir))
-        newest = next(copy.candidates())
-        return replayed(copy, newest, newest.last_index, ()).state
+        return _contents(_state_of(node)) == self._when_new
 
 
-def _launch_of(node: Node) -> object:
-    """Return what differs once a test has ended one of its processes, or changed its next start."""
-    return node.processes(), [*node.command], {**node.environment}
+class SharedNode(SharedCluster):
+    def __init__(self, **limits: int) -> None:
+        super().__init__(1, **limits)
+
+
+def _state_of(node: Node) -> ChatState:
+    copy = Copy(str(node.data_dir))
+    newest = next(copy.candidates())
+    return replayed(copy, newest, newest.last_index, ()).state
+
+
+def _launch_of(cluster: Cluster) -> object:
+    """Return what differs once a test has changed a next start, the members, or a single node's processes."""
+    starts = [([*node.command], {**node.environment}) for node in cluster]
+    if len(starts) == 1:
+        return starts, cluster[1].processes()
+    return starts, [(member["ID"], member["Role"]) for member in cluster.leader().get("/raft").json()["Members"]]
 
 
 def _contents(state: ChatState) -> dict[str, Any]:
