@@ -172,7 +172,7 @@ def test_one_directory_is_not_started_twice(new_cluster: Callable[..., Cluster])
         return ended.stderr
 
     said = again()
-    assert "is in use by another raft-chat" in said
+    assert f"is in use by another raft-chat (process {node.process.pid})" in said
     assert str(node.data_dir) in said
     said = again("--data-dir", "elsewhere")
     assert "stop that, or change this node's URL in --cluster" in said

@@ -42,7 +42,7 @@ def test_a_killed_raft_process_ends_the_node_with_a_message(new_cluster: Callabl
     assert node.process is not None
     assert node.process.wait(60) == 1
     wait_for("no orphan", lambda: not node.leftovers(), 60)
-    assert "raft" in node.tail().lower()
+    assert "the Raft process was killed by SIGKILL" in node.tail()
     node.start()
     node.wait_ready()
     assert node.texts("general") == ["before"]
@@ -65,15 +65,15 @@ def test_a_node_whose_directory_is_moved_away_ends_rather_than_acknowledge_what_
     assert node.texts("general") == ["before"]
 
 
-@pytest.mark.smoke
-def test_a_killed_worker_is_restarted_and_costs_no_message(new_cluster: Callable[..., Cluster]) -> None:
+@pytest.mark.parametrize("kills", [pytest.param(1, marks=pytest.mark.smoke), 5])
+def test_a_killed_worker_is_restarted_and_costs_no_message(new_cluster: Callable[..., Cluster], kills: int) -> None:
     """Its clients do not know what became of their posts; what they were told stands, and it happens once."""
     cluster = new_cluster(1, "--workers", "2").start()
     load = Load(cluster.nodes, ["general"], seed=3)
 
     async def scenario() -> None:
         async with load.running(posters=4, pause_s=0.005):
-            for _ in range(5):
+            for _ in range(kills):
                 before = await asyncio.to_thread(cluster[1].wait_processes, 2)
                 before.workers[0].kill()
                 await load.acknowledges(20)
@@ -84,7 +84,7 @@ def test_a_killed_worker_is_restarted_and_costs_no_message(new_cluster: Callable
 
     asyncio.run(scenario())
     assert not check(load.history)
-    assert load.history.count(Outcome.OK) >= 100
+    assert load.history.count(Outcome.OK) >= 20 * kills
 
 
 def test_a_worker_that_stands_still_is_not_killed_and_catches_up(new_cluster: Callable[..., Cluster]) -> None:
@@ -111,7 +111,6 @@ def test_a_worker_that_stands_still_is_not_killed_and_catches_up(new_cluster: Ca
         assert [text for text in texts if text in set(posted)] == posted
 
 
-@pytest.mark.smoke
 def test_sigterm_ends_a_node_in_order_and_a_restart_has_everything(three_nodes: Cluster) -> None:
     leader = three_nodes.leader()
     leader.must_post("general", "before")
@@ -131,12 +130,11 @@ def test_leadership_is_handed_over_on_sigterm_without_an_election_timeout(new_cl
     assert longest_s(stop_the_leader_under_posts(cluster)) < 3
 
 
-def test_one_directory_has_one_owner(new_cluster: Callable[..., Cluster]) -> None:
-    cluster = new_cluster(1).start()
-    second = new_cluster(1)[1]
-    second.command = [*second.command, "--data-dir", str(cluster[1].data_dir)]
-    second.start()
-    assert second.process is not None
-    assert second.process.wait(60) == 3
-    assert str(cluster[1].data_dir) in second.tail()
-    cluster[1].must_post("general", "still here")
+@pytest.mark.parametrize("damage", [b"", bytes(8192), b"\xff" * 8192], ids=["cut", "zeros", "ones"])
+def test_a_corrupt_hard_state_is_exit_4_and_names_the_file(new_cluster: Callable[..., Cluster], damage: bytes) -> None:
+    node = new_cluster(1).start()[1]
+    assert node.stop() == 0
+    (path := node.data_dir / "hard-state").write_bytes(damage)
+    node.start()
+    assert node.process.wait(30) == 4
+    assert f"{path}: neither copy of term and vote can be read" in node.said()

@@ -197,24 +197,6 @@ def test_a_taken_port_is_exit_3_and_says_which(start: Callable[..., Running]) ->
         assert f"peer port: 127.0.0.1:{port} is in use" in node.err.read_text()
 
 
-def test_two_nodes_on_one_directory_the_second_is_exit_3(start: Callable[..., Running]) -> None:
-    first = start()
-    first.wait_ready()
-    second = start("--port", "0")
-    assert second.wait() == 3
-    assert f"in use by another raft-chat (process {first.process.pid})" in second.err.read_text()
-    assert first.process.poll() is None
-
-
-def test_a_killed_raft_process_ends_the_node_with_exit_1_and_a_message(start: Callable[..., Running]) -> None:
-    node = start()
-    node.wait_ready()
-    node.raft().kill()
-    assert node.wait() == 1
-    assert "the Raft process was killed by SIGKILL" in node.err.read_text()
-    wait_for("no orphan", lambda: not node.orphans(), 20)
-
-
 @pytest.mark.smoke
 def test_no_orphan_survives_a_killed_supervisor(start: Callable[..., Running]) -> None:
     node = start("--workers", "2")
@@ -232,19 +214,6 @@ def test_no_orphan_survives_a_supervisor_killed_while_it_starts_them(start: Call
         node.process.kill()
         node.process.wait()
         wait_for("no orphan", lambda node=node: not node.orphans(), 20)
-
-
-@pytest.mark.parametrize("damage", [b"", bytes(8192), b"\xff" * 8192], ids=["cut", "zeros", "ones"])
-def test_a_corrupt_hard_state_is_exit_4_and_names_the_file(start: Callable[..., Running], damage: bytes) -> None:
-    node = start("--data-dir", "d")
-    node.wait_ready()
-    node.process.send_signal(signal.SIGTERM)
-    assert node.wait() == 0
-    path = node.out.parent / "d" / "hard-state"
-    path.write_bytes(damage)
-    node = start("--data-dir", "d")
-    assert node.wait() == 4
-    assert f"{path}: neither copy of term and vote can be read" in node.err.read_text()
 
 
 def test_workers_that_never_serve_end_the_node(start: Callable[..., Running]) -> None:
