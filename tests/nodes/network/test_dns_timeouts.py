@@ -25,7 +25,7 @@ LOOKING_UP_S = 4
 
 
 @pytest.fixture
-def node(tmp_path: Path) -> Iterator[Node]:
+def node(inside: None, tmp_path: Path) -> Iterator[Node]:
     """One that believes a name server which takes questions and says nothing."""
     resolver = tmp_path / "resolv.conf"
     resolver.write_text(f"nameserver {NAME_SERVER}\noptions timeout:{LOOKING_UP_S // 2} attempts:2\n")
