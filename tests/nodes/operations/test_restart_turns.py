@@ -59,6 +59,15 @@ def assert_one_at_a_time(cluster):
     assert [each for each in events if each in ("Stopping", "Listening")][3:] == ["Stopping", "Listening"] * 3
 
 
+def test_single_node_is_restarted_and_keeps_its_messages():
+    with own_cluster(1) as cluster:
+        (node,) = cluster.start()
+        node.must_post("general", "before")
+        code, said = restart(node)
+        assert (code, said.endswith("The node is ready."), starts(node)) == (0, True, 2), said
+        assert node.texts("general") == ["before"]
+
+
 def test_three_commands_at_once_restart_one_node_after_another_and_send_no_notice():
     with own_cluster(3) as cluster:
         admin = Admin(cluster)
