@@ -84,6 +84,6 @@ def files_with(directory: Path, needles: list[bytes]) -> list[tuple[str, bytes]]
     found = []
     for path in directory.rglob("*"):
         if path.is_file():
-            data = path.read_bytes()
+            data = path.read_bytes().rstrip(b"\0")  # Most of a segment or of the ballast is not written yet.
             found += [(path.name, needle) for needle in needles if needle in data]
     return found

@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
+from itertools import islice
 from typing import Any
 
-import httpx2
-
 from tests.support.nodes.cluster import Node
-from tests.support.plain import NO_TLS
+from tests.support.nodes.posting import post_all
 from tests.support.waiting import wait_for
 
 TEXT = "x" * 2_400
@@ -17,17 +15,7 @@ TEXT = "x" * 2_400
 
 def fill(node: Node, count: int, numbers: Iterator[int]) -> None:
     """Posts from several clients at once, each acknowledged."""
-
-    def some(share: int) -> None:
-        with httpx2.Client(base_url=node.url, timeout=20, verify=NO_TLS) as client:
-            for _ in range(share):
-                number = next(numbers)
-                body = {"Message": f"{number} {TEXT}", "User": "tester"}
-                assert client.post(f"/rooms/room-{number % 5}", json=body).status_code == 201
-
-    with ThreadPoolExecutor(8) as pool:
-        for future in [pool.submit(some, count // 8) for _ in range(8)]:
-            future.result()
+    post_all(node, [(f"room-{number % 5}", "tester", f"{number} {TEXT}") for number in islice(numbers, count)])
 
 
 def status(node: Node) -> dict[str, Any]:

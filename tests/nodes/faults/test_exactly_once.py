@@ -20,6 +20,7 @@ from urllib.parse import urlsplit
 import httpx2
 
 from tests.support.nodes.cluster import Cluster, Node
+from tests.support.nodes.posting import post_all
 from tests.support.plain import NO_TLS
 from tests.support.waiting import wait_for
 
@@ -107,7 +108,7 @@ def test_each_post_under_a_key_is_there_once_with_the_id_it_was_first_answered_w
     )
 
     def compacted() -> bool:
-        fill(others[0], 800)
+        post_all(others[0], [("more", "u", "x" * 9000)] * 80)
         return all(node.get("/raft").json()["FirstIndex"] > max(ids.values()) for node in others)
 
     wait_for("the log begins behind what is missing", compacted, 60, interval_s=0.5)
@@ -176,19 +177,6 @@ def answers_stay(nodes: list[Node], keys: list[str], ids: dict[str, int]) -> Non
         f"{nodes[0].url}/rooms/once", json=body, headers={"Idempotency-Key": keys[0]}, timeout=15, verify=NO_TLS
     )
     assert (answer.status_code, answer.json()["code"]) == (409, "key_reused")
-
-
-def fill(node: Node, count: int) -> None:
-    """So much that segments are sealed."""
-
-    def some(share: int) -> None:
-        with httpx2.Client(base_url=node.url, timeout=20, verify=NO_TLS) as client:
-            for _ in range(share):
-                assert client.post("/rooms/more", json={"Message": "x" * 900, "User": "u"}).status_code == 201
-
-    with ThreadPoolExecutor(8) as pool:
-        for future in [pool.submit(some, count // 8) for _ in range(8)]:
-            future.result()
 
 
 def lead(cluster: Cluster, node: Node) -> bool:

@@ -8,7 +8,6 @@ import os
 import shutil
 import subprocess
 from collections.abc import Callable, Sequence
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from random import Random
 
@@ -18,8 +17,8 @@ import pytest
 from raftchat.datadir.hard_state import commit_hint
 from tests.nodes.hot_copy import Chatter, copy_in_disorder
 from tests.support.nodes.cluster import Cluster, Node, command, raft_chat, tell_the_same
+from tests.support.nodes.posting import post_all
 from tests.support.nodes.starts import run_command
-from tests.support.plain import NO_TLS
 from tests.support.waiting import wait_for
 
 SEED = 20240301
@@ -45,10 +44,7 @@ def wait_whole(node: Node) -> None:
 def post_many(node: Node, room: str, count: int, prefix: str) -> list[str]:
     """All acknowledged."""
     texts = [f"{prefix}{number}" for number in range(count)]
-    with httpx2.Client(timeout=15, verify=NO_TLS) as client, ThreadPoolExecutor(16) as pool:
-        url = f"{node.url}/rooms/{room}"
-        answers = pool.map(lambda text: client.post(url, json={"Message": text, "User": "tester"}), texts)
-        assert {answer.status_code for answer in answers} == {201}
+    post_all(node, [(room, "tester", text) for text in texts])
     return texts
 
 

@@ -4,14 +4,11 @@ from __future__ import annotations
 
 import signal
 from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-
-import httpx2
 
 from raftchat.config import MIB, Config
 from tests.support.nodes.cluster import Cluster, Node
-from tests.support.plain import NO_TLS
+from tests.support.nodes.posting import post_all
 from tests.support.waiting import wait_for
 
 TEXT = "x" * 30_000
@@ -37,18 +34,10 @@ def test_a_follower_that_stands_still_costs_bounded_memory_and_catches_up(
     processes = still.wait_processes().all()
     before = own_memory_bytes(leader)
 
-    def some(count: int) -> None:
-        with httpx2.Client(base_url=leader.url, timeout=20, verify=NO_TLS) as client:
-            for _ in range(count):
-                answer = client.post("/rooms/general", json={"Message": TEXT, "User": "tester"})
-                assert answer.status_code == 201, answer.text
-
     try:
         for process in processes:
             process.send_signal(signal.SIGSTOP)
-        with ThreadPoolExecutor(8) as pool:
-            for future in [pool.submit(some, POSTED_BYTES // len(TEXT) // 8) for _ in range(8)]:
-                future.result()
+        post_all(leader, [("general", "tester", TEXT)] * (POSTED_BYTES // len(TEXT)))
         grown = own_memory_bytes(leader) - before
         lag = next(m["Lag"] for m in leader.get("/raft").json()["Members"] if m["ID"] == still.id)
         assert f'raftchat_raft_member_lag_entries{{member="{still.id}"}}' in leader.get("/metrics").text

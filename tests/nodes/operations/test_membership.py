@@ -20,6 +20,7 @@ from tests.nodes.frames import next_frame
 from tests.nodes.timed import Growing, grow_to_five_and_shrink
 from tests.support.nodes.aged import also_aged
 from tests.support.nodes.cluster import HOST, Cluster, Node, free_port, raft_chat, tell_the_same
+from tests.support.nodes.posting import post_all
 from tests.support.nodes.starts import run_command
 from tests.support.plain import NO_TLS
 from tests.support.timing import longest_s, on_a_slow_machine
@@ -210,15 +211,8 @@ def test_a_node_joins_by_snapshot_where_the_log_begins_later(new_cluster: Callab
     cluster = new_cluster(1, *flags).start()
     first, growing = cluster[1], Growing(cluster)
 
-    def some(share: int) -> None:
-        with httpx2.Client(base_url=first.url, timeout=20, verify=NO_TLS) as client:
-            for number in range(share):
-                body = {"Message": f"{number} {'x' * 800}", "User": "tester"}
-                assert client.post("/rooms/general", json=body).status_code == 201
-
     def begins_later() -> bool:
-        with ThreadPoolExecutor(8) as pool:
-            list(pool.map(some, [100] * 8))
+        post_all(first, [("general", "tester", f"{number} {'x' * 800}") for number in range(800)])
         return int(first.get("/raft").json()["FirstIndex"]) > 100
 
     wait_for("the log begins later", begins_later, 60, interval_s=0.5)

@@ -1,6 +1,5 @@
 """A real node that starts once with its clock far ahead, or from an old backup, loses nothing by time."""
 
-import subprocess
 import time
 from datetime import UTC, datetime, timedelta
 
@@ -73,7 +72,7 @@ def test_start_with_a_wrong_clock_and_a_restore_destroy_nothing(new_cluster, tmp
     node.stop()
     node.data_dir.rename(tmp_path / "former")
     command = [*raft_chat(), "restore", tmp_path / "copy", "--cluster", cluster.peers[0], "--data-dir", node.data_dir]
-    assert "in the trash: old (1 messages), kept until 7 days after" in subprocess.check_output(command, text=True)
+    assert "in the trash: old (1 messages), kept until 7 days after" in run_command(command, check=True).stdout
     set_clock(node, "+10d")
     node.start()
     node.wait_ready()
