@@ -50,6 +50,7 @@ def restart(node, step_rows):
     node.wait_ready()
 
 
+@pytest.mark.sampled(1, group="longest")
 def test_dead_rows_stay_hidden_in_every_copy_and_go_there_too(new_cluster, tmp_path):
     cluster = new_cluster(1, "--segment-size", "512KiB", "--delete-grace", "0s")
     node, usual = cluster[1], list(cluster[1].command)

@@ -46,7 +46,11 @@ def first_error(trace: Path) -> float:
     return float(lines[0][1])
 
 
-@pytest.mark.parametrize(("size", "down", "after"), [(1, 0, 1), (1, 0, 4), (3, 1, 1), (3, 1, 4), (3, 0, 4)])
+@pytest.mark.parametrize(
+    ("size", "down", "after"),
+    [(1, 0, 4), (3, 1, 1)]
+    + [pytest.param(*case, marks=pytest.mark.sampled(1)) for case in ((1, 0, 1), (3, 1, 4), (3, 0, 4))],
+)
 def test_a_failed_fdatasync_ends_the_node_unacknowledged(
     new_cluster: Callable[..., Cluster], tmp_path: Path, size: int, down: int, after: int
 ) -> None:

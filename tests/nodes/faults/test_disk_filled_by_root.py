@@ -50,6 +50,7 @@ def log_bytes(disk):
     return log_bytes(disk)
 
 
+@pytest.mark.sampled(1, group="full disks")
 def test_node_on_a_full_disk_restarts_serves_reads_and_frees_deleted_rooms(node, disk):
     kept, filler = node.texts("stays", limit=1000), fill_as_root(disk)
     assert "The node is ready." in restart(disk).stdout

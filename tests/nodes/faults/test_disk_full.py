@@ -150,7 +150,7 @@ def test_posts_go_on_through_another_leader(new_cluster: Callable[..., Cluster],
 
 
 @pytest.mark.parametrize("by", ["room", "retention"])
-@pytest.mark.parametrize("size", [1, 3])
+@pytest.mark.parametrize("size", [1, pytest.param(3, marks=pytest.mark.sampled(1, group="full disks"))])
 def test_what_is_removed_on_full_disks_makes_room_and_posts_go_on(
     new_cluster: Callable[..., Cluster], small_disks: list[Path], size: int, by: str
 ) -> None:
@@ -210,6 +210,7 @@ def test_what_was_removed_between_messages_that_stay_is_won_too(
     wait_for("posts take the room of what was removed", as_many_again, 60)
 
 
+@pytest.mark.sampled(1, group="longest")
 def test_a_member_whose_disk_is_the_smallest_comes_back_though_more_was_posted_than_it_holds(
     new_cluster: Callable[..., Cluster], small_disk: Path
 ) -> None:

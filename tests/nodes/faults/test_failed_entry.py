@@ -18,6 +18,7 @@ COMMANDS[KIND_REMOVE_ROOM] = COMMANDS[KIND_REMOVE_ROOM]._replace(apply=lambda *_
 """
 
 
+@pytest.mark.sampled(1, group="longest")
 def test_a_node_names_the_entry_and_the_cluster_goes_on_after_a_restore(new_cluster, tmp_path):
     (tmp_path / "sitecustomize.py").write_text(PLANTED)
     cluster = new_cluster(3)

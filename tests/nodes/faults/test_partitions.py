@@ -18,7 +18,9 @@ pytestmark = [
 ]
 
 
-@pytest.mark.parametrize("name", CUTS)
+@pytest.mark.parametrize(
+    "name", [pytest.param(name, marks=() if name == "the leader is alone" else pytest.mark.sampled(3)) for name in CUTS]
+)
 def test_whoever_has_a_majority_goes_on_and_terms_stay(network: NetworkCluster, name: str) -> None:
     assert longest_s(break_once(network, name)) <= on_a_slow_machine(promised_pause_s(name))
 

@@ -6,6 +6,8 @@ import signal
 from collections.abc import Callable
 from pathlib import Path
 
+import pytest
+
 from raftchat.config import MIB, Config
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.posting import post_all
@@ -25,6 +27,7 @@ def own_memory_bytes(node: Node) -> int:
     raise AssertionError("the system does not tell")
 
 
+@pytest.mark.sampled(2, group="catching up")
 def test_a_follower_that_stands_still_costs_bounded_memory_and_catches_up(
     three_nodes: Cluster, figure: Callable[[str], None]
 ) -> None:

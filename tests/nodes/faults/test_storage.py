@@ -7,6 +7,8 @@ import time
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.timing import on_a_slow_machine
 from tests.support.waiting import wait_for
@@ -46,6 +48,7 @@ def fill(cluster: Cluster, count: int) -> None:
         cluster[1 + number % 3].must_post(f"room-{number % 5}", f"{number} {TEXT}")
 
 
+@pytest.mark.sampled(2, group="catching up")
 def test_three_nodes_that_are_killed_at_different_times_hold_the_same_and_little_else() -> None:
     with Cluster(3, *FLAGS).start() as cluster:
         cluster[1].must_post("early", "gone with its room")

@@ -81,6 +81,7 @@ class Uploads:
                 self.posted.add(digest)
 
 
+@pytest.mark.sampled(1, group="longest")
 def test_uploads_survive_kills_a_wiped_disk_and_a_full_one(
     new_cluster: Callable[..., Cluster], figure: Callable[[str], None]
 ) -> None:

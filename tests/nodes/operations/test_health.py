@@ -361,6 +361,7 @@ OwnSettingsFeed.tell = lambda *_: 1 / 0
 """
 
 
+@pytest.mark.sampled(2, group="failing processes")
 def test_error_in_a_followers_worker_closes_one_socket_and_reaches_the_administrator(new_cluster, tmp_path):
     cluster = new_cluster(3, "--workers", "1")
     (tmp_path / "sitecustomize.py").write_text(

@@ -29,6 +29,7 @@ from tests.support.waiting import wait_for
 ELECTION_TIMEOUT_S = Config().election_timeout_ms / 1000
 
 
+@pytest.mark.sampled(1, group="longest")
 def test_from_one_node_to_five_and_back_under_posts(new_cluster: Callable[..., Cluster]) -> None:
     assert longest_s(grow_to_five_and_shrink(new_cluster(1).start())) <= on_a_slow_machine(2 * ELECTION_TIMEOUT_S)
 
@@ -205,6 +206,7 @@ def test_the_command_line_shows_and_changes_members(new_cluster: Callable[..., C
     assert "no node answers" in run("status").stderr
 
 
+@pytest.mark.sampled(2, group="catching up")
 def test_a_node_joins_by_snapshot_where_the_log_begins_later(new_cluster: Callable[..., Cluster]) -> None:
     """What was removed by retention is in nobody's log any more: a newcomer gets state and files, and is promoted."""
     flags = ("--segment-size", "512KiB", "--max-messages", "500", "--delete-grace", "0s")

@@ -68,6 +68,7 @@ def test_single_node_is_restarted_and_keeps_its_messages():
         assert node.texts("general") == ["before"]
 
 
+@pytest.mark.sampled(1, group="longest")
 def test_three_commands_at_once_restart_one_node_after_another_and_send_no_notice():
     with own_cluster(3) as cluster:
         admin = Admin(cluster)

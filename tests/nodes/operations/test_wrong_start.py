@@ -3,6 +3,8 @@
 import time
 from datetime import UTC, datetime, timedelta
 
+import pytest
+
 from tests.support.nodes.clocks import needs_faketime, set_clock, with_settable_clock
 from tests.support.nodes.cluster import raft_chat, with_limits
 from tests.support.nodes.notices import INBOX, labels_in
@@ -24,6 +26,7 @@ def restart(node, offset):
     node.wait_ready()
 
 
+@pytest.mark.sampled(2, group="wrong clocks")
 def test_start_with_a_wrong_clock_and_a_restore_destroy_nothing(new_cluster, tmp_path):
     cluster = new_cluster(1)
     with_limits(node := cluster[1], health_interval_ms=50)

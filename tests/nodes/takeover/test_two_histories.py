@@ -58,6 +58,7 @@ def stop_third(cluster: Cluster) -> None:
     cluster[1].must_post("ops", "majority 0")
 
 
+@pytest.mark.sampled(1, group="two histories")
 def test_majority_that_never_stopped_goes_on_and_learns_what_only_the_survivor_holds(cluster: Cluster) -> None:
     admin, (first, second, third) = Admin(cluster), cluster
     register(first, "bob")
@@ -90,6 +91,7 @@ def test_majority_that_never_stopped_goes_on_and_learns_what_only_the_survivor_h
     assert third.texts("ops")[-1] == "majority 3"
 
 
+@pytest.mark.sampled(1, group="two histories")
 def test_two_survivors_both_raise_the_alarm_until_one_is_stopped(cluster: Cluster) -> None:
     with Receiver() as monitor:
         for node in cluster:
