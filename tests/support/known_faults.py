@@ -236,7 +236,10 @@ SYSTEMS = {
     ),
     34: Fault(
         "children outlive the supervisor and hold the port; two processes on one directory",
-        ("test_a_killed_supervisor_leaves_no_orphan_and_its_port_is_free_at_once", "test_one_directory_has_one_owner"),
+        (
+            "test_a_killed_supervisor_leaves_no_orphan_and_its_port_is_free_at_once",
+            "test_one_directory_is_not_started_twice",
+        ),
         "LightRAG PR#3494",
     ),
     35: Fault(
