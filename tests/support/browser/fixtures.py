@@ -31,9 +31,9 @@ NewContext = Callable[..., BrowserContext]
 
 
 def browser_scope(fixture_name: str, config: pytest.Config) -> Literal["session", "module"]:
-    """Playwright runs an event loop, beside which no other test can start its own. `-m browser` has no such test."""
-    marker, *others = config.getoption("markexpr").split(" ")
-    return "session" if marker == "browser" and "or" not in others else "module"
+    """Share Playwright between files if only tests/browser runs. Beside its event loop, no test can start another."""
+    paths = [(config.invocation_params.dir / argument.partition("::")[0]).resolve() for argument in config.args]
+    return "session" if all(path.is_relative_to(config.rootpath / "tests/browser") for path in paths) else "module"
 
 
 @pytest.fixture(scope=browser_scope)
