@@ -25,7 +25,8 @@ def complaints(page: Page, *, colours_only: bool = False) -> list[str]:
     if not page.evaluate("typeof axe === 'object'"):
         page.evaluate(SOURCE.read_text())
     only = {"runOnly": ["color-contrast", "link-in-text-block"]} if colours_only else {}
-    found = page.evaluate(RUN, {"resultTypes": ["violations"], **only})
+    # A complaint quotes the element's HTML. Finding a selector for each element would take a third of the run.
+    found = page.evaluate(RUN, {"resultTypes": ["violations"], "selectors": False, **only})
     return [
         f"{each['id']}: {node['html'][:200]} {node.get('failureSummary', '')[:300]}"
         for each in found

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
 
 from playwright.sync_api import Page
@@ -33,6 +34,12 @@ REQUESTS_COUNTED = """{
 SETTLED = """async () => {
   for (let calm = 0; calm < 2; calm = requestsUnderWay ? 0 : calm + 1) await new Promise(requestAnimationFrame);
 }"""
+
+
+def photograph(page: Page, name: str) -> None:
+    """Write a screenshot to test-output/web, if RAFTCHAT_TEST_PICTURES is set."""
+    if os.environ.get("RAFTCHAT_TEST_PICTURES"):
+        page.screenshot(path=PICTURES / f"{name}.png")
 
 
 def assert_accessible(page: Page) -> None:

@@ -82,7 +82,7 @@ def test_official_clients_connect_through_a_second_factor_and_refresh_in_a_failo
     assert sorted(posts) == [(name, text) for name in PROGRAMS for text in ("after", "before")]
 
 
-def test_a_person_sets_up_a_required_factor_denies_chooses_rooms_and_revokes(node, new_context, tmp_path):
+def test_a_person_sets_up_a_required_factor_denies_chooses_rooms_and_revokes(node, new_context):
     register(node, "ada", Role="admin")
     register(node, "bob")
     for room in ("general", "plans"):
@@ -93,7 +93,6 @@ def test_a_person_sets_up_a_required_factor_denies_chooses_rooms_and_revokes(nod
     expect(admin.locator("#assistants-url-value")).to_have_value(f"{node.url}/mcp")
     expect(admin.locator("#assistants-warning")).to_have_count(0)
     looks_right(admin)
-    admin.screenshot(path=tmp_path / "switch.png")
     secret = ask(node, ada := token_of(node, "ada"), "POST", "/me/totp", {"Password": PASSWORD})["Secret"]
     ask(node, ada, "PUT", "/me/totp", {"Code": app_code(secret)})
     ask(node, ada, "PUT", "/team/factors", {"Required": "everybody"})
@@ -123,9 +122,7 @@ def test_a_person_sets_up_a_required_factor_denies_chooses_rooms_and_revokes(nod
         page.locator("#connect").get_by_label("plans").check()
         page.locator("#connect").get_by_label("raft-chat (direct)").check()  # It has the alert about the new factor.
         looks_right(page)
-        page.screenshot(path=tmp_path / "phone.png")
         page.set_viewport_size({"width": 1280, "height": 900})
-        page.screenshot(path=tmp_path / "desktop.png")
         assert helper.works(tokens := helper.redeem(answer(page, "Allow")["code"]))
 
         page.goto(f"{node.url}/#//account")

@@ -12,7 +12,7 @@ from playwright.sync_api import Page, expect
 
 from raftchat.client import Click, SyncClient
 from tests.browser.hostile_texts import RUN
-from tests.browser.looks import PHONE, PICTURES, looks_right
+from tests.browser.looks import PHONE, looks_right, photograph
 from tests.support.blocks import actions, button, field, options, plain, section
 from tests.support.bolt_programs import bolt
 from tests.support.bots import MadeBot, bot_client
@@ -64,7 +64,7 @@ def send(page: Page, text: str) -> None:
 
 def look(page: Page, name: str) -> None:
     looks_right(page)
-    page.screenshot(path=PICTURES / f"bots-{name}-{page.viewport_size['width']}.png")
+    photograph(page, f"bots-{name}-{page.viewport_size['width']}")
 
 
 @SIZES

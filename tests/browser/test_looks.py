@@ -6,14 +6,12 @@ The dialogs of accounts and administration are in test_admin_looks.py.
 
 from __future__ import annotations
 
-import os
-
 import httpx2
 import pytest
 from playwright.sync_api import Page, expect
 
 from tests.browser import axe
-from tests.browser.looks import AT_REST, PICTURES
+from tests.browser.looks import AT_REST, photograph
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import (
     choose_for_room,
@@ -71,8 +69,7 @@ class Screens:
             for scheme in ("light", "dark"):
                 page.emulate_media(color_scheme=scheme)  # type: ignore[arg-type]
                 page.evaluate(AT_REST)
-                if os.environ.get("RAFTCHAT_TEST_PICTURES"):
-                    page.screenshot(path=PICTURES / f"{name}-{size}-{scheme}.png")
+                photograph(page, f"{name}-{size}-{scheme}")
                 found = axe.complaints(page, colours_only=scheme == "dark")
                 self.found.extend(f"{name} {size} {scheme}: {each}" for each in found)
             fits(page, width)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Locator, expect
 
-from tests.browser.looks import AT_REST, PHONE, PICTURES
+from tests.browser.looks import AT_REST, PHONE, photograph
 from tests.browser.photos import post_photos
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import room_link, visit, visit_as
@@ -53,7 +53,7 @@ def test_a_message_has_the_direction_of_most_words_wherever_it_is_shown(
         expect(field).to_have_css("direction", expected)
     page.click("[data-act=replies]")
     expect(page.locator("#beside-title")).to_contain_text("API")
-    page.screenshot(path=PICTURES / f"directions-{language}.png")
+    photograph(page, f"directions-{language}")
     page.click("#switch")
     expect(page.locator("#switcher-name")).to_have_css("direction", direction)
     page.fill("#switcher-name", "API")

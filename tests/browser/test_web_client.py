@@ -102,8 +102,8 @@ def test_nothing_that_is_posted_runs(page: Page, node: Node) -> None:
         names = set(page.locator(".byline strong").all_text_contents())
         assert names <= set(ATTACKS)
         expect(page.locator("#rooms a")).to_have_count(1 + len(ROOMS))
-        for link in page.locator(".text a").all():
-            assert (link.get_attribute("href") or "").startswith("https://")
+        for address in page.locator(".text a").evaluate_all("all => all.map((link) => link.getAttribute('href'))"):
+            assert (address or "").startswith("https://")
         assert page.eval_on_selector_all(FOREIGN, OUTER_HTML) == []
         for room in page.locator("#rooms a").all():
             room.click()
