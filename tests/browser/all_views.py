@@ -1,7 +1,7 @@
 """The way through all views of the page. What users write is Greek, which tells it from the page's own texts.
 
 Pages, and the menus and dialogs that they offer with `aria-haspopup`, are found without a change here. Any other new
-dialog needs a step, and test_all_views.py fails until it has one.
+dialog needs a step, and the whole walk of test_all_views.py fails until it has one.
 """
 
 from __future__ import annotations
@@ -333,8 +333,17 @@ def offline(walker: Walker, team: Team) -> None:
     walker.look("#state:not([data-state=live])")
 
 
+PARTS = [
+    {first_start, as_guest, empty_pages, as_newcomer},
+    {sidebar, room, room_settings},
+    {messages, composer, files, search, lists_for_later},
+    {users, own_account, filled_pages, bots},
+]
+"""Sets of scenes of which a walk may leave out any: no scene needs one of another set."""
+
+
 def scenes(team: Team) -> Iterator[Callable[[Walker, Team], None]]:
-    """Yield the parts of the walk, and let the team grow between them. Each part is taken once for each screen."""
+    """Yield the scenes of the walk, and let the team grow between them. Each scene is taken once for each screen."""
     yield first_start
     register(team.node, ADMIN, Role="admin")
     yield as_guest

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import closing
+from pathlib import Path
 
 import pytest
 
@@ -14,6 +15,20 @@ __all__ = ["launch", "new_context", "page", "playwright"]
 
 QUICK = {"password_memory_kib": 8, "password_passes": 1, "retention_interval_ms": 500, "brotli_delay_ms": 10**9}
 """The shared node's limits: cheap password hashes, frequent retention and no Brotli, which make the tests quicker."""
+
+SAMPLE_SIZES = {"short": 18, "medium": 7, "long": 2, "longest": 1}
+"""How many tests of each group the lane runs. A test takes up to 3, 6 or 14 s of CPU time, or more.
+
+`@pytest.mark.sampled(group="short")` puts a test into one. A feature's main way has no mark, and always runs.
+"""
+
+
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    """Give each group its size, before the lane draws the sample."""
+    for item in items:
+        mark = item.get_closest_marker("sampled")
+        if mark and "group" in mark.kwargs and item.path.is_relative_to(Path(__file__).parent):
+            item.add_marker(pytest.mark.sampled(SAMPLE_SIZES[mark.kwargs["group"]], **mark.kwargs), append=False)
 
 
 @pytest.fixture(scope="session")

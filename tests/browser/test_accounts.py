@@ -60,6 +60,7 @@ def test_one_registers_posts_under_the_name_logs_out_and_in(page: Page, node: No
     assert node.texts("general") == ["as myself", "as a guest"]
 
 
+@pytest.mark.sampled(group="short")
 def test_a_token_is_made_for_a_program_and_revoked(page: Page, node: Node) -> None:
     register(node, "Ada")
     log_in(page, node, "Ada")
@@ -96,6 +97,7 @@ def test_a_token_is_made_for_a_program_and_revoked(page: Page, node: Node) -> No
     assert post("ops") == 401
 
 
+@pytest.mark.sampled(group="short")
 def test_what_is_not_allowed_is_explained(page: Page, node: Node) -> None:
     register(node, "Ada")
     enter(page, "under a name that is another's", "Аda")  # a Cyrillic А
@@ -120,6 +122,7 @@ def test_what_is_not_allowed_is_explained(page: Page, node: Node) -> None:
         expect(page.locator("#register-user-note")).to_contain_text("is taken" if name == "ada" else "mixes letters")
 
 
+@pytest.mark.sampled(group="medium")
 def test_another_password_and_other_logins_end(new_context: NewContext, node: Node) -> None:
     register(node, "Ada")
     page = visit(new_context().pages[0], node)
@@ -176,6 +179,7 @@ def test_a_login_that_ends_loses_neither_draft_nor_what_was_to_be_sent(page: Pag
     assert node.texts("general", limit=10) == ["one", "two"]
 
 
+@pytest.mark.sampled(group="medium")
 def test_what_somebody_wrote_who_has_logged_out_is_there_for_nobody_else_and_waits_for_him(
     page: Page, node: Node
 ) -> None:
@@ -300,6 +304,7 @@ def test_a_login_is_good_at_another_node_when_its_own_dies(new_context: NewConte
     assert {message["User"] for message in others[0].history("general")} == {"Ada"}
 
 
+@pytest.mark.sampled(group="medium")
 def test_a_page_that_was_loaded_again_is_logged_in_elsewhere_and_comes_back(
     new_context: NewContext, public_cluster: Cluster
 ) -> None:
@@ -330,6 +335,7 @@ def test_a_page_that_was_loaded_again_is_logged_in_elsewhere_and_comes_back(
     expect(page.locator("#login-note")).to_be_hidden()
 
 
+@pytest.mark.sampled(group="medium")
 def test_logging_out_elsewhere_ends_the_login_at_the_own_node(new_context: NewContext, public_cluster: Cluster) -> None:
     home = public_cluster[1]
     register(home, "Ada")
@@ -348,6 +354,7 @@ def test_logging_out_elsewhere_ends_the_login_at_the_own_node(new_context: NewCo
     expect(page.locator("#to-account")).to_have_text("Log in")
 
 
+@pytest.mark.sampled(group="medium")
 def test_a_login_after_a_lost_connection_outlasts_a_reload(new_context: NewContext, public_cluster: Cluster) -> None:
     """The page was at another node by then, whose cookie no browser keeps, and stayed there."""
     home = public_cluster[1]

@@ -89,6 +89,7 @@ def screens(page: Page, node: Node) -> Iterator[str]:
     yield "#change-password"
 
 
+@pytest.mark.sampled(group="longest")
 @pytest.mark.parametrize(("width", "height", "scheme"), [(1440, 900, "light"), (320, 700, "dark")])
 def test_each_screen_fits_and_is_accessible(
     new_context: NewContext, node: Node, width: int, height: int, scheme: str

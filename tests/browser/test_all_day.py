@@ -15,6 +15,7 @@ NODES_MAX = 500
 POSTS = 700
 
 
+@pytest.mark.sampled(group="medium")
 @pytest.mark.parametrize("following", [True, False], ids=["at the end", "above"])
 def test_a_tab_that_is_left_alone_keeps_few_messages(page: Page, node: Node, following: bool) -> None:
     post_all(node, [("general", "Ada", f"before {n}") for n in range(120)])
@@ -49,6 +50,7 @@ ANNOUNCED = """() => {
 }"""
 
 
+@pytest.mark.sampled(group="short")
 def test_only_new_messages_are_announced(new_context: NewContext, node: Node) -> None:
     for n in range(130):
         node.must_post("ops", f"old {n:03}")
@@ -67,6 +69,7 @@ def test_only_new_messages_are_announced(new_context: NewContext, node: Node) ->
     assert wait_for("it is said", lambda: page.evaluate("announced"), 60) == ["Ada: news"]
 
 
+@pytest.mark.sampled(group="short")
 def test_each_text_has_its_own_direction_and_emoji_are_whole(page: Page, node: Node) -> None:
     enter(page, "صباح الخير", "👩‍🚀")
     enter(page, "hello 👋🏽")
@@ -80,6 +83,7 @@ def test_each_text_has_its_own_direction_and_emoji_are_whole(page: Page, node: N
     assert page.locator("#message").evaluate("field => getComputedStyle(field).direction") == "rtl"
 
 
+@pytest.mark.sampled(group="short")
 def test_it_reads_well_at_every_width(new_context: NewContext, node: Node) -> None:
     node.must_post("general", "a sentence that goes on and on, " * 200)
     node.must_post("general", "short")

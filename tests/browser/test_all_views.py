@@ -1,6 +1,6 @@
 """In all views, each text is marked for translation and fits: wide and on a phone.
 
-A fault names its screenshot in test-output/web.
+The lane takes one part of the walk on one screen. A fault names its screenshot in test-output/web.
 """
 
 from __future__ import annotations
@@ -12,12 +12,13 @@ from pathlib import Path
 import pytest
 
 from raftchat.languages.choice import PSEUDO, offered
-from tests.browser.all_views import Team, scenes
+from tests.browser.all_views import PARTS, Team, scenes
 from tests.browser.looks import PHONE, ROOT
 from tests.browser.walker import Walker
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import visit
 from tests.support.nodes.cluster import Cluster, Node
+from tests.support.sample import sample
 from tests.support.stand_ins.oidc_provider import SECRET, serving
 
 SCREENS = {"wide": {"viewport": {"width": 1280, "height": 720}}, "phone": PHONE}
@@ -46,18 +47,20 @@ def team(new_cluster: Callable[..., Cluster], tmp_path: Path) -> Iterator[Team]:
         yield Team(new_cluster(1, "--oidc-issuer", provider.issuer, *client).start()[1])
 
 
+@pytest.mark.sampled
 @pytest.mark.timeout(900)
 @pytest.mark.parametrize("language", [PSEUDO, *(pytest.param(each, marks=pytest.mark.deep) for each in offered())])
 def test_no_view_has_an_unmarked_or_cut_off_text(new_context: NewContext, team: Team, language: str) -> None:
-    walkers = [walker_on(screen, language, new_context) for screen in SCREENS]
-    for scene in scenes(team):
+    walkers = [walker_on(screen, language, new_context) for screen in sample(SCREENS, 1, "screen of the walk")]
+    left_out = set().union(*PARTS).difference(*sample(PARTS, 1, "part of the walk"))
+    for scene in (each for each in scenes(team) if each not in left_out):
         for walker in walkers:
             scene(walker, team)
     faults = [f"{picture}: {fault}" for walker in walkers for fault, picture in walker.faults.items()]
     assert not faults, "\n".join(faults)
     for walker in walkers:
         assert walker.page.get_attribute("html", "lang") == language
-        assert not missed_views(walker), "add a step to all_views.py"
+        assert left_out or not missed_views(walker), "add a step to all_views.py"
 
 
 LONG = "⟦Sààvéé ààll çhààñgéés⟧"

@@ -46,6 +46,7 @@ def tell(programs, line):
     return [program.stdout.readline().strip() for program in programs]
 
 
+@pytest.mark.sampled(group="long")
 @pytest.mark.parametrize("prefix", ["", pytest.param("/chat", marks=pytest.mark.deep)])
 def test_official_clients_connect_through_a_second_factor_and_refresh_in_a_failover(three_nodes, new_context, prefix):
     node, programs = three_nodes[1], []

@@ -45,6 +45,7 @@ def test_back_closes_only_the_topmost_overlay(phone: Page) -> None:
     back_to(phone, "general")
 
 
+@pytest.mark.sampled(group="short")
 def test_closed_overlays_cost_no_step_back_or_forward(phone: Page) -> None:
     phone.tap("#menu")
     room_link(phone, "ops").tap()
@@ -64,6 +65,7 @@ def test_closed_overlays_cost_no_step_back_or_forward(phone: Page) -> None:
         expect(phone.locator("#title")).to_have_text(room)
 
 
+@pytest.mark.sampled(group="short")
 @pytest.mark.parametrize("width", [390, 1440])
 def test_a_thread_outlasts_its_dialogs_a_reload_and_another_room(phone: Page, node: Node, width: int) -> None:
     phone.set_viewport_size({"width": width, "height": 844})
@@ -79,6 +81,7 @@ def test_a_thread_outlasts_its_dialogs_a_reload_and_another_room(phone: Page, no
     back_to(phone, "general")
 
 
+@pytest.mark.sampled(group="short")
 def test_back_closes_the_picture_viewer_however_many_pictures_were_seen(new_context: NewContext, node: Node) -> None:
     page = visit(new_context().pages[0], node)
     open_room(page, "ops")
@@ -104,6 +107,7 @@ def expect_first_entry(page: Page) -> None:
     wait_for("the first history entry", lambda: page.evaluate("!navigation.canGoBack"), 20)
 
 
+@pytest.mark.sampled(group="short")
 def test_closed_overlays_cost_no_step_at_the_start_of_the_history(new_tab: Page) -> None:
     new_tab.tap("#menu")
     new_tab.tap("#main-menu")
@@ -119,6 +123,7 @@ def test_closed_overlays_cost_no_step_at_the_start_of_the_history(new_tab: Page)
     expect(new_tab.locator("#title")).to_have_text("plans")
 
 
+@pytest.mark.sampled(group="short")
 def test_leaving_a_closed_overlays_entry_undoes_nothing_that_happens_meanwhile(new_tab: Page) -> None:
     for meanwhile, room, menus in (
         ("document.querySelector('#to-settings').click()", "ops", 1),

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import httpx2
+import pytest
 from playwright.sync_api import Page, Route, expect
 
 from tests.browser.messages import choose
@@ -28,6 +29,7 @@ def test_one_skips_to_writing_and_writes_into_the_room_that_is_open(page: Page, 
     expect(page).to_have_url(f"{node.url}/#/general")
 
 
+@pytest.mark.sampled(group="short")
 def test_in_a_narrow_window_the_list_of_rooms_has_the_focus_while_it_is_open(page: Page) -> None:
     page.set_viewport_size({"width": 500, "height": 800})
     page.locator("#menu").focus()
@@ -37,6 +39,7 @@ def test_in_a_narrow_window_the_list_of_rooms_has_the_focus_while_it_is_open(pag
     expect(page.locator("#menu")).to_be_focused()
 
 
+@pytest.mark.sampled(group="short")
 def test_the_way_through_the_messages_begins_where_one_reads(new_context: NewContext, node: Node) -> None:
     for n in range(100):
         node.must_post("ops", f"number {n}")
@@ -59,6 +62,7 @@ def test_the_way_through_the_messages_begins_where_one_reads(new_context: NewCon
         expect(page.locator(f'.message[data-id="{first}"]')).to_be_focused()
 
 
+@pytest.mark.sampled(group="short")
 def test_whoever_tries_a_message_again_or_discards_it_stays_in_the_log(page: Page, node: Node) -> None:
     register(node, "Ada")
     enter(page, "not mine to say", "Ada")
@@ -78,6 +82,7 @@ def test_whoever_tries_a_message_again_or_discards_it_stays_in_the_log(page: Pag
     expect(page.locator("#scroll")).to_be_focused()
 
 
+@pytest.mark.sampled(group="short")
 def test_a_link_to_a_message_that_is_gone_says_so_and_marks_no_other(page: Page, node: Node) -> None:
     ids = [node.must_post("ops", f"number {n}") for n in range(3)]
     deleted = httpx2.delete(f"{node.url}/rooms/ops/messages/{ids[1]}", verify=NO_TLS)
@@ -95,6 +100,7 @@ def test_a_link_to_a_message_that_is_gone_says_so_and_marks_no_other(page: Page,
 TEXT = "one\n  two\n\nthree"
 
 
+@pytest.mark.sampled(group="short")
 def test_a_text_is_copied_over_plain_http_too(new_context: NewContext, node: Node) -> None:
     """There browsers have no `navigator.clipboard`, but for localhost."""
     node.must_post("general", TEXT)

@@ -2,12 +2,14 @@
 
 import json
 
+import pytest
 from playwright.sync_api import expect
 
 from raftchat.languages.choice import PSEUDO
 from raftchat.languages.po_file import load
 
 
+@pytest.mark.sampled(group="short")
 def test_a_failed_catalog_gives_english_and_markup_in_one_stays_text(new_context, node):
     def open_with(**answer):
         page.route("**/assets/catalog-*", lambda route: route.fulfill(content_type="text/javascript", **answer))

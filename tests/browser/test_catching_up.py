@@ -82,6 +82,7 @@ def test_conversations_are_answered_in_place_and_leave_when_done(morning, node):
     assert unread(ada) == [later, lunch]
 
 
+@pytest.mark.sampled(group="short")
 def test_the_inbox_and_the_open_room_share_one_draft(morning):
     page = morning.page
     open_room(page, "general")
@@ -97,6 +98,7 @@ def test_the_inbox_and_the_open_room_share_one_draft(morning):
     expect(page.locator("#message")).to_have_value("a whole thought")
 
 
+@pytest.mark.sampled(group="short")
 def test_an_answer_leaves_a_folded_mention_unread(morning):
     page, ada = morning.page, morning.ada
     ids = [morning.say("general", f"@Ada {n}") for n in range(12)] + [morning.reply("@Ada too")]
@@ -113,6 +115,7 @@ def test_an_answer_leaves_a_folded_mention_unread(morning):
     expect(thread.locator(".text")).to_have_count(12)
 
 
+@pytest.mark.sampled(group="short")
 def test_messages_keep_their_actions_and_go_with_their_room(morning):
     page, gone = morning.page, morning.reply("by mistake")
     kept = morning.reply("I am")
@@ -162,6 +165,7 @@ def test_an_answer_reads_also_where_older_items_are_not_loaded(morning):
     wait_for("it is read", lambda: not unread(morning.ada))
 
 
+@pytest.mark.sampled(group="medium")
 @pytest.mark.parametrize("width", [1280, pytest.param(800, marks=pytest.mark.deep)])
 def test_one_key_shows_everything_that_is_unread(morning, node, width):
     page = morning.page
@@ -186,6 +190,7 @@ def test_one_key_shows_everything_that_is_unread(morning, node, width):
     assert set(ids) - shown_ids(page) == set()
 
 
+@pytest.mark.sampled(group="short")
 def test_a_thread_is_named_by_its_question_and_results_keep_code(new_context, node):
     bob, page = Colleague(node, "Bob"), as_ada(new_context().pages[0], node)
     root = bob.say("Where is the **invoice**? Try `find`:\n```\nif lost:\n    invoice()\n```")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from playwright.sync_api import Page, expect
 
 from tests.browser.looks import PHONE, looks_right
@@ -27,6 +28,7 @@ def is_asked_to_log_in(page: Page) -> None:
     expect(page.locator(".message:visible")).to_have_count(0)
 
 
+@pytest.mark.sampled(group="long")
 def test_a_stranger_is_kept_out_or_marked(new_context: NewContext, node: Node) -> None:
     stranger = visit(new_context(**PHONE).pages[0], node)
     ada = new_context(viewport={"width": 1440, "height": 900}).pages[0]
@@ -56,6 +58,7 @@ def test_a_stranger_is_kept_out_or_marked(new_context: NewContext, node: Node) -
     expect(ada.locator(".message:has(.guest-tag) .text")).to_have_text(["Wire the money"])
 
 
+@pytest.mark.sampled(group="short")
 def test_setup_can_leave_the_team_open(new_context: NewContext, node: Node) -> None:
     ada = new_context(**PHONE).pages[0]
     ada.goto(setup_link(node))

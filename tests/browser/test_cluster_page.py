@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 
 import httpx2
+import pytest
 from playwright.sync_api import Page, expect
 
 from raftchat.client import SyncClient
@@ -53,6 +54,7 @@ def test_members_are_shown_live_and_changed_after_a_question(new_context: NewCon
     assert len(three_nodes[1].get("/raft").json()["Members"]) == 3
 
 
+@pytest.mark.sampled(group="short")
 def test_retention_is_tried_before_it_is_set(page: Page, node: Node) -> None:
     for n in range(5):
         node.must_post("ops", f"x {n}")
@@ -89,6 +91,7 @@ def test_retention_is_tried_before_it_is_set(page: Page, node: Node) -> None:
     assert node.get("/retention").json().items() >= (odd | {"MaxRooms": 8}).items()
 
 
+@pytest.mark.sampled(group="medium")
 def test_the_page_opens_with_the_verdict_and_shows_disks_and_backups(new_context, new_cluster, tmp_path):
     cluster = new_cluster(3)
     for node in cluster:
@@ -119,6 +122,7 @@ def test_the_page_opens_with_the_verdict_and_shows_disks_and_backups(new_context
     expect(health).to_contain_text("Critical", timeout=15_000)
 
 
+@pytest.mark.sampled(group="short")
 def test_hint_at_backups_on_the_same_disk_is_dismissed_on_the_page(new_context, new_cluster):
     node = new_cluster(1).start()[1]
     command("backup", node.directory / "backup", "--data-dir", node.data_dir)

@@ -20,6 +20,7 @@ from tests.support.plain import NO_TLS
 from tests.support.waiting import wait_for
 
 
+@pytest.mark.sampled(group="medium")
 def test_a_reply_with_mentions_keeps_its_parent_as_a_draft_and_in_the_outbox(
     new_context: NewContext, node: Node
 ) -> None:
@@ -142,6 +143,7 @@ def test_a_thread_goes_on_after_retention_removed_its_first_message(page: Page, 
     assert node.history("general")[-1]["Thread"] == first
 
 
+@pytest.mark.sampled(group="medium")
 def test_on_a_phone_a_thread_covers_the_room_and_the_date_covers_nothing(new_context: NewContext, node: Node) -> None:
     ben = Colleague(node, "Ben")
     post_all(node, [("general", "bot", "a line that fills the whole width " * 9)] * 8)
@@ -184,6 +186,7 @@ def test_on_a_phone_a_thread_covers_the_room_and_the_date_covers_nothing(new_con
     expect(row(page, first)).to_be_in_viewport()
 
 
+@pytest.mark.sampled(group="short")
 def test_an_edit_is_neither_lost_nor_saved_by_accident(new_context: NewContext, node: Node) -> None:
     page = as_ada(new_context().pages[0], node)
     refuse_posts(page, "some_code", status=422, retryable=False, times=1)
@@ -212,6 +215,7 @@ def test_an_edit_is_neither_lost_nor_saved_by_accident(new_context: NewContext, 
     expect(page.locator(".message .text")).to_have_text(["one", "two"])
 
 
+@pytest.mark.sampled(group="short")
 def test_an_old_thread_keeps_the_readers_place_and_is_read_aloud(new_context: NewContext, node: Node) -> None:
     ben = Colleague(node, "Ben")
     post_all(node, [("general", "bot", "words that wrap anew " * 20)] * 20)
@@ -225,6 +229,7 @@ def test_an_old_thread_keeps_the_readers_place_and_is_read_aloud(new_context: Ne
     expect(page.locator("#aloud")).to_have_text("Ben: Anyone?")
 
 
+@pytest.mark.sampled(group="medium")
 def test_a_message_leads_to_its_rooms_and_its_author(new_context: NewContext, node: Node) -> None:
     ben = Colleague(node, "Ben")
     node.must_post("ops.eu", "hello")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import httpx2
+import pytest
 from playwright.sync_api import Page, WebSocketRoute, expect
 
 from tests.support.browser.fixtures import NewContext
@@ -115,6 +116,7 @@ def test_a_message_is_deleted_after_a_question(new_context: NewContext, node: No
         texts(each, ["one"])
 
 
+@pytest.mark.sampled(group="short")
 def test_what_a_guest_wrote_is_nobodys_to_edit(page: Page, node: Node) -> None:
     def is_not_offered() -> None:
         expect(page.locator(".message")).to_have_count(1)
@@ -135,6 +137,7 @@ def test_what_a_guest_wrote_is_nobodys_to_edit(page: Page, node: Node) -> None:
     assert "Delete message" not in menu_of(page, "as a guest")
 
 
+@pytest.mark.sampled(group="short")
 def test_whose_edit_is_refused_is_told_why_and_loses_nothing(new_context: NewContext, node: Node) -> None:
     register(node, "Ada")
     page = visit_as(new_context().pages[0], node, "Ada")
@@ -153,6 +156,7 @@ def test_whose_edit_is_refused_is_told_why_and_loses_nothing(new_context: NewCon
     assert node.texts("general") == ["as myself"]
 
 
+@pytest.mark.sampled(group="short")
 def test_changes_that_were_made_while_the_page_was_away_are_seen(new_context: NewContext, node: Node) -> None:
     register(node, "Ada")
     token = {"Authorization": f"Bearer {token_of(node, 'Ada')}"}

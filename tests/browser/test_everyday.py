@@ -3,6 +3,7 @@
 import re
 
 import httpx2
+import pytest
 from playwright.sync_api import expect
 
 from tests.browser.looks import assert_accessible
@@ -68,6 +69,7 @@ def test_settings_are_in_two_places(new_context, node):
         expect(links).to_have_count(0)
 
 
+@pytest.mark.sampled(group="short")
 def test_a_theme_holds_against_the_system_in_each_tab(new_context, node):
     context = new_context(color_scheme="light")
     page, other = visit(context.pages[0], node, "/#//appearance"), visit(context.new_page(), node)
@@ -83,6 +85,7 @@ def test_a_theme_holds_against_the_system_in_each_tab(new_context, node):
     expect(other.locator("body")).to_have_css("background-color", light)
 
 
+@pytest.mark.sampled(group="short")
 def test_a_newcomer_is_asked_for_a_name_and_a_picture(new_context, node):
     page = as_ada(new_context().pages[0], node)
     welcome = page.locator("#welcome")
@@ -97,6 +100,7 @@ def test_a_newcomer_is_asked_for_a_name_and_a_picture(new_context, node):
     expect(welcome).to_be_hidden()
 
 
+@pytest.mark.sampled(group="medium")
 def test_a_colleague_is_added_to_a_public_room(new_context, page, node):
     register(node, "Bob")
     other = visit_as(new_context().pages[0], node, "Bob")
@@ -115,6 +119,7 @@ def test_a_colleague_is_added_to_a_public_room(new_context, page, node):
     assert_accessible(page)
 
 
+@pytest.mark.sampled(group="short")
 def test_a_direct_room_tells_of_the_other_and_can_be_closed(new_context, node):
     register(node, "Bob")
     page, bob = as_ada(new_context(timezone_id="Europe/Berlin").pages[0], node), device(node, "Bob")
@@ -138,6 +143,7 @@ def test_a_direct_room_tells_of_the_other_and_can_be_closed(new_context, node):
     expect(room_link(page, room)).to_be_visible()
 
 
+@pytest.mark.sampled(group="short")
 def test_buttons_format_and_a_preview_shows_it(new_context, node):
     page = as_ada(new_context().pages[0], node)
     field = page.locator("#message")
@@ -182,6 +188,7 @@ def test_a_message_is_forwarded_as_a_link_and_from_a_private_room_as_text(new_co
     expect(page.locator("#forward-dialog")).to_be_empty()
 
 
+@pytest.mark.sampled(group="medium")
 def test_dialogs_close_in_one_way(new_context, node):
     page = as_ada(new_context().pages[0], node)
     shown = page.locator("dialog[open]")
@@ -208,6 +215,7 @@ def test_dialogs_close_in_one_way(new_context, node):
         expect(page.locator(kept)).to_be_visible()
 
 
+@pytest.mark.sampled(group="short")
 def test_a_rooms_header_has_one_menu_which_leads_to_its_settings(new_context, node):
     node.must_post("general", "hello")
     page = as_ada(new_context().pages[0], node)
@@ -217,6 +225,7 @@ def test_a_rooms_header_has_one_menu_which_leads_to_its_settings(new_context, no
     expect(page.get_by_role("menuitem", name="Room settings")).to_be_visible()
 
 
+@pytest.mark.sampled(group="short")
 def test_a_phone_gives_the_text_its_width_and_has_the_room_s_menu(new_context, node):
     node.must_post("general", "hello")
     page = as_ada(new_context(**PHONE).pages[0], node)

@@ -24,6 +24,7 @@ def net():
         yield net.three()
 
 
+@pytest.mark.sampled(group="longest")
 def test_a_page_whose_host_hangs_goes_on_and_is_reloaded(net, playwright):
     survive(net, "chromium", playwright, "hanging", net.leader())
 

@@ -29,6 +29,7 @@ def enter(page: Page, text: str) -> None:
     page.press("#message", "Enter")
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(("code", "retryable"), [("no_leader", True), ("outcome_unknown", False)])
 def test_a_post_that_did_not_get_through_is_tried_again_under_its_key(
     page: Page, node: Node, code: str, retryable: bool
@@ -44,6 +45,7 @@ def test_a_post_that_did_not_get_through_is_tried_again_under_its_key(
     assert node.texts("general") == ["hello"]
 
 
+@pytest.mark.sampled(group="medium")
 def test_a_post_that_is_refused_stays_with_its_reason_until_it_is_sent_or_discarded(page: Page, node: Node) -> None:
     said = refuse_posts(page, "some_code", status=422, retryable=False, times=3)
     enter(page, "one")
@@ -61,6 +63,7 @@ def test_a_post_that_is_refused_stays_with_its_reason_until_it_is_sent_or_discar
     assert len({key for text, key in said if text == "one"}) == 1
 
 
+@pytest.mark.sampled(group="short")
 def test_what_waits_to_be_sent_can_be_taken_back_with_a_word_that_it_may_have_got_through(page: Page) -> None:
     refuse_posts(page, "outcome_unknown", retryable=False, times=1000)
     enter(page, "one")
@@ -96,6 +99,7 @@ def test_what_is_not_sent_yet_survives_a_reload_and_the_end_of_the_node(page: Pa
     assert node.texts("general") == ["one", "two", "three"]
 
 
+@pytest.mark.sampled(group="short")
 def test_a_browser_that_was_offline_comes_back_by_itself(new_context: NewContext, node: Node) -> None:
     context = new_context()
     page = visit(context.pages[0], node)
@@ -113,6 +117,7 @@ def test_a_browser_that_was_offline_comes_back_by_itself(new_context: NewContext
     assert [text for _, text in shown(page)] == node.texts("general")
 
 
+@pytest.mark.sampled(group="short")
 def test_a_connection_that_died_while_the_browser_was_offline_is_not_believed(
     new_context: NewContext, node: Node
 ) -> None:
@@ -139,6 +144,7 @@ def shown(page: Page) -> list[tuple[int, str]]:
     return [(int(id), text) for id, text in found]
 
 
+@pytest.mark.sampled(group="long")
 def test_the_leader_dies_while_two_tabs_send_a_hundred_messages(new_context: NewContext, three_nodes: Cluster) -> None:
     """Both show each once, in the order of every node."""
     leader = three_nodes.leader()
@@ -176,6 +182,7 @@ def test_the_leader_dies_while_two_tabs_send_a_hundred_messages(new_context: New
     assert shown(second) == history
 
 
+@pytest.mark.sampled(group="medium")
 def test_without_a_majority_the_page_shows_history_says_so_and_recovers(
     new_context: NewContext, three_nodes: Cluster
 ) -> None:
@@ -197,6 +204,7 @@ def test_without_a_majority_the_page_shows_history_says_so_and_recovers(
     expect(page.locator(".message .text")).to_have_text(["history", "as soon as it can be"])
 
 
+@pytest.mark.sampled(group="medium")
 def test_when_its_own_node_dies_the_page_goes_on_at_another(
     new_context: NewContext, new_cluster: Callable[..., Cluster]
 ) -> None:

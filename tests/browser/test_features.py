@@ -14,6 +14,7 @@ from tests.support.browser.page import (
     visit_as,
 )
 from tests.support.nodes.people import device, register
+from tests.support.sample import sample
 from tests.support.waiting import wait_for
 from tests.support.web_layers import features
 
@@ -41,6 +42,7 @@ SIGNS = {
 """An element that each feature adds."""
 
 
+@pytest.mark.sampled
 def test_page_works_without_each_feature_and_without_all(new_context, node):
     lines = features()
     assert lines.keys() == SIGNS.keys()
@@ -57,7 +59,7 @@ def test_page_works_without_each_feature_and_without_all(new_context, node):
         route.fulfill(body=script, content_type="text/javascript")
 
     page.route(address, serve_without_removed)
-    for removed[:] in (lines, *([name] for name in lines)):
+    for removed[:] in (lines, *([name] for name in sample(lines, 1, "missing feature"))):
         page.reload()
         if len(removed) > 1:
             log_in(page, node, "ada")
@@ -79,6 +81,7 @@ def test_page_works_without_each_feature_and_without_all(new_context, node):
         expect(page.locator("#logout")).to_be_visible()
 
 
+@pytest.mark.sampled(group="long")
 def test_dialogs_and_pages_open_after_a_failover_without_a_service_worker(new_context, new_cluster):
     """A page on plain HTTP has no service worker, and the tab is not touched before its node dies."""
     cluster = new_cluster(3)
@@ -115,6 +118,7 @@ def test_dialogs_and_pages_open_after_a_failover_without_a_service_worker(new_co
     expect(page.locator("#search-results mark")).to_have_text(["hello"])
 
 
+@pytest.mark.sampled(group="short")
 def test_dialog_that_cannot_be_loaded_says_so_and_opens_at_the_next_try(page):
     page.route("**/assets/dialogs.*", lambda route: route.abort())
     page.click("#to-create")
@@ -124,6 +128,7 @@ def test_dialog_that_cannot_be_loaded_says_so_and_opens_at_the_next_try(page):
     expect(page.locator("#create-name")).to_be_focused()
 
 
+@pytest.mark.sampled(group="short")
 def test_escape_cancels_a_dialog_that_is_still_being_loaded(page):
     held = []
     page.route("**/assets/dialogs.*", lambda route: held.append(route))
@@ -135,12 +140,14 @@ def test_escape_cancels_a_dialog_that_is_still_being_loaded(page):
     assert page.locator("#create-dialog").is_hidden()
 
 
+@pytest.mark.sampled(group="short")
 def test_short_page_begins_below_the_header_whatever_features_add(page):
     open_page(page, "appearance")
     head, shown = (page.locator(each).bounding_box() for each in ("#head", "#appearance-page"))
     assert shown["y"] == head["y"] + head["height"]
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("slow", ["**/assets/dialogs.*", "**/direct"], ids=["code", "room"])
 def test_text_typed_while_a_direct_room_opens_is_not_posted_to_the_room_before(new_context, node, slow):
     register(node, "ada")

@@ -8,6 +8,7 @@ import re
 import wave
 from collections.abc import Callable
 
+import pytest
 from playwright.sync_api import FilePayload, Locator, Page, Route, expect
 
 from tests.browser.looks import PHONE, looks_right
@@ -115,6 +116,7 @@ def test_files_are_shown_in_place_and_nothing_moves(new_context: NewContext, nod
     expect(page.locator("#viewer")).to_be_hidden()
 
 
+@pytest.mark.sampled(group="long")
 def test_unsent_files_survive_reloads(new_context: NewContext, new_cluster: Callable[..., Cluster]) -> None:
     node = new_cluster(1, "--max-upload", "1MiB").start()[1]
     page = new_context(arguments=ELSEWHERE).pages[0]
@@ -156,6 +158,7 @@ def test_unsent_files_survive_reloads(new_context: NewContext, new_cluster: Call
     wait_for("no stored file", lambda: page.evaluate(STORED) == 0, 20)
 
 
+@pytest.mark.sampled(group="long")
 def test_avatar_logo_and_files_after_a_failover(new_context: NewContext, new_cluster: Callable[..., Cluster]) -> None:
     cluster = new_cluster(3, "--auth", "required")
     for node in cluster:

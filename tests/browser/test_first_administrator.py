@@ -24,6 +24,7 @@ def from_elsewhere(new_context: NewContext) -> Page:
     return new_context(arguments=["--host-resolver-rules=MAP chat.test 127.0.0.1"]).pages[0]
 
 
+@pytest.mark.sampled(group="short")
 def test_on_the_nodes_own_machine_the_first_administrator_is_made_in_the_page(
     new_context: NewContext, new_node: Node
 ) -> None:
@@ -51,6 +52,7 @@ def test_on_the_nodes_own_machine_the_first_administrator_is_made_in_the_page(
     expect(form.get_by_label("Name")).to_be_hidden()
 
 
+@pytest.mark.sampled(group="short")
 def test_from_elsewhere_the_page_says_what_to_type(
     from_elsewhere: Page, new_node: Node, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -70,6 +72,7 @@ def test_from_elsewhere_the_page_says_what_to_type(
     expect(page.locator("#title")).to_have_text("general")
 
 
+@pytest.mark.sampled(group="short")
 def test_where_there_is_one_nobody_is_told_to_make_the_first(
     new_context: NewContext, from_elsewhere: Page, new_node: Node
 ) -> None:

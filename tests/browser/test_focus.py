@@ -32,6 +32,7 @@ def writes_on(page: Page, where: str = "#message") -> None:
     page.keyboard.press("Backspace")
 
 
+@pytest.mark.sampled(group="medium")
 def test_after_each_change_of_what_is_shown_one_writes_on(page: Page, node: Node) -> None:
     register(node, "Ada")
     for room in ("general", "ops"):
@@ -77,6 +78,7 @@ def closes(page: Page, opener: Locator, dialog: str) -> None:
     expect(page.locator(dialog)).to_be_hidden()
 
 
+@pytest.mark.sampled(group="medium")
 def test_a_dialog_that_closes_leaves_the_focus_where_it_is_of_use(page: Page, node: Node) -> None:
     register(node, "Ada")
     log_in(page, node, "Ada")
@@ -107,6 +109,7 @@ def test_a_dialog_that_closes_leaves_the_focus_where_it_is_of_use(page: Page, no
     expect(page.locator("#message")).to_have_value("typed on")
 
 
+@pytest.mark.sampled(group="short")
 def test_what_is_typed_where_nothing_takes_it_is_in_the_message(page: Page, node: Node) -> None:
     node.must_post("general", "hello")
     page.fill("#user", "Ada")
@@ -125,6 +128,7 @@ def test_what_is_typed_where_nothing_takes_it_is_in_the_message(page: Page, node
     expect(page.locator("#to-own-settings")).to_be_focused()
 
 
+@pytest.mark.sampled(group="short")
 def test_a_login_that_ends_elsewhere_takes_nothing_from_whoever_writes(page: Page, node: Node) -> None:
     register(node, "Ada")
     log_in(page, node, "Ada")
@@ -136,6 +140,7 @@ def test_a_login_that_ends_elsewhere_takes_nothing_from_whoever_writes(page: Pag
     expect(page.locator("#message")).to_be_focused()
 
 
+@pytest.mark.sampled(group="medium")
 def test_on_a_phone_no_keyboard_opens_by_itself(new_context: NewContext, node: Node) -> None:
     register(node, "Ada")
     node.must_post("ops", "hello")
@@ -182,6 +187,7 @@ def test_on_a_phone_no_keyboard_opens_by_itself(new_context: NewContext, node: N
     has_no_keyboard()
 
 
+@pytest.mark.sampled(group="short")
 @pytest.mark.parametrize("options", [{"viewport": {"width": 1440, "height": 900}}, PHONE], ids=["desk", "phone"])
 def test_the_field_is_as_high_as_what_is_in_it(new_context: NewContext, node: Node, options: dict[str, object]) -> None:
     """It cannot be measured while another page is shown."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from playwright.sync_api import expect
 
 from raftchat.client import SyncClient
@@ -11,6 +12,7 @@ from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register, token_of
 
 
+@pytest.mark.sampled(group="medium")
 def test_deleting_an_administrator_names_her_rooms_and_offers_her_bots(new_context: NewContext, node: Node) -> None:
     register(node, "root", Role="admin")
     register(node, "ann", token=token_of(node, "root"), Role="admin")
@@ -42,6 +44,7 @@ def test_deleting_an_administrator_names_her_rooms_and_offers_her_bots(new_conte
         assert [grant.description for grant in root.grants()] == ['Incoming hook "Builds" in general']
 
 
+@pytest.mark.sampled(group="short")
 def test_enabling_shows_what_works_again(new_context: NewContext, node: Node) -> None:
     register(node, "root", Role="admin")
     register(node, "ann")
@@ -57,6 +60,7 @@ def test_enabling_shows_what_works_again(new_context: NewContext, node: Node) ->
     expect(page.locator("#grants-list bdi")).to_have_text(['Incoming hook "Builds" in general'])
 
 
+@pytest.mark.sampled(group="short")
 def test_revoking_all_spares_the_bot_of_a_deleted_administrator(new_context: NewContext, node: Node) -> None:
     register(node, "root", Role="admin")
     register(node, "ann", token=token_of(node, "root"), Role="admin")

@@ -1,5 +1,6 @@
 """Groups, the team's emoji and calls in the web client."""
 
+import pytest
 from playwright.sync_api import expect
 
 from tests.browser.looks import assert_accessible
@@ -69,6 +70,7 @@ def test_the_teams_emoji_are_pictures_until_they_are_removed(page, node):
     expect(message.locator(".text")).to_contain_text(":ship-it:")
 
 
+@pytest.mark.sampled(group="medium")
 def test_japanese_page_takes_emoji_groups_and_reminders_in_japanese(new_context, node):
     page = new_context().pages[0]
     # Without translations, so that the labels stay English.

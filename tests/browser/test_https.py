@@ -43,6 +43,7 @@ def cookie_names(page: Page) -> dict[str, bool]:
     return {re.sub("-[0-9a-f]{16}$", "-CLUSTERID", name): secure for name, secure in named}
 
 
+@pytest.mark.sampled(group="medium")
 def test_it_works_over_https(
     new_context: NewContext, certificate: Certificate, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -66,6 +67,7 @@ def test_it_works_over_https(
         node.stop()
 
 
+@pytest.mark.sampled(group="long")
 def test_it_works_behind_a_proxy_that_speaks_https_and_puts_a_prefix_before_it(
     new_context: NewContext, new_cluster: Callable[..., Cluster], certificate: Certificate
 ) -> None:
@@ -111,6 +113,7 @@ def test_it_works_behind_a_proxy_that_speaks_https_and_puts_a_prefix_before_it(
         page.goto("about:blank")
 
 
+@pytest.mark.sampled(group="short")
 def test_below_a_path_a_message_left_by_the_released_page_waits_for_its_author(
     new_context: NewContext, new_cluster: Callable[..., Cluster], certificate: Certificate
 ) -> None:
@@ -135,6 +138,7 @@ def test_below_a_path_a_message_left_by_the_released_page_waits_for_its_author(
         page.goto("about:blank")
 
 
+@pytest.mark.sampled(group="short")
 def test_a_certificate_of_somebody_else_is_not_taken(new_context: NewContext, certificate: Certificate) -> None:
     """So that the tests above show something."""
     with Cluster(1, *certificate.flags) as cluster:
@@ -146,6 +150,7 @@ def test_a_certificate_of_somebody_else_is_not_taken(new_context: NewContext, ce
             page.goto(url)
 
 
+@pytest.mark.sampled(group="short")
 def test_the_login_page_learns_the_names_of_the_nodes_for_its_failover(
     new_context: NewContext, certificate: Certificate, new_cluster: Callable[..., Cluster]
 ) -> None:

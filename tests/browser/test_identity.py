@@ -65,6 +65,7 @@ def closed_team(node):
     return token
 
 
+@pytest.mark.sampled(group="long")
 def test_a_passkey_from_one_node_logs_in_at_another_until_it_is_removed(three_nodes, new_context):
     first, second = by_name(three_nodes[1]), by_name(three_nodes[2])
     ada, page = closed_team(three_nodes[1]), new_context().pages[0]
@@ -123,6 +124,7 @@ def test_under_a_domain_a_passkey_from_one_nodes_name_works_at_all_names(playwri
             is_in(other, "ada")
 
 
+@pytest.mark.sampled(group="long")
 def test_the_rule_leads_an_open_page_through_the_setup_and_back(node, new_context):
     closed_team(node)
     ada, bob = new_context().pages[0], new_context(viewport=PHONE["viewport"]).pages[0]
@@ -170,6 +172,7 @@ def test_the_rule_leads_an_open_page_through_the_setup_and_back(node, new_contex
     expect(bob.locator("#two-step-state")).to_have_text("Set up two-step login to continue")
 
 
+@pytest.mark.sampled(group="medium")
 def test_the_rule_does_not_move_a_page_to_another_node(new_cluster, new_context):
     cluster = new_cluster(3)
     for node in cluster:
@@ -185,6 +188,7 @@ def test_the_rule_does_not_move_a_page_to_another_node(new_cluster, new_context)
     assert [url for url in asked_for if url.endswith("/me/factors")] == [f"{cluster[1].url}/me/factors"]
 
 
+@pytest.mark.sampled(group="short")
 def test_on_plain_http_the_page_says_why_there_are_no_passkeys(node, new_context):
     closed_team(node)
     page = new_context(arguments=["--host-resolver-rules=MAP chat.test 127.0.0.1", "--no-proxy-server"]).pages[0]
@@ -195,6 +199,7 @@ def test_on_plain_http_the_page_says_why_there_are_no_passkeys(node, new_context
     expect(page.locator("#add-passkey")).to_have_count(0)
 
 
+@pytest.mark.sampled(group="long")
 def test_an_external_person_is_invited_tagged_and_kept_to_her_rooms(node, new_context):
     token = closed_team(node)
     for room in ("general", "launch", "design"):
@@ -248,6 +253,7 @@ def test_an_external_person_is_invited_tagged_and_kept_to_her_rooms(node, new_co
     expect(bob.get_by_text("You are not in any room yet")).to_be_visible()
 
 
+@pytest.mark.sampled(group="medium")
 def test_the_audit_log_is_filtered_paged_and_downloaded(new_cluster, new_context):
     node = new_cluster(1).start()[1]  # The shared node has the records of other tests.
     token = closed_team(node)

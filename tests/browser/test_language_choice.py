@@ -38,6 +38,7 @@ def requests_of_next_load(page, ask):
     return " ".join(urls)
 
 
+@pytest.mark.sampled(group="long")
 def test_second_browser_follows_the_choice_and_the_next_person_does_not_inherit_it(new_context, node):
     for name in ("ada", "bob"):
         register(node, name)
@@ -88,6 +89,7 @@ def test_a_reported_language_stays_until_a_browser_does_not_list_it(new_context,
     wait_for("English", lambda: ada("GET", "/me/settings").json()["BrowserLanguage"] == "en")
 
 
+@pytest.mark.sampled(group="short")
 @pytest.mark.parametrize("obstacle", ["the cookie is lost at each load", "text is typed"])
 def test_reload_is_only_offered_if_it_could_loop_or_lose_something(new_context, node, obstacle):
     register(node, "ada")
@@ -113,6 +115,7 @@ def test_reload_is_only_offered_if_it_could_loop_or_lose_something(new_context, 
     expect_language(page, "en")
 
 
+@pytest.mark.sampled(group="long")
 def test_language_chosen_at_the_login_outlasts_a_reload_while_the_host_is_dead(new_context, new_cluster):
     cluster = new_cluster(3, "--auth", "required")
     for node in cluster:

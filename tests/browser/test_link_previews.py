@@ -80,6 +80,7 @@ def test_writer_sees_and_removes_previews_and_no_browser_contacts_the_site(new_c
     assert {headers["User-Agent"].partition("/")[0] for headers in site.headers} == {"raft-chat"}
 
 
+@pytest.mark.sampled(group="short")
 def test_writer_is_told_if_the_preview_went_stale_while_the_message_waited(new_context, node, site):
     page, waiting = new_context().pages[0], []
     set_up_with_previews(page, node, site)
@@ -97,6 +98,7 @@ def test_writer_is_told_if_the_preview_went_stale_while_the_message_waited(new_c
     assert "LinkPreview" not in node.history("general")[-1]
 
 
+@pytest.mark.sampled(group="short")
 def test_writer_is_told_if_the_preview_went_stale_while_choosing_a_later_time(new_context, node, site):
     set_up_with_previews(page := new_context().pages[0], node, site)
     page.fill("#message", f"{site.url}/news")
@@ -109,6 +111,7 @@ def test_writer_is_told_if_the_preview_went_stale_while_choosing_a_later_time(ne
     expect(page.get_by_text(DROPPED)).to_be_visible()
 
 
+@pytest.mark.sampled(group="short")
 def test_text_of_a_thread_gets_the_whole_width_on_a_desktop(new_context, node):
     register(node, "ada")
     node.must_post("general", "Which train do we take?")

@@ -24,6 +24,7 @@ def load(page: Page, node: Node) -> tuple[list[str], int]:
     return [urlsplit(url).path for url, _ in sent], sum(size for _, size in sent)
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("user", ["", "ada"], ids=["guest", "account"])
 def test_a_load_takes_few_requests_and_bytes(new_context: NewContext, node: Node, user: str) -> None:
     node.must_post("general", "hello")
@@ -44,6 +45,7 @@ def test_a_load_takes_few_requests_and_bytes(new_context: NewContext, node: Node
         assert [path for path in paths if "/rooms" in path or path in ("/me", "/me/start")] == ["/me/start"]
 
 
+@pytest.mark.sampled(group="medium")
 def test_a_page_that_does_not_arrive_whole_offers_a_way_on(new_context: NewContext, node: Node) -> None:
     node.must_post("ops", "hello")
     page = new_context().pages[0]

@@ -1,5 +1,6 @@
 """The sidebar of somebody with many rooms: what is out of view, sections, and the view of unread rooms."""
 
+import pytest
 from playwright.sync_api import expect
 
 from tests.browser import axe
@@ -19,6 +20,7 @@ def scroll(page, top):
     page.locator("#room-list").evaluate("(list, top) => list.scrollTo(0, top)", top)
 
 
+@pytest.mark.sampled(group="long")
 def test_new_direct_message_or_mention_is_in_view_among_500_rooms(new_context, new_cluster):
     node = new_cluster(1).start()[1]
     post_all(node, [(f"room-{n:03}", "u", "x") for n in range(500)])
@@ -102,6 +104,7 @@ def test_sections_work_by_keyboard_and_touch_and_follow_to_a_second_browser(new_
     expect(section(desk, "Rooms")).to_have_text(["design", "general", "ops"])
 
 
+@pytest.mark.sampled(group="medium")
 def test_sections_show_and_change_without_a_websocket(new_context, node):
     for room in ("general", "ops"):
         node.must_post(room, "hello")

@@ -80,6 +80,7 @@ class Screens:
         self.page.keyboard.press("Escape")
 
 
+@pytest.mark.sampled(group="longest")
 def test_every_screen(new_context: NewContext, node: Node) -> None:
     screens = Screens(new_context().pages[0])
     look = screens.look
@@ -151,6 +152,7 @@ def test_every_screen(new_context: NewContext, node: Node) -> None:
 LONG = "maximilian-von-und-zu-" + "hohen" * 20
 
 
+@pytest.mark.sampled(group="longest")
 def test_every_screen_about_accounts(new_context: NewContext, node: Node) -> None:
     screens = Screens(new_context().pages[0])
     page, look = screens.page, screens.look

@@ -5,6 +5,7 @@ from __future__ import annotations
 from urllib.parse import quote
 
 import httpx2
+import pytest
 from playwright.sync_api import Page, expect
 
 from tests.browser.dialogs import act
@@ -23,6 +24,7 @@ def rooms(node: Node) -> list[str]:
     return listed
 
 
+@pytest.mark.sampled(group="long")
 def test_a_room_is_found_by_whatever_looks_like_its_name(page: Page, node: Node) -> None:
     said = node.must_post(THERE, "the first one")
     node.must_post("general", "hello")
@@ -47,6 +49,7 @@ def test_a_room_is_found_by_whatever_looks_like_its_name(page: Page, node: Node)
     expect(page.locator("#title")).to_have_text("The caf\u00e9s")
 
 
+@pytest.mark.sampled(group="short")
 def test_a_room_that_differs_in_case_can_be_made_beside_the_other(page: Page, node: Node) -> None:
     for room in ("ops", "x-y", "Bob's room"):
         node.must_post(room, f"in {room}")
@@ -66,6 +69,7 @@ def test_a_room_that_differs_in_case_can_be_made_beside_the_other(page: Page, no
     assert sorted(rooms(node)) == ["Bob's room", "Ops", "ops", "x-y"]
 
 
+@pytest.mark.sampled(group="short")
 def test_a_private_room_is_not_made_beside_a_public_one_that_looks_like_it(new_context: NewContext, node: Node) -> None:
     node.must_post("board", "in public")
     register(node, "root", Role="admin")
@@ -78,6 +82,7 @@ def test_a_private_room_is_not_made_beside_a_public_one_that_looks_like_it(new_c
     assert rooms(node) == ["board"]
 
 
+@pytest.mark.sampled(group="medium")
 def test_users_are_found_by_whatever_looks_like_their_names(new_context: NewContext, node: Node) -> None:
     register(node, "root", Role="admin")
     register(node, "Jos\u00e9 Pe\u00f1a", token=token_of(node, "root"))

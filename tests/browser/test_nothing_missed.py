@@ -52,6 +52,7 @@ def test_a_mention_beyond_what_the_cluster_counts_is_not_passed(new_context, nod
     expect(row(page, one)).to_be_in_viewport()
 
 
+@pytest.mark.sampled(group="short")
 @pytest.mark.parametrize("place", ["direct", "thread"])
 def test_what_a_jump_passed_is_marked_as_read_on_request(new_context, node, place):
     register(node, "Bob")
@@ -69,6 +70,7 @@ def test_what_a_jump_passed_is_marked_as_read_on_request(new_context, node, plac
     expect(page.locator(".catch-up")).to_be_hidden()
 
 
+@pytest.mark.sampled(group="short")
 def test_a_mention_in_a_thread_has_a_sign_and_can_be_marked_as_unread(new_context, node):
     bob, page = Colleague(node, "Bob"), as_ada(new_context().pages[0], node)
     root = bob.say("a question")
@@ -87,6 +89,7 @@ def test_a_mention_in_a_thread_has_a_sign_and_can_be_marked_as_unread(new_contex
     assert unread(device(node, "Ada")) == [reply]
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("opens_later", [False, True])
 def test_a_second_tab_erases_no_draft(new_context, node, opens_later):
     context = new_context()
@@ -101,6 +104,7 @@ def test_a_second_tab_erases_no_draft(new_context, node, opens_later):
     expect(first.locator("#message")).to_have_value("a long thought")
 
 
+@pytest.mark.sampled(group="short")
 @pytest.mark.parametrize("sent", ["a long thought", "a long thought, ended", "A long thought"])
 def test_a_draft_that_a_second_tab_has_sent_does_not_return(new_context, node, sent):
     context = new_context()
@@ -117,6 +121,7 @@ def test_a_draft_that_a_second_tab_has_sent_does_not_return(new_context, node, s
     assert {key: text for key, text in second.evaluate("({...localStorage})").items() if "long thought" in text} == {}
 
 
+@pytest.mark.sampled(group="short")
 def test_a_thread_s_draft_is_found_again(new_context, node):
     root, page = Colleague(node, "Bob").say("a question"), as_ada(new_context().pages[0], node)
     choose(row(page, root), "Reply in thread")
@@ -130,6 +135,7 @@ def test_a_thread_s_draft_is_found_again(new_context, node):
     expect(page.locator("#thread-message")).to_be_focused()
 
 
+@pytest.mark.sampled(group="short")
 def test_a_mistyped_command_stays_and_an_outsider_can_be_added(new_context, node):
     register(node, "Karl")
     page = as_ada(new_context().pages[0], node)
@@ -166,6 +172,7 @@ def test_a_photo_loses_its_position_unless_the_sender_keeps_it(new_context, node
     assert (files[0]["Width"], files[0]["Height"]) == (300, 400), "upright"
 
 
+@pytest.mark.sampled(group="medium")
 def test_a_traveller_is_offered_the_time_zone_once(new_context, node):
     register(node, "Ada")
     (ada := device(node, "Ada"))("PUT", "/me/settings", TimeZone="Europe/Berlin")
@@ -182,6 +189,7 @@ def test_a_traveller_is_offered_the_time_zone_once(new_context, node):
     wait_for("the zone", lambda: ada("GET", "/me/settings").json()["TimeZone"] == "America/Lima")
 
 
+@pytest.mark.sampled(group="short")
 def test_the_setup_link_takes_the_founder_s_account(page, node):
     expect(page.locator("#empty")).to_contain_text("open the setup link")
     as_ada(page, node)
@@ -250,6 +258,7 @@ class Walk:
         assert [word for word in self.words if word not in sent + str(stored)] == []
 
 
+@pytest.mark.sampled(group="longest")
 @pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.deep) for seed in range(2, 7))])
 def test_a_random_walk_reads_no_unseen_mention_and_loses_no_draft(new_context, node, seed):
     walk = Walk(new_context(), node, seed)

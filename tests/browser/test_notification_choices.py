@@ -1,5 +1,6 @@
 """Choosing what notifies, and the inbox after a holiday."""
 
+import pytest
 from playwright.sync_api import expect
 
 from tests.browser.looks import looks_right
@@ -67,6 +68,7 @@ def test_choices_notify_and_follow_the_account_to_a_second_browser(new_context, 
     expect(page.locator("#to-inbox .unread")).to_have_text("1")
 
 
+@pytest.mark.sampled(group="short")
 def test_inbox_lists_direct_messages_first_counts_a_thread_once_and_done_leaves_the_room(new_context, node):
     register(node, "Bob")
     page = as_ada(new_context().pages[0], node)

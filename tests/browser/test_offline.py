@@ -103,6 +103,7 @@ def accept_reload(page: Page) -> None:
     expect_live(page)
 
 
+@pytest.mark.sampled(group="medium")
 @pytest.mark.parametrize("service_workers", ["allow", pytest.param("block", marks=pytest.mark.deep)])
 def test_split_dns_does_not_leave_the_page_offline(new_context: NewContext, node: Node, service_workers: str) -> None:
     port = free_port()

@@ -1,5 +1,6 @@
 """The warning on an administrator's open page while the chat takes no posts."""
 
+import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.page import visit_as
@@ -8,6 +9,7 @@ from tests.support.nodes.small_disk import fill_all, mounted
 from tests.support.waiting import wait_for
 
 
+@pytest.mark.sampled(group="medium")
 def test_only_administrators_see_why_posts_fail(new_context, new_cluster):
     cluster = new_cluster(1, "--segment-size", "260KiB")
     with mounted(cluster[1].data_dir) as disk:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+import pytest
 from playwright.sync_api import Page, Route, expect
 
 from tests.browser import axe
@@ -71,6 +72,7 @@ def test_two_people_talk_by_keyboard_and_by_touch(new_context: NewContext, node:
     expect(ada).to_have_url(grace.url)
 
 
+@pytest.mark.sampled(group="short")
 def test_names_that_are_entered_before_the_server_answers_are_not_lost(new_context: NewContext, node: Node) -> None:
     for user in ("Ada", "Grace", "Linus"):
         register(node, user)
@@ -96,6 +98,7 @@ def test_names_that_are_entered_before_the_server_answers_are_not_lost(new_conte
     expect(page.locator("#title")).to_have_text("Grace")
 
 
+@pytest.mark.sampled(group="medium")
 def test_one_of_two_devices_notifies(new_context: NewContext, node: Node) -> None:
     for user in ("Ada", "Grace"):
         register(node, user)
@@ -123,6 +126,7 @@ def test_one_of_two_devices_notifies(new_context: NewContext, node: Node) -> Non
     wait_for("it is withdrawn", lambda: not shown(), 60)
 
 
+@pytest.mark.sampled(group="medium")
 def test_search_mentions_and_dates_lead_to_their_message(new_context: NewContext, node: Node) -> None:
     register(node, "Ada")
     first = node.must_post("ops", "the very first")

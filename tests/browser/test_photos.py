@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+import pytest
 from playwright.sync_api import Page, Request, expect
 
 from tests.browser.looks import looks_right
@@ -27,6 +28,7 @@ def test_photos_are_a_grid_of_thumbnails_and_the_viewer_gets_the_preview(page: P
     expect(page.locator("#viewer img")).to_have_js_property("naturalWidth", 800)
 
 
+@pytest.mark.sampled(group="short")
 def test_photo_is_posted_without_a_thumbnail_during_an_upgrade(page: Page, node: Node) -> None:
     page.route("**/team/pictures?limits=true*", lambda route: route.fulfill(json={"Thumbnails": False}))
     post_photos(page, 1, width=800)
@@ -34,6 +36,7 @@ def test_photo_is_posted_without_a_thumbnail_during_an_upgrade(page: Page, node:
     expect(page.locator(".file-picture img")).to_have_js_property("naturalWidth", 800)
 
 
+@pytest.mark.sampled(group="short")
 def test_few_pictures_load_at_once_and_those_that_leave_the_screen_are_aborted(page: Page, node: Node) -> None:
     with Person(node) as program:
         for first in (0, 5):
@@ -72,6 +75,7 @@ def post_pictures(node: Node, *sizes: int) -> None:
         program.post("/rooms/photos", json={"User": "bot", "Files": files}).raise_for_status()
 
 
+@pytest.mark.sampled(group="short")
 def test_large_picture_shows_its_size_and_loads_on_request_if_the_browser_saves_data(page: Page, node: Node) -> None:
     post_pictures(node, 48_000, 300_000)
     page.evaluate("Object.defineProperty(navigator.connection, 'saveData', { value: true })")
@@ -88,6 +92,7 @@ def test_large_picture_shows_its_size_and_loads_on_request_if_the_browser_saves_
     expect(large).to_have_js_property("naturalWidth", 40)
 
 
+@pytest.mark.sampled(group="short")
 def test_slow_download_defers_pictures_of_its_size_for_some_minutes(page: Page, node: Node) -> None:
     post_pictures(node, *range(300_000, 300_005))
     hanging: list[Request] = []

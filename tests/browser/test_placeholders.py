@@ -1,6 +1,7 @@
 """A thread stays in its room when its first message goes, and readers see what the room keeps."""
 
 import httpx2
+import pytest
 from playwright.sync_api import expect
 
 from tests.browser.looks import looks_right
@@ -8,6 +9,7 @@ from tests.browser.messages import Colleague, as_ada, row
 from tests.support.plain import NO_TLS
 
 
+@pytest.mark.sampled(group="medium")
 def test_thread_outlives_its_deleted_or_expired_first_message(new_context, node):
     ben = Colleague(node, "Ben")
     page = as_ada(new_context().pages[0], node)

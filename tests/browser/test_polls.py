@@ -39,6 +39,7 @@ def test_poll_needs_options_and_shows_each_vote_as_it_changes(page, node):
     assert poll.bounding_box()["height"] < page.viewport_size["height"]
 
 
+@pytest.mark.sampled(group="short")
 def test_slash_command_posts_its_poll_in_the_thread(page, node):
     root = Colleague(node, "Bob").say("hello")
     choose(row(as_ada(page, node), root), "Reply in thread")
@@ -57,6 +58,7 @@ def test_slash_command_posts_its_poll_in_the_thread(page, node):
     expect(page.locator("#thread-message")).to_have_value("")
 
 
+@pytest.mark.sampled(group="medium")
 def test_phone_offers_polls_in_the_rooms_menu_and_a_guest_is_asked_to_log_in(new_context, page, node):
     node.must_post("general", "hello")
     phone = as_ada(new_context(**PHONE).pages[0], node)
@@ -75,6 +77,7 @@ def test_phone_offers_polls_in_the_rooms_menu_and_a_guest_is_asked_to_log_in(new
     expect(visit(page, node).locator(".poll")).to_contain_text("Log in to vote")
 
 
+@pytest.mark.sampled(group="short")
 @pytest.mark.parametrize("command", ["/poll Lunch?", "/remind me to pay tomorrow"])
 def test_dialog_closes_when_the_login_ends(new_context, node, command):
     page = as_ada(new_context().pages[0], node)

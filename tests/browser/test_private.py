@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import httpx2
+import pytest
 from playwright.sync_api import Page, expect
 
 from tests.browser import axe
@@ -108,6 +109,7 @@ def test_a_private_room_is_made_shared_and_left(new_context: NewContext, page: P
     assert PASSWORD not in bob.content()
 
 
+@pytest.mark.sampled(group="medium")
 def test_a_logout_leaves_the_private_room_in_every_tab(page: Page, node: Node) -> None:
     register(node, "Ada")
     log_in(page, node, "Ada")

@@ -50,6 +50,7 @@ def requests_of(page: Page) -> list[str]:
     return urls
 
 
+@pytest.mark.sampled(group="short")
 def test_long_pdf_is_fetched_and_drawn_only_near_the_screen(page: Page, node: Node) -> None:
     page.set_viewport_size({"width": 390, "height": 844})
     requested = requests_of(page)
@@ -65,6 +66,7 @@ def test_long_pdf_is_fetched_and_drawn_only_near_the_screen(page: Page, node: No
     expect(reader).to_be_hidden()
 
 
+@pytest.mark.sampled(group="medium")
 def test_unreadable_files_say_why(page: Page, node: Node) -> None:
     page.route("**/pdf.min.mjs", lambda route: route.abort())
     reader = opened(page, node, "cut.pdf", pdf(1)[:40])
@@ -91,6 +93,7 @@ def test_shown_files_run_no_script_and_request_nothing_that_they_name(page: Page
     assert [url for url in requested if not url.startswith(node.url)] == []
 
 
+@pytest.mark.sampled(group="short")
 def test_tables_are_read_as_spreadsheets_save_them(page: Page, node: Node) -> None:
     text = 'Name;Price, net\r\n"Müller; Zoë";1,50\r\n;\r\n"two\nlines";2,00\r\n'
     rows = [["Name", "Price, net"], ["Müller; Zoë", "1,50"], ["two\nlines", "2,00"]]

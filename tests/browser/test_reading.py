@@ -59,6 +59,7 @@ SCROLL = """async ({up, until, ms}) => {
 }"""
 
 
+@pytest.mark.sampled(group="long")
 @pytest.mark.timeout(60 + 3 * SCROLL_MS // 1000)
 def test_thousands_of_messages_are_walked_to_the_start_and_some_of_the_way_back(
     new_context: NewContext, node: Node, figure: Callable[[str], None]
@@ -127,6 +128,7 @@ window.WebSocket = class extends WebSocket {
 };"""
 
 
+@pytest.mark.sampled(group="short")
 def test_a_message_that_arrives_in_the_frame_of_a_scroll_is_counted(new_context: NewContext, node: Node) -> None:
     fill(node, "long", 40)
     context = new_context()
@@ -147,6 +149,7 @@ SHRINK_BEFORE_THE_REPORT = """(element) => {
 }"""
 
 
+@pytest.mark.sampled(group="short")
 def test_a_view_that_shrinks_after_a_scroll_stays_at_the_end(new_context: NewContext, node: Node) -> None:
     fill(node, "long", 40)
     node.must_post("long", "the last one")
@@ -158,6 +161,7 @@ def test_a_view_that_shrinks_after_a_scroll_stays_at_the_end(new_context: NewCon
     expect(page.get_by_text("news", exact=True)).to_be_in_viewport()
 
 
+@pytest.mark.sampled(group="short")
 def test_a_scroll_while_older_messages_load_is_not_undone(new_context: NewContext, node: Node) -> None:
     post_all(node, [("long", "ada", f"number {n}") for n in range(100)])
     # So high that the first page ends near its start: older messages are requested without a scroll.
@@ -182,6 +186,7 @@ KEEP_SCROLLING = """(element) => {
 }"""
 
 
+@pytest.mark.sampled(group="short")
 def test_a_scroll_does_not_skip_the_last_page_as_it_arrives(new_context: NewContext, node: Node) -> None:
     fill(node, "long", 120)
     ids = [message["ID"] for message in node.history("long")]
@@ -269,6 +274,7 @@ ROWS_IN_VIEW = """async (address) => {
 }"""
 
 
+@pytest.mark.sampled(group="short")
 def test_the_first_frame_of_a_room_has_the_rows_in_view_at_their_final_place(page: Page, node: Node) -> None:
     post_all(node, [("short", "ada", f"line {n}") for n in range(60)])  # rows as low as they can be
     ids = [message["ID"] for message in node.history("short")]
@@ -285,6 +291,7 @@ def test_the_first_frame_of_a_room_has_the_rows_in_view_at_their_final_place(pag
         expect(page.locator(".message")).to_have_count(0)
 
 
+@pytest.mark.sampled(group="short")
 def test_text_is_rich_and_long_text_is_folded(page: Page, node: Node) -> None:
     node.must_post("general", "**b** _i_ ~~s~~ `c*d*`\n> quote\n```\n<b>x</b>\n  y\n```\n[here](https://example.org/)")
     node.must_post("general", "\n".join(f"line {n}" for n in range(100)))
@@ -338,6 +345,7 @@ def test_drafts_are_kept_by_room_and_the_length_is_told(page: Page, node: Node) 
     assert node.texts("general") == ["ü" * 16_384]
 
 
+@pytest.mark.sampled(group="medium")
 def test_rooms_beyond_a_thousand_and_the_quick_switcher(page: Page, node: Node) -> None:
     page.goto("about:blank")
     post_all(node, [(f"room-{n:04}", "u", "x") for n in range(1200)])
@@ -376,6 +384,7 @@ HIDDEN = """
 """
 
 
+@pytest.mark.sampled(group="short")
 def test_of_tabs_that_nobody_looks_at_one_tells(new_context: NewContext, node: Node) -> None:
     context = new_context()
     context.add_init_script(HIDDEN)
@@ -399,6 +408,7 @@ def test_of_tabs_that_nobody_looks_at_one_tells(new_context: NewContext, node: N
     assert first.evaluate("told.length") + second.evaluate("told.length") == 1
 
 
+@pytest.mark.sampled(group="short")
 @pytest.mark.parametrize(
     ("reason", "text"),
     [("trimmed", "Older messages were removed while you were away."), ("epoch", "The cluster was restored")],
@@ -427,6 +437,7 @@ def test_where_the_history_has_a_break_there_is_a_mark(
     expect(page.locator(".mark")).to_have_count(1)
 
 
+@pytest.mark.sampled(group="short")
 def test_what_came_while_another_page_was_shown_is_below_a_line(page: Page, node: Node) -> None:
     node.must_post("general", "before")
     page.fill("#user", "Ada")

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
 from playwright.sync_api import Page, expect
 
 from tests.support.nodes.cluster import Node, command
 
 
+@pytest.mark.sampled(group="medium")
 def test_after_a_restore_the_page_says_so_and_shows_what_there_is(page: Page, node: Node, tmp_path: Path) -> None:
     for n in range(3):
         node.must_post("general", f"kept {n}")

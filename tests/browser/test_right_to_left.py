@@ -33,6 +33,7 @@ def assert_from_left(line: Locator, *words: str) -> None:
     assert edges == sorted(set(edges)), words
 
 
+@pytest.mark.sampled(group="short")
 @pytest.mark.parametrize(("language", "direction"), [("en", "ltr"), ("ar", "rtl")])
 def test_a_message_has_the_direction_of_most_words_wherever_it_is_shown(
     new_context: NewContext, node: Node, language: str, direction: str
@@ -61,6 +62,7 @@ def test_a_message_has_the_direction_of_most_words_wherever_it_is_shown(
         assert_from_left(page.locator(place), "اليوم", "--", "force", "يعمل", "API")
 
 
+@pytest.mark.sampled(group="medium")
 def test_the_drawer_icons_keys_and_swipes_are_mirrored(new_context: NewContext, node: Node) -> None:
     page = visit(new_context(locale="ar").pages[0], node)
     post_photos(page, 3, width=80)

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from urllib.parse import quote
 
 import httpx2
+import pytest
 from playwright.sync_api import Locator, Page, expect
 
 from tests.browser.dialogs import agree, press, settings
@@ -35,6 +36,7 @@ def headers(node: Node, user: str) -> dict[str, str]:
     return {"Authorization": f"Bearer {token_of(node, user)}"}
 
 
+@pytest.mark.sampled(group="longest")
 def test_an_owner_makes_a_room_private_and_open_again_and_others_see_it(
     new_context: NewContext, three_nodes: Cluster
 ) -> None:
@@ -125,6 +127,7 @@ def test_an_owner_makes_a_room_private_and_open_again_and_others_see_it(
     expect(bob.locator("#log")).to_contain_text("here at last")
 
 
+@pytest.mark.sampled(group="long")
 def test_a_room_in_use_that_an_administrator_closes_and_opens_again(new_context: NewContext, node: Node) -> None:
     """Whoever had lost it sees it again at once, without a reload."""
     for name in ("root", "Ada"):
@@ -244,6 +247,7 @@ def test_a_rooms_own_policy_is_tried_set_and_taken_away_and_the_room_removed(pag
     expect(page.locator("#login")).to_be_visible()
 
 
+@pytest.mark.sampled(group="short")
 def test_without_logins_that_count_nothing_is_private_and_that_is_said(
     new_context: NewContext, new_cluster: Callable[..., Cluster]
 ) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import httpx2
+import pytest
 from playwright.sync_api import Page, expect
 
 from tests.support.browser.page import enter, log_in, open_room, room_link
@@ -32,6 +33,7 @@ OFFER_FILE = """(target, [type, texts]) => {
 }"""
 
 
+@pytest.mark.sampled(group="medium")
 def test_two_views_work_at_once_and_a_destroyed_one_is_freed(page: Page, node: Node) -> None:
     # The page runs from its separate modules here, so that the test can reach `app`.
     main = page.request.get(f"{node.url}/web/main.js").text().replace('from "./', 'from "/web/')
@@ -72,6 +74,7 @@ def test_two_views_work_at_once_and_a_destroyed_one_is_freed(page: Page, node: N
     assert page.evaluate("destroyed.map((weak) => Boolean(weak.deref()))") == [False, False]
 
 
+@pytest.mark.sampled(group="medium")
 def test_the_composer_takes_emoji_and_input_methods_and_refuses_files(page: Page, node: Node) -> None:
     field = page.locator("#message")
     page.fill("#user", "Ada")
@@ -109,6 +112,7 @@ def test_the_composer_takes_emoji_and_input_methods_and_refuses_files(page: Page
     expect(page.locator("[data-id] .text")).to_have_text(["日👎🚀!!本"])
 
 
+@pytest.mark.sampled(group="short")
 def test_a_room_offers_a_start_joining_and_marking_as_unread(page: Page, node: Node) -> None:
     expect(page.locator("#empty h2")).to_have_text("Welcome to raft-chat")
     for offer in ("Invite people", "Create a room"):

@@ -3,6 +3,7 @@
 import re
 from datetime import UTC, datetime, timedelta
 
+import pytest
 from playwright.sync_api import expect
 
 from tests.browser.looks import assert_accessible
@@ -60,6 +61,7 @@ def test_a_draft_with_its_file_is_scheduled_changed_and_sent(new_context, node):
     expect(page.locator("#log [data-id]")).to_contain_text("plan.txt")
 
 
+@pytest.mark.sampled(group="medium")
 def test_a_message_whose_room_is_gone_says_so_and_is_moved_to_another(new_context, node):
     node.must_post("general", "hello")
     page = as_ada(new_context().pages[0], node)
@@ -86,6 +88,7 @@ def test_a_message_whose_room_is_gone_says_so_and_is_moved_to_another(new_contex
     assert node.texts("general") == ["hello", "the offer"]
 
 
+@pytest.mark.sampled(group="short")
 def test_a_change_that_comes_too_late_says_so_and_keeps_its_text(new_context, node):
     page = as_ada(new_context().pages[0], node)
     ada, at = device(node, "Ada"), datetime.now(UTC) + timedelta(hours=1)
@@ -101,6 +104,7 @@ def test_a_change_that_comes_too_late_says_so_and_keeps_its_text(new_context, no
     expect(page.locator("#when-text")).to_have_value("new")
 
 
+@pytest.mark.sampled(group="short")
 def test_remind_takes_slacks_words_also_by_the_clock(new_context, node):
     page = as_ada(new_context(timezone_id="UTC").pages[0], node)
     page.fill("#message", "/remind me to call Bob in 3 days")
@@ -124,6 +128,7 @@ def test_remind_takes_slacks_words_also_by_the_clock(new_context, node):
     expect(page.locator(".scheduled li")).to_contain_text("call Bob")
 
 
+@pytest.mark.sampled(group="short")
 def test_a_reply_is_scheduled_once_although_its_answer_is_lost(new_context, node):
     root = Colleague(node, "Bob").say("Who is on call?")
     page = as_ada(new_context().pages[0], node)
@@ -160,6 +165,7 @@ def test_reminders_of_a_note_and_of_a_message_reach_the_inbox(new_context, node)
     assert node.texts("general") == ["Can you sign this?"]
 
 
+@pytest.mark.sampled(group="short")
 def test_a_listed_reminder_shows_its_message_until_that_is_deleted(new_context, node):
     bob = Colleague(node, "Bob")
     question = bob.say("Can you sign this?")
@@ -172,6 +178,7 @@ def test_a_listed_reminder_shows_its_message_until_that_is_deleted(new_context, 
     expect(page.locator("#later-page")).not_to_contain_text("sign this")
 
 
+@pytest.mark.sampled(group="medium")
 def test_a_repeating_reminder_for_a_room_is_typed_changed_stopped_and_resumed(new_context, node):
     bob = Colleague(node, "Bob")
     bob.say("hello")
@@ -209,6 +216,7 @@ def test_a_repeating_reminder_for_a_room_is_typed_changed_stopped_and_resumed(ne
     expect(item.locator("small")).to_have_text([re.compile("^Every month on the last day at 8:30")])
 
 
+@pytest.mark.sampled(group="short")
 def test_a_status_and_a_pause_have_an_end(new_context, node):
     page = as_ada(new_context(timezone_id="UTC").pages[0], node)
     ada = device(node, "Ada")

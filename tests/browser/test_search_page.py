@@ -16,6 +16,7 @@ def choose(page, button, item):
     page.get_by_role("menu").get_by_text(item, exact=True).click()
 
 
+@pytest.mark.sampled(group="medium")
 def test_results_are_ordered_and_extended_and_keep_their_place_after_going_back(page, node):
     for n in range(30):
         node.must_post("ops", f"budget {n}")
@@ -91,6 +92,7 @@ def test_results_have_context_and_filters_and_lose_what_is_deleted_or_no_longer_
     assert "board" not in page.inner_html("#search-page") + page.evaluate("JSON.stringify(sessionStorage)")
 
 
+@pytest.mark.sampled(group="short")
 def test_compounds_are_found_beside_exact_matches_and_a_typo_gets_a_suggestion(page, node):
     for text in ("Die Kaffeemaschine ist kaputt", "Welche Maschine?", "Die Überweisung ist raus"):
         node.must_post("ops", text)

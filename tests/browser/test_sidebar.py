@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from playwright.sync_api import Locator, Page, expect
 
 from tests.browser.notifications import NOTIFICATIONS, press
@@ -24,6 +25,7 @@ def section(page: Page, title: str) -> Locator:
     return page.locator("#rooms").get_by_role("list", name=title).locator(".name")
 
 
+@pytest.mark.sampled(group="medium")
 def test_the_rooms_are_one_tab_stop_and_work_by_keyboard(page: Page, node: Node) -> None:
     for room in ("design", "general", "hiring", "ops"):
         node.must_post(room, "hello")
@@ -67,6 +69,7 @@ def test_the_rooms_are_one_tab_stop_and_work_by_keyboard(page: Page, node: Node)
     expect(page.locator("#title")).to_have_text("ops")
 
 
+@pytest.mark.sampled(group="long")
 def test_each_room_notifies_as_chosen_and_in_plain_text(page: Page, node: Node) -> None:
     register(node, "Ada")
     page.goto("about:blank")
@@ -100,6 +103,7 @@ def test_each_room_notifies_as_chosen_and_in_plain_text(page: Page, node: Node) 
     expect(page.locator("#title")).to_have_text("loud")
 
 
+@pytest.mark.sampled(group="long")
 def test_an_empty_room_stays_and_can_be_left_and_joined(page: Page, node: Node) -> None:
     node.must_post("general", "hello")
     register(node, "Ada")
@@ -137,6 +141,7 @@ def test_an_empty_room_stays_and_can_be_left_and_joined(page: Page, node: Node) 
     expect(page.locator("#notice")).to_contain_text("owner")
 
 
+@pytest.mark.sampled(group="medium")
 def test_the_main_menu_offers_administration_to_administrators_only(page: Page, node: Node) -> None:
     register(node, "root", Role="admin")
     register(node, "Ada")

@@ -28,8 +28,6 @@ from tests.support.stand_ins.oidc_provider import serving
 from tests.support.storage.exports import said, slack
 from tests.support.waiting import wait_for
 
-pytestmark = pytest.mark.deep
-
 PROVIDER = Path(__file__).parents[1] / "support/stand_ins/oidc_provider.mjs"
 NGINX = """
 map $uri $node {{ /login/oidc {begins}; default {serves}; }}
@@ -132,6 +130,7 @@ def again(page: Page, sub: str = "") -> dict[str, Any]:
     return me(sign_on(page, sub))
 
 
+@pytest.mark.deep
 def test_a_team_signs_on_through_a_real_provider(
     tmp_path: Path, new_cluster: Callable[..., Cluster], new_context: NewContext
 ) -> None:
@@ -242,6 +241,7 @@ def renewal(company: Company, ann: Page) -> None:
     assert (after["ID"], after["ExpiresAt"] > before["ExpiresAt"]) == (before["ID"], True)
 
 
+@pytest.mark.deep
 def test_leaders_renew_a_sign_on_without_its_page(
     tmp_path: Path, new_cluster: Callable[..., Cluster], new_context: NewContext
 ) -> None:
@@ -272,6 +272,7 @@ def test_leaders_renew_a_sign_on_without_its_page(
         assert ask("ann").status_code == 200
 
 
+@pytest.mark.deep
 def test_a_page_that_is_used_renews_its_login(new_cluster: Callable[..., Cluster], new_context: NewContext) -> None:
     node, page = new_cluster(1).start()[1], new_context().pages[0]
     register(node, "ann")
@@ -288,6 +289,7 @@ def choose_password(page: Page, password: str) -> None:
     page.keyboard.press("Enter")
 
 
+@pytest.mark.deep
 def test_a_forgotten_password_is_replaced_by_a_link_from_the_administrator(
     new_cluster: Callable[..., Cluster], new_context: NewContext
 ) -> None:

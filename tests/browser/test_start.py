@@ -31,6 +31,7 @@ def ada(new_context, node):
     return visit_as(new_context().pages[0], node, "ada")
 
 
+@pytest.mark.sampled(group="long")
 @pytest.mark.parametrize("locale", ["en-US", "de-DE"])
 def test_the_first_message_takes_two_round_trips_besides_the_pages_files(new_context, node, locale):
     """The page is the first, and the prefetch the second. Nothing that is requested after them gets an answer here."""
@@ -52,6 +53,7 @@ def test_the_first_message_takes_two_round_trips_besides_the_pages_files(new_con
         expect(page.locator(f'.message[data-id="{ids[shown]}"]')).to_be_in_viewport()
 
 
+@pytest.mark.sampled(group="short")
 def test_changes_during_a_slow_load_are_shown_once(ada, node):
     register(node, "bob")
     bob = device(node, "bob")
@@ -70,6 +72,7 @@ def test_changes_during_a_slow_load_are_shown_once(ada, node):
     expect(room_link(ada, "left")).to_have_count(0)
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("change", ["another account", "the login ends", "the room is deleted"])
 def test_a_private_room_is_not_left_on_screen_if_it_is_lost_during_a_slow_load(ada, node, change):
     elsewhere = device(node, "ada")
@@ -90,6 +93,7 @@ def test_a_private_room_is_not_left_on_screen_if_it_is_lost_during_a_slow_load(a
     expect(room_link(ada, "board").and_(ada.get_by_label("private"))).to_have_count(0)
 
 
+@pytest.mark.sampled(group="medium")
 def test_the_page_starts_if_an_older_node_or_the_network_fails_the_prefetch(ada, node):
     node.must_post("general", "hello")
     for pattern, fail in (
@@ -103,6 +107,7 @@ def test_the_page_starts_if_an_older_node_or_the_network_fails_the_prefetch(ada,
         expect(ada.locator("#to-account")).to_have_text("ada")
 
 
+@pytest.mark.sampled(group="short")
 def test_the_emoji_picker_says_that_its_list_did_not_load_and_tries_again(page):
     page.route("**/assets/emoji-list.*", lambda route: route.abort())
     page.click("#emoji")

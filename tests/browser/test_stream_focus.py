@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from playwright.sync_api import expect
 
 from raftchat.client import SyncClient
@@ -52,6 +53,7 @@ def test_a_tab_gets_only_what_it_shows(new_context, node):
     expect(room_link(page, "sales")).to_have_attribute("data-unread", "4")
 
 
+@pytest.mark.sampled(group="short")
 def test_a_room_that_is_deleted_past_the_trash_leaves_an_open_tab(new_context, node):
     page = new_context().pages[0]
     for room in ("ops", "sales"):

@@ -58,6 +58,7 @@ def test_a_long_press_opens_the_actions_of_a_message_and_a_tap_does_not(phone: P
     assert len(node.texts("general")) == 4
 
 
+@pytest.mark.sampled(group="short")
 def test_the_drawer_opens_without_a_keyboard_and_closes_at_the_room_that_is_open(phone: Page, node: Node) -> None:
     node.must_post("general", "hello")
     expect(phone.locator(".message")).to_have_count(1)
@@ -79,6 +80,7 @@ def test_the_drawer_opens_without_a_keyboard_and_closes_at_the_room_that_is_open
     expect(phone.locator("#message")).to_be_focused()
 
 
+@pytest.mark.sampled(group="short")
 def test_enter_begins_a_line_and_the_button_sends(phone: Page, node: Node) -> None:
     """Touch keyboards have no Shift+Enter."""
     phone.fill("#user", "Ada")
@@ -98,6 +100,7 @@ def test_enter_begins_a_line_and_the_button_sends(phone: Page, node: Node) -> No
     expect(phone.locator(".message[data-id]")).to_have_count(2)
 
 
+@pytest.mark.sampled(group="medium")
 def test_a_newcomer_is_welcomed_and_nothing_covers_the_text_or_the_menu_icon(
     new_context: NewContext, node: Node
 ) -> None:

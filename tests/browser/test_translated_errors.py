@@ -20,6 +20,7 @@ def page(new_context: NewContext, node: Node) -> Page:
     return context.pages[0]
 
 
+@pytest.mark.sampled(group="short")
 def test_a_page_that_opens_with_an_error_waits_for_its_translation(page: Page, node: Node) -> None:
     held = []
     page.route(TEXTS, lambda route: held.append(route))
@@ -29,6 +30,7 @@ def test_a_page_that_opens_with_an_error_waits_for_its_translation(page: Page, n
     expect(page.get_by_text(REVOKED)).to_be_visible()
 
 
+@pytest.mark.sampled(group="short")
 def test_a_network_failure_is_translated_without_the_further_texts_which_then_load_again(
     page: Page, node: Node
 ) -> None:

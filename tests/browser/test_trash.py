@@ -1,5 +1,6 @@
 """Administrators see in the page who gets a deleted room back, and take that away."""
 
+import pytest
 from playwright.sync_api import expect
 
 from tests.browser.looks import PHONE, looks_right
@@ -7,6 +8,7 @@ from tests.support.browser.page import open_page, visit_as
 from tests.support.nodes.people import PASSWORD, ask, asked, register, token_of
 
 
+@pytest.mark.sampled(group="medium")
 def test_administrator_takes_deleted_rooms_away_from_an_external_person(node, new_context):
     register(node, "ada", Role="admin")
     token = token_of(node, "ada")

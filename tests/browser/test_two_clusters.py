@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+import pytest
 from playwright.sync_api import Page, expect
 
 from tests.support.browser.fixtures import NewContext
@@ -12,6 +13,7 @@ from tests.support.nodes.cluster import Cluster
 from tests.support.nodes.people import register
 
 
+@pytest.mark.sampled(group="long")
 def test_one_is_logged_in_at_both_and_logs_out_of_each(
     new_context: NewContext, new_cluster: Callable[..., Cluster]
 ) -> None:

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from urllib.parse import urlsplit
 
 import httpx2
+import pytest
 from playwright.sync_api import expect
 
 from tests.browser.timed import AGREED_AFTER_FAILURE_S, AGREED_S, OPS, logged_in, read_in_two_browsers, wait_unread
@@ -51,6 +52,7 @@ def test_counts_survive_a_reload_and_a_room_opens_at_its_first_unread(new_contex
         wait_unread(page, 0)
 
 
+@pytest.mark.sampled(group="medium")
 def test_old_and_unsent_marks_reach_the_cluster_and_a_new_role_shows(new_context: NewContext, node: Node) -> None:
     register(node, "zoe")
     register(node, "root", Role="admin")
@@ -86,6 +88,7 @@ def test_old_and_unsent_marks_reach_the_cluster_and_a_new_role_shows(new_context
     expect(other.locator("#to-team-settings")).to_be_visible()
 
 
+@pytest.mark.sampled(group="short")
 def test_a_dead_connection_shows_after_twelve_seconds(new_context: NewContext, node: Node) -> None:
     with network(node.url) as between:
         page = new_context().pages[0]
@@ -98,6 +101,7 @@ def test_a_dead_connection_shows_after_twelve_seconds(new_context: NewContext, n
         expect(page.locator("#state")).not_to_have_attribute("data-state", "live")
 
 
+@pytest.mark.sampled(group="long")
 def test_two_browsers_agree_soon_also_when_a_node_is_killed(
     new_context: NewContext, new_cluster: Callable[..., Cluster]
 ) -> None:

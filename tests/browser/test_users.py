@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import httpx2
+import pytest
 from playwright.sync_api import Page, expect
 
 from raftchat.client import SyncClient
@@ -19,6 +20,7 @@ def me(node: Node, token: str) -> int:
     return httpx2.get(f"{node.url}/me", headers={"Authorization": f"Bearer {token}"}, verify=NO_TLS).status_code
 
 
+@pytest.mark.sampled(group="medium")
 def test_the_first_administrator_is_made_here_and_then_it_is_for_administrators(page: Page, node: Node) -> None:
     open_page(page, "users")
     expect(page.locator("#users-first")).to_contain_text("There is no administrator yet")
@@ -140,6 +142,7 @@ def test_accounts_are_listed_changed_disabled_and_their_logins_ended(new_context
     expect(page.locator("#users-barred-why")).to_have_text("Only administrators can do this.")
 
 
+@pytest.mark.sampled(group="medium")
 def test_an_account_is_deleted_once_that_is_confirmed_and_its_name_is_free(new_context: NewContext, node: Node) -> None:
     register(node, "root", Role="admin")
     register(node, "Ada")
@@ -164,6 +167,7 @@ def test_an_account_is_deleted_once_that_is_confirmed_and_its_name_is_free(new_c
     register(node, "Ada")
 
 
+@pytest.mark.sampled(group="medium")
 def test_more_accounts_than_a_page_and_one_of_them_found(new_context: NewContext, node: Node) -> None:
     register(node, "root", Role="admin")
     with httpx2.Client(base_url=node.url, timeout=60, verify=NO_TLS) as client:
@@ -183,6 +187,7 @@ def test_more_accounts_than_a_page_and_one_of_them_found(new_context: NewContext
     expect(page.locator("#users-none")).to_have_text("No user matches “nobody”.")
 
 
+@pytest.mark.sampled(group="medium")
 def test_nothing_in_the_name_of_an_account_or_a_program_runs(new_context: NewContext, node: Node) -> None:
     """Names of accounts, as authors, in lists, in questions, as one's own; and what a browser says it is."""
     names = [attack for attack in ATTACKS[:200:8] if len(attack.encode()) <= 255 and attack.strip() == attack]

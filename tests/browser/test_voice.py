@@ -58,6 +58,7 @@ def test_voice_note_is_discarded_or_heard_and_sent(phone: Page, node: Node) -> N
     expect(phone.locator("#record")).to_be_hidden()
 
 
+@pytest.mark.sampled(group="short")
 def test_recording_stays_in_its_rooms_draft_when_another_room_opens(phone: Page, node: Node) -> None:
     dialog = record(phone)
     open_room(phone, "other")
@@ -71,6 +72,7 @@ def test_recording_stays_in_its_rooms_draft_when_another_room_opens(phone: Page,
     expect(phone.locator(".tray")).to_contain_text("Voice note")
 
 
+@pytest.mark.sampled(group="short")
 def test_recording_stops_after_ten_minutes_and_says_so(phone: Page) -> None:
     dialog = record(phone)
     phone.evaluate("() => { const now = performance.now.bind(performance); performance.now = () => now() + 600_000; }")
@@ -88,6 +90,7 @@ def test_microphone_that_is_allowed_after_the_dialog_closed_is_released(phone: P
     expect_released(phone)
 
 
+@pytest.mark.sampled(group="short")
 def test_refused_or_missing_microphone_is_explained(phone: Page) -> None:
     alert, again = phone.locator("#voice-dialog [role=alert]"), phone.get_by_role("button", name="Try again")
     phone.evaluate(REFUSE, "NotAllowedError")

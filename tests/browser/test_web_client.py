@@ -18,6 +18,7 @@ from tests.support.browser.page import create_room, enter, open_room, room_link,
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.posting import post_all
 from tests.support.plain import NO_TLS
+from tests.support.sample import sample
 from tests.support.waiting import wait_for
 
 ROOMS = ATTACKS[::7]
@@ -48,6 +49,7 @@ def test_what_is_posted_is_shown_here_and_in_another_tab(page: Page, node: Node)
     expect(page.locator(".message .text")).to_have_text(["hello", "hello yourself"])
 
 
+@pytest.mark.sampled(group="short")
 def test_what_a_closed_tab_could_not_send_its_duplicate_sends(new_context: NewContext, node: Node) -> None:
     """Both had the same name, as browsers copy what a tab has stored: each took it for its own, and nobody sent it."""
     context = new_context()
@@ -65,6 +67,7 @@ def test_what_a_closed_tab_could_not_send_its_duplicate_sends(new_context: NewCo
     assert node.texts("general") == ["hello"]
 
 
+@pytest.mark.sampled(group="short")
 def test_lines_spaces_and_links_are_kept(page: Page, node: Node) -> None:
     node.must_post("general", "one\n  two\n\nhttps://example.org/a?b=1&c=2, and https://example.org.")
     expect(page.locator(".message .text")).to_have_count(1)
@@ -79,6 +82,7 @@ FOREIGN = "main :is(iframe, img:not(.entrance > .logo), script, svg:not(.icon), 
 OUTER_HTML = "found => found.map((each) => each.outerHTML)"
 
 
+@pytest.mark.sampled
 def test_nothing_that_is_posted_runs(page: Page, node: Node) -> None:
     """As a text and a name, live and as history, and as a room: shown as it was written, but for Markdown's marks."""
     assert len(ATTACKS) >= 200
@@ -105,7 +109,7 @@ def test_nothing_that_is_posted_runs(page: Page, node: Node) -> None:
         for address in page.locator(".text a").evaluate_all("all => all.map((link) => link.getAttribute('href'))"):
             assert (address or "").startswith("https://")
         assert page.eval_on_selector_all(FOREIGN, OUTER_HTML) == []
-        for room in page.locator("#rooms a").all():
+        for room in sample(page.locator("#rooms a").all(), 4, "hostile rooms"):
             room.click()
         assert page.evaluate("typeof attacked") == "undefined"
         visit(page, node, "/#general")
@@ -114,6 +118,7 @@ def test_nothing_that_is_posted_runs(page: Page, node: Node) -> None:
     assert page.evaluate(f"try {{ {injected} }} catch (error) {{ String(error) }}; typeof attacked") == "undefined"
 
 
+@pytest.mark.sampled(group="short")
 def test_rooms_are_found_made_and_counted(page: Page, node: Node) -> None:
     for n in range(12):
         node.must_post(f"room {n}", "x")
@@ -138,6 +143,7 @@ def test_rooms_are_found_made_and_counted(page: Page, node: Node) -> None:
     expect(room_link(page, "room 3")).to_have_accessible_name("room 3")
 
 
+@pytest.mark.sampled(group="short")
 def test_a_name_that_cannot_be_one_is_told_before_anything_is_sent(page: Page) -> None:
     page.fill("#message", "without a name")
     page.press("#message", "Enter")
@@ -152,6 +158,7 @@ def test_a_name_that_cannot_be_one_is_told_before_anything_is_sent(page: Page) -
     expect(page.locator("#error")).to_be_hidden()
 
 
+@pytest.mark.sampled(group="short")
 def test_when_the_node_restarts_the_page_comes_back_and_misses_nothing(page: Page, node: Node) -> None:
     say(page, "before", "Ada")
     expect(page.locator(".message[data-id]")).to_have_count(1)
@@ -168,6 +175,7 @@ def test_when_the_node_restarts_the_page_comes_back_and_misses_nothing(page: Pag
     expect(page.locator(".message .text")).to_have_text(node.texts("general"))
 
 
+@pytest.mark.sampled(group="short")
 def test_a_room_that_was_removed_is_not_listed_any_more_when_the_page_comes_back(page: Page, node: Node) -> None:
     for room in ("goes", "stays"):
         node.must_post(room, "x")
@@ -189,6 +197,7 @@ def test_enter_sends_and_shift_enter_does_not(page: Page) -> None:
     expect(page.locator(".message .text")).to_have_text(["one\ntwo"])
 
 
+@pytest.mark.sampled(group="short")
 def test_it_can_be_used_with_the_keyboard_and_is_named_for_readers(page: Page, node: Node) -> None:
     node.must_post("general", "hello")
     expect(page.get_by_role("log")).to_contain_text("hello")
@@ -204,6 +213,7 @@ def test_it_can_be_used_with_the_keyboard_and_is_named_for_readers(page: Page, n
     expect(page.locator("#title")).to_have_text("general")
 
 
+@pytest.mark.sampled(group="short")
 def test_on_a_phone_the_rooms_are_a_drawer_and_nothing_sticks_out(new_context: NewContext, node: Node) -> None:
     node.must_post("general", "a-very-long-word-" * 40)
     node.must_post("ops", "x")
@@ -227,6 +237,7 @@ def test_on_a_phone_the_rooms_are_a_drawer_and_nothing_sticks_out(new_context: N
         assert (brightness > 382) == (scheme == "light")
 
 
+@pytest.mark.sampled(group="short")
 @pytest.mark.parametrize(("width", "height"), [(390, 844), (1280, 800)])
 def test_long_names_and_words_push_nothing_off_the_page(
     new_context: NewContext, node: Node, width: int, height: int
@@ -285,6 +296,7 @@ def behind_a_prefix(node: Node) -> Iterator[str]:
         server.shutdown()
 
 
+@pytest.mark.sampled(group="short")
 def test_it_works_behind_a_prefix(new_context: NewContext, node: Node, behind_a_prefix: str) -> None:
     node.must_post("general", "hello")
     node.must_post("ops", "hello")

@@ -63,6 +63,7 @@ def test_pasted_rich_text_becomes_markdown_that_can_be_undone_and_fetches_nothin
     expect(field).to_have_value("[the plan](https://a.example/)")
 
 
+@pytest.mark.sampled(group="short")
 def test_readers_see_the_characters_that_were_pasted_or_typed(page: Page) -> None:
     field = page.locator("#message")
     page.fill("#user", "ada")
@@ -222,6 +223,7 @@ def test_people_and_rooms_become_chips_and_results_show_their_files(new_context:
     expect(results.locator("p")).to_have_text(["never rm -rf /"])
 
 
+@pytest.mark.sampled(group="short")
 @pytest.mark.parametrize(("arrives", "sent"), [(True, "done 🎉 and 🚀"), (False, "done :tada: and :rocket:")])
 def test_sending_waits_a_limited_time_for_the_emoji_names(page: Page, arrives: bool, sent: str) -> None:
     held = []
