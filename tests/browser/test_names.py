@@ -16,7 +16,7 @@ from tests.support.nodes.people import register, token_of
 from tests.support.plain import NO_TLS
 
 THERE = "cafe\u0301 du coin"  # as macOS writes it
-TYPED = ["caf\u00e9 du coin", "Caf\u00e9 du coin\u00a0", "CAF\u00c9\u00a0DU COIN"]
+TYPED = "CAF\u00c9\u00a0DU COIN\u00a0"  # tests/web/names.test.mjs has more spellings
 
 
 def rooms(node: Node) -> list[str]:
@@ -24,23 +24,22 @@ def rooms(node: Node) -> list[str]:
     return listed
 
 
-@pytest.mark.sampled(group="long")
+@pytest.mark.sampled(group="medium")
 def test_a_room_is_found_by_whatever_looks_like_its_name(page: Page, node: Node) -> None:
     said = node.must_post(THERE, "the first one")
     node.must_post("general", "hello")
     page.fill("#user", "Ada")
-    for typed in TYPED:
-        for find in ("#browse-name", "#switcher-name"):
-            visit(page, node, "/#/general")
-            page.click("#switch" if find == "#switcher-name" else "#to-browse")
-            page.fill(find, typed)
-            page.locator("dialog[open] li .name").click()
-            expect(page.locator(".message .text")).to_have_text(["the first one"])
-        for link in (f"/#/{quote(typed, safe='')}", f"/#/{quote(typed, safe='')}/{said}"):
-            page.goto("about:blank")
-            visit(page, node, link)
-            expect(page.locator(".message .text")).to_have_text(["the first one"])
-            expect(page).to_have_url(node.url + link.replace(quote(typed, safe=""), quote(THERE, safe="")))
+    for find in ("#browse-name", "#switcher-name"):
+        visit(page, node, "/#/general")
+        page.click("#switch" if find == "#switcher-name" else "#to-browse")
+        page.fill(find, TYPED)
+        page.locator("dialog[open] li .name").click()
+        expect(page.locator(".message .text")).to_have_text(["the first one"])
+    for link in (f"/#/{quote(TYPED, safe='')}", f"/#/{quote(TYPED, safe='')}/{said}"):
+        page.goto("about:blank")
+        visit(page, node, link)
+        expect(page.locator(".message .text")).to_have_text(["the first one"])
+        expect(page).to_have_url(node.url + link.replace(quote(TYPED, safe=""), quote(THERE, safe="")))
     enter(page, "the second one")
     expect(page.locator(".message[data-id]")).to_have_count(2)
     assert rooms(node) == [THERE, "general"]
