@@ -20,6 +20,8 @@ def test_only_administrators_see_why_posts_fail(new_context, new_cluster):
         admin, member = pages = [new_context().pages[0] for _ in range(2)]
         for page, user in zip(pages, ("ada", "bob"), strict=True):
             page.add_init_script("{ const old = setInterval; setInterval = (f, ms) => old(f, ms == 5000 ? 200 : ms) }")
+            # On a machine with only loopback, Chromium is offline, and the page then blames no server.
+            page.add_init_script("Object.defineProperty(navigator, 'onLine', { value: true })")
             visit_as(page, node, user, "/#/quiet")
         fill_all(cluster)
         warning = admin.locator("#outage")
