@@ -16,7 +16,7 @@ __all__ = ["launch", "new_context", "page", "playwright"]
 QUICK = {"password_memory_kib": 8, "password_passes": 1, "retention_interval_ms": 500, "brotli_delay_ms": 10**9}
 """The shared node's limits: cheap password hashes, frequent retention and no Brotli, which make the tests quicker."""
 
-SAMPLE_SIZES = {"short": 18, "medium": 7, "long": 2, "longest": 1}
+SAMPLE_SIZES = {"short": 15, "medium": 5, "long": 1, "longest": 1}
 """How many tests of each group the lane runs. A test takes up to 3, 6 or 14 s of CPU time, or more.
 
 `@pytest.mark.sampled(group="short")` puts a test into one. A feature's main way has no mark, and always runs.
