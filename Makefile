@@ -46,13 +46,14 @@ CI_LANE = SAMPLE=$(SAMPLE) $(LANE) -m "not deep and not smoke and not wheels" --
 DEEP_LANE = $(LANE) -m "deep or sampled"
 
 .DEFAULT_GOAL := help
-.PHONY: help install run test test-ci test-deep quick-tools test-tools prerequisites lint types schema $(CI_LANES)
+.PHONY: help install run demo test test-ci test-deep quick-tools test-tools prerequisites lint types schema $(CI_LANES)
 .PHONY: deep deep-sim deep-sweeps deep-nodes deep-browser fresh package-test wheels wheels-test full seeds mutants soak fuzz
 .PHONY: all-released bench bench-team bench-sizing bench-released bench-peers trace times reference catalogs pins deb clients clean
 
 help:
 	@echo "make install         builds raft-chat into the virtual environment $(VENV)"
 	@echo "make run             one node on http://127.0.0.1:12380, data in ./raft-chat-1"
+	@echo "make demo            a made-up team to look around in, data in ./raft-chat-demo"
 	@echo
 	@echo "make test            lint, types, quick tests, and a few with real nodes"
 	@echo "make test-ci         that, and all other lanes of CI (LANES=\"nodes browser\")"
@@ -169,6 +170,9 @@ install: $(VENV)/.created
 run: install
 	@echo "starting on http://127.0.0.1:12380 (Ctrl-C ends it)"
 	@exec $(BIN)/raft-chat --id 1 --cluster http://127.0.0.1:12379 --port 12380
+
+demo: install
+	@exec $(BIN)/python -m demo
 
 lint: $(QUICK_TOOLS)
 	$(BIN)/ruff check
@@ -353,4 +357,4 @@ clean:
 	rm -rf $(VENV) node_modules build dist test-output .pytest_cache .mypy_cache .ruff_cache .hypothesis .benchmarks
 	rm -rf src/*.egg-info src/raftchat/_log.c
 	find src -name "*.so" -delete
-	find src tests bench -name __pycache__ -type d -prune -exec rm -rf {} +
+	find src tests bench demo -name __pycache__ -type d -prune -exec rm -rf {} +

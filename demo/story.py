@@ -1,0 +1,54 @@
+"""The types in which `team.py` tells the made-up team's week."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+
+class Person(NamedTuple):
+    name: str
+    title: str
+    time_zone: str
+    status: str = ""
+
+
+class Earlier(NamedTuple):
+    """A time of day, such as "09:30", some working days before the demo was made."""
+
+    days: int
+    clock: str
+
+
+class Today(NamedTuple):
+    """A time shortly before the demo was made."""
+
+    minutes_ago: int
+
+
+@dataclass(frozen=True)
+class Post:
+    when: Earlier | Today
+    user: str
+    """The name of an account. Any other name is a hook's."""
+    text: str
+    reactions: Mapping[str, str] = field(default_factory=dict)
+    """For each emoji, the names of accounts with spaces between them."""
+    replies: Sequence[Post] = ()
+    votes: Mapping[str, str] = field(default_factory=dict)
+    """Makes `text` the question of a poll. For each option, the accounts that chose it."""
+    file: tuple[str, str] | None = None
+    """A name in the folder `files`, and the description of a picture."""
+    pinned: bool = False
+
+
+@dataclass(frozen=True)
+class Room:
+    name: str
+    posts: Sequence[Post]
+    topic: str = ""
+    kind: str = "public"
+    members: str = ""
+    """Of a private or direct room."""
+    starred: bool = False
