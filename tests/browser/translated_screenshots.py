@@ -13,7 +13,7 @@ from playwright.sync_api import Page, expect
 
 from raftchat.languages.choice import PSEUDO, offered
 from tests.browser.looks import AT_REST, REQUESTS_COUNTED, SETTLED
-from tests.browser.screenshots import SCREENS, Team, chromium, spend_a_morning
+from tests.browser.screenshots import SCREENS, chromium, demo_team
 from tests.support.browser.page import open_page, open_room, show_sidebar
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import PASSWORD, setup_link
@@ -31,9 +31,9 @@ def first_start(page: Page, node: Node) -> Iterator[str]:
     page.goto("about:blank")
 
 
-def inbox(page: Page, node: Node) -> Iterator[str]:
-    expect(page.request.post(f"{node.url}/login", data={"User": "ben", "Password": PASSWORD})).to_be_ok()
-    page.goto(f"{node.url}/#//inbox")
+def inbox(page: Page, url: str) -> Iterator[str]:
+    expect(page.request.post(f"{url}/login", data={"User": "ben", "Password": PASSWORD})).to_be_ok()
+    page.goto(f"{url}/#//inbox")
     page.wait_for_selector("#inbox .conversation")
     yield "inbox"
 
@@ -46,7 +46,7 @@ def room(page: Page) -> Iterator[str]:
     page.locator("#log [data-act=more]").last.dispatch_event("click")
     yield "message-menu"
     page.keyboard.press("Escape")
-    page.click("#log [data-act=replies]")
+    page.locator("#log [data-act=replies]").last.click()
     page.wait_for_selector("#beside .message[data-id]")
     yield "thread"
     page.click("#beside-close")
@@ -72,7 +72,7 @@ def settings(page: Page, names: tuple[str, ...]) -> Iterator[str]:
 @click.argument("folder", type=click.Path(file_okay=False, path_type=Path))
 @click.option("--page", "more", multiple=True, metavar="NAME", help="Also take the page at #//NAME, such as audit.")
 def main(language: str, folder: Path, more: tuple[str, ...]) -> None:
-    with chromium() as browser, Cluster(1) as cluster:
+    with chromium() as browser, Cluster(1) as cluster, demo_team() as team:
         node = cluster.start()[1]
         pages = {name: browser.new_page(**SCREENS[name], locale=language, service_workers="block") for name in SCREENS}
 
@@ -86,9 +86,8 @@ def main(language: str, folder: Path, more: tuple[str, ...]) -> None:
             page.set_default_timeout(120_000)
             page.add_init_script(REQUESTS_COUNTED)
             shoot(screen, first_start(page, node))
-        spend_a_morning(Team(node))
         for screen, page in pages.items():  # Both come first, because reading a room empties the inbox.
-            shoot(screen, inbox(page, node))
+            shoot(screen, inbox(page, team.url))
         for screen, page in pages.items():
             shoot(screen, room(page))
             shoot(screen, settings(page, SETTINGS + more))
