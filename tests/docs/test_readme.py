@@ -37,9 +37,11 @@ def set_up_team(reader: Reader) -> None:
 
 def test_the_readme_can_be_followed_from_top_to_bottom(terminal: Terminal) -> None:
     reader, page = Reader(terminal), README.read_text()
-    make_run, *requests = steps(page, "Quick start")
+    make_run, make_test, make_demo, *requests = steps(page, "Quick start")
     # make would put the node's data into the repository, so the test runs the target's command itself.
     assert make_run.startswith("make run ")
+    assert make_test.startswith("make test ")
+    assert make_demo.startswith("make demo ")  # test_demo.py follows it.
     assert f"/{ONE}\n" in README.with_name("Makefile").read_text()
     said = {step: reader.follow(step) for step in [ONE, *requests]}
     assert '"hello"' in said["curl -L http://127.0.0.1:12380/rooms/general"]
