@@ -44,8 +44,10 @@ def main() -> None:
     # The settings of somebody's real node could put this one on the network, or into that node's backups.
     for name in [name for name in os.environ if name.startswith("RAFTCHAT_")]:
         del os.environ[name]
-    for number in (signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, signal.default_int_handler)
+    # The same signals end it as end a node: SIGINT also in a shell's background job, and SIGHUP not under nohup.
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        if number != signal.SIGHUP or signal.getsignal(number) != signal.SIG_IGN:
+            signal.signal(number, signal.default_int_handler)
     try:
         if not UNFINISHED.exists() and (url := api.node_of(str(DATA))):
             print(f"The demo runs already. A new link replaces the earlier one.\n\n{invitation(url)}")
