@@ -161,7 +161,6 @@ def test_two_changes_at_once_are_one_and_a_conflict_or_both(new_cluster: Callabl
         wait_for("members", lambda n=node: {m["ID"] for m in n.get("/raft").json()["Members"]} == wanted, 60)
 
 
-@pytest.mark.smoke
 def test_the_command_line_shows_and_changes_members(new_cluster: Callable[..., Cluster]) -> None:
     cluster = new_cluster(1).start()
     url = cluster[1].url
