@@ -59,7 +59,7 @@ def wait_for_holding(cluster: Cluster, rooms: Rooms) -> None:
     assert held_by_all([node for node in cluster if node.running()]) == rooms
 
 
-@pytest.mark.sampled(2, group="wrong clocks")
+@pytest.mark.sampled(1, group="wrong clocks")
 @pytest.mark.parametrize("offset", ["+366d", "-366d"])
 def test_a_leader_whose_clock_leaps_hands_over_and_time_goes_on(aged: Cluster, offset: str) -> None:
     rooms, now_s = held_by_all(aged.nodes), time.time()

@@ -18,6 +18,7 @@ from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import urlsplit
 
 import httpx2
+import pytest
 
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.posting import post_all
@@ -79,6 +80,7 @@ class Client:
         return None
 
 
+@pytest.mark.sampled(2, group="under load")
 def test_each_post_under_a_key_is_there_once_with_the_id_it_was_first_answered_with(
     new_cluster: Callable[..., Cluster],
 ) -> None:

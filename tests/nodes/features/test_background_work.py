@@ -66,7 +66,6 @@ def replace_worker(node, sent):
     wait_for("a new worker", lambda: node.said().count('"Serving"') > served, 60)
 
 
-@pytest.mark.sampled(2, group="failing processes")
 def test_crashes_and_a_hang_are_counted_across_a_restart_and_told_at_the_third(new_cluster):
     admin = Admin(new_cluster(1, "--workers", "1"), worker_stall_ms=4000)
     node = admin.node

@@ -17,6 +17,7 @@ from tests.support.nodes.load import Load
 from tests.support.plain import NO_TLS
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("victim", ["follower", "leader"])
 def test_a_stream_sees_everything_once_while_another_node_dies_and_returns(
     shared_cluster: Cluster, victim: str

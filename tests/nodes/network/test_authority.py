@@ -184,6 +184,7 @@ def test_rate_limit_of_four_names_is_one_problem_and_its_pause_outlasts_the_lead
         assert net.proxy.requests(acme.NEW_ORDER) == asked
 
 
+@pytest.mark.sampled(2, group="certificates")
 def test_revoked_certificate_is_told_once_while_caa_forbids_its_renewal_and_is_then_replaced():
     with ProxiedInternet(lifetime_s=1000) as net:
         revoked, usual = [], (time.time() + 700, time.time() + 760)
@@ -231,6 +232,7 @@ def test_ari_window_always_in_the_past_renews_once_and_not_after_a_restore():
         wait_for("a renewal", lambda: net.issued() == 3)
 
 
+@pytest.mark.sampled(2, group="certificates")
 def test_force_replaces_the_key_and_revoke_also_ends_all_older_certificates_and_the_account():
     with ProxiedInternet() as net:
         net.install()

@@ -319,6 +319,7 @@ def test_name_of_a_joining_node_is_ordered_only_once_it_listens():
         until("HTTPS", lambda: net.is_served(second, second.name))
 
 
+@pytest.mark.sampled(2, group="certificates")
 def test_former_domain_serves_programs_and_redirects_browsers_until_it_is_dropped():
     with Internet() as net:
         first = start_one(net, telling_after(300_000))

@@ -97,6 +97,7 @@ def server(net: Internet) -> Server:
     return Server(net.machines[0])
 
 
+@pytest.mark.sampled(2, group="alarms")
 def test_failing_command_is_told_once_and_only_to_administrators_until_it_succeeds(net, server):
     vault, folder = net.directory / "vault", net.directory / "backups"
     options = ("--backup-dir", folder, "--after-backup", f'cp -a "$RAFTCHAT_BACKUP" {vault}/copy # hunter2')
@@ -245,6 +246,7 @@ def test_failing_disk_of_a_joined_server_is_replaced_as_its_one_notice_says(net,
     assert not re.search("The backup of node|has 1 damaged|keep crashing", str(first.notices()))
 
 
+@pytest.mark.sampled(2, group="certificates")
 def test_what_a_restore_turned_off_is_one_notice_and_a_problem_until_all_is_on(net, server):
     net.dns.records[DOMAIN] = [server.machine.address]
     server.start(*net.first_options(), health_delay_ms=300_000)

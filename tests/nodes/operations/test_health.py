@@ -72,6 +72,7 @@ def test_snapshots_that_keep_failing_are_told(new_cluster):
     admin.is_told_of_the_end("the snapshot keeps failing")
 
 
+@pytest.mark.sampled(2, group="alarms")
 def test_daily_backups_are_rotated_and_a_failure_is_told(new_cluster, tmp_path):
     folder = tmp_path / "backups"
     cluster = new_cluster(1, "--backup-dir", str(folder), "--backup-keep", "2")
@@ -361,7 +362,7 @@ OwnSettingsFeed.tell = lambda *_: 1 / 0
 """
 
 
-@pytest.mark.sampled(2, group="failing processes")
+@pytest.mark.sampled(1, group="failing processes")
 def test_error_in_a_followers_worker_closes_one_socket_and_reaches_the_administrator(new_cluster, tmp_path):
     cluster = new_cluster(3, "--workers", "1")
     (tmp_path / "sitecustomize.py").write_text(

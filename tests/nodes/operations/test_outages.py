@@ -161,6 +161,7 @@ def test_full_disk_of_a_single_server_rings_once_across_a_restart(site):
     node.must_post("general", "m" * 30_000)
 
 
+@pytest.mark.sampled(2, group="alarms")
 def test_loss_of_two_of_three_nodes_pushes_one_alarm_to_each_admin_device(site):
     cluster = site.plan(3, alarm_delay_ms=3000)
     site.start()
@@ -260,6 +261,7 @@ def test_restarts_and_elections_ring_nobody(site):
     assert (site.service.got, site.notices()) == ([], [])
 
 
+@pytest.mark.sampled(2, group="alarms")
 def test_failing_ping_is_told_without_its_url_and_a_restore_pauses_pings(site, tmp_path):
     cluster, node = site.plan(1, "--log-level", "debug", health_delay_ms=200), site.node
     site.start()

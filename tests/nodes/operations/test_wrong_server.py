@@ -37,7 +37,7 @@ def post(node, token):
     return error_s(answer.json()["PostedAt"])
 
 
-@pytest.mark.sampled(2, group="wrong clocks")
+@pytest.mark.sampled(1, group="wrong clocks")
 @pytest.mark.parametrize(
     ("size", "offset", "beside_release"),
     [

@@ -26,7 +26,7 @@ def restart(node, offset):
     node.wait_ready()
 
 
-@pytest.mark.sampled(2, group="wrong clocks")
+@pytest.mark.sampled(1, group="wrong clocks")
 def test_start_with_a_wrong_clock_and_a_restore_destroy_nothing(new_cluster, tmp_path):
     cluster = new_cluster(1)
     with_limits(node := cluster[1], health_interval_ms=50)

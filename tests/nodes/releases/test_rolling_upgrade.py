@@ -105,7 +105,7 @@ def test_upgraded_and_taken_back_a_node_at_a_time_nothing_is_lost(release: relea
         assert set(acknowledged) <= set(texts)
 
 
-@pytest.mark.sampled(2, group="failing processes")
+@pytest.mark.sampled(1, group="failing processes")
 @pytest.mark.parametrize("size", [1, pytest.param(3, marks=pytest.mark.deep)])
 def test_version_whose_workers_cannot_start_leaves_the_way_back_open(size: int, tmp_path: Path) -> None:
     (tmp_path / "sitecustomize.py").write_text("import sys; sys.modules['raftchat.server.server'] = None")
