@@ -32,6 +32,7 @@ def shown(node: Node, trust: ssl.SSLContext) -> bytes | None:
         return tls.getpeercert(binary_form=True)
 
 
+@pytest.mark.no_fork  # Its change of the environment would restart the fork server twice.
 def test_https_serves_all_and_takes_new_certificates_while_it_runs(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
