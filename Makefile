@@ -213,7 +213,7 @@ checks: $(QUICK_TOOLS)
 	@$(MAKE) -j$(WORKERS) -O types lint
 
 unit: $(QUICK_TOOLS)
-	@$(LANE) $(SHARED_OUT) $(MORE_WORKERS) -m "not deep" tests/unit
+	@$(LANE) -p tests.support.lanes.forks --forks $(MOST_WORKERS) -m "not deep" tests/unit
 
 smoke: $(VENV)/.installed-quick-test
 	@$(LANE) $(SHARED_OUT) $(WORKERS) -m smoke tests/nodes tests/docs

@@ -6,6 +6,7 @@
 """
 
 import fcntl
+import os
 import time
 from pathlib import Path
 
@@ -69,12 +70,14 @@ class Meter:
     """Measures each test from its setup to its teardown, and adds the result to its last report."""
 
     def __init__(self):
-        self._cpu = CpuClock()
+        self._pid, self._cpu = os.getpid(), CpuClock()
 
     def _read(self):
         return time.monotonic(), self._cpu.seconds(), time.process_time(), starts.count
 
     def pytest_runtest_logstart(self):
+        if self._pid != os.getpid():  # The clock that a fork inherits counts all forks together.
+            self._pid, self._cpu = os.getpid(), CpuClock()
         self._before = self._read()
 
     @pytest.hookimpl(wrapper=True)

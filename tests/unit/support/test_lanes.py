@@ -47,14 +47,16 @@ def python(*arguments, cwd):
     return subprocess.run([sys.executable, "-m", *arguments], cwd=cwd, env=environment, capture_output=True, text=True)
 
 
-@pytest.fixture(scope="module", params=["0", "1"], ids=["one process", "xdist"])
+@pytest.fixture(
+    scope="module", params=["--forks=2", *(pytest.param(way, marks=pytest.mark.deep) for way in ("-n0", "-n1"))]
+)
 def lane(request, tmp_path_factory):
     """The folder in which a lane ran the sample, and how that ended."""
     folder = tmp_path_factory.mktemp("lane")
     (folder / "test_sample.py").write_text(SAMPLE)
-    plugins = "-p", "xdist.plugin", "-p", "tests.support.lanes.plugin"
+    plugins = "-p", "xdist.plugin", "-p", "tests.support.lanes.plugin", "-p", "tests.support.lanes.forks"
     options = "-q", "--no-header", "-o", "console_output_style=classic", *plugins
-    return folder, python("pytest", *options, "--lane=test-output/sample", "-n", request.param, cwd=folder)
+    return folder, python("pytest", *options, "--lane=test-output/sample", request.param, cwd=folder)
 
 
 def test_progress_is_one_line_and_a_failure_is_shown_whole(lane):
@@ -85,6 +87,15 @@ def test_cpu_time_includes_an_orphan_that_still_runs(lane):
     first, *others = read(folder / "test-output/sample.times.tsv")
     assert float(first["cpu_s"]) - float(first["pytest_cpu_s"]) > 0.15
     assert float(others[0]["cpu_s"]) - float(others[0]["pytest_cpu_s"]) < 0.15
+
+
+def test_a_fork_that_ends_early_fails_the_lane_and_warnings_are_shown(tmp_path):
+    tests = "def test_warns(): warnings.warn('look')\ndef test_ends(): os._exit(0)"
+    (tmp_path / "test_sample.py").write_text(f"import os, warnings\n{tests}")
+    done = python("pytest", "-p", "tests.support.lanes.forks", "--forks=2", cwd=tmp_path)
+    assert done.returncode == 1
+    assert "only 1 of 2 tests ran" in done.stdout
+    assert "UserWarning: look" in done.stdout
 
 
 def test_a_failed_lane_fails_the_run_and_later_lanes_still_run(tmp_path):
