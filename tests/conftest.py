@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 import trustme
 from hypothesis import HealthCheck, settings
+from hypothesis.internal.conjecture import providers
 
 from raftchat import _log
 from raftchat.config import Config
@@ -22,6 +23,10 @@ settings.register_profile(
     "raft-chat", deadline=None, suppress_health_check=[HealthCheck.too_slow], derandomize=not FRESH, print_blob=True
 )
 settings.load_profile("raft-chat")
+if not FRESH:
+    # Hypothesis would parse each imported module for constants to try. That takes seconds in each process, and makes a
+    # test's examples depend on which other tests were collected.
+    providers._get_local_constants = lambda: providers._local_constants
 
 
 @pytest.hookimpl(wrapper=True)
@@ -42,7 +47,8 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
     markers = config.getoption("markexpr").split(" or ")
     if not {*markers} <= {"smoke", "deep", "sampled"} or collection_path.suffix != ".py":
         return None
-    text = collection_path.read_text().replace("@also_aged", "pytest.mark.deep")
+    paths = collection_path, collection_path.with_name("conftest.py")
+    text = "".join(path.read_text() for path in paths if path.exists()).replace("@also_aged", "pytest.mark.deep")
     return not any(f"pytest.mark.{marker}" in text for marker in markers) or None
 
 

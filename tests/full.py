@@ -125,7 +125,7 @@ FULL = {
     ),
     "frames": Full(
         "100,000 frames that are nearly right on each socket: WebSocket, between the processes, between the nodes",
-        ("tests/unit/node/test_fuzz.py", "tests/unit/server/drivers/websocket/test_hostile_frames.py"),
+        ("tests/sweeps/protocols/test_fuzz.py", "tests/sweeps/protocols/test_hostile_frames.py"),
         {"FUZZ_FRAMES": 100_000},
     ),
     "versions": Full(

@@ -18,7 +18,7 @@ from tests.support.repository import ROOT
 NEAR_THE_LIBRARIES = [
     "tests/unit/server/test_uvicorn.py",
     "tests/unit/server/core/access/test_cookie.py",
-    "tests/unit/server/core/http/test_paths.py",
+    "tests/sweeps/server/test_paths.py",
     *(f"tests/unit/server/drivers/fast_path/test_{name}.py" for name in ("http_protocol", "upgrade_header")),
     *(f"tests/unit/server/drivers/routes/test_{name}.py" for name in ("posts", "monitoring_routes")),
     "tests/unit/server/drivers/web_bundle/test_web_client.py",

@@ -294,7 +294,7 @@ STRANGERS = (
     Fault(
         "the peer port gets random bytes, forged frames, another key, another cluster, terms of 2⁶³",
         (
-            "tests/unit/node/test_unauthenticated_peers.py",
+            "tests/unit/peers/test_unauthenticated_peers.py",
             "test_random_and_forged_frames_change_nothing_and_cost_a_line_each",
         ),
     ),

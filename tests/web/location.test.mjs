@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
 import { withoutLocation } from "../../web/files/location.js";
+import { DEEP } from "./deep.mjs";
 
 const JPEG = readFileSync(new URL("../browser/photo-gps.jpg", import.meta.url));
 const [TIFF, GPS, PIXELS] = [30, 68, 170]; // where they begin in that file
@@ -37,7 +38,7 @@ test("a PNG loses the chunks that have it", async () => {
 
 test("a pointer that leads into the picture changes nothing there", async () => {
   for (const before of [JPEG.subarray(0, TIFF), ""]) {
-    for (let pointer = PIXELS - TIFF; pointer < 4000; pointer += 97) {
+    for (let pointer = PIXELS - TIFF; pointer < 4000; pointer += DEEP ? 97 : 970) {
       const tiff = bytes(JPEG.subarray(TIFF), Buffer.alloc(800_000, 1));
       tiff.writeUInt32BE(pointer, GPS - TIFF - 8);
       assert.equal(await cleaned(bytes(before, tiff)), null);

@@ -5,6 +5,7 @@ import { test } from "node:test";
 
 import { inline } from "../../web/text/markdown-inline.js";
 import { blocks, isLong, NODES_MAX, plainText } from "../../web/text/markdown.js";
+import { DEEP } from "./deep.mjs";
 
 test("what is known becomes a tree, what is not stays as it is", () => {
   assert.deepEqual(inline("a **b _c_ d** `x*y*` ~~no~~ _e_ snake_case_name 2*3*4"), [
@@ -197,7 +198,7 @@ function seeded(seed) {
 test("any text keeps its words in order, links to the web only, and reads the same with CRLF", () => {
   const { below, pick } = seeded(1);
   const greek = (text) => text.replace(/[^α-ω]/g, "");
-  for (let n = 0; n < 1500; n++) {
+  for (let n = 0; n < (DEEP ? 1500 : 400); n++) {
     const text = Array.from({ length: below(40) }, () => pick(below(3) ? PIECES : "αβγδε")).join("");
     const [tree, why] = [blocks(text), JSON.stringify(text)];
     assert.equal(greek(plainText(text)), greek(text), why);

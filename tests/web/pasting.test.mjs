@@ -8,6 +8,7 @@ import { withClosedFence } from "../../web/writing/code.js";
 import { edited } from "../../web/writing/edits.js";
 import { emojiNames } from "../../web/writing/emoji-codes.js";
 import { pasteEdits } from "../../web/writing/pasting.js";
+import { DEEP } from "./deep.mjs";
 
 emojiNames.load = async () => {};
 emojiNames.known = new Map([["100", "💯"]]);
@@ -132,7 +133,8 @@ test("after any paste, readers see the characters that were copied", async () =>
   const pick = (choices) => choices[below(choices.length)];
   const some = (most, make) => Array.from({ length: 1 + below(most) }, make);
   const put = (into, text) => into.replace("‸", () => text);
-  for (let n = 0; n < 1500; n++) {
+  const count = DEEP ? 1500 : 300;
+  for (let n = 0; n < count; n++) {
     // With few pieces, marks often meet their partners.
     const pieces = some(6, () => pick(PIECES));
     const words = () => some(6, () => pick(pieces)).join("");
@@ -148,5 +150,5 @@ test("after any paste, readers see the characters that were copied", async () =>
       assert.equal(seen({ blocks: parsed(sent) }), seen(plain), JSON.stringify({ plain, sent, ...way }));
     }
   }
-  assert.ok(skipped < 150, `${skipped} of 1500 samples were skipped`);
+  assert.ok(skipped < count / 10, `${skipped} of ${count} samples were skipped`);
 });

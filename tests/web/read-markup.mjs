@@ -1,8 +1,8 @@
 // Tells tests/unit/chat/test_escaping.py what the web client makes of Markdown, and how it escapes names itself.
-// Takes { texts, names, people, rooms, emoji } on standard input. Prints, for each text, what it shows and its markup
-// other than code, and for each name [asText, asMention].
+// Takes { texts, names, people, rooms, emoji } in each line of its input. Prints, for each text, what it shows and its
+// markup other than code, and for each name [asText, asMention].
 
-import { json } from "node:stream/consumers";
+import { createInterface } from "node:readline";
 
 import { teamEmojiIn } from "../../web/room/team-emoji.js";
 import { teamLists } from "../../web/state/team-lists.js";
@@ -13,8 +13,7 @@ import { markMentions } from "../../web/text/mentions.js";
 import { roomTags } from "../../web/text/room-names.js";
 import { emojiEdit } from "../../web/writing/emoji-codes.js";
 
-const { texts, names, people, rooms, emoji } = await json(process.stdin);
-teamLists.emoji = new Map(emoji.map((name) => [name, "digest"]));
+let texts, names, people, rooms, emoji;
 
 function markupIn(node) {
   if (typeof node === "string") {
@@ -36,4 +35,8 @@ function read(text) {
   return { shown: plainText(text), markup: tree.flatMap(markupIn), converts: Boolean(converts) };
 }
 
-console.log(JSON.stringify({ texts: texts.map(read), names: names.map((name) => [asText(name), asMention(name)]) }));
+for await (const line of createInterface(process.stdin)) {
+  ({ texts, names, people, rooms, emoji } = JSON.parse(line));
+  teamLists.emoji = new Map(emoji.map((name) => [name, "digest"]));
+  console.log(JSON.stringify({ texts: texts.map(read), names: names.map((name) => [asText(name), asMention(name)]) }));
+}

@@ -1,4 +1,4 @@
-"""The fixture of a worker in process. A conftest.py or a test module imports it."""
+"""The fixtures of a worker in process. A conftest.py or a test module imports them."""
 
 from __future__ import annotations
 
@@ -14,4 +14,10 @@ from tests.support.server.worker import Worker, running
 @pytest.fixture
 def worker(tmp_path: Path) -> Iterator[Worker]:
     with running(tmp_path, config=FAST) as worker:
+        yield worker
+
+
+@pytest.fixture(scope="module")
+def shared(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Worker]:
+    with running(tmp_path_factory.mktemp("worker"), config=FAST) as worker:
         yield worker

@@ -7,7 +7,7 @@ from raftchat import __version__
 from raftchat.chat.feature_level import raise_level
 from raftchat.server.jobs.health.watch import HealthWatch
 from tests.support.server.clock import time_passes
-from tests.support.server.people import member
+from tests.support.server.replay import administrator
 from tests.support.server.team import Office
 
 DAY_MS = 86_400_000
@@ -22,7 +22,7 @@ class Watched(Office):
     """Three healthy members, with the administrator ada. `reports` overrides a member's report; None: it is down."""
 
     def __init__(self, worker):
-        self.ada = member(worker, "ada", Role="admin")
+        self.ada = administrator(worker, "ada")
         super().__init__(worker)
         self.commit(raise_level(4))
         self.reports = {1: {}, 2: {}, 3: {}}

@@ -5,13 +5,19 @@ nothing.
 """
 
 import pkgutil
-from functools import cache, lru_cache
+from functools import cache, cached_property, lru_cache
+from importlib import import_module
 from types import SimpleNamespace
 
 import starlette.routing
 
+from raftchat.server import http_server
+from raftchat.server.core.feeds import feed
+from raftchat.server.core.http import api
 from raftchat.server.drivers import routing
 from raftchat.server.drivers.routes import static
+
+_NO_MATCH = starlette.routing.Match.NONE, {}
 
 
 def remember_between_workers():
@@ -23,4 +29,37 @@ def remember_between_workers():
     static._read = lambda folder, *rest: web_files() if folder == web else read(folder, *rest)
     static.bundle = lambda files: bundled(tuple(files.items()))
     routing.pkgutil = SimpleNamespace(iter_modules=lambda folders, prefix: modules(tuple(folders), prefix))
-    starlette.routing.compile_path = cache(starlette.routing.compile_path)
+    http_server._ACCEPTS_PER_TURN = 2  # Each is a server to open and close, and only a crowd needs more.
+    feed.pkgutil = routing.pkgutil
+    routing.routing = SimpleNamespace(Route=_Route)
+    declared, routes = routing.declared_routes, {}
+
+    def declared_routes():
+        folders = [folder for name in routing.PACKAGES for folder in import_module(name).__path__]
+        key = *folders, *map(id, api.ROUTES.values())
+        if key not in routes:
+            routes[key] = declared()
+        return list(routes[key])
+
+    routing.declared_routes = declared_routes
+
+
+class _Route(starlette.routing.Route):
+    """Copies what follows from its path and methods, and wraps its endpoint only when it is first asked."""
+
+    def __init__(self, path, endpoint, methods):
+        vars(self).update(_route_without_app(path, tuple(methods)), endpoint=endpoint)
+
+    def matches(self, scope):
+        """Starlette tries a hundred routes in turn. Most differ before their first parameter."""
+        return super().matches(scope) if scope["path"].startswith(self.prefix) else _NO_MATCH
+
+    @cached_property
+    def app(self):
+        return starlette.routing.request_response(self.endpoint)
+
+
+@cache
+def _route_without_app(path, methods):
+    route = starlette.routing.Route(path, routing.Resource._handle, methods=methods)
+    return {name: value for name, value in vars(route).items() if name != "app"} | {"prefix": path.partition("{")[0]}

@@ -15,7 +15,7 @@ import httpx2
 from raftchat.chat.commands import Command
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
-from tests.support.plain import NO_TLS
+from tests.support.server.client import Client
 from tests.support.server.fake_raft import TIME_MS
 from tests.support.server.people import FAST
 from tests.support.server.worker import running
@@ -61,7 +61,9 @@ class Office:
         self.commit(raise_level(3), self.worker.raft.time_ms)
 
     def browser(self) -> httpx2.Client:
-        return self._stack.enter_context(httpx2.Client(base_url=self.url, headers={"Origin": self.url}, verify=NO_TLS))
+        browser = self._stack.enter_context(contextlib.closing(Client(self.worker.port)))
+        browser.headers["Origin"] = self.url
+        return browser
 
     def begin(self, browser: httpx2.Client, **body: str) -> str:
         """The provider's URL."""

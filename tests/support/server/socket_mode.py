@@ -12,7 +12,7 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.server.drivers.slack import ids
 from tests.support.bots import make_bot
 from tests.support.rest import bearer
-from tests.support.server.people import member
+from tests.support.server.replay import administrator
 from tests.support.server.team import Team
 from tests.support.server.worker import Worker
 from tests.support.waiting import wait_for
@@ -65,7 +65,7 @@ class Office(Team):
     """The bot has `/deploy`, and is in `hall`, but not in zoe's and yan's private room."""
 
     def __init__(self, worker: Worker, level: int = 3) -> None:
-        self.admin = member(worker, "ada", Role="admin")
+        self.admin = administrator(worker, "ada")
         super().__init__(worker)
         self.commit(raise_level(level))
         self.bot = make_bot(worker.client, "robot", "/deploy", token=self.admin)

@@ -13,6 +13,7 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from tests.support.rest import bearer
 from tests.support.server.people import PASSWORD, login, member
+from tests.support.server.replay import replayed
 from tests.support.server.worker import Worker
 from tests.support.waiting import wait_for
 
@@ -28,11 +29,15 @@ class House:
 
     def __init__(self, worker: Worker) -> None:
         self.worker = worker
-        self.zoe, self.yan, self.bob = (member(worker, name) for name in ("zoe", "yan", "bob"))
+        self.zoe, self.yan, self.bob, self.message = replayed(worker, "house", 9, self._build)
         worker.client.headers.update(PROXY)
+
+    def _build(self) -> tuple[str, str, str, int]:
+        self.zoe, yan, bob = (member(self.worker, name) for name in ("zoe", "yan", "bob"))
+        self.worker.client.headers.update(PROXY)
         assert self.put(self.zoe).status_code == 201
         assert self.let_in("yan").status_code == 200
-        self.message = self.post(self.zoe).json()["ID"]
+        return self.zoe, yan, bob, self.post(self.zoe).json()["ID"]
 
     def ask(self, method: str, path: str, token: str = "", body: Any = None, **headers: str) -> httpx2.Response:
         return self.worker.client.request(method, path, json=body, headers=bearer(token) | headers)

@@ -24,7 +24,7 @@ from raftchat.config import Config
 from raftchat.server.__main__ import load_state
 from raftchat.server.drivers.routes.static import web_directory
 from raftchat.server.server import WorkerServer
-from tests.support.plain import NO_TLS
+from tests.support.server.client import Client
 from tests.support.server.fake_raft import FakeRaft
 from tests.support.server.remembered import remember_between_workers
 from tests.support.waiting import T, wait_for
@@ -55,7 +55,7 @@ class Worker:
         self._tls = tls
         self._listening = socket.create_server(("127.0.0.1", 0))
         self.port: int = self._listening.getsockname()[1]
-        self.client = httpx2.Client(base_url=f"http://127.0.0.1:{self.port}", timeout=15, verify=NO_TLS)
+        self.client = Client(self.port)
         self._started = threading.Event()
         self._thread = threading.Thread(target=self._run, name="worker")
 

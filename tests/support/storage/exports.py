@@ -3,11 +3,16 @@
 import json
 import zipfile
 from contextlib import nullcontext
+from functools import partial
 from pathlib import Path
+from unittest import mock
 
+from raftchat.import_export import importing
 from raftchat.import_export.exporting import export
 from raftchat.import_export.importing import REPORT, Plan, import_exports
 
+SEGMENT_SIZE_BYTES = 1 << 20
+"""An import and an export each read the unused rest of the last segment, which takes long at the default size."""
 USERS = [
     {"id": "U1", "name": "zoe", "is_admin": True},
     {"id": "U2", "name": "yan"},
@@ -44,7 +49,8 @@ def lines(path, *values, encoding="utf-8", end="\n"):
 
 def imported(directory, *sources, on_progress=lambda done, total: None, **options):
     plan = Plan(sources, str(directory), 1, ["http://127.0.0.1:12379"], **options)
-    return import_exports(plan, lambda title: nullcontext(on_progress), lambda found: None)
+    with mock.patch.object(importing, "Config", partial(importing.Config, segment_size_bytes=SEGMENT_SIZE_BYTES)):
+        return import_exports(plan, lambda title: nullcontext(on_progress), lambda found: None)
 
 
 def exported(directory, **options):

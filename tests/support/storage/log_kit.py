@@ -117,3 +117,8 @@ def fast_directory() -> Iterator[Path]:
     path = Path(tempfile.mkdtemp(prefix="raft-chat-log-", dir=memory if memory.is_dir() else None))
     yield path
     shutil.rmtree(path)
+
+
+@pytest.fixture
+def kit(log_module: ModuleType, fast_directory: Path) -> Kit:
+    return Kit(log_module, fast_directory)

@@ -94,7 +94,7 @@ def late_post_that_was_deleted(node: Busy) -> int:
     return index
 
 
-@pytest.mark.parametrize("snapshots", [0, 1, 3])
+@pytest.mark.parametrize("snapshots", [0, pytest.param(1, marks=pytest.mark.deep), 3])
 @pytest.mark.parametrize("late", [late_post, late_preview, late_logo, late_post_that_was_deleted])
 def test_a_restore_ends_before_the_first_late_file(tmp_path: Path, late: Callable[[Busy], int], snapshots: int) -> None:
     node = Busy(tmp_path / "node")

@@ -237,7 +237,7 @@ def test_without_an_identity_it_may_be_half_a_backup(node: Node, tmp_path: Path)
     assert shown(tmp_path / "new") == node.expected()
 
 
-@pytest.mark.parametrize("seed", range(12))
+@pytest.mark.parametrize("seed", [*range(4), *(pytest.param(seed, marks=pytest.mark.deep) for seed in range(4, 12))])
 def test_whatever_is_damaged_nothing_is_wrong(node: Node, tmp_path: Path, seed: int) -> None:
     chance = random.Random(seed)
     files = sorted([*(node.path / "log").glob("*.log"), *(node.path / "snapshots").iterdir()])

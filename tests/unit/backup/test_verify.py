@@ -112,14 +112,15 @@ def test_a_missing_file(filled: DataDir, name: str) -> None:
     assert "the file is missing" in finding.reason
 
 
-def test_rot_anywhere_in_the_life_is_named(filled: DataDir) -> None:
+@pytest.mark.parametrize("step", [3, pytest.param(1, marks=pytest.mark.deep)])
+def test_rot_anywhere_in_the_life_is_named(step: int, filled: DataDir) -> None:
     """Before the first start there is none."""
     filled.close()
     path = filled.path / incarnation.FILE_NAME
     incarnation.begin(str(filled.path), incarnation.NOT_RECOVERING)
     assert clean(verify(str(filled.path)))
     data = path.read_bytes()
-    for at in range(len(data)):
+    for at in range(0, len(data), step):
         flipped = bytearray(data)
         flipped[at] ^= 1 << at % 8
         path.write_bytes(flipped)

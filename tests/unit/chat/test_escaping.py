@@ -3,6 +3,7 @@
 import json
 import random
 import subprocess
+from functools import cache
 
 import pytest
 
@@ -33,9 +34,24 @@ CONTEXTS = {
 """Texts into which names are put, each with the markup that it has without them."""
 
 
+@cache
+def page():
+    """One process for all tests, since its start takes longer than most of them."""
+    command = [NODEJS, ROOT / "tests/web/read-markup.mjs"]
+    return subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8")
+
+
+@pytest.fixture(scope="module", autouse=True)
+def end_the_page():
+    yield
+    page().communicate()
+    page.cache_clear()
+
+
 def on_the_page(texts=(), names=(), people=("ann",), rooms=("ops",)):
     given = json.dumps({"texts": texts, "names": names, "people": people, "rooms": rooms, "emoji": ["tada"]})
-    return json.loads(subprocess.check_output([NODEJS, ROOT / "tests/web/read-markup.mjs"], input=given.encode()))
+    print(given, file=page().stdin, flush=True)
+    return json.loads(page().stdout.readline())
 
 
 def markup_of(text, **known):

@@ -43,7 +43,7 @@ def test_the_search_for_a_rooms_next_change_is_bounded_and_skips_none() -> None:
     assert state.changes.next_after(last, [b"quiet"]) is None
 
 
-@pytest.mark.parametrize("seed", range(12))
+@pytest.mark.parametrize("seed", [*range(4), *(pytest.param(seed, marks=pytest.mark.deep) for seed in range(4, 12))])
 def test_changes_agree_with_a_dictionary_through_removals_snapshots_and_the_upgrade(seed: int) -> None:
     random, state, model = Random(seed), ChatState(), {}
     posts: dict[bytes, list[int]] = {key: [] for key in ROOMS}

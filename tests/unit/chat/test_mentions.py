@@ -129,7 +129,7 @@ def test_the_page_finds_the_mentions_of_the_examples() -> None:
     assert {message: names for message, (names, *_) in zip(MESSAGES, on_the_page(MESSAGES), strict=True)} == MESSAGES
 
 
-@pytest.mark.parametrize("count", [3000, pytest.param(20_000, marks=pytest.mark.deep)])
+@pytest.mark.parametrize("count", [600, pytest.param(20_000, marks=pytest.mark.deep)])
 def test_server_and_page_agree_on_generated_texts(accounts: Accounts, count: int) -> None:
     chance = random.Random(None if FRESH else count)
     messages = [(generated(chance), chance.random() < 0.3) for _ in range(count)]

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from tests.support.command_line import invoke
-from tests.unit.cli.recording_node import STATUS, Recording, node
+from tests.support.stand_ins.recording_node import STATUS, Recording, node
 
 __all__ = ["node"]
 

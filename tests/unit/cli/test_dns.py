@@ -9,7 +9,7 @@ import pytest
 from raftchat.net import dialling
 from raftchat.net.dns_steps import for_joining, for_leaving
 from tests.support.command_line import invoke
-from tests.unit.cli.recording_node import Recording, node
+from tests.support.stand_ins.recording_node import Recording, node
 
 __all__ = ["node"]
 

@@ -19,7 +19,7 @@ from raftchat.cli import api, local_nodes
 from raftchat.cli.local_nodes import LocalNode, announced, running
 from tests.support.certificates import Authority
 from tests.support.command_line import every_command, invoke
-from tests.unit.cli.recording_node import Recording, node
+from tests.support.stand_ins.recording_node import Recording, node
 
 __all__ = ["node"]
 CLUSTER, OTHER = "c1a5" * 4, "0ff5" * 4

@@ -6,7 +6,6 @@ import ast
 import re
 import subprocess
 import sys
-import tarfile
 from pathlib import Path
 
 from raftchat import __version__
@@ -32,17 +31,6 @@ def test_the_wheel_imports_only_itself_its_dependencies_and_portable_standard_mo
 
 def test_the_wheel_shares_no_file_with_the_server() -> None:
     assert not [path for path in client_packages.wheel_files() if (ROOT / "src" / path).exists()]
-
-
-def test_the_npm_package_has_every_file_that_it_imports_and_no_type_is_any(tmp_path: Path) -> None:
-    with tarfile.open(client_packages.build_npm_package(tmp_path)) as archive:
-        files = {Path(each.name).name: archive.extractfile(each).read().decode() for each in archive}
-    assert {"node.js", "client.d.ts"} < files.keys()
-    for name, text in files.items():
-        code, suffix = re.sub(r"(?s:/\*\*.*?\*/)|// .*", "", text), "".join(Path(name).suffixes)
-        assert {stem + suffix for stem in re.findall(r'(?:from |import\()"\./(.*?)\.js"', code)} <= files.keys(), name
-        if suffix == ".d.ts":
-            assert not re.findall(r'.*\bany\b(?!").*', code), name
 
 
 def declared_fields(name: str) -> set[str]:

@@ -105,7 +105,7 @@ def test_secrets_reach_neither_messages_nor_the_report(tmp_path):
     assert reported(out, "attachments.actions") == ["import.jsonl, line 6"]
 
 
-@pytest.mark.parametrize("seed", range(8))
+@pytest.mark.parametrize("seed", [*range(3), *(pytest.param(seed, marks=pytest.mark.deep) for seed in range(3, 8))])
 def test_random_servers_give_everybody_exactly_their_channels(tmp_path, seed):
     draw = random.Random(seed)
     is_open = {name: draw.random() < 0.3 for name in "abc"}

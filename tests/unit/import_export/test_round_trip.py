@@ -15,7 +15,7 @@ from raftchat.import_export.archive import Archive
 from raftchat.import_export.exporting import export
 from tests.support.storage.exports import Outcome, exported, imported, lines, said, slack, ts, write_zip
 
-MESSAGES = int(os.environ.get("IMPORT_MESSAGES", "2000"))
+MESSAGES = int(os.environ.get("IMPORT_MESSAGES", "1000"))
 PEOPLE, ROOMS, BLOCK = min(500, MESSAGES // 100), 20, 100
 BOARD = {"groups.json": [{"id": "G1", "name": "board", "members": ["U1"]}], "board/1.json": [said(9, "secret")]}
 

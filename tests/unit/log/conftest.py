@@ -1,26 +1,18 @@
-"""Every test that takes `kit` runs on both implementations of the log."""
+"""A test that takes `kit` runs on the compiled log, and in `make test-deep` also on its reference in Python."""
 
 from __future__ import annotations
 
-from pathlib import Path
 from types import ModuleType
 
 import pytest
 
 from raftchat import _log
 from tests.support.reference_log import log
-from tests.support.storage.log_kit import Kit, fast_directory
+from tests.support.storage.log_kit import fast_directory, kit
 
-__all__ = ["fast_directory"]
-
-IMPLEMENTATIONS = {"compiled": _log, "reference": log}
+__all__ = ["fast_directory", "kit"]
 
 
-@pytest.fixture(params=IMPLEMENTATIONS.values(), ids=IMPLEMENTATIONS.keys())
+@pytest.fixture(params=[_log, pytest.param(log, marks=pytest.mark.deep)], ids=["compiled", "reference"])
 def log_module(request: pytest.FixtureRequest) -> ModuleType:
     return request.param
-
-
-@pytest.fixture
-def kit(log_module: ModuleType, fast_directory: Path) -> Kit:
-    return Kit(log_module, fast_directory)

@@ -275,13 +275,14 @@ def test_each_bit_of_the_header_counts(kit: Kit, where: str) -> None:
     assert kit.open(durable_hint=300).verify()[1] == []
 
 
-def test_cut_at_any_byte_it_is_refused_by_name(kit: Kit) -> None:
+@pytest.mark.parametrize("step", [7, pytest.param(1, marks=pytest.mark.deep)])
+def test_cut_at_any_byte_it_is_refused_by_name(step: int, kit: Kit) -> None:
     log = rooms(kit)
     log.install(compacted(kit, log, 1, 4, {b"r1": 130, b"r2": 180}))
     path = Path(log.segments()[1].path)
     log.close()
     data = path.read_bytes()
-    for size in [*range(len(data)), len(data) + 8]:
+    for size in [*range(0, len(data), step), len(data) + 8]:
         path.write_bytes((data + bytes(8))[:size])
         with pytest.raises(kit.module.CorruptLog) as caught:
             kit.open(durable_hint=300)
@@ -698,7 +699,7 @@ def test_a_disk_that_refuses_leaves_what_was_there(fast_directory: Path, what: s
 # All together
 
 
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.parametrize("seed", [*range(3), *(pytest.param(seed, marks=pytest.mark.deep) for seed in range(3, 6))])
 def test_a_log_is_what_a_dictionary_says(kit: Kit, seed: int) -> None:
     """Appends, cuts of what is not committed, rising floors, compactions, drops of files, and starting over."""
     random_ = random.Random(seed)

@@ -95,6 +95,7 @@ def dirty_kib(path: Path) -> int:
     return sum(int(mapping.partition(kind)[2].split()[0]) for mapping in mappings for kind in kinds)
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize(("size", "ahead"), [(1000, True), (100_000, False)])
 def test_blocks_are_written_ahead_of_small_flushes(tmp_path: Path, size: int, ahead: bool) -> None:
     """The first write to a reserved block makes a flush wait for the file system's journal: many are made at once."""

@@ -92,9 +92,10 @@ def test_clock_that_is_set_right_before_any_peer_answers_is_no_leap():
     assert (node.hears(0).stamp(), node.clock.is_wrong) == (0, False)
 
 
-def test_elected_leader_stamps_the_right_time_if_a_minority_of_clocks_is_wrong():
+@pytest.mark.parametrize("count", [400, pytest.param(2000, marks=pytest.mark.deep)])
+def test_elected_leader_stamps_the_right_time_if_a_minority_of_clocks_is_wrong(count):
     random = Random(6)
-    for _ in range(2000):
+    for _ in range(count):
         voters = random.choice((3, 4, 5, 7))
         errors_ms = [random.choice((YEAR_MS, YEAR_MS, HOUR_MS, -YEAR_MS)) for _ in range((voters - 1) // 2)]
         errors_ms += [random.randint(-2000, 2000) for _ in range(voters - len(errors_ms))]

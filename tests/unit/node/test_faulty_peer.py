@@ -167,7 +167,7 @@ class RecoveryCandidate:
         try:
             message = through_the_wire(self.claim(to), LIAR)
         except BadFrame:
-            return  # No node says that (`tests/unit/peers/test_field_ranges.py`).
+            return  # No node says that (`tests/sweeps/protocols/test_field_ranges.py`).
         self.told += 1
         to.driver.receive(LIAR, message, to.now_ms if self.random.random() < 0.5 else None)
 

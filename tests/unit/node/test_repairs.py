@@ -125,7 +125,7 @@ def overwrite(path: Path, offset: int, data: bytes) -> None:
         file.write(data)
 
 
-@pytest.mark.parametrize("seed", range(25))
+@pytest.mark.parametrize("seed", [*range(6), *(pytest.param(seed, marks=pytest.mark.deep) for seed in range(6, 25))])
 def test_every_entry_that_one_member_has_intact_is_repaired(three, monkeypatch, seed):
     random = Random(seed)
     monkeypatch.setattr(donor, "PIECE_BYTES", random.choice([1, 500, 2**20]))

@@ -16,8 +16,8 @@ from raftchat.ipc import frames
 from raftchat.ipc.frames import Accepted, FrameReader, FrameType, Hello, Leader, Refusal
 from raftchat.node.workers import LATE_SIGNALS_MAX_BYTES, Worker, Workers
 from tests.support.raft.transport import run
+from tests.support.storage.fake_segment import Segment
 from tests.support.waiting import until
-from tests.unit.node.fake_segment import Segment
 
 CONFIG = Config()
 

@@ -48,6 +48,7 @@ CONFIG = Config(
     peer_redial_max_ms=20,
 )
 CLUSTER = "c1"
+WAYS = ["open", "keyed", "encrypted", "both"]
 _ids = itertools.count(1)
 
 
@@ -113,7 +114,7 @@ class Leader:
         return peers
 
 
-@pytest.fixture(params=["open", "keyed", "encrypted", "both"])
+@pytest.fixture(params=["keyed", *(pytest.param(way, marks=pytest.mark.deep) for way in WAYS if way != "keyed")])
 def leader(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Leader]:
     (tmp_path / "1").mkdir()
     keys = ClusterKeys([b"k" * 32]) if request.param in ("keyed", "both", "as 0.3.0") else None
@@ -177,6 +178,7 @@ def check(leader: Leader, data_dir: Path) -> None:
     assert snapshots.load(path).state == b"state"
 
 
+@pytest.mark.parametrize("leader", WAYS, indirect=True)
 def test_everything_arrives_checked_and_becomes_the_log(leader: Leader, tmp_path: Path) -> None:
     async def scenario() -> None:
         peers = await leader.serve()
@@ -342,6 +344,7 @@ class Relay:
         return data
 
 
+@pytest.mark.parametrize("leader", WAYS, indirect=True)
 @pytest.mark.deep
 def test_a_connection_that_breaks_again_and_again_costs_no_byte_twice(leader: Leader, tmp_path: Path) -> None:
     """Row 20: whatever chunk it broke in, the next connection goes on behind it."""
@@ -642,6 +645,7 @@ def test_only_one_receiver_gathers_at_a_time_and_only_its_word_counts() -> None:
     assert installed == [9]
 
 
+@pytest.mark.parametrize("leader", WAYS, indirect=True)
 def test_a_stranger_gets_no_snapshot(leader: Leader, tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
     async def scenario() -> None:
         peers = await leader.serve()

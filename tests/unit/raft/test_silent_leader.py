@@ -65,10 +65,13 @@ def test_a_leader_that_hears_nothing_is_replaced_within_two_timeouts(size: int) 
     assert slowest_ms > 1.4 * T, "there were long time-outs among them"
 
 
+@pytest.mark.parametrize("seeds", [12, pytest.param(60, marks=pytest.mark.deep)])
 @pytest.mark.parametrize("size", [3, 5])
 @pytest.mark.parametrize("fault", ["killed", "alone", "unheard"])
-def test_a_silent_leader_is_replaced_and_a_post_committed_within_two_timeouts(size: int, fault: str) -> None:
-    for seed in range(60):
+def test_a_silent_leader_is_replaced_and_a_post_committed_within_two_timeouts(
+    seeds: int, size: int, fault: str
+) -> None:
+    for seed in range(seeds):
         voters = members(range(1, size + 1))
         cluster = Cluster(*(Node(i, voters, random=Random(1000 * seed + i)) for i in voters.voters))
         cluster.elect(1)
@@ -86,7 +89,7 @@ def test_a_silent_leader_is_replaced_and_a_post_committed_within_two_timeouts(si
         assert cluster[leader].raft.term == 2
 
 
-@pytest.mark.parametrize("seed", range(200))
+@pytest.mark.parametrize("seed", [*range(60), *(pytest.param(seed, marks=pytest.mark.deep) for seed in range(60, 200))])
 def test_two_that_ask_at_almost_the_same_moment_do_not_split_the_vote(seed: int) -> None:
     """3.4: the third of three is not there, so each needs the other. In whatever order their messages travel, one of
     them wins without another time-out."""

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
 
 from tests.support.repository import ROOT, listed
 
 PACKAGE = ROOT / "src" / "raftchat"
+LONG_STRING = re.compile(r'"""[^"]*(?:"(?!"")[^"]*)*"""')
+IMPORT = re.compile(r"^ *(from [\w.]+ import (?:\((?:[^)#]|#.*)*\)|[\w, ]+)|import [\w., ]+(?=#|$))", re.M)
 
 
 def tracked(*patterns: str) -> list[Path]:
@@ -27,19 +28,10 @@ def modules() -> dict[str, Path]:
     return found
 
 
-def statements(node: ast.AST) -> Iterator[ast.AST]:
-    """All statements in a node, at any depth. `ast.walk` would also visit every expression."""
-    for block in ("body", "orelse", "finalbody", "handlers", "cases"):
-        for inner in getattr(node, block, ()):
-            yield inner
-            yield from statements(inner)
-
-
 @cache
 def import_statements(path: Path) -> list[ast.Import | ast.ImportFrom]:
-    """Several tests ask, and parsing all sources takes seconds."""
-    nodes = statements(ast.parse(path.read_text(), str(path)))
-    return [node for node in nodes if isinstance(node, ast.Import | ast.ImportFrom)]
+    """Parse only the lines that import, because parsing all sources whole takes seconds."""
+    return ast.parse("\n".join(IMPORT.findall(LONG_STRING.sub("", path.read_text())))).body
 
 
 def imported(path: Path, module: str) -> set[str]:

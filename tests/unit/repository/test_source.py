@@ -57,11 +57,15 @@ def test_text_speaks_of_the_project_alone() -> None:
         r"(?<![\w.])(?:/work/|/root/|/tmp/|/home/(?!USER))|/usr/local/lib/python"
         r"|\bissue #?\d|\bTODO\b|\bFIXME\b|\bXXX\b"
     )
+    signs = "/work/", "/root/", "/tmp/", "/home/", "/usr/local/lib/python", "issue ", "TODO", "FIXME", "XXX"
     wrong = []
     for path in tracked("*"):
         if path == Path(__file__).resolve() or path.suffix in {".png", ".ico", ".woff2", ".zip"}:
             continue
-        for number, line in enumerate(path.read_text(errors="replace").splitlines(), 1):
+        text = path.read_text(errors="replace")
+        if not any(sign in text for sign in signs):  # The pattern alone would take seconds.
+            continue
+        for number, line in enumerate(text.splitlines(), 1):
             if match := forbidden.search(line):
                 wrong.append(f"{path.relative_to(ROOT)}:{number}: {match[0]}")
     assert not wrong, wrong

@@ -11,8 +11,8 @@ from raftchat.log.author_index import AUTHORS_SUFFIX
 from raftchat.log.authors import NAME_BITS, SKIPPED, Names
 from raftchat.search import indexer
 from raftchat.search.author_indexer import AuthorIndexer, remove_if_damaged
+from tests.support.storage.search_history import History
 from tests.support.storage.store import again, open_store
-from tests.unit.search.history import History
 
 
 def files(history: History) -> list[Path]:

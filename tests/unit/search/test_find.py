@@ -7,7 +7,7 @@ from random import Random
 import pytest
 
 from raftchat.chat.commands import remove_room
-from tests.unit.search.history import History
+from tests.support.storage.search_history import History
 
 WORDS = [f"{stem}{number}" for number in range(100) for stem in ("a", "слово", "averyveryverylongword")]
 WEIGHTS = [1 / (rank + 1) for rank in range(len(WORDS))]

@@ -17,7 +17,7 @@ from raftchat.search import index_file, indexer
 from raftchat.search._runs import Damaged, build_tables
 from raftchat.search.index_file import IndexFile
 from raftchat.search.indexer import Indexer
-from tests.unit.search.history import History
+from tests.support.storage.search_history import History
 
 
 def fill(history: History, word: str = "needle") -> list[int]:
@@ -38,13 +38,16 @@ def test_the_active_segment_is_indexed_in_steps_and_a_restart_builds_nothing_aga
     assert not orphan.exists()
 
 
-def test_no_damaged_or_missing_byte_changes_a_result(history: History, caplog: pytest.LogCaptureFixture) -> None:
+@pytest.mark.parametrize("step", [7, pytest.param(1, marks=pytest.mark.deep)])
+def test_no_damaged_or_missing_byte_changes_a_result(
+    step: int, history: History, caplog: pytest.LogCaptureFixture
+) -> None:
     caplog.set_level("ERROR")
     ids = fill(history)
     history.seal()
     (path,) = history.files()
     whole = path.read_bytes()
-    for at in range(len(whole)):
+    for at in range(0, len(whole), step):
         flipped = whole[:at] + bytes([whole[at] ^ 1 << at % 8]) + whole[at + 1 :]
         with pytest.raises(Damaged):
             IndexFile.of_bytes(flipped).verify()

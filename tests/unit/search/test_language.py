@@ -18,7 +18,7 @@ from raftchat.search._match import Matcher
 from raftchat.search._terms import words_of
 from raftchat.search.folding import fold
 from raftchat.search.query import MARKS_MAX, BadQuery, marks, parse
-from tests.unit.search.history import History
+from tests.support.storage.search_history import History
 
 DAY_MS = 86_400_000
 FILE = {"Hash": "ab" * 32, "Name": "Budget_2027.pdf", "Type": "application/pdf", "Size": 3, "Alt": "red figures"}
@@ -172,11 +172,12 @@ def test_marks_are_bounded() -> None:
     assert len(marks("a b " * 8000, parse("a b", ChatState()).clauses)) == MARKS_MAX
 
 
-def test_a_text_is_found_by_each_of_its_words_as_typed() -> None:
+@pytest.mark.parametrize("count", [500, pytest.param(3000, marks=pytest.mark.deep)])
+def test_a_text_is_found_by_each_of_its_words_as_typed(count: int) -> None:
     """Queries are read in Python, and records in C."""
     random = Random(1)
     pieces = [*"aC1..+#$-%_é ", "++", "--", "%20", "v1.2"]
-    for _ in range(3000):
+    for _ in range(count):
         text = "".join(random.choices(pieces, k=random.randrange(1, 12)))
         record = _log.pack(KIND_POST, b"hall", encode_post("zoe", text, {}))
         for word in text.split():
@@ -215,10 +216,11 @@ def test_a_malformed_value_has_no_terms_but_its_own() -> None:
         assert matcher.matches(_log.pack(KIND_POST, b"hall", b"".join(random.choices(pieces, k=random.randrange(30)))))
 
 
-def test_a_text_is_folded_as_its_characters_are() -> None:
+@pytest.mark.parametrize("count", [2000, pytest.param(20_000, marks=pytest.mark.deep)])
+def test_a_text_is_folded_as_its_characters_are(count: int) -> None:
     """ASCII is folded eight characters at a time, without `fold`."""
     random = Random(1)
     characters = [*map(chr, range(128)), *"   ,,..éЖß上😀"]
-    for _ in range(20_000):
+    for _ in range(count):
         text = "".join(random.choices(characters, k=random.randrange(40)))
         assert words_of(text).decode().split(" ") == ["", *"".join(map(fold, text)).split(), ""], text

@@ -16,7 +16,8 @@ from raftchat.config import Config
 from raftchat.server.drivers.mcp.methods import TOOLS
 from tests.support.rest import bearer
 from tests.support.server.mcp import META, MODERN, request
-from tests.support.server.people import FAST, member
+from tests.support.server.people import FAST
+from tests.support.server.replay import administrator
 from tests.support.server.team import Team
 from tests.support.server.worker import Worker, running
 
@@ -25,7 +26,7 @@ class Office(Team):
     """As a `House`, with the administrator root."""
 
     def __init__(self, worker: Worker) -> None:
-        self.root = member(worker, "root", Role="admin")
+        self.root = administrator(worker, "root")
         super().__init__(worker)
         self.commit(raise_level(3))
 

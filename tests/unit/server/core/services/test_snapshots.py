@@ -16,9 +16,9 @@ from raftchat.chat.retention.policy import Policy
 from raftchat.server.core.services.applying.replica import UnusableSnapshot
 from tests.support.server.fake_raft import TIME_MS, FakeRaft, record
 from tests.support.server.manual_maintenance import ManualMaintenance
+from tests.support.server.metrics import samples
 from tests.support.server.worker import Worker, running
 from tests.support.waiting import wait_for
-from tests.unit.server.metrics import samples
 
 
 def sealed(raft: FakeRaft) -> None:

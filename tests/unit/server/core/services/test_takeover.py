@@ -19,7 +19,8 @@ from raftchat.server.jobs.timer.accounts import AccountDuties
 from raftchat.server.jobs.timer.timer import Timer
 from raftchat.server.jobs.trash_expiry import TrashExpiry
 from tests.support.server.fake_raft import TIME_MS
-from tests.support.server.people import FAST, member
+from tests.support.server.people import FAST
+from tests.support.server.replay import administrator
 from tests.support.server.team import Office
 from tests.support.server.worker import running
 
@@ -38,7 +39,7 @@ class Survivor(Office):
     """An `Office` to take over, whose room `old` has been in the trash since day 0."""
 
     def __init__(self, worker, level):
-        self.ada = member(worker, "ada", Role="admin")
+        self.ada = administrator(worker, "ada")
         super().__init__(worker)
         self.commit(raise_level(level))
         worker.call(worker.raft.know_keys)

@@ -11,9 +11,9 @@ from pathlib import Path
 import pytest
 
 from raftchat.config import Config
+from tests.support.server.raw_http import GOOD, chunked, connect, post, problem, status
 from tests.support.server.worker import Worker, read_answer, running
 from tests.support.waiting import wait_for
-from tests.unit.server.raw_http import GOOD, chunked, connect, post, problem, status
 
 
 def connections(worker: Worker) -> list:

@@ -8,9 +8,9 @@ import time
 
 import pytest
 
+from tests.support.server.raw_http import GOOD, chunked, connect, post, problem, status
 from tests.support.server.sockets import HANDSHAKE
 from tests.support.server.worker import Worker, read_answer
-from tests.unit.server.raw_http import GOOD, chunked, connect, post, problem, status
 
 H2C = b"Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAEAAEAAAAIAAAAA"
 """As curl and Java send it."""

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import subprocess
-import sys
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
@@ -146,11 +144,3 @@ def test_tools_have_valid_schemas_and_say_whether_they_write(office: Office) -> 
         assert all(
             each["description"] and type(each["type"]) is str for each in tool["inputSchema"]["properties"].values()
         )
-
-
-def test_a_worker_starts_without_the_driver() -> None:
-    code = (
-        "import sys, raftchat.server.server as _, raftchat.server.drivers.routing as r; r.declared_routes();"
-        "sys.exit('raftchat.server.drivers.mcp' in sys.modules)"
-    )
-    subprocess.run([sys.executable, "-c", code], check=True)

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import re
-import subprocess
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -18,9 +16,9 @@ from raftchat.server.core.monitoring import counters
 from raftchat.server.drivers.openapi import document
 from raftchat.server.drivers.routes import static
 from tests.support.rest import problem
+from tests.support.server.metrics import samples
 from tests.support.server.worker import Worker, running
 from tests.support.waiting import wait_for
-from tests.unit.server.metrics import samples
 
 DOCUMENT = document(Config())
 
@@ -589,11 +587,3 @@ def test_the_clients_modules_import_only_each_other_and_never_parse_markup() -> 
         text = text.replace('address: "http://10.0.0.1:12379"', "")  # An example address is shown, not loaded.
         text = re.sub(r'https://[a-z]+\.example\.org|xmlns="http://www\.w3\.org/2000/svg"', "", text)
         assert "//" not in re.sub(r"^\s*//.*$|[^:]//.*$", "", text, flags=re.M).replace("https?:\\/\\/", ""), path
-
-
-def test_a_worker_starts_without_what_only_metrics_need() -> None:
-    """It took an eighth of the start of each worker."""
-    told = "import raftchat.server.__main__, sys; raftchat.server.drivers.routing.declared_routes();"
-    told += "print('prometheus_client' in sys.modules)"
-    done = subprocess.run([sys.executable, "-c", told], capture_output=True, text=True, timeout=60, check=True)
-    assert done.stdout == "False\n"

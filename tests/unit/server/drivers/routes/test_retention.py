@@ -16,9 +16,9 @@ from raftchat.ipc.frames import Refusal
 from tests.support.rest import links, problem
 from tests.support.server.fake_raft import TIME_MS, record
 from tests.support.server.manual_maintenance import ManualMaintenance
+from tests.support.server.metrics import samples
 from tests.support.server.worker import Worker, running
 from tests.support.waiting import later, wait_for
-from tests.unit.server.metrics import samples
 
 DAY_MS = 86_400_000
 NO_LIMITS = {"MaxAge": None, "MaxMessages": None, "MaxBytes": None}

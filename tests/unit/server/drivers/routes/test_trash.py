@@ -11,8 +11,9 @@ from raftchat.chat.rooms.trash import KEPT_MS, ExpireRoom, RestoreRoom, TrashRoo
 from raftchat.chat.state import ChatState
 from tests.support.server.clock import time_passes
 from tests.support.server.files import archive
-from tests.support.server.people import FAST, member
+from tests.support.server.people import FAST
 from tests.support.server.pushes import away
+from tests.support.server.replay import administrator
 from tests.support.server.team import NAME, Office
 from tests.support.server.worker import running
 from tests.support.waiting import wait_for
@@ -27,7 +28,7 @@ class Furnished(Office):
     """ada administers. yan has a mention, a thread, a saved message and a star in a public and a private room."""
 
     def __init__(self, worker):
-        self.ada = member(worker, "ada", Role="admin")
+        self.ada = administrator(worker, "ada")
         super().__init__(worker)
         self.commit(raise_level(4))
         self.hooks, self.roots = {}, {}

@@ -256,7 +256,8 @@ def test_bad_arguments_get_slacks_errors(space: Workspace) -> None:
         assert errors(space, space.client(space.zoe), [name], good | bad) == {name: error}, bad
 
 
-def test_no_value_of_an_argument_makes_a_method_fail(space: Workspace) -> None:
+@pytest.mark.parametrize("count", [6, pytest.param(60, marks=pytest.mark.deep)])
+def test_no_value_of_an_argument_makes_a_method_fail(count: int, space: Workspace) -> None:
     deep: Any = "x"
     for _ in range(200):
         deep = {"type": "rich_text", "elements": [deep]}
@@ -265,7 +266,7 @@ def test_no_value_of_an_argument_makes_a_method_fail(space: Workspace) -> None:
     good = with_upload(space.client(space.zoe), arguments_for(space, space.hall))
     names = [*good, "thread_ts", "blocks", "attachments", "cursor", "limit", "oldest", "latest", "users", "file", "bot"]
     random = Random(1)
-    for name in sorted(USUAL * 60, key=lambda name: name == "chat.delete"):
+    for name in sorted(USUAL * count, key=lambda name: name == "chat.delete"):
         arguments = good | {each: random.choice(values) for each in random.sample(names, 3)}
         answer = space.worker.client.post(f"/slack/api/{name}", json=arguments, headers=bearer(space.zoe))
         assert answer.status_code == 200

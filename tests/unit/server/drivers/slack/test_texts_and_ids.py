@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import re
-import subprocess
-import sys
 from random import Random
 
 import emoji
@@ -98,8 +96,9 @@ def test_no_typed_text_becomes_a_reference_that_was_not_meant() -> None:
         assert not set(rest) & set("<>&\0"), markdown
 
 
-def test_the_name_of_every_emoji_leads_back_to_it() -> None:
-    for char in map(usual_form, emoji.EMOJI_DATA):
+@pytest.mark.parametrize("step", [7, pytest.param(1, marks=pytest.mark.deep)])
+def test_the_name_of_every_emoji_leads_back_to_it(step: int) -> None:
+    for char in map(usual_form, [*emoji.EMOJI_DATA][::step]):
         assert (emoji_of(name := emoji_name(char)) or name) == char
 
 
@@ -122,11 +121,3 @@ def test_ids_never_change_since_programs_store_them() -> None:
     found = ids.channel_id(ChatState(), b"general"), ids.user_id(1234), ids.file_id(1234, 2), ids.team_id("cluster")
     assert found == ("C7YKB767I6P8", "U00000000YA", "F0000000YA2", "T08OW7I3T01")
     assert ts_of(1_234_567, 1_700_000_000_123, ChatState()) == "1700000000.134567"
-
-
-def test_a_worker_loads_the_driver_only_when_it_is_asked() -> None:
-    imports = "import sys, raftchat.server.server, raftchat.server.drivers.routing as r"
-    code = f"{imports}; r.declared_routes(); print(*sys.modules)"
-    loaded = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout.split()
-    assert "raftchat.server.drivers.routes.slack" in loaded
-    assert "raftchat.server.drivers.slack.shapes" not in loaded

@@ -119,6 +119,7 @@ def cut_and_append(log: Any, kit: Kit, random_: random.Random, tell: Any) -> int
     return int(log.last_index)
 
 
+@pytest.mark.sampled(1, group="readers of mappings")
 def test_eight_processes_read_while_tails_are_cut(fast_directory: Path) -> None:
     kit = Kit(_log, fast_directory)
     log = kit.open()
@@ -151,6 +152,7 @@ def test_eight_processes_read_while_tails_are_cut(fast_directory: Path) -> None:
         assert process.exitcode == 0, signal.strsignal(-process.exitcode) if process.exitcode else None
 
 
+@pytest.mark.sampled(1, group="readers of mappings")
 def test_eight_threads_read_views_while_tails_are_cut(fast_directory: Path) -> None:
     kit = Kit(_log, fast_directory)
     log = kit.filled(100)

@@ -33,12 +33,13 @@ from raftchat.server.jobs.health.checks import availability
 from raftchat.server.jobs.health.watch import HealthWatch
 from raftchat.server.jobs.timer import timer
 from tests.support.server.faults import Planted, plant
-from tests.support.server.people import FAST, member
+from tests.support.server.metrics import samples
+from tests.support.server.people import FAST
+from tests.support.server.replay import administrator
 from tests.support.server.sockets import closed, frames_until_closed, heard
 from tests.support.server.team import NAME, Office
 from tests.support.server.worker import running
 from tests.support.waiting import wait_for
-from tests.unit.server.metrics import samples
 
 FLAGS = {feed.flag for feed in declared_feeds()}
 EVERYTHING = "?" + "&".join(f"{flag}=true" for flag in sorted(FLAGS))
@@ -49,7 +50,7 @@ class Planting(Office):
     """ada administers. zoe and yan share the private room, and bob is outside it."""
 
     def __init__(self, worker):
-        self.ada = member(worker, "ada", Role="admin")
+        self.ada = administrator(worker, "ada")
         super().__init__(worker)
         self.commit(raise_level(FEATURE_LEVEL))
         self.services = worker.server._services
@@ -94,6 +95,7 @@ def is_of(name):
     return lambda subscription, *_: subscription.login.session.account.name == name
 
 
+@pytest.mark.sampled(10)
 @pytest.mark.parametrize("kind", declared_feeds(), ids=lambda kind: kind.__name__)
 def test_error_in_each_feed_closes_only_its_sockets_and_reaches_an_administrator(team, kind):
     feed, counters = kind.of(team.services), team.services.counters

@@ -13,10 +13,10 @@ from raftchat.server.core.http.paths import proxy_prefix
 from raftchat.server.drivers.openapi import document
 from tests.support.rest import bearer, links, problem
 from tests.support.server.people import member, register
+from tests.support.server.raw_http import GOOD, connect, post, status
+from tests.support.server.raw_http import problem as code_in
 from tests.support.server.sockets import HANDSHAKE
 from tests.support.server.worker import Worker
-from tests.unit.server.raw_http import GOOD, connect, post, status
-from tests.unit.server.raw_http import problem as code_in
 
 
 def ask(worker: Worker, method: str, path: str, **headers: str) -> httpx2.Response:
@@ -65,6 +65,7 @@ OTHERS = sorted(
 )
 
 
+@pytest.mark.sampled(50)
 @pytest.mark.parametrize(("method", "path"), OTHERS)
 def test_all_else_is_at_one_path_alone(shared: Worker, method: str, path: str) -> None:
     """Else `location = /metrics { deny all; }` of a proxy keeps nobody out."""

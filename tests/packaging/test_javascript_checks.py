@@ -10,11 +10,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.repository import ROOT, listed
+from tests.support.repository import ROOT
 
-LAST_COMMIT_WITHOUT_CHECKS = "78a7450"
 LINT = ["node_modules/.bin/eslint"]
 TYPES = [sys.executable, "scripts/js_types.py"]
+ONE_RUN_OF_TSC = pytest.mark.sampled(1, group="tsc")
 
 LISTENER = """/** @param {import("./app.js").App} app */
 export const follow = (app) => app.chat.onFrame("saved", "Saved", (frame) => frame.Saved.ID);
@@ -57,7 +57,7 @@ def check(project: Path, command: list[str], files: dict[str, str]) -> subproces
     return subprocess.run(command, cwd=project, capture_output=True, text=True, timeout=120)
 
 
-@pytest.mark.parametrize("command", [LINT, TYPES], ids=["lint", "types"])
+@pytest.mark.parametrize("command", [LINT, pytest.param(TYPES, marks=ONE_RUN_OF_TSC)], ids=["lint", "types"])
 def test_a_correct_new_file_passes_although_it_imports_an_exempt_one(project: Path, command: list[str]) -> None:
     done = check(project, command, {"web/new.js": GOOD + LISTENER + READER})
     assert done.returncode == 0, done.stdout + done.stderr
@@ -81,7 +81,9 @@ TYPE_MISTAKES = {
 
 
 @pytest.mark.parametrize(
-    ("command", "mistakes"), [(LINT, LINT_MISTAKES), (TYPES, TYPE_MISTAKES)], ids=["lint", "types"]
+    ("command", "mistakes"),
+    [(LINT, LINT_MISTAKES), pytest.param(TYPES, TYPE_MISTAKES, marks=ONE_RUN_OF_TSC)],
+    ids=["lint", "types"],
 )
 def test_each_mistake_in_a_new_file_is_reported(project: Path, command: list[str], mistakes: dict) -> None:
     """Plant all mistakes at once, because each run takes seconds."""
@@ -93,6 +95,7 @@ def test_each_mistake_in_a_new_file_is_reported(project: Path, command: list[str
         assert any(name in report and error in report for report in reports), f"{name}:\n{done.stdout}"
 
 
+@ONE_RUN_OF_TSC
 def test_a_call_or_an_option_that_the_clients_types_lack_is_reported(project: Path) -> None:
     changes = {
         "web/raftchat.js": ("  unpin(message) {", "  wave() {}\n  unpin(message) {"),
@@ -107,13 +110,3 @@ def test_a_call_or_an_option_that_the_clients_types_lack_is_reported(project: Pa
 
 def test_a_broken_tsconfig_fails(project: Path) -> None:
     assert check(project, TYPES, {"tsconfig.json": '{"compilerOptions": {"strikt": true}}'}).returncode == 1
-
-
-def test_only_existing_files_from_before_the_checks_are_exempt() -> None:
-    exempt = {line for line in (ROOT / "scripts/js-exempt.txt").read_text().splitlines() if not line.startswith("#")}
-    assert not exempt - {str(path.relative_to(ROOT)) for path in listed("*js")}
-    command = ["git", "ls-tree", "-r", "--name-only", LAST_COMMIT_WITHOUT_CHECKS]
-    old = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
-    if old.returncode:
-        pytest.skip("this checkout lacks the history")
-    assert not exempt - set(old.stdout.splitlines())

@@ -31,7 +31,7 @@ from raftchat.server.core.services.link.raft_link import RaftLink
 from tests.support.frame_samples import CASES, DEAF, MESSAGES
 from tests.support.fuzz import FRAMES, Memory, Mutator
 from tests.support.raft.driver import CONFIG, Node, post
-from tests.unit.node.fake_segment import Segment
+from tests.support.storage.fake_segment import Segment
 
 POSTS = [post("hello" * n) for n in range(4)] + [_log.pack(16, b"a", b"keyed", meta_of(b"key", b"a", b"keyed"))]
 

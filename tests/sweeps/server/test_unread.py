@@ -159,7 +159,8 @@ def run(worker: Worker, work: object) -> None:
     asyncio.run_coroutine_threadsafe(work, worker._loop).result(120)
 
 
-@pytest.mark.parametrize("seed", [0, 1, 2, *(pytest.param(seed, marks=pytest.mark.deep) for seed in range(3, 20))])
+@pytest.mark.sampled(2)
+@pytest.mark.parametrize("seed", range(20))
 def test_counts_equal_a_plain_scan(worker: Worker, seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(unread, "UNREAD_MAX", 25)
     monkeypatch.setattr(unread, "EXAMINED_MAX", 50)

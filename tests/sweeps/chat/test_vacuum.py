@@ -73,7 +73,8 @@ def depends_on_the_pace(state, command):
     return command.kind == KIND_RETENTION
 
 
-@pytest.mark.parametrize("seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.deep) for seed in range(2, 30))])
+@pytest.mark.sampled(1)
+@pytest.mark.parametrize("seed", range(30))
 def test_readers_cannot_tell_whether_the_vacuum_has_come(seed, monkeypatch):
     monkeypatch.setattr(vacuum, "FIRST_STEP_ROWS", 0)
     story, at_once, with_dead_rows = TableStory(seed), ChatState(), Counter()

@@ -12,7 +12,7 @@ from xxhash import xxh3_64_intdigest
 from raftchat.search import index_file, variants
 from raftchat.search.indexer import Indexer
 from raftchat.search.query import MATCHES, corrections, marks, parse
-from tests.unit.search.history import History
+from tests.support.storage.search_history import History
 
 CASES = [
     ("maschine", "Maschinen Kaffeemaschine Geschirrspülmaschinen Maschinenraum", "Masche"),
@@ -102,6 +102,7 @@ def test_only_words_that_match_in_no_other_way_are_corrected(history: History) -
     assert corrections("votes, note, Prüfung", clauses) == {"Pürfung": "Prüfung"}
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("seed", range(2))
 def test_index_agrees_with_scan_and_a_wider_search_loses_nothing(tmp_path: Path, seed: int) -> None:
     random, history = Random(seed), History(tmp_path, 1 << 15)

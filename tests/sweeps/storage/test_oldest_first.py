@@ -8,7 +8,7 @@ import pytest
 
 from raftchat.search.oldest_first import OldestFirst
 from raftchat.search.query import parse
-from tests.unit.search.history import History
+from tests.support.storage.search_history import History
 
 
 def begin(history: History, text: str, after: int = 0, limit: int = 10**6) -> OldestFirst:
@@ -27,6 +27,7 @@ def pages(history: History, text: str, limit: int, *, cut_short: bool = False) -
     return found
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("seed", range(3))
 def test_pages_are_the_usual_results_reversed_through_edits_and_compaction(history: History, seed: int) -> None:
     random, said = Random(seed), []

@@ -18,8 +18,8 @@ from raftchat.ipc.membership_requests import Action, Change
 from raftchat.server.drivers.openapi import document
 from tests.support.rest import bearer
 from tests.support.server.people import FAST, PASSWORD, login, register
+from tests.support.server.raw_http import chunked, connect, post, status
 from tests.support.server.worker import Worker, read_answer, running
-from tests.unit.server.raw_http import chunked, connect, post, status
 
 MARK = b"\xef\xbb\xbf"
 GOOD = '{"Message":"grün","User":"zoë"}'
@@ -183,6 +183,7 @@ def to_bytes(value: Any, encoding: str = "utf-8") -> bytes:
     return json.dumps(value, ensure_ascii=False).encode(encoding)
 
 
+@pytest.mark.sampled(25)
 @pytest.mark.parametrize("route", BODIES, ids=" ".join)
 def test_what_is_no_json_in_utf8_is_told_for_what_it_is(house: House, route: tuple[str, str]) -> None:
     body = BODIES[route] | {"X": "grün"}

@@ -8,8 +8,8 @@ from typing import Any
 
 from raftchat.slack_text.markdown import shortened
 from raftchat.slack_text.message import markdown_of
+from tests.support.shown_markdown import shown
 from tests.support.stand_ins.slack_senders import mrkdwn, plain
-from tests.unit.server.drivers.hooks.page import shown
 
 URL = "https://a.example/x"
 URLS = [

@@ -75,6 +75,7 @@ def test_slices_do_not_matter(seed):
     assert whole.encode() == sliced.encode()
 
 
+@pytest.mark.sampled(30)
 @pytest.mark.parametrize("seed", range(150))
 def test_the_state_knows_of_each_room_what_the_log_finds(seed):
     log = random_history(Random(seed), 120)
@@ -90,6 +91,7 @@ def test_the_state_knows_of_each_room_what_the_log_finds(seed):
     assert (state.rooms.message_count, state.rooms.size_bytes) == (messages, size_bytes)
 
 
+@pytest.mark.deep
 def test_the_histories_reach_what_they_are_for():
     """Rooms emptied, removed, posted to again; trims that hold and that do not."""
     emptied = removed = void = 0

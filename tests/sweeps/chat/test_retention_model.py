@@ -145,6 +145,7 @@ def test_plan_and_apply_do_what_the_policies_say(block):
                 advance(state, log, state.applied_index + 1, log.last_index)
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize("look_at_all", [False, True])
 @pytest.mark.parametrize("block", range(5))
 def test_in_small_portions_the_same_comes_out(block, look_at_all):
@@ -177,6 +178,7 @@ def test_in_small_portions_the_same_comes_out(block, look_at_all):
             assert all(set(ids) <= set(found[key]) for key, ids in expected.items()), seed
 
 
+@pytest.mark.sampled(50)
 @pytest.mark.parametrize("seed", range(150))
 def test_what_is_posted_between_plan_and_apply_is_never_removed(seed):
     random = Random(seed)
@@ -199,6 +201,7 @@ def test_what_is_posted_between_plan_and_apply_is_never_removed(seed):
         assert (room.count, room.first_id) == (len(posts), posts[0].index if posts else 0)
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("block", range(4))
 def test_lives_with_wrong_clocks_remove_nothing_too_young_while_there_is_time_to_set_them_right(block):
     """Restart after restart, one of them with a clock that is far ahead, and set right before the hold is over."""

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from tests.support.command_line import every_command, invoke
-from tests.unit.cli.recording_node import Recording, node
+from tests.support.stand_ins.recording_node import Recording, node
 
 __all__ = ["node"]
 HOSTILE = "\x1b[2J\u009b31m\u202etxt\u2028\nError: fake"

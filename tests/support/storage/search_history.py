@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import itertools
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
+
+import pytest
 
 from raftchat import _log
 from raftchat.chat.apply import advance
@@ -97,3 +99,10 @@ class History:
         search = self.begin(text, **how)
         list(search.steps())
         return [found.id for found in search.found()]
+
+
+@pytest.fixture
+def history(tmp_path: Path) -> Iterator[History]:
+    made = History(tmp_path / "log")
+    yield made
+    made.log.close()
