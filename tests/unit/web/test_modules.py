@@ -15,28 +15,31 @@ from tests.support.repository import ROOT
 
 FOLDER = ROOT / "tests/web"
 FILES = sorted(FOLDER.glob("*.test.mjs"))
+GLOBALS = re.compile(r"globalThis|Each\(|^await|(?<!\.)mock\.|process\.env|(page|dialog)\.mjs|[sS]torage|stored", re.M)
+"""Signs that a file changes what the whole process shares. The others run in one process, which halves their time."""
+ALONE = [path for path in FILES if GLOBALS.search(path.read_text())]
 
 
-def run(path: Path, **variables: str) -> None:
-    """Without `--test`, which would start one more process."""
-    command = [NODEJS, "--test-reporter=tap", path]
+def run(*paths: Path, **variables: str) -> None:
+    assert paths
+    command = [NODEJS, "--test", "--test-isolation=none", "--test-reporter=tap", *paths]
     done = subprocess.run(command, env=os.environ | variables, capture_output=True, text=True, timeout=120)
     assert done.returncode == 0, done.stdout + done.stderr
     assert re.search(r"^# pass [1-9]", done.stdout, re.M), done.stdout
 
 
-def test_the_files_of_tests_are_found() -> None:
-    assert len(FILES) >= 2
+def test_files_that_change_no_globals() -> None:
+    run(*(path for path in FILES if path not in ALONE))
 
 
-@pytest.mark.parametrize("path", FILES, ids=lambda path: path.name)
-def test_module_of_the_page(path: Path) -> None:
+@pytest.mark.parametrize("path", ALONE, ids=lambda path: path.name)
+def test_file_that_changes_globals(path: Path) -> None:
     run(path)
 
 
 @pytest.mark.deep
 @pytest.mark.parametrize("path", [path for path in FILES if "DEEP" in path.read_text()], ids=lambda path: path.name)
-def test_module_of_the_page_with_all_generated_inputs(path: Path) -> None:
+def test_file_with_all_its_generated_inputs(path: Path) -> None:
     run(path, DEEP="1")
 
 
