@@ -1,4 +1,6 @@
-"""Keeps real nodes out of the quick tests."""
+"""Keeps real nodes out of the quick tests, and one test's log level out of the next."""
+
+import logging
 
 import pytest
 
@@ -6,7 +8,9 @@ from tests.support.nodes import starts
 
 
 @pytest.fixture(autouse=True)
-def no_real_nodes():
-    count = starts.count
+def leaves_no_trace():
+    count, level = starts.count, logging.root.level
     yield
+    if logging.root.level != level:  # A command has set it. Each later request would be logged.
+        logging.root.setLevel(level)
     assert starts.count == count, "a test that starts a real node belongs in tests/nodes"

@@ -3,13 +3,14 @@
 Registering and logging in a few accounts takes longer than most of the tests that need them.
 """
 
-from dataclasses import replace
+from dataclasses import fields
 
 from raftchat import _log
 from tests.support.server.people import FAST, member
 
 _UNRELATED = ("health_interval_ms", "leader_wait_max_ms", "unposted_max_bytes", "upload_max_bytes")
 """Settings that may differ from `FAST`. With any other, a test may depend on what the requests do besides writing."""
+_RELATED = [field.name for field in fields(FAST) if field.name not in _UNRELATED]
 _recorded = {}
 
 

@@ -121,7 +121,7 @@ class Worker:
         wait_for("serving", lambda: self.raft.serving)
 
     def texts(self, room: str, **params: Any) -> list[str]:
-        return [message["Message"] for message in self.client.get(f"/rooms/{room}", params=params).json()]
+        return [message["Message"] for message in self.client.get(f"/rooms/{room}", params=params or None).json()]
 
     def exchange(self, request: bytes, *, shut: bool = False, timeout_s: float = 10) -> bytes:
         """Send raw bytes; everything that comes back until the server closes or has answered once."""
