@@ -17,10 +17,7 @@ _recorded = {}
 def replayed(worker, name, entries, requests):
     """Return the result of `requests()`, which writes that many entries, or that of the same call before."""
     raft = worker.raft
-    if (
-        worker.config is not FAST
-        and replace(worker.config, **{each: getattr(FAST, each) for each in _UNRELATED}) != FAST
-    ):
+    if any(getattr(worker.config, each) != getattr(FAST, each) for each in _RELATED):
         return requests()
     before = worker.call(lambda: _records(raft))
     key = name, raft.term, raft.time_ms, *worker.client.headers.raw, *before

@@ -134,6 +134,7 @@ def test_a_full_disk_gives_one_notice_and_its_failed_backup_is_told_once_it_rema
     assert team.announce().count(":**") == 1
     assert team.problems() == [("disk_full", 3), ("disk_low", 3), ("backup_failed", 3)]
     team.reports[3] = backup
+    assert team.check(30) == []  # The delay counts from within the last check, which takes real time.
     assert "The backup of node 3" in team.announce()
 
 
