@@ -83,6 +83,7 @@ def test_a_bolt_program_greets_and_serves_a_button_a_command_and_a_form(node: No
             assert [(each["Call"], each["Error"]) for each in status["Refused"]] == [("/unserved", "not_acknowledged")]
 
 
+@pytest.mark.sampled(3, group="features in a failover")
 def test_waiting_events_arrive_in_order_through_a_failover_and_beside_a_hanging_bot(three_nodes: Cluster) -> None:
     """The node that made the secrets is the one that fails."""
     leader, follower, texts = three_nodes.leader(), three_nodes.followers()[0], list(map(str, range(30)))

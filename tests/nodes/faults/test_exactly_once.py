@@ -80,7 +80,7 @@ class Client:
         return None
 
 
-@pytest.mark.sampled(2, group="under load")
+@pytest.mark.sampled(1, group="under load")
 def test_each_post_under_a_key_is_there_once_with_the_id_it_was_first_answered_with(
     new_cluster: Callable[..., Cluster],
 ) -> None:

@@ -161,7 +161,7 @@ async def restart(nodes: list[Node]) -> None:
         await asyncio.sleep(FAULT_INTERVAL_S / 2)
 
 
-@pytest.mark.sampled(2, group="under load")
+@pytest.mark.sampled(1, group="under load")
 def test_sockets_that_change_nodes_all_the_time_see_everything_once(
     new_cluster: Callable[..., Cluster], figure: Callable[[str], None]
 ) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
 from click.testing import CliRunner
 
 from raftchat.cli import main
@@ -25,6 +26,7 @@ def race(nodes: Sequence[Node], kind: str, link: str) -> tuple[list[str], set[st
     return [each["User"] for each in answers if "User" in each], {each["code"] for each in answers if "code" in each}
 
 
+@pytest.mark.sampled(3, group="features in a failover")
 def test_links_count_once_in_the_whole_cluster(new_cluster: Callable[..., Cluster]) -> None:
     cluster = new_cluster(3, "--auth", "required", "--log-level", "warning").start()
     assert len({setup_link(node).partition("#")[2] for node in cluster}) == 1

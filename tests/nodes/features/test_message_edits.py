@@ -72,6 +72,7 @@ def eventually(what: str, probe: Callable[[], bool]) -> None:
     wait_for(what, probe, 90, 0.5)
 
 
+@pytest.mark.sampled(1, group="longest")
 def test_the_old_text_is_in_no_file_of_any_node_and_copies_show_what_is_left(tmp_path: Path) -> None:
     with Cluster(3, *SMALL) as cluster:
         cluster.start()

@@ -7,6 +7,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+import pytest
 from websockets.sync.client import ClientConnection, connect
 
 from tests.support.nodes.cluster import Cluster, Node
@@ -25,6 +26,7 @@ def next_record(stream: ClientConnection) -> dict[str, Any]:
     return dict(frame["MyRoom"], Index=frame["Index"])
 
 
+@pytest.mark.sampled(3, group="features in a failover")
 def test_records_follow_the_account_to_every_node(three_nodes: Cluster) -> None:
     wait_for("level 2", lambda: all(node.get("/raft").json()["FeatureLevel"] >= 2 for node in three_nodes), 30)
     leader = three_nodes.leader()

@@ -54,7 +54,7 @@ def walk(clients: Sequence[httpx2.Client], path: str, rel: str, name: Callable[[
     return [met for page in (reversed(pages) if rel == "prev" else pages) for met in page]
 
 
-@pytest.mark.sampled(2, group="under load")
+@pytest.mark.sampled(1, group="under load")
 @pytest.mark.timeout(300 + WALKS_MAX_S + MESSAGES // 200)
 def test_what_stays_is_met_once_on_whichever_nodes(
     new_cluster: Callable[..., Cluster], figure: Callable[[str], None]

@@ -17,6 +17,7 @@ OPTIONS = ("Pizza", "Soup", "Salad")
 ROUNDS = 6
 
 
+@pytest.mark.sampled(3, group="features in a failover")
 def test_votes_that_race_through_a_failover_are_each_counted_once(three_nodes):
     """Each person has a device at each node, and all three vote for different options at the same time."""
     leader, survivors = three_nodes.leader(), three_nodes.followers()

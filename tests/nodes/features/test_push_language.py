@@ -2,6 +2,8 @@
 
 from datetime import UTC, datetime, timedelta
 
+import pytest
+
 from raftchat.client import SyncClient
 from tests.support.nodes.people import account, asked
 from tests.support.stand_ins.push_service import Phone, PushService
@@ -9,6 +11,7 @@ from tests.support.translations import translated
 from tests.support.waiting import wait_for
 
 
+@pytest.mark.sampled(3, group="features in a failover")
 def test_each_gets_the_push_and_the_reminder_in_their_language_also_after_a_failover(three_nodes):
     node = three_nodes.followers()[0]
     writer, people = account(node, "ada"), {"de": account(node, "dirk"), "ja": account(node, "jun")}

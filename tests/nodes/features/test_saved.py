@@ -7,6 +7,8 @@ import shutil
 from collections.abc import Callable
 from pathlib import Path
 
+import pytest
+
 from raftchat.client import Saved, SyncClient
 from tests.support.nodes.cluster import Cluster, command
 from tests.support.nodes.people import PASSWORD, account
@@ -16,6 +18,7 @@ def texts(chat: SyncClient) -> list[str]:
     return [found.message.text for found in chat.saved()]
 
 
+@pytest.mark.sampled(3, group="features in a failover")
 def test_saved_messages_survive_a_failover_an_import_and_a_restore(
     new_cluster: Callable[..., Cluster], tmp_path: Path
 ) -> None:

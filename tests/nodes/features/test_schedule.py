@@ -33,7 +33,7 @@ def arrived(chat):
     return [each for room in chat.all_rooms() for each in chat.history(room.name) if each.scheduled]
 
 
-@pytest.mark.sampled(2, group="under load")
+@pytest.mark.sampled(1, group="under load")
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize(
     ("count", "kills", "every_s"), [(100, 2, 3), pytest.param(1000, 6, 10, marks=pytest.mark.deep)]

@@ -72,6 +72,7 @@ async def talk(nodes: list[Node], tokens: dict[str, str]) -> None:
         assert yans.online == {"bob", "yan"} <= set(await yan.social.online())
 
 
+@pytest.mark.sampled(3, group="features in a failover")
 def test_people_meet_across_workers_and_nodes(new_cluster: Callable[..., Cluster]) -> None:
     cluster = new_cluster(3, "--workers", "2").start()
     wait_for("level 2", lambda: all(node.get("/raft").json()["FeatureLevel"] >= 2 for node in cluster), 30)

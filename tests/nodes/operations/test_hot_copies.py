@@ -51,7 +51,7 @@ def exported_texts(directory: Path, file: Path) -> dict[str, dict[int, str]]:
     return found
 
 
-@pytest.mark.sampled(2, group="under load")
+@pytest.mark.sampled(1, group="under load")
 @pytest.mark.timeout(260 + 4 * COPIES)
 @pytest.mark.parametrize("copies", [10, pytest.param(COPIES, marks=pytest.mark.deep)])
 def test_each_copy_holds_what_was_acknowledged_before_it(

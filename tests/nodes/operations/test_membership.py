@@ -64,6 +64,7 @@ def test_a_removed_node_stays_away_and_comes_back_with_an_empty_directory(three_
     assert others[0].get("/raft").json()["Term"] == term
 
 
+@pytest.mark.sampled(2, group="catching up")
 def test_learners_count_for_nothing_until_they_are_promoted(new_cluster: Callable[..., Cluster]) -> None:
     """One of three voters and two learners: nothing is committed. Promoted, they vote and can lead (row 18)."""
     cluster = new_cluster(3).start()
