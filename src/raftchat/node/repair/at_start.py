@@ -83,7 +83,8 @@ def repair_at_start(
         return RepairOutcome.REPAIRED
     try:
         repair = _Repair(config, data_dir, cluster, security, suspect)
-    except (StorageError, OSError):
+    except (StorageError, OSError) as error:
+        log.error("The repair cannot begin: %s", error)
         return RepairOutcome.FAILED
     if not repair.others():
         return RepairOutcome.FAILED
@@ -100,7 +101,10 @@ def _try_until(deadline_s: float, repair: _Repair) -> RepairOutcome:
     while True:
         try:
             repair.attempt()
-            return RepairOutcome.REPAIRED if repair.has_repaired else RepairOutcome.NOTHING_FOUND
+            if repair.has_repaired:
+                return RepairOutcome.REPAIRED
+            log.info("The repair has changed nothing: the files that a start reads seem intact")
+            return RepairOutcome.NOTHING_FOUND
         except (Unrepaired, *_UNUSABLE) as error:
             left_s = deadline_s - time.monotonic()
             if left_s <= 0:
