@@ -11,7 +11,7 @@ from raftchat.chat.messages.message import encode_post
 from raftchat.server.core.actions.system_account import SENDER, post_once, sender_account
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.translation import Markdown, load_catalog_for
-from raftchat.server.jobs.health import frames
+from raftchat.server.jobs.health import templates
 from raftchat.server.jobs.health.facts import Finding, format_time
 from raftchat.server.jobs.health.report import Assessment
 
@@ -22,29 +22,29 @@ def notice_text(
     assessment: Assessment, new: Sequence[Finding], lasting: Sequence[Finding], ended: Sequence[OpenProblem]
 ) -> str:
     """Write a notice, whose beginning is what a phone shows. Details are escaped: they may quote names and errors."""
-    words, parts = frames.STORED, []
+    words, parts = templates.STORED, []
     for each in new:
-        frame = frames.critical if each.is_critical else frames.warning
-        parts.append(f"{frame(words, as_sentence(each.detail))}\n{each.remedy}")
+        template = templates.critical if each.is_critical else templates.warning
+        parts.append(f"{template(words, as_sentence(each.detail))}\n{each.remedy}")
     for each in lasting:
         since = format_time(assessment.first_seen[each.id])
-        parts.append(f"{frames.unresolved(words, since, as_sentence(each.detail))}\n{each.remedy}")
-    parts += [frames.resolved(words, as_sentence(each.detail)) for each in ended]
+        parts.append(f"{templates.unresolved(words, since, as_sentence(each.detail))}\n{each.remedy}")
+    parts += [templates.resolved(words, as_sentence(each.detail)) for each in ended]
     if not assessment.findings and len(ended) == len(assessment.facts.state.health.open):
-        parts.append(frames.healthy(words))
+        parts.append(templates.healthy(words))
     elif any(each.code.startswith("member_") for each in (*new, *lasting)) and not assessment.facts.survives:
-        parts.append(frames.no_spare_node(words))
+        parts.append(templates.no_spare_node(words))
     kept = list(parts)
     while len("\n\n".join(kept).encode()) > _TEXT_MAX_BYTES:
         kept.pop()
-    return "\n\n".join(kept if kept == parts else [*kept, frames.shortened(words)])
+    return "\n\n".join(kept if kept == parts else [*kept, templates.shortened(words)])
 
 
 async def deliver(services: Services, text: str, label: str) -> None:
     """Post as the cluster's sender. A second call with the same `label` within a day posts nothing. Raises Problem."""
     sender = await sender_account(services)
     for admin in _administrators(services):
-        translated = frames.translate(Markdown(await load_catalog_for(services.replica.state, admin.id)), text)
+        translated = templates.translate(Markdown(await load_catalog_for(services.replica.state, admin.id)), text)
         await post_once(services, {sender.id, admin.id}, encode_post(sender.name, translated), label)
 
 

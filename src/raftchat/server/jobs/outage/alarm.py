@@ -24,7 +24,7 @@ from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.translation import load_catalog_for
 from raftchat.server.core.services.trusted_time import wait_until_stamps_are_safe
-from raftchat.server.jobs.health import frames, notices
+from raftchat.server.jobs.health import notices, templates
 from raftchat.server.jobs.health.facts import format_time
 from raftchat.server.jobs.health.first_seen import MISSED_CHECKS_MAX
 from raftchat.server.jobs.health.obstacles import Obstacle
@@ -152,7 +152,9 @@ class Alarm:
             return
         async with asyncio.timeout(services.config.alarm_delay_ms / 1000):
             await wait_until_stamps_are_safe(services, "telling that an outage is over")
-        await notices.deliver(services, frames.outage_over(frames.STORED, time, detail), f"outage/{outage.since_ms}")
+        await notices.deliver(
+            services, templates.outage_over(templates.STORED, time, detail), f"outage/{outage.since_ms}"
+        )
 
     # Pushing
 

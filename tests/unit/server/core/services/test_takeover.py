@@ -14,7 +14,7 @@ from raftchat.chat.state import ChatState
 from raftchat.chat.takeovers import TakeOver
 from raftchat.languages.catalog import ENGLISH
 from raftchat.server.core.services.translation import Markdown
-from raftchat.server.jobs.health import frames
+from raftchat.server.jobs.health import templates
 from raftchat.server.jobs.timer.accounts import AccountDuties
 from raftchat.server.jobs.timer.timer import Timer
 from raftchat.server.jobs.trash_expiry import TrashExpiry
@@ -147,7 +147,7 @@ def test_takeover_revokes_invites_and_reset_links_and_notifies_administrators(de
     assert desk.ask("POST", "/users/yan/reset-link", desk.ada, {}).status_code == 201
     desk.take_over()
     assert (desk.state.team.invites, desk.state.reset_links.links) == ({}, {})
-    assert desk.state.health.notice.text.splitlines()[-1] == frames._links_ended(Markdown(ENGLISH))
+    assert desk.state.health.notice.text.splitlines()[-1] == templates._links_ended(Markdown(ENGLISH))
 
 
 def test_takeover_notifies_every_user_once_that_messages_may_be_missing(desk):

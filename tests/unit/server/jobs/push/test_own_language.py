@@ -16,7 +16,7 @@ from raftchat.chat.schedule.commands import Fail
 from raftchat.chat.team.calls import set_calls
 from raftchat.languages.catalog import ENGLISH
 from raftchat.server.core.services.translation import Markdown, catalog_for
-from raftchat.server.jobs.health import frames
+from raftchat.server.jobs.health import templates
 from raftchat.server.jobs.push.notification import of_message
 from raftchat.server.jobs.timer.accounts import alert_text
 from tests.support.server.pushes import away
@@ -86,14 +86,14 @@ def test_pushes_translate_the_first_word_of_polls_and_calls(away):
 
 
 def test_every_frame_of_a_stored_notice_is_recognised():
-    words, detail = frames.STORED, "Node 2 says: “`*`”."
+    words, detail = templates.STORED, "Node 2 says: “`*`”."
     lines = [
         *takeovers._NOTICE.format(node=2, time="2030-01-01 10:00:00").split("\n"),
-        *(frame(words) for frame in (frames.healthy, frames.no_spare_node, frames.shortened)),
-        *(frame(words, detail) for frame in (frames.critical, frames.warning, frames.resolved)),
-        *(frame(words, "2030-01-01 10:00 UTC", detail) for frame in (frames.unresolved, frames.outage_over)),
+        *(frame(words) for frame in (templates.healthy, templates.no_spare_node, templates.shortened)),
+        *(frame(words, detail) for frame in (templates.critical, templates.warning, templates.resolved)),
+        *(frame(words, "2030-01-01 10:00 UTC", detail) for frame in (templates.unresolved, templates.outage_over)),
     ]
-    assert frames.translate(Bracketed(ENGLISH), "\n".join(lines)).split("\n") == [f"⟦{line}⟧" for line in lines]
+    assert templates.translate(Bracketed(ENGLISH), "\n".join(lines)).split("\n") == [f"⟦{line}⟧" for line in lines]
 
 
 def test_every_security_alert_goes_through_the_catalog():
