@@ -20,7 +20,7 @@ MORE_WORKERS = $(shell expr $(WORKERS) \* 3 / 2)
 MOST_WORKERS = $(shell expr $(WORKERS) \* 2)
 # Their budgets are in tests/support/lanes/run.py.
 QUICK_LANES := checks unit smoke
-CI_LANES := $(QUICK_LANES) released sim sweeps docs packaging nodes browser
+CI_LANES := $(QUICK_LANES) slow released sim sweeps docs packaging nodes browser
 # The seed by which CI's lanes sample: tests/support/sample.py.
 SAMPLE ?= $(shell git rev-parse --short=12 'HEAD^{tree}' 2>/dev/null || echo 0)
 unexport SAMPLE
@@ -42,6 +42,8 @@ SCHEMA := tests/sweeps/test_schema.py
 # One line of progress. Times and figures go to files that are named after the target.
 LANE = $(PYTEST) --no-header -o console_output_style=classic $(PLUGINS) --lane=test-output/$@ --ignore=$(SCHEMA)
 SHARED_OUT = --dist worksteal -n
+# Three for each core, because some of these tests wait for a timeout.
+FORKS = -p tests.support.lanes.forks --forks $(shell expr $(WORKERS) \* 3)
 CI_LANE = SAMPLE=$(SAMPLE) $(LANE) -m "not deep and not smoke and not wheels" --fork-nodes
 DEEP_LANE = $(LANE) -m "deep or sampled"
 
@@ -213,7 +215,10 @@ checks: $(QUICK_TOOLS)
 	@$(MAKE) -j$(WORKERS) -O types lint
 
 unit: $(QUICK_TOOLS)
-	@$(LANE) -p tests.support.lanes.forks --forks $(MOST_WORKERS) -m "not deep" tests/unit
+	@$(LANE) $(FORKS) -m "not deep and not slow" tests/unit
+
+slow: $(QUICK_TOOLS)
+	@$(LANE) $(FORKS) -m "slow and not deep" tests/unit
 
 smoke: $(VENV)/.installed-quick-test
 	@$(LANE) $(SHARED_OUT) $(WORKERS) -m smoke tests/nodes tests/docs

@@ -43,9 +43,9 @@ def pytest_collection() -> Generator[None, object, object]:
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    """For `-m smoke` and `-m "deep or sampled"`, import only files that name such a marker: all take many seconds."""
-    markers = config.getoption("markexpr").split(" or ")
-    if not {*markers} <= {"smoke", "deep", "sampled"} or collection_path.suffix != ".py":
+    """For `-m smoke` and the like, import only the files that name that marker: all of them take many seconds."""
+    markers = config.getoption("markexpr").removesuffix(" and not deep").split(" or ")
+    if not {*markers} <= {"smoke", "slow", "deep", "sampled"} or collection_path.suffix != ".py":
         return None
     paths = collection_path, collection_path.with_name("conftest.py")
     text = "".join(path.read_text() for path in paths if path.exists()).replace("@also_aged", "pytest.mark.deep")

@@ -19,6 +19,7 @@ BUDGETS_S = {
     "checks": 70,
     "unit": 240,
     "smoke": 35,
+    "slow": 130,
     "released": 110,
     "sim": 80,
     "sweeps": 220,

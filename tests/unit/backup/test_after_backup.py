@@ -92,6 +92,7 @@ def test_hanging_command_is_killed_with_all_its_processes(hang):
     wait_for("their end", lambda: all(map(has_ended, written("pids").split())))
 
 
+@pytest.mark.slow
 def test_running_command_keeps_its_backup_from_rotation_and_dies_with_the_backup_process():
     command = 'sleep 100 & echo $! >pid; echo "$RAFTCHAT_BACKUP" >path; wait'
     with subprocess.Popen([*raft_chat(), *BACKUP, "--after-backup", command]) as first:

@@ -108,6 +108,7 @@ def test_what_is_kept_for_other_copies_only_is_left_out(filled: DataDir, tmp_pat
         assert {room: list(messages) for room, messages in contents(new).items()} == {"b": list(filled.posts["b"])}
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("other_file_system")
 def test_what_was_replaced_and_removed_meanwhile_costs_no_file_twice(
     filled: DataDir, tmp_path: Path, monkeypatch: pytest.MonkeyPatch

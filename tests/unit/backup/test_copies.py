@@ -202,6 +202,7 @@ def test_what_is_being_put_in_place_counts(tailed: DataDir, tmp_path: Path) -> N
     assert ids(tmp_path / "new") == list(range(1, 151))
 
 
+@pytest.mark.slow
 def test_a_log_of_very_many_segments(tmp_path: Path) -> None:
     directory = DataDir(tmp_path / "node")
     state, names = ChatState(), []

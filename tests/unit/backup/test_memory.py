@@ -57,17 +57,20 @@ def holding(*, at_most_bytes: int) -> Iterator[None]:
         tracemalloc.stop()
 
 
+@pytest.mark.slow
 def test_verify(directory: DataDir) -> None:
     with holding(at_most_bytes=SNAPSHOTS * PART_BYTES // 2):
         assert verify(str(directory.path)).corrupt == []
 
 
+@pytest.mark.slow
 def test_all_ways_to_read_a_copy(directory: DataDir) -> None:
     with holding(at_most_bytes=SNAPSHOTS * PART_BYTES // 2):
         candidates = list(Copy(str(directory.path)).candidates())
     assert len(candidates) == SNAPSHOTS + 1
 
 
+@pytest.mark.slow
 def test_keys_of_what_follows_the_snapshot(tmp_path: Path) -> None:
     directory = DataDir(tmp_path / "node", segment_size_bytes=32 * MIB)
     for number in range(100):

@@ -125,6 +125,7 @@ def test_what_was_posted_under_a_key_before_the_backup_is_known_after_it(filled:
     opened.log.close()
 
 
+@pytest.mark.slow
 def test_members_restored_from_one_copy_are_one_cluster(filled: DataDir, tmp_path: Path) -> None:
     filled.close()
     one = restored(filled.path, tmp_path / "one", 1)

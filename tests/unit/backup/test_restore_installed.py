@@ -75,6 +75,7 @@ def test_node_keeps_its_id_members_and_key_and_no_previous_directory_is_lost(com
     assert commands == ["stop", "start"] * 2
 
 
+@pytest.mark.slow
 def test_printed_command_restores_another_server_into_the_same_cluster() -> None:
     (line,) = re.findall("^  raft-chat restore (.*)", restore("best --installed --no-retention"), re.M)
     systemd.CONFIG.write_text(f'cluster = "{URLS[1]}"\ndata-dir = "{Path.cwd()}/other"\n')
@@ -104,6 +105,7 @@ def new_backup() -> None:
     Node(Path.cwd() / "best", lambda node: node.say(raise_level(6)))
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("new_backup")
 def test_each_restore_of_one_backup_gives_new_ids_and_a_new_server_follows() -> None:
     for gaps in (1, 2, 3):
@@ -114,6 +116,7 @@ def test_each_restore_of_one_backup_gives_new_ids_and_a_new_server_follows() -> 
     assert (gaps_in("server-1"), identity_of("server-1").cluster_id) == (3, identity_of(systemd.DATA).cluster_id)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("new_backup")
 @pytest.mark.parametrize("witness", ["damaged directory", "nightly backup"])
 def test_used_ids_are_known_without_a_sound_directory(witness: str) -> None:
@@ -128,6 +131,7 @@ def test_used_ids_are_known_without_a_sound_directory(witness: str) -> None:
     assert gaps_in(systemd.DATA) == 2
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("new_backup")
 def test_server_that_knows_higher_ids_than_the_first_refuses_its_command() -> None:
     become_server(2)
@@ -144,6 +148,7 @@ def test_server_that_knows_higher_ids_than_the_first_refuses_its_command() -> No
     assert identity_of("server-1").cluster_id == identity_of("server-2").cluster_id
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("new_backup")
 @pytest.mark.parametrize(
     ("first_flags", "vote", "refusal"),
@@ -161,6 +166,7 @@ def test_node_that_has_run_takes_the_same_epoch_again_only_to_correct_a_restore_
     assert refusal in " ".join(restore(line, 3 if refusal else 0).split())
 
 
+@pytest.mark.slow
 def test_node_restored_alone_from_its_own_directory_is_configured_as_the_only_member() -> None:
     restore(f"{systemd.DATA} --installed --alone")
     assert identity_of(systemd.DATA).members == {2: URLS[2]}
@@ -173,6 +179,7 @@ def test_members_come_from_the_copy_if_the_directory_is_lost() -> None:
     assert identity_of(systemd.DATA).members == URLS
 
 
+@pytest.mark.slow
 def test_without_the_flag_the_installation_is_ignored(commands: list[str]) -> None:
     restore("best --data-dir drill")
     restore("best")
@@ -201,6 +208,7 @@ def test_mount_point_is_only_restored_into_while_it_is_empty(monkeypatch: pytest
     assert {"lost+found", "identity"} <= set(os.listdir(systemd.DATA))
 
 
+@pytest.mark.slow
 def test_restore_lists_backed_up_options_that_the_service_lacks_and_hides_secrets() -> None:
     systemd.CONFIG.write_text(systemd.CONFIG.read_text() + 'auth = "required"\n')
     had = {"auth": "required", "oidc-issuer": "https://id.example.org", "oidc-only": True, "ping-url": "https://k3y"}
@@ -224,6 +232,7 @@ def test_another_id_or_a_local_directory_is_not_taken_for_the_installed_node() -
     assert identity_of("copy").member_id == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("source", ["monday", "tuesday"])
 def test_restore_lists_rights_that_were_revoked_after_the_backup(source: str) -> None:
     ids: dict[str, int] = {}

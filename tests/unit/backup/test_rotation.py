@@ -80,6 +80,7 @@ def test_one_at_a_time(node: DataDir, folder: Path) -> None:
         add(node, folder, 1)
 
 
+@pytest.mark.slow
 def test_a_lost_file_ends_no_backups_and_its_last_copy_stays(node: DataDir, folder: Path, tmp_path: Path) -> None:
     digest, size_bytes = FileStore(node.path).add(io.BytesIO(b"photo"))
     value = f'"Files":{json.dumps([attachment(digest, "a", size_bytes)])},"User":"u","Message":""'
@@ -95,6 +96,7 @@ def test_a_lost_file_ends_no_backups_and_its_last_copy_stays(node: DataDir, fold
     assert b"files missing: 1" in subprocess.check_output([*command, tmp_path / "single"])
 
 
+@pytest.mark.slow
 def test_a_damaged_backup_replaces_none(node: DataDir, folder: Path) -> None:
     add(node, folder, 1)
     node.post("a", 90)
@@ -107,6 +109,7 @@ def test_a_damaged_backup_replaces_none(node: DataDir, folder: Path) -> None:
     assert {path.name for path in folder.iterdir()} == {".lock", "2020-01-01T000000Z", "latest"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_removed", [True, False], ids=["removed", "wiped"])
 def test_a_stopped_node_that_knows_it_is_behind_replaces_none(node: DataDir, folder: Path, is_removed: bool) -> None:
     add(node, folder, 1)
@@ -135,6 +138,7 @@ def test_only_the_newest_stale_backup_stays(node: DataDir, folder: Path) -> None
     assert sorted(path.name for path in folder.glob("2020*")) == ["2020-01-01T000000Z", "2020-01-03T000000Z-stale"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("torn", ["empty index", "postings", "hard state"])
 def test_backup_succeeds_with_a_torn_index_or_hard_state(node: DataDir, folder: Path, torn: str) -> None:
     node.post("a", 90)

@@ -210,6 +210,7 @@ def test_a_segment_that_is_missing_costs_what_was_in_it(node: Node, tmp_path: Pa
     assert f"{path}: entries {file.base_index} to {end - 1}: the file is missing" in made.lost
 
 
+@pytest.mark.slow
 def test_members_that_lack_the_same_are_one_cluster(node: Node, tmp_path: Path) -> None:
     shutil.copytree(node.path, tmp_path / "other")
     node.spoil(140)

@@ -77,6 +77,7 @@ def test_gap_passes_the_whole_range_of_a_used_id(last_index, used_id, gaps):
     assert gap_after(last_index, used_id) == gaps * SKIPPED_IDS
 
 
+@pytest.mark.slow
 def test_flag_that_a_restore_prints_keeps_the_next_restore_off_its_ids(tmp_path):
     node = Node(tmp_path / "original", lambda node: node.say(raise_level(6)))
     said = invoke("restore", str(node.path), "--data-dir", str(tmp_path / "first")).output

@@ -127,6 +127,7 @@ def test_a_backup_fails_without_a_file(original: Path, tmp_path: Path) -> None:
         backup(str(original), str(tmp_path / "backup"))
 
 
+@pytest.mark.slow
 def test_a_long_log_is_restored_with_few_rows_in_memory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     made = DataDir(tmp_path / "node", segment_size_bytes=1 << 20)
     made.log.append(_log.pack(*feature_level.raise_level(3)), 3, 1)
@@ -157,6 +158,7 @@ def test_the_older_snapshot_does_without_the_newest_file(
     assert len(opened.start.state.table.runs) == len(tables(original)) == 2
 
 
+@pytest.mark.slow
 def test_a_hot_copy_may_lack_the_newest_file(tmp_path: Path) -> None:
     node = TableNode(tmp_path / "node")
     copy = as_copy(node, tmp_path)
@@ -184,6 +186,7 @@ def test_a_file_that_both_snapshots_need_is_refused_and_salvaged(
     assert verify(str(tmp_path / "new")).corrupt == []
 
 
+@pytest.mark.slow
 def test_where_only_a_lost_file_knew_of_deletions_the_doubted_messages_are_hidden(tmp_path: Path) -> None:
     node = TableNode(tmp_path / "node", erased=False)
     tables(node.path)[0].unlink()
@@ -195,6 +198,7 @@ def test_where_only_a_lost_file_knew_of_deletions_the_doubted_messages_are_hidde
     assert sum(text is not None for text in found["a"].values()) == 2, "newer files have these edits"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seeds", [range(1, 2), pytest.param(range(2, 32), marks=pytest.mark.deep)])
 @pytest.mark.parametrize("erased", [False, True])
 def test_no_lost_page_brings_back_a_deleted_message_or_an_old_text(tmp_path: Path, erased: bool, seeds: range) -> None:

@@ -112,6 +112,7 @@ def test_a_missing_file(filled: DataDir, name: str) -> None:
     assert "the file is missing" in finding.reason
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("step", [3, pytest.param(1, marks=pytest.mark.deep)])
 def test_rot_anywhere_in_the_life_is_named(step: int, filled: DataDir) -> None:
     """Before the first start there is none."""

@@ -281,6 +281,7 @@ def test_what_administrators_do_is_remembered_with_who_did_it():
     assert {r.what for r in story.state.audit.of_admins} == {"more"}
 
 
+@pytest.mark.slow
 def test_one_account_has_a_bounded_number_of_sessions():
     story = Story()
     alice = story.register("alice")
@@ -418,6 +419,7 @@ ANYWHERE = st.one_of(
 COMMANDS = ANYWHERE | st.builds(commands.bind_to_session, ANYWHERE, IDS, IDS)
 
 
+@pytest.mark.slow
 @given(st.lists(COMMANDS, max_size=40), st.lists(st.integers(1, 40), max_size=5))
 def test_in_whatever_slices_and_from_whatever_snapshot_the_state_is_the_same(made, cuts):
     log = MemoryLog()

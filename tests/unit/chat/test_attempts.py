@@ -107,6 +107,7 @@ def test_what_is_remembered_is_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
     assert len(book._familiar) == 5
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.integers(0, 3), st.floats(0, 30)), max_size=200), st.integers(1, 4))
 def test_never_more_than_the_limit_in_any_minute_and_no_longer_than_needed(
     asked: list[tuple[int, float]], limit: int

@@ -85,6 +85,7 @@ def test_limits_are_inclusive():
     assert post_value({"Message": "ü" * (16 * 1024), "User": "ü" * 127 + "u"}, CONFIG)
 
 
+@pytest.mark.slow
 @given(
     st.text(st.characters(exclude_categories=["Cs"]), min_size=1),
     st.text(st.characters(exclude_categories=["Cs", "Cc"]), min_size=1),

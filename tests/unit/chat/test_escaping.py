@@ -77,11 +77,13 @@ def check(cases):
         assert visible(name) in visible(read["shown"]), text
 
 
+@pytest.mark.slow
 def test_generated_names_add_no_markup_and_lose_no_character(names):
     pairs = list(zip(names, reversed(names), strict=True))
     check([(form.format(as_text(a), as_text(b)), own, a) for form, own in CONTEXTS.items() for a, b in pairs])
 
 
+@pytest.mark.slow
 def test_generated_errors_add_no_markup_to_a_notice(names):
     check([(f"**Warning:** {as_sentence(name)}\nRun `raft-chat status`.", ["strong"], name) for name in names])
 
@@ -162,6 +164,7 @@ def filled(language, translation, **values):
     return Markdown(words).t("text", **values)
 
 
+@pytest.mark.slow
 def test_a_translation_cannot_add_markup(names):
     usable = [name for name in names if not {"<", ">"} & set(name)]  # A catalog refuses stray brackets.
     texts = [filled("de", f"{name}{{a}} {name}{{b}}{name}", a="ann", b=as_text(LURE)) for name in usable]

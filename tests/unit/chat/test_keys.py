@@ -64,6 +64,7 @@ def test_beyond_the_bound_the_oldest_go_once_they_had_their_shortest_time() -> N
     assert keys.find(meta("k5"), 1021) == Known(6, 1000, True)
 
 
+@pytest.mark.slow
 def test_what_a_snapshot_takes_is_neither_copied_nor_changed_by_what_follows() -> None:
     """The loop hands out views: its work does not grow with the number of keys."""
     keys = Keys(dataclasses.replace(CONFIG, keys_max=40_000))
@@ -116,6 +117,7 @@ def test_old_keys_go_little_by_little() -> None:
     assert keys.forgotten_early == 0
 
 
+@pytest.mark.slow
 @given(
     st.lists(
         st.one_of(

@@ -83,6 +83,7 @@ def values(given: Any) -> int:
     return 1 + sum(map(values, members))
 
 
+@pytest.mark.slow
 def test_a_state_is_written_in_slices_and_is_what_one_call_gives(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(long_json, "SLICE", 100)
     state, dumps, sizes = large_state(4000), orjson.dumps, []

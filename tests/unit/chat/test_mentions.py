@@ -125,10 +125,12 @@ def test_the_server_finds_the_mentions_of_the_examples(accounts: Accounts) -> No
     assert {message: on_the_server(accounts, *message) for message in MESSAGES} == MESSAGES
 
 
+@pytest.mark.slow
 def test_the_page_finds_the_mentions_of_the_examples() -> None:
     assert {message: names for message, (names, *_) in zip(MESSAGES, on_the_page(MESSAGES), strict=True)} == MESSAGES
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("count", [600, pytest.param(20_000, marks=pytest.mark.deep)])
 def test_server_and_page_agree_on_generated_texts(accounts: Accounts, count: int) -> None:
     chance = random.Random(None if FRESH else count)
@@ -164,6 +166,7 @@ def test_mentions_follow_new_and_deleted_accounts() -> None:
     assert on_the_server(story.accounts, "@ben o'neil") == ["ben"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "task"),
     [("alexandra van der meulen {}", ", "), ("{}号张三", "请在明天之前完成这项工作" * 8)],
@@ -214,6 +217,7 @@ def test_a_message_without_markup_is_read_as_by_the_whole_parser(monkeypatch: py
     assert [[*texts_with_at(text, quotes_too=False)] for text in texts] == [[text] for text in texts]
 
 
+@pytest.mark.slow
 def test_shortcut_for_simple_mentions_finds_the_same_names_as_the_full_search(monkeypatch: pytest.MonkeyPatch) -> None:
     names = ["ann", "ann lee", "ann 李", "bob", "bob!", "cy", "cy. x", "Zoë", "Zoë é", "Юля", "Юля Ж", "channel", "dan"]
     accounts, chance = accounts_named(names), random.Random(4)

@@ -104,6 +104,7 @@ def test_what_lies_beyond_the_state_is_not_there():
         assert list(found.ids) == IDS
 
 
+@pytest.mark.slow
 @given(st.sets(st.integers(1, 99), min_size=1), st.integers(1, 120), st.integers(1, 7))
 def test_walking_either_way_finds_every_id_once(ids, floor, limit):
     live = sorted(i for i in ids if i >= floor)
@@ -120,6 +121,7 @@ def test_walking_either_way_finds_every_id_once(ids, floor, limit):
     assert forth == live
 
 
+@pytest.mark.slow
 @given(
     st.sets(st.integers(1, 99), min_size=1),
     st.sampled_from(["newest", "before", "after", "around"]),
@@ -177,6 +179,7 @@ class Deleted:
         return [number for number in ids if not self.is_deleted(number)]
 
 
+@pytest.mark.slow
 @given(
     st.sets(st.integers(1, 99), min_size=1),
     st.sets(st.integers(1, 99)),

@@ -163,6 +163,7 @@ POLICIES = st.builds(
 )
 
 
+@pytest.mark.slow
 @given(POLICIES, st.booleans())
 def test_policies_survive_json_and_the_log(policy, if_unset):
     assert Policy.from_json(policy.to_json(cluster=True), cluster=True) == policy

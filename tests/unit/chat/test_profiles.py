@@ -51,6 +51,7 @@ def test_a_time_zone_must_be_one_of_iana(zone: str) -> None:
         set_profile(1, time_zone=zone)
 
 
+@pytest.mark.slow
 def test_any_foreign_text_is_fitted_into_a_valid_one() -> None:
     random = Random(1)
     for _ in range(200):

@@ -344,6 +344,7 @@ def test_rooms_are_listed_in_order_with_prefix_and_cursor():
     assert listed(state, 9, after="\ud800") == (["\uffee", "😀"], False)
 
 
+@pytest.mark.slow
 @given(st.sets(st.text("ab", min_size=1, max_size=4)), st.text("ab", max_size=2), st.integers(1, 3))
 def test_a_walk_over_the_rooms_finds_each_once(names, prefix, limit):
     state = with_rooms(names)

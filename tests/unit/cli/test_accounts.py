@@ -176,6 +176,7 @@ def test_no_option_takes_a_password_or_a_token(operator: Operator) -> None:
             assert not names & {"--password", "--token", "--new-password"}, of_it.name
 
 
+@pytest.mark.slow
 def test_on_a_terminal_it_is_asked_for_twice_and_not_shown(operator: Operator) -> None:
     ours, theirs = pty.openpty()
     process = subprocess.Popen(

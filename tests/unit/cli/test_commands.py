@@ -29,6 +29,7 @@ def test_a_group_without_a_command_shows_its_help(name: str) -> None:
     assert "\nCommands:\n" in result.output
 
 
+@pytest.mark.slow
 def test_who_starts_a_node_does_not_wait_for_the_other_commands() -> None:
     code = "import json, sys, raftchat.cli.serve; print(json.dumps([*sys.modules]))"
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, check=True)

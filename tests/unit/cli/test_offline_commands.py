@@ -205,6 +205,7 @@ def test_help_fits_on_a_terminal_of_80_columns(command: str, monkeypatch: pytest
     assert not [line for line in lines if re.match(r"  [\w-]+ .*\.\.\.$", line)], "a sentence in a list that is cut off"
 
 
+@pytest.mark.slow
 def test_examples_name_the_ports_of_the_quick_start() -> None:
     """Or those of the nodes beside it. The defaults are others."""
     text = "".join(invoke(*command.split(), "--help").stdout for command in ["", *every_command()])

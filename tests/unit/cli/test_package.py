@@ -205,6 +205,7 @@ def test_version_is_removed_only_when_no_process_runs_it(server: Server) -> None
     assert set(unlinked.parent.iterdir()) == {server.old, server.new}
 
 
+@pytest.mark.slow
 def test_backups_of_two_versions_stay_and_a_failed_one_removes_none(server: Server) -> None:
     server.data.close()
     for name in ("before-upgrade-0.1.0", "before-upgrade-0.2.0", "before-upgrade-by-hand"):

@@ -115,6 +115,7 @@ def test_a_text_can_neither_steer_the_terminal_nor_pass_for_a_message(operator: 
     assert (line.isprintable(), json.loads(line)["Post"]["Message"]) == (True, text)
 
 
+@pytest.mark.slow
 def test_tail_prints_posts_edits_and_deletions_until_ctrl_c(operator: Operator) -> None:
     url = operator.environment["RAFTCHAT_URL"]
     with SyncClient(url, token=member(operator.worker, "kim")) as chat:
@@ -132,6 +133,7 @@ def test_tail_prints_posts_edits_and_deletions_until_ctrl_c(operator: Operator) 
             assert (tail.communicate(timeout=30), tail.returncode) == (("", ""), 0)
 
 
+@pytest.mark.slow
 def test_a_closed_pipe_ends_tail_quietly_although_no_message_comes(operator: Operator) -> None:
     first, _ = (operator.done("post", "general", text).strip() for text in "ab")
     with tailing(operator.environment["RAFTCHAT_URL"], "--since", first) as tail:

@@ -123,6 +123,7 @@ def test_a_wrong_value_in_the_file_does_not_matter_if_another_counts(tmp_path: P
     assert parsed("--config", str(tmp_path / "node.toml"), "--port", "2")[0]["port"] == 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", ["-", "/dev/stdin"])
 def test_the_file_may_come_from_standard_input(path: str) -> None:
     done = subprocess.run(

@@ -127,6 +127,7 @@ def test_the_synchronous_stream_has_all_that_a_stream_has() -> None:
     assert {name for name in dir(original) if not name.startswith("_")} <= set(dir(twin))
 
 
+@pytest.mark.slow
 def test_the_javascript_client_has_the_same_calls() -> None:
     names = {name: re.sub("_(.)", lambda found: found[1].upper(), name) for name in CALLS}
     code = f"""import {{ RaftChat }} from "./web/raftchat.js";
@@ -182,6 +183,7 @@ def require_same_use(released: ast.stmt, owner: Any) -> None:
             assert all(bound.get(name, name) == name for name in positions), (owner, released.name)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.version)
 def test_released_import_paths_names_and_keywords_stay(release: Release) -> None:
     modules = dict(released_modules(release))

@@ -47,6 +47,7 @@ def test_an_authority_of_ones_own_is_named_by_a_context_or_the_environment(
     asyncio.run(work(None))
 
 
+@pytest.mark.slow
 def test_a_certificate_that_is_not_trusted_is_told_unless_another_node_has_a_good_one(
     worker: Worker, authority: Authority, tmp_path: Path
 ) -> None:

@@ -8,6 +8,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 from raftchat import __version__
 from scripts import client_packages
 from tests.support.repository import ROOT
@@ -48,6 +50,7 @@ def test_the_types_have_every_event_option_and_field_of_a_post() -> None:
     assert {field.split()[0] for field in fields.split(",")} - {"at"} == declared_fields("OutgoingMessage")
 
 
+@pytest.mark.slow
 def test_without_npm_the_wheel_is_built_and_the_error_says_what_is_missing(tmp_path: Path) -> None:
     command = [sys.executable, "-S", client_packages.__file__, "--out", tmp_path]
     done = subprocess.run(command, env={"PATH": ""}, capture_output=True, text=True)

@@ -42,6 +42,7 @@ def test_without_a_date_of_the_answer_it_counts_from_now() -> None:
     assert retry_after_s(None, DATE) == 0
 
 
+@pytest.mark.slow
 @given(st.text(max_size=40), st.text(max_size=40))
 def test_whatever_it_says_the_wait_has_a_bound(retry_after: str, date: str) -> None:
     assert 0 <= retry_after_s(retry_after, date) <= RETRY_AFTER_MAX_S

@@ -82,6 +82,7 @@ def test_a_message_is_posted_changed_and_deleted(author: SyncClient) -> None:
     assert list(stream) == list(chat.history("general")) == []
 
 
+@pytest.mark.slow
 def test_an_administrator_manages_accounts_and_tokens(chat: SyncClient, url: str) -> None:
     bob = chat.create_user("bob", PASSWORD)
     assert list(chat.users()) == [bob, chat.me()]
@@ -263,6 +264,7 @@ with SyncClient(sys.argv[1]) as chat, chat.stream() as stream:
 """
 
 
+@pytest.mark.slow
 def test_one_ctrl_c_ends_a_wait_with_and_without_a_loop_and_a_fork_does_not_hang(url: str) -> None:
     command = [sys.executable, "-W", "error::ResourceWarning", "-W", "ignore::DeprecationWarning", "-c", WAITING, url]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as program:

@@ -346,6 +346,7 @@ def test_streams_that_are_left_at_once_do_not_send_those_to_come_away() -> None:
     run(work())
 
 
+@pytest.mark.slow
 def test_a_stream_does_not_end_after_an_error_of_the_program() -> None:
     """A RuntimeError, as when no thread can be started to look up a name, was taken for that of a second reader."""
 

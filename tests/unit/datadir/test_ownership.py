@@ -77,6 +77,7 @@ def asked(cluster_id: str, members: dict[int, str], at: int = 9, epoch: int = 1)
     return lambda url: ClusterView(cluster_id, epoch, at, members, "http://127.0.0.1:12380", is_new=False)
 
 
+@pytest.mark.slow
 def test_a_directory_of_which_nothing_came_is_anybodys(tmp_path: Path) -> None:
     """What was wrong in the flags of a first start is corrected, and that is all there is to do."""
     path = str(tmp_path / "node")

@@ -57,6 +57,7 @@ def test_keys_in_many_pieces_are_written_and_compared_as_they_come(directory, mo
     assert snapshots.encode(loaded) == snapshots.encode(replace(SNAPSHOT, keys=pieces))
 
 
+@pytest.mark.slow
 @given(
     st.builds(
         Snapshot,

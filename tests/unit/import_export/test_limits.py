@@ -38,17 +38,20 @@ def test_json_that_is_packed_too_well_is_refused_unread(tmp_path, kind, name):
     assert refused(tmp_path, packed(tmp_path, {name: b"{}," * 7 * MIB}), "100 times its size", kind) < 4 * MIB
 
 
+@pytest.mark.slow
 def test_many_small_files_count_together(tmp_path):
     days = {f"C1/{day}.json": b"[]" + b" " * MIB for day in range(20)}
     refused(tmp_path, packed(tmp_path, days), "100 times its size")
 
 
+@pytest.mark.slow
 def test_an_attached_file_may_be_packed_well(tmp_path):
     day = b'[{"ts":"1","files":[{"id":"F1"}]}]'
     path = packed(tmp_path, {"C1/1.json": day, "__uploads/F1/zeros.json": bytes(20 * MIB)})
     assert imported(tmp_path / "data", ("slack", str(path))).counts.files == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("offset", "size", "why"), [(24, 100, "damaged"), (20, 1 << 30, "overlap")])
 def test_false_sizes_are_refused(tmp_path, offset, size, why):
     path = packed(tmp_path, {"C1/1.json": b" " * 20 * MIB})
@@ -74,6 +77,7 @@ def test_an_export_of_unreadable_records_is_given_up(tmp_path, monkeypatch):
     refused(tmp_path, packed(tmp_path, {"C1/1.json": b"[" + b"{}," * 11 + b"{}]"}), "more than 10 records")
 
 
+@pytest.mark.slow
 def test_the_rows_of_a_large_import_wait_on_the_disk(tmp_path, monkeypatch):
     held = little_memory(monkeypatch)
     reactions = [{"name": "tada", "users": ["U1", "U2"]}]

@@ -95,6 +95,7 @@ def test_a_pause_of_notifications_stays(team):
     assert choices(team.moved()[1]) == choices(team.state)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("root_is_deleted", [False, True])
 def test_every_thread_keeps_its_followers(team, root_is_deleted):
     random, roots = Random(2), []

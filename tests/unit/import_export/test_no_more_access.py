@@ -196,6 +196,7 @@ def test_told_flag_of_a_failed_scheduled_message_is_ignored_below_level_5(tmp_pa
         assert not team.state.schedule.rows.get(id).is_told
 
 
+@pytest.mark.slow
 def test_export_and_import_both_list_the_omitted_hooks_tokens_and_invites(team, monkeypatch):
     monkeypatch.setattr(output, "setup_logging", lambda name: None)
     team.do(account_commands.set_role(ada := team.ids["ada"], Role.ADMIN, ADMIN))
@@ -294,6 +295,7 @@ def test_scheduled_reply_keeps_its_thread_whose_first_message_is_deleted(team):
     assert (item.get("Error"), item["ReplyTo"]) == (None, out.messages[0]["Thread"])
 
 
+@pytest.mark.slow
 def test_restore_counts_no_deleted_message(team):
     team.post("bob")
     team.do(delete_message(b"a", team.post("ada"), team.ids["ada"]))

@@ -154,6 +154,7 @@ def test_a_room_without_a_line_is_private_for_its_last_author(tmp_path, kind, ex
     assert "ops, for zoe" in out.report
 
 
+@pytest.mark.slow
 def test_the_exit_code_is_1_if_a_room_with_messages_cannot_be_made(tmp_path, monkeypatch):
     monkeypatch.setattr(output, "setup_logging", lambda name: None)
     path = lines(tmp_path / "a.jsonl", {"Export": 1}, plain("nobody", 1))

@@ -88,6 +88,7 @@ def test_people_whose_names_differ_in_case_get_their_own_passwords(tmp_path):
     assert has(passwords, "bob-2", "the small one", "bob", people)
 
 
+@pytest.mark.slow
 def test_random_passwords_go_below_the_typed_ones_and_serve_the_next_node(tmp_path):
     typed = "Password;Note;User\ncorrect horse;CEO;Zoe\nnever needed;;gone"
     path, source = tmp_path / "first.csv", slack(tmp_path)

@@ -109,6 +109,7 @@ def test_no_cell_is_a_formula_whichever_separator_a_spreadsheet_assumes(tmp_path
     assert imported(tmp_path / "same", source, people=path, address=ADDRESS).identity == first.identity
 
 
+@pytest.mark.slow
 def test_all_nodes_get_the_same_cluster_with_a_list_and_without(tmp_path):
     def run(node, *more):
         options = ["--id", str(node), "--cluster", THREE, "--data-dir", str(tmp_path / f"{node}-{len(more)}"), *more]

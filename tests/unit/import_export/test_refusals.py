@@ -58,6 +58,7 @@ def test_import_stops_if_it_cannot_take_a_right_away(tmp_path, monkeypatch):
         imported(tmp_path, Disabled=True)
 
 
+@pytest.mark.slow
 def test_import_code_never_discards_the_result_of_refusal_of():
     sources = {path.name: path.read_text() for path in (ROOT / "src/raftchat/import_export").glob("*.py")}
     assert any(".refusal_of(" in source for source in sources.values())

@@ -49,6 +49,7 @@ def renumbered(path):
             yield line | {name: numbers[line[name]] for name in ("ID", "ReplyTo", "Thread") if name in line}
 
 
+@pytest.mark.slow
 def test_a_generated_workspace_comes_in_and_out_unchanged(tmp_path, figure):
     source = "slack", write_zip(tmp_path / "slack.zip", workspace())
     began, cpu = time.monotonic(), time.process_time()

@@ -64,6 +64,7 @@ def test_a_list_that_must_change_is_kept_beside_the_new_one(tmp_path, caplog):
     assert [other.read_text() for other in others] == ["mine", "mine"]
 
 
+@pytest.mark.slow
 def test_added_passwords_stay_readable_in_excel_and_keep_a_symbolic_link(tmp_path):
     (tmp_path / "first.csv").symlink_to("target.csv")
     import_with(tmp_path / "first.csv", "\ufeffzoë,correct horse\n", "passwords")

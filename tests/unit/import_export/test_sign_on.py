@@ -3,6 +3,8 @@
 import csv
 import json
 
+import pytest
+
 from tests.support.storage.exports import Outcome, exported, imported, lines
 from tests.unit.import_export.outcomes import reported
 
@@ -45,6 +47,7 @@ def test_import_gives_a_sign_on_only_account_no_password_link(tmp_path):
     assert (reported(out, "only single sign-on"), out.made.admins, out.made.without_password) == (["ann", "bob"], 1, 1)
 
 
+@pytest.mark.slow
 def test_import_gives_a_sign_on_only_account_a_password_only_from_the_passwords_file(tmp_path):
     (passwords := tmp_path / "first.csv").write_text("bob,correct horse\n")
     out = Outcome(tmp_path, with_provider(tmp_path), passwords=str(passwords))

@@ -1,6 +1,7 @@
 """`scripts/catalogs.py` extracts marked texts, and reports those that cannot be translated."""
 
 import polib
+import pytest
 
 from scripts.catalogs import Extraction, merge
 
@@ -30,6 +31,7 @@ def extract(root, script, python):
     return Extraction(root)
 
 
+@pytest.mark.slow
 def test_each_unmarked_text_and_wrong_placeholder_is_reported_with_its_line(tmp_path):
     found = extract(tmp_path, "\n".join(WRONG_SCRIPTS), "\n".join(WRONG_PYTHON))
     assert [fault.partition(": ")[0] for fault in found.faults] == [
@@ -38,6 +40,7 @@ def test_each_unmarked_text_and_wrong_placeholder_is_reported_with_its_line(tmp_
     ]
 
 
+@pytest.mark.slow
 def test_texts_reach_a_catalog_with_their_notes_and_keep_their_translations(tmp_path):
     script = """html`<p class="help bad">${on && html`<b>${/* Translators: A button. */ tc("verb", "Pin")}</b>`}</p>`;
         if (key === "Escape") send(/* untranslated */ "Bearer token");"""

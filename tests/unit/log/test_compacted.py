@@ -257,6 +257,7 @@ def test_find_kind_begins_where_it_is_told(kit: Kit) -> None:
 # Refused
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("where", ["middle", "retired"])
 def test_each_bit_of_the_header_counts(kit: Kit, where: str) -> None:
     log, path = one_compacted(kit)
@@ -630,6 +631,7 @@ def test_wherever_power_is_lost_nothing_that_lives_is_missing(fast_directory: Pa
     assert len(seen) >= 4
 
 
+@pytest.mark.slow
 def test_the_compiled_one_makes_the_same_system_calls(fast_directory: Path) -> None:
     disk = SpyDisk()
     (fast_directory / "log").mkdir()
@@ -648,6 +650,7 @@ def test_the_compiled_one_makes_the_same_system_calls(fast_directory: Path) -> N
     assert parse_trace(trace.read_text(), fast_directory / "log") == expected
 
 
+@pytest.mark.slow
 def test_little_is_on_its_way_to_the_disk_at_once(fast_directory: Path) -> None:
     """Compaction writes back every 128 KiB and flushes every MiB, so a concurrent flush has little to wait for."""
     trace = fast_directory / "trace"

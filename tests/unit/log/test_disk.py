@@ -75,6 +75,7 @@ def test_a_new_directory_is_durable_itself(fast_directory: Path) -> None:
     assert disk.steps[:2] == [("sync", "directory"), ("sync", "directory")]
 
 
+@pytest.mark.slow
 def test_the_compiled_one_makes_the_same_system_calls(fast_directory: Path) -> None:
     trace = fast_directory / "trace"
     (fast_directory / "log").mkdir()
@@ -312,6 +313,7 @@ def test_a_failed_wait_does_not_count(fast_directory: Path) -> None:
         log.begin_sync()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("refused", "when"), [("roll()", 3), ("log.begin_sync().wait()", 2)])
 def test_after_a_failed_fdatasync_the_compiled_one_is_done(fast_directory: Path, refused: str, when: int) -> None:
     """fdatasync 1 is of the first segment; 2 of the spare, if it rolls; 3 then of the segment that is left."""

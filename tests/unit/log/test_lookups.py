@@ -309,6 +309,7 @@ def test_what_was_let_go_does_not_come_back(kit: Kit) -> None:
         reader.term_at(1)
 
 
+@pytest.mark.slow
 def test_floors_that_change_meanwhile_are_refused(fast_directory: Path) -> None:
     kit = Kit(_log, fast_directory)
     log = kit.filled(10)

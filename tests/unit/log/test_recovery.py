@@ -157,6 +157,7 @@ def test_each_bit_of_a_durable_record_is_rot(kit: Kit) -> None:
     assert snapshot(kit) == before
 
 
+@pytest.mark.slow
 def test_each_bit_of_a_committed_record_is_rot(kit: Kit) -> None:
     """The hard state says so, though no record does."""
     unsynced(kit, 3).close()
@@ -165,6 +166,7 @@ def test_each_bit_of_a_committed_record_is_rot(kit: Kit) -> None:
     assert flip_each_bit(kit, record=1, durable_hint=2) == ({("CorruptLog", path.name, offset)}, set())
 
 
+@pytest.mark.slow
 def test_each_bit_of_a_record_that_may_be_torn_is_cut(kit: Kit) -> None:
     """Valid records after it prove nothing: pages reach the disk in any order."""
     unsynced(kit, 4).close()

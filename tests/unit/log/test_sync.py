@@ -118,6 +118,7 @@ def written_bytes() -> int:
     return int(Path("/proc/self/io").read_text().partition("\nwrite_bytes: ")[2].split()[0])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("reopened", [False, True])
 def test_a_flush_writes_what_came_and_not_megabytes_around_it(tmp_path: Path, reopened: bool) -> None:
     """Pages that are read ahead lie in the cache in folios that grow to 2 MiB, of which one byte makes all dirty."""
@@ -138,6 +139,7 @@ def test_a_flush_writes_what_came_and_not_megabytes_around_it(tmp_path: Path, re
     assert written_bytes() - before < posts * (2 * size + 2 * 4096)
 
 
+@pytest.mark.slow
 def test_a_failed_sync_is_final(fast_directory: Path) -> None:
     """fdatasync 1 is of the first segment, 2 the one that fails, of which both the log and a later point must learn."""
     printed = traced(
@@ -164,6 +166,7 @@ def test_a_failed_sync_is_final(fast_directory: Path) -> None:
     assert printed.split() == ["5", "25", "0"] * 5
 
 
+@pytest.mark.slow
 def test_the_log_learns_of_a_failure_before_its_owner_does(fast_directory: Path) -> None:
     """The kernel reports a failed write once for each open file: a roll must not sync that file again and go on."""
     printed = traced(

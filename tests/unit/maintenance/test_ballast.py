@@ -128,6 +128,7 @@ def test_posts_do_not_wait_for_what_was_only_not_tried_again_since_there_is_room
         assert not store.owner.waits
 
 
+@pytest.mark.slow
 def test_what_is_removed_little_by_little_never_needs_more_than_the_ballast(store: Store) -> None:
     """Each time two segments are sealed that are almost empty."""
     post_until_full(store)
@@ -147,6 +148,7 @@ def post_and_remove(number: int) -> bytes:
     return post + _log.pack(*remove_room(room))
 
 
+@pytest.mark.slow
 def test_what_is_kept_for_copies_goes_when_the_disk_is_full_and_not_before(store: Store) -> None:
     for _ in range(4):
         store.post("gone", 100, size_bytes=3000)
@@ -285,6 +287,7 @@ def test_a_disk_that_does_not_tell_its_room_is_taken_for_what_it_was(
     assert store.upkeep._ballast.is_filling == fills
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("waits", [False, True])
 def test_a_node_starts_on_a_full_disk_and_posts_wait_as_before(store: Store, waits: bool) -> None:
     post_until_full(store)
@@ -338,6 +341,7 @@ def test_posts_come_before_the_ballast(disk: Path) -> None:
     assert held_bytes(store) == 3 * SEGMENT_BYTES
 
 
+@pytest.mark.slow
 def test_without_a_ballast_nobody_waits_for_one(disk: Path) -> None:
     store = open_store(disk / "node", small_config(segment_size_bytes=SEGMENT_BYTES, ballast_segments=0))
     post_until_full(store)

@@ -7,6 +7,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from random import Random
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -85,6 +86,7 @@ def test_what_is_not_known_is_never_touched() -> None:
     assert planned(sealed(None, SIZE // 8, None, SIZE // 8)) == Rewrite(1, 2)
 
 
+@pytest.mark.slow
 @given(st.randoms(use_true_random=False), st.integers(1, 40))
 def test_it_comes_to_an_end_with_little_dead_and_few_files(random: Random, count: int) -> None:
     segments = sealed(*(random.choice([SIZE, random.randrange(SIZE)]) for _ in range(count)))

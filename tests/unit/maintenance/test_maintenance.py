@@ -322,6 +322,7 @@ def test_the_oldest_segments_are_dropped_when_retention_took_all_in_them(store: 
     assert opened.state.state_hash() == store.state.state_hash()
 
 
+@pytest.mark.slow
 def test_whatever_was_compacted_either_of_the_two_newest_snapshots_finds_all_it_counts(store: Store) -> None:
     """A room is removed, and another trimmed, after the older of the two was taken."""
     set_policy(store, Policy(max_messages=20), b"trimmed")

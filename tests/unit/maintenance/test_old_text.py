@@ -122,6 +122,7 @@ def test_old_text_that_stayed_while_the_disk_was_full_goes_once_there_is_room(st
     assert b"before-edit" not in on_disk(store)
 
 
+@pytest.mark.slow
 def test_either_of_the_two_newest_snapshots_leads_to_the_same_state(store: Store) -> None:
     for round_ in range(6):
         ids = [say(store, f"text-{round_}-{number}") for number in range(20)]

@@ -165,6 +165,7 @@ def test_removed_text_leaves_an_idle_node_by_the_deadline(
     assert_swept(store)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("case", BY_ANY_NODE)
 def test_restarts_do_not_postpone_the_deadline_of_a_follower(store: Store, case: Callable[[Store], Removal]) -> None:
     case(store)()
@@ -204,6 +205,7 @@ def test_text_that_a_new_leader_cut_off_is_swept(store: Store) -> None:
     assert_swept(store)
 
 
+@pytest.mark.slow
 def test_a_large_snapshot_does_not_postpone_the_deadline_of_a_node_that_seals_often(tmp_path: Path) -> None:
     store = open_store(tmp_path, CONFIG, keys=lambda last_index: [memoryview(bytes(1000 * KIB))])
     store.fill("stays")

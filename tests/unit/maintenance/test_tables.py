@@ -57,6 +57,7 @@ def test_files_stay_few_and_each_row_is_rewritten_a_logarithmic_number_of_times(
     assert written <= 5000 * 3 * math.log(5000, 4)
 
 
+@pytest.mark.slow
 def test_a_snapshot_names_files_that_hold_its_rows_and_unnamed_files_go(tmp_path: Path) -> None:
     store = upgraded(tmp_path)
     talk(store, 12)
@@ -100,6 +101,7 @@ def test_many_changes_bring_a_snapshot_before_the_segment_is_full(tmp_path: Path
     assert len(store.owner.taken) == taken + 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("quiet_graces", [0, *(pytest.param(n, marks=pytest.mark.deep) for n in (10, 16, 50))])
 def test_removed_rows_leave_the_disk_within_24_grace_periods(tmp_path: Path, quiet_graces: int) -> None:
     store = upgraded(tmp_path, table_memory_max_bytes=2000, delete_grace_ms=60_000, roll_interval_ms=1000)
@@ -219,6 +221,7 @@ def with_secret(store: Store) -> set[str]:
     return {file.name for file in files(store) if b"a-secret-room" in file.read_bytes()}
 
 
+@pytest.mark.slow
 def test_removed_rows_leave_an_idle_node_that_restarts_between_the_two_snapshots_after_their_merge(
     tmp_path: Path,
 ) -> None:
@@ -234,6 +237,7 @@ def test_removed_rows_leave_an_idle_node_that_restarts_between_the_two_snapshots
     assert not with_secret(store)
 
 
+@pytest.mark.slow
 def test_removed_rows_leave_the_disk_in_time_after_the_clock_was_a_year_ahead(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -255,6 +259,7 @@ def test_removed_rows_leave_the_disk_in_time_after_the_clock_was_a_year_ahead(
     assert not with_secret(store)
 
 
+@pytest.mark.slow
 def test_small_files_are_merged_while_there_is_no_space_to_merge_the_largest(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
@@ -271,6 +276,7 @@ def test_small_files_are_merged_while_there_is_no_space_to_merge_the_largest(
     assert sum("too little free space to merge" in message for message in caplog.messages) == 1
 
 
+@pytest.mark.slow
 def test_expiring_edits_have_their_segment_rewritten_only_once_in_a_sweep_period(tmp_path: Path) -> None:
     store = upgraded(tmp_path, delete_grace_ms=60_000, roll_interval_ms=1000, segment_size_bytes=1 << 17)
     for _ in range(40):
@@ -286,6 +292,7 @@ def test_expiring_edits_have_their_segment_rewritten_only_once_in_a_sweep_period
     assert store.opened.log.segments()[0].revision == before + 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("policy", "left"), [(Policy(max_messages=7), 7), (Policy(max_rooms=1), 30)])
 def test_retention_removes_messages_with_rows_in_steps(tmp_path: Path, policy: Policy, left: int) -> None:
     store = upgraded(tmp_path, retention_messages_max=8)
@@ -301,6 +308,7 @@ def test_retention_removes_messages_with_rows_in_steps(tmp_path: Path, policy: P
     assert counts[-1] == left == len(list(store.state.changes.of_room(b"r")))
 
 
+@pytest.mark.slow
 def test_retention_waits_for_a_snapshot_while_its_removals_fill_memory(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

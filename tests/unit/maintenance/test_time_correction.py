@@ -78,6 +78,7 @@ def test_retention_removes_nothing_early_after_the_clock_was_behind_for_long(tmp
         assert store.page("a")[-7:] == ids[-7:]
 
 
+@pytest.mark.slow
 def test_messages_dated_ahead_age_from_the_correction_and_survive_compaction(tmp_path):
     store = new_store(tmp_path)
     store = restarted(store, YEAR_MS)

@@ -86,6 +86,7 @@ def test_hooks_and_pushes(url: str, plain: Certificate) -> None:
     assert (answer.status, answer.headers["content-type"]) == (201, "application/json")
 
 
+@pytest.mark.slow
 def test_sign_on(url: str, plain: Certificate) -> None:
     fetcher = Fetcher(Config(ca_file=plain.ca, oidc_issuer=url))
     assert "paths" in uvloop.run(fetcher.ask(target_of(f"{url}/openapi.json"))).members

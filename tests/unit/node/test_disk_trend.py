@@ -28,6 +28,7 @@ def test_only_lasting_growth_counts(tmp_path, used, bytes_per_day):
     assert trend_of(tmp_path, used) == bytes_per_day
 
 
+@pytest.mark.slow
 def test_it_needs_a_day_and_goes_on_after_a_restart(tmp_path):
     assert trend_of(tmp_path, lambda hour: hour, range(23)) == 0
     assert trend_of(tmp_path, lambda hour: hour, range(23, 1000)) == trend_of(tmp_path, None, ()) == 24

@@ -126,6 +126,7 @@ def test_segments_that_were_compacted_beyond_the_snapshots_give_way_to_what_they
     assert (snapshot_index, last_index) == (20, 45)
 
 
+@pytest.mark.slow
 def test_the_log_ends_before_a_page_that_is_older_than_its_successor(copying: Copying) -> None:
     written_meanwhile(copying)
     path = copying.end()

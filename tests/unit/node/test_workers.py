@@ -217,6 +217,7 @@ def test_counters_are_summed_and_never_go_back_when_a_worker_ends_but_gauges_do(
     run(scenario())
 
 
+@pytest.mark.slow
 def test_a_worker_that_stands_still_is_told_the_last_commit_and_costs_no_memory() -> None:
     async def scenario() -> None:
         node = Node()

@@ -162,6 +162,7 @@ def test_a_proof_is_for_one_target_and_one_node() -> None:
         victim.feed(forged)
 
 
+@pytest.mark.slow
 def test_no_byte_of_what_was_proved_can_be_changed() -> None:
     """The target and the values of all headers that are ours."""
     rng = random.Random(7)
@@ -246,6 +247,7 @@ def test_who_has_not_proved_the_key_is_not_listened_to_for_long() -> None:
         assert isinstance(outcome, Refused)
 
 
+@pytest.mark.slow
 def test_any_bytes_are_answered_or_left() -> None:
     rng = random.Random(5)
     for _ in range(300):

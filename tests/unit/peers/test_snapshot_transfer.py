@@ -214,6 +214,7 @@ def test_sender_reports_a_file_that_its_disk_cannot_read(leader: Leader, tmp_pat
     assert reported == [path]
 
 
+@pytest.mark.slow
 def test_a_segment_that_was_sealed_early_takes_no_more_room_than_where_it_came_from(
     leader: Leader, tmp_path: Path
 ) -> None:
@@ -280,6 +281,7 @@ def test_when_it_is_told_that_all_is_there_nobody_holds_the_place_any_more(leade
     assert counts == [True]
 
 
+@pytest.mark.slow
 def test_a_member_that_grows_meanwhile_gives_what_the_snapshot_stands_on_and_no_more(
     leader: Leader, tmp_path: Path
 ) -> None:
@@ -364,6 +366,7 @@ def test_a_connection_that_breaks_again_and_again_costs_no_byte_twice(leader: Le
     check(leader, tmp_path / "2")
 
 
+@pytest.mark.slow
 def test_a_receiver_that_ended_in_the_middle_goes_on_where_it_was(leader: Leader, tmp_path: Path) -> None:
     """Any prefix of any file may be what a killed process left, and rubbish in a part is found when it is whole."""
 
@@ -389,6 +392,7 @@ def test_a_receiver_that_ended_in_the_middle_goes_on_where_it_was(leader: Leader
     run(scenario())
 
 
+@pytest.mark.slow
 def test_the_sender_says_how_far_it_is_with_what_earlier_attempts_left(
     leader: Leader, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
@@ -423,6 +427,7 @@ def test_the_sender_says_how_far_it_is_with_what_earlier_attempts_left(
     run(scenario())
 
 
+@pytest.mark.slow
 def test_rot_at_the_sender_is_never_installed_and_named(
     leader: Leader, tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
@@ -453,6 +458,7 @@ def test_rot_at_the_sender_is_never_installed_and_named(
     check(leader, tmp_path / "2")
 
 
+@pytest.mark.slow
 def test_what_was_compacted_meanwhile_is_asked_for_anew(leader: Leader, tmp_path: Path) -> None:
     """A file that is gone is refused in words; the next manifest names its successor."""
 
@@ -507,6 +513,7 @@ def test_a_rotten_newest_snapshot_is_passed_over_for_an_older_one(leader: Leader
     run(scenario())
 
 
+@pytest.mark.slow
 def test_what_goes_on_behind_the_snapshot_has_a_file_of_its_own(leader: Leader, tmp_path: Path) -> None:
     """No two files have one identity: what would tell one node's from another's, in copies and transfers?"""
 
@@ -523,6 +530,7 @@ def test_what_goes_on_behind_the_snapshot_has_a_file_of_its_own(leader: Leader, 
     log.close()
 
 
+@pytest.mark.slow
 def test_what_an_attempt_left_of_another_member_is_not_taken_for_this_one_s(leader: Leader, tmp_path: Path) -> None:
     """One of the same name, identity and size, which counts up to another entry; and one that was never looked at."""
 
@@ -563,6 +571,7 @@ class Stalled(SnapshotReceiver):
         self.cancelled = True
 
 
+@pytest.mark.slow
 def test_a_receiver_that_cannot_have_its_directory_at_first_tries_again(
     leader: Leader, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -588,6 +597,7 @@ def test_a_receiver_that_cannot_have_its_directory_at_first_tries_again(
     check(leader, tmp_path / "2")
 
 
+@pytest.mark.slow
 def test_what_does_not_fit_on_the_disk_is_not_begun_and_comes_once_there_is_room(
     leader: Leader, tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
@@ -676,6 +686,7 @@ class Meddler(Relay):
         return bytes(changed)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("leader", "complaint"),
     [("keyed", "BAD_RECORD_MAC"), ("as 0.3.0", "a piece of a file that was not made with the key of this session")],
@@ -732,6 +743,7 @@ def add_table(leader: Leader) -> Path:
     return Path(run.path)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("leader", ["open"], indirect=True)
 def test_the_table_comes_along_and_what_an_attempt_left_of_it_is_checked(leader: Leader, tmp_path: Path) -> None:
     assert "Tables" not in leader.files.manifests(1)[0].encode(), "as released versions know it"

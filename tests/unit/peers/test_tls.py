@@ -129,6 +129,7 @@ def test_two_members_talk_and_see_each_other_leave(authority: Authority) -> None
     run(scenario())
 
 
+@pytest.mark.slow
 def test_a_member_of_another_authority_never_gets_in_and_both_are_told(
     authority: Authority, tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
@@ -218,6 +219,7 @@ def in_file(own: Certificate) -> bytes:
     return ssl.PEM_cert_to_DER_cert(Path(own.cert).read_text().partition("-----END")[0] + ssl.PEM_FOOTER)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kinds", [(RSA, ECDSA, RSA), (ECDSA, RSA, ECDSA), (ECDSA, ECDSA)])
 def test_both_sides_show_new_certificates_after_a_reload_whatever_their_keys(
     authority: Authority, kinds: tuple[KeyType, ...]

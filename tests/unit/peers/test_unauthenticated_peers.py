@@ -330,6 +330,7 @@ def test_a_thousand_strangers_leave_nothing_behind(caplog: pytest.LogCaptureFixt
     assert len(refusals(caplog)) <= 8, "a few kinds, each told before"
 
 
+@pytest.mark.slow
 def test_strangers_who_stay_do_not_keep_a_member_out() -> None:
     """They hold every place there is for who has not said who he is; a member that comes still gets in."""
     config = replace(CONFIG, peer_handshake_timeout_ms=20_000, peer_handshakes_max=64)

@@ -22,6 +22,7 @@ def test_reached_by_majority(values: list[int]) -> None:
     assert reached_by_majority(values) == max(reached)
 
 
+@pytest.mark.slow
 @given(st.sets(st.integers(1, 7), min_size=1), st.dictionaries(st.integers(1, 9), st.booleans()))
 def test_tally(voters: set[int], votes: dict[int, bool]) -> None:
     """3.4: won or lost as soon as no further vote can change it, whatever strangers say."""

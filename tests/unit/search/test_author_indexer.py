@@ -70,6 +70,7 @@ def test_damaged_records_are_not_indexed(history: History) -> None:
     assert set(authors(history)) == {"skipped", "unknown"}
 
 
+@pytest.mark.slow
 def test_damaged_index_changes_no_result_and_is_rebuilt(history: History, caplog: pytest.LogCaptureFixture) -> None:
     expected = fill(history) + fill(history)
     history.index()
@@ -135,6 +136,7 @@ def test_index_waits_for_its_commit_and_for_disk_space(history: History, monkeyp
     assert history.index() == 1
 
 
+@pytest.mark.slow
 def test_authors_beyond_the_capacity_of_an_index_are_found(tmp_path: Path) -> None:
     """These names fill its table of authors, and then all its space for bylines."""
     history, names = History(tmp_path, 1 << 22, 1 << 21), [f"u{number}" for number in range(21_000)]

@@ -38,6 +38,7 @@ def test_the_active_segment_is_indexed_in_steps_and_a_restart_builds_nothing_aga
     assert not orphan.exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("step", [7, pytest.param(1, marks=pytest.mark.deep)])
 def test_no_damaged_or_missing_byte_changes_a_result(
     step: int, history: History, caplog: pytest.LogCaptureFixture
@@ -186,6 +187,7 @@ def test_a_search_that_does_not_need_a_damaged_record_succeeds(history: History)
         history.find("needle", limit=3)
 
 
+@pytest.mark.slow
 def test_a_run_ends_early_if_every_word_is_new(tmp_path: Path) -> None:
     history = History(tmp_path, 1 << 22, 1 << 22)
     ids = [history.post(" ".join(map(str, range(first, first + 4000)))) for first in range(0, 300_000, 4000)]
@@ -196,6 +198,7 @@ def test_a_run_ends_early_if_every_word_is_new(tmp_path: Path) -> None:
     assert history.find("29*") == [*ids[:71:-1], ids[7], ids[0]]
 
 
+@pytest.mark.slow
 def test_the_tables_of_version_4_never_change(tmp_path: Path) -> None:
     """Stored indexes stay in use after an upgrade. Other bytes need a new `index_file.VERSION`."""
     random, history = Random(1), History(tmp_path, 1 << 22, 1 << 22)

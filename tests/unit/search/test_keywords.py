@@ -63,6 +63,7 @@ def test_page_matches_the_same_examples():
     assert found == [is_found for _, _, is_found in EXAMPLES]
 
 
+@pytest.mark.slow
 def test_page_folds_each_character_as_the_server_does():
     """Not Cherokee, which the server folds to upper case, nor the few ligatures that it leaves as they are."""
     characters = map(chr, (*range(0x4F00), *range(0xAC00, 0xAD00), *range(0xF900, 0x10000), *range(0x1F300, 0x1F700)))
@@ -80,6 +81,7 @@ def test_post_is_a_candidate_for_its_own_words_whatever_its_characters():
         phrases.discard(words)
 
 
+@pytest.mark.slow
 def test_phrases_equal_a_plain_search_while_they_come_and_go():
     random, phrases, known = Random(1), Phrases(), set()
 
@@ -101,6 +103,7 @@ def index_of(*keywords_by_account):
     return index
 
 
+@pytest.mark.slow
 def test_overlapping_keywords_match_like_a_naive_search_in_server_and_web_client():
     random = Random(1)
 

@@ -238,6 +238,7 @@ def use_a_bot(day: Day) -> None:
     )
 
 
+@pytest.mark.slow
 def test_frames_and_state_are_as_recorded(day: Day) -> None:
     live(day)
     if os.environ.get("RAFTCHAT_TEST_RECORD"):
@@ -253,6 +254,7 @@ def closed(schema: Any) -> Any:
     return inner | {"additionalProperties": False} if "properties" in schema else inner
 
 
+@pytest.mark.slow
 def test_each_frame_has_one_declared_shape_and_the_day_has_each() -> None:
     components = {"schemas": closed(document(Config())["components"]["schemas"])}
     shapes = {

@@ -138,6 +138,7 @@ def test_it_is_not_waited_for_without_end(tmp_path: Path) -> None:
             assert response.headers["retry-after"] == "1"
 
 
+@pytest.mark.slow
 def test_what_depends_on_no_account_does_not_wait(opening: Worker) -> None:
     for path in ("/livez", "/", "/web/main.js", "/web/settings.json", "/openapi.json", "/metrics"):
         assert opening.client.get(path).status_code == 200

@@ -83,6 +83,7 @@ def test_all_that_our_classes_take_is_named_here(ours: type) -> None:
     assert not unnamed, unnamed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["protocol", "server_state", "flow", "cycle"])
 def test_all_that_is_taken_elsewhere_is_named_here(name: str) -> None:
     of = {

@@ -6,6 +6,8 @@ from itertools import product
 from random import Random
 from typing import Any
 
+import pytest
+
 from raftchat.slack_text.markdown import shortened
 from raftchat.slack_text.message import markdown_of
 from tests.support.shown_markdown import shown
@@ -60,6 +62,7 @@ def test_a_bare_url_ends_at_the_stop_of_any_script_and_an_enclosed_one_keeps_it(
     assert markdown_of({"text": "https://a.example/x。@all"}) == "https://a.example/x。\\@all"
 
 
+@pytest.mark.slow
 def test_a_link_keeps_its_url_beside_any_neighbours() -> None:
     cases = []
     neighbours = [*product(BEFORE, ["", "s"]), *product([""], AFTER)]
@@ -69,6 +72,7 @@ def test_a_link_keeps_its_url_beside_any_neighbours() -> None:
     assert_links(cases)
 
 
+@pytest.mark.slow
 def test_links_in_a_row_stay_apart_in_any_style() -> None:
     random, cases = Random(1), []
     labels = ["", "", " ", "a", "[1]", "a]", "[a", "a`b", "*", "a\\", "a\nb", "@all", "long " * 70]
@@ -83,6 +87,7 @@ def test_links_in_a_row_stay_apart_in_any_style() -> None:
     assert_links(cases)
 
 
+@pytest.mark.slow
 def test_every_place_for_a_url_gives_a_link() -> None:
     def places(url: str) -> list[dict[str, Any]]:
         attachments = [
@@ -147,6 +152,7 @@ def test_what_the_page_cannot_link_stays_readable() -> None:
     ]
 
 
+@pytest.mark.slow
 def test_shortening_cuts_no_link_and_leaves_no_code_open() -> None:
     sources = [between.join([form] * 40) for form in (URL, f"[a b]({URL})", f"<{URL}>") for between in (" ", "\n")]
     cuts = [(shortened(text, size), size) for text in sources for size in range(300, 340)]

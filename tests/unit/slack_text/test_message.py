@@ -113,6 +113,7 @@ VALUES = st.recursive(
 )
 
 
+@pytest.mark.slow
 @given(VALUES)
 @settings(deadline=None, suppress_health_check=list(HealthCheck))
 def test_any_json_gives_a_valid_text(value: Any) -> None:

@@ -59,6 +59,7 @@ def lane(request, tmp_path_factory):
     return folder, python("pytest", *options, "--lane=test-output/sample", request.param, cwd=folder)
 
 
+@pytest.mark.slow
 def test_progress_is_one_line_and_a_failure_is_shown_whole(lane):
     _, done = lane
     assert done.returncode == 1, done.stderr
@@ -89,6 +90,7 @@ def test_cpu_time_includes_an_orphan_that_still_runs(lane):
     assert float(others[0]["cpu_s"]) - float(others[0]["pytest_cpu_s"]) < 0.15
 
 
+@pytest.mark.slow
 def test_a_fork_that_ends_early_fails_the_lane_and_warnings_are_shown(tmp_path):
     tests = "def test_warns(): warnings.warn('look')\ndef test_ends(): os._exit(0)"
     (tmp_path / "test_sample.py").write_text(f"import os, warnings\n{tests}")
@@ -106,6 +108,7 @@ def test_a_failed_lane_fails_the_run_and_later_lanes_still_run(tmp_path):
     assert re.findall(r"^(passed|FAILED) .* (\w+)$", done.stdout, re.M) == [("FAILED", "bad"), ("passed", "good")]
 
 
+@pytest.mark.slow
 def test_a_lane_over_its_budget_is_flagged_and_still_passes(tmp_path, monkeypatch, capsys):
     (tmp_path / "Makefile").write_text("dear cheap:\n\t@seq 9000000 >/dev/null\n")
     monkeypatch.chdir(tmp_path)

@@ -4,6 +4,8 @@ import os
 import subprocess
 import sys
 
+import pytest
+
 from tests.support import sample
 from tests.support.repository import ROOT
 
@@ -35,6 +37,7 @@ def test_each_item_is_chosen_under_some_seed_and_all_without_one(monkeypatch):
     assert sample.sample(range(10), 3, "walk") == sorted(chosen) == list(range(10))
 
 
+@pytest.mark.slow
 def test_lane_runs_the_count_of_each_group_and_a_failure_names_the_seed(tmp_path):
     (tmp_path / "test_sweep.py").write_text(TESTS)
     environment = os.environ | {"PYTHONPATH": str(ROOT), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "SAMPLE": "abc"}

@@ -199,6 +199,7 @@ def test_verify_says_that_a_former_member_lacks_the_recovered_history(directory:
     assert "entry 0" not in said
 
 
+@pytest.mark.slow
 def test_rotation_after_recover_keeps_a_backup_with_entries_that_the_survivor_lacks(
     directory: Path, tmp_path: Path
 ) -> None:

@@ -108,6 +108,7 @@ def test_a_field_of_several_types_has_no_default() -> None:
     assert "default" not in PORTABLE["components"]["schemas"]["RetentionInput"]["properties"]["EmptyRoomAge"]
 
 
+@pytest.mark.slow
 def test_a_node_serves_the_portable_document_only_on_request(worker: Worker) -> None:
     asked, plain = (worker.client.get(f"/openapi.json{query}") for query in ("?portable=true", ""))
     for text in ('"NewMessage"', '"pattern":', '"multipart/form-data":'):

@@ -9,6 +9,7 @@ from typing import Annotated, Union, get_args, get_origin
 
 import jsonschema_rs
 import msgspec
+import pytest
 
 from raftchat.config import Config
 from raftchat.server.core.http import api
@@ -47,6 +48,7 @@ def test_a_whole_number_is_one_however_it_is_written(worker: Worker) -> None:
         assert made.status_code == status, seconds
 
 
+@pytest.mark.slow
 def test_every_schema_that_the_document_refers_to_is_in_it() -> None:
     assert set(re.findall(r"#/components/schemas/(\w+)", json.dumps(document(Config())))) == SHAPES.keys()
 
@@ -59,6 +61,7 @@ def takes_none(annotation) -> bool:
     )
 
 
+@pytest.mark.slow
 def test_schema_allows_null_in_every_member_that_may_be_none() -> None:
     nullable = {
         f"{name}.{field.encode_name}": SHAPES[name]["properties"][field.encode_name]

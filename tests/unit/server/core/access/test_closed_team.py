@@ -81,6 +81,7 @@ def answers_to_a_guest(team: Team) -> dict[tuple[str, str], tuple[int, str]]:
     return answers
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("auth", [pytest.param("open", marks=pytest.mark.deep), "optional"])
 def test_every_route_answers_a_guest_as_with_auth_required(
     tmp_path: Path, tmp_path_factory: pytest.TempPathFactory, auth: str

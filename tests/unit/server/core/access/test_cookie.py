@@ -206,6 +206,7 @@ def test_what_a_proxy_says_is_not_remembered_for_others(
         assert worker.client.get("/me", headers=bearer(alice)).status_code == 200
 
 
+@pytest.mark.slow
 def test_the_document_names_both(worker: Worker) -> None:
     document = worker.client.get("/openapi.json").json()
     schemes = document["components"]["securitySchemes"]

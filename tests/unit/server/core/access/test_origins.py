@@ -59,6 +59,7 @@ def preflight(worker: Worker, path: str, method: str = "POST", origin: str = STR
     return worker.client.options(path, headers={"Origin": origin, **asked})
 
 
+@pytest.mark.slow
 def test_until_there_is_an_account_any_page_may_post_under_a_key_and_nothing_else(tmp_path: Path) -> None:
     """As raftchat.js does, whose posts are no simple requests."""
     with running(tmp_path) as worker:

@@ -62,6 +62,7 @@ def read_only(team: Team, login: str, **wish: Any) -> str:
     return response.json()["Token"]
 
 
+@pytest.mark.slow
 def test_every_route_that_changes_refuses_a_read_only_token_and_no_route_writes_to_the_log(team: Team) -> None:
     assert team.let_in("root", "owner").status_code == 200
     token, refused = read_only(team, team.root), 0

@@ -90,6 +90,7 @@ def test_names_are_free_where_that_was_wanted(start: Start, way: str) -> None:
     problem(post(worker, way, "rct_x", "bob"), 401, "token_invalid", retryable=False)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("way", WAYS)
 def test_nothing_goes_without_a_token_where_one_is_required(start: Start, way: str) -> None:
     worker = start("required")
@@ -174,6 +175,7 @@ def test_a_token_ends_by_itself_on_a_connection_that_knows_it(start: Start) -> N
     problem(post(worker, "short", alice), 401, "token_invalid", retryable=False)
 
 
+@pytest.mark.slow
 def test_forged_tokens_are_refused(start: Start) -> None:
     """Neighbours of a real one, and noise. (FORGED_TOKENS=10000 for more of them.)"""
     worker = start("required")

@@ -84,6 +84,7 @@ def test_edits_and_deletions_are_not_overtaken_either(worker: Worker) -> None:
     assert_nothing_was_overtaken(frames, [4, 5, 6])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("query", ["since=1", "since=1&room=a", "since=1&room=a&room=b"])
 def test_who_resumes_is_told_of_a_post_behind_the_history_below_it(worker: Worker, query: str) -> None:
     """More of it than is on its way at once, to a client that posts before it reads."""
@@ -98,6 +99,7 @@ def test_who_resumes_is_told_of_a_post_behind_the_history_below_it(worker: Worke
     assert sum("Post" in frame for frame in frames) == 1202
 
 
+@pytest.mark.slow
 def test_what_was_posted_before_under_its_key_is_old_and_answered_at_once(worker: Worker) -> None:
     old = worker.post("a", "old").json()["ID"]
     worker.call(lambda: worker.raft.post("a", *["x" * 8000] * 1200))

@@ -57,6 +57,7 @@ def taken_in_c(monkeypatch: pytest.MonkeyPatch) -> list[bool]:
     return answers
 
 
+@pytest.mark.slow
 def test_every_driver_refuses_a_post_for_the_same_first_fault(taken_in_c: list[bool], team: Team) -> None:
     """The order is: the room's name, the right to the room, the text, the form of the name, and whose name it is."""
     limited = team.ask("POST", "/me/tokens", team.bob, {"Rooms": ["hall"]}).json()["Token"]

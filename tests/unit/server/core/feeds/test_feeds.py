@@ -137,6 +137,7 @@ def test_no_feed_keeps_a_closed_socket(team: People) -> None:
     wait_for("the socket is forgotten", lambda: not team.worker.call(sizes))
 
 
+@pytest.mark.slow
 def test_flag_schema_reference_and_type_follow_from_the_declaration(team: People) -> None:
     document = team.ask("GET", "/openapi.json").json()
     stream = document["paths"]["/ws"]["get"]

@@ -119,6 +119,7 @@ def test_silent_damage_after_a_good_download_is_not_served(
     assert received(archive, copy, headers) == FILM[part]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("was_served", [False, True])
 def test_no_range_comes_from_a_damaged_copy_of_a_peer(archive: Archive, was_served: bool) -> None:
     copy = posted(archive, FILM)
@@ -147,6 +148,7 @@ def test_damaged_previews_avatars_and_logos_are_not_served(archive: Archive) -> 
         assert client.get(path, headers={"Range": "bytes=8-"}).content == picture[8:]
 
 
+@pytest.mark.slow
 def test_requests_share_one_pass_and_each_seek_reads_one_piece(archive: Archive, reads: list[int]) -> None:
     copy, starts = posted(archive, FILM), range(0, 3 * PIECE_MAX_BYTES, 100_000)
     reads.clear()

@@ -8,6 +8,8 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
+import pytest
+
 from raftchat.config import MIB, Config
 from tests.support.server.worker import Worker, read_answer, running
 from tests.support.waiting import wait_for
@@ -57,6 +59,7 @@ def test_a_client_that_does_not_read_its_answer_is_cut_off_and_a_slow_one_is_not
         slow.close()
 
 
+@pytest.mark.slow
 def test_what_waits_for_clients_that_do_not_read_is_bounded_for_all_together(tmp_path: Path) -> None:
     config = Config(unread_max_bytes=16 * MIB)
     with with_much_to_read(tmp_path, config) as worker:

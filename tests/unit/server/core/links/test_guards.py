@@ -96,6 +96,7 @@ def test_hanging_picture_is_left_out_and_hanging_page_gets_no_preview(site, monk
         fetch("http://news.test/hangs")
 
 
+@pytest.mark.slow
 def test_compression_bomb_is_unpacked_only_up_to_the_limit(site):
     bomb = gzip.compress(b"<title>Title</title>" + b"a" * (40 << 20))
     site.pages["/bomb"] = answer(bomb, "text/html", "Content-Encoding: gzip")

@@ -63,6 +63,7 @@ def values(collector: NodeProcesses) -> dict[str, float]:
     return {sample.name: sample.value for metric in collector.collect() for sample in metric.samples}
 
 
+@pytest.mark.slow
 def test_cpu_time_is_that_of_all_processes_also_once_they_have_ended() -> None:
     """The parent in this test is this process."""
     busy = "import time; end = time.process_time() + 0.5\nwhile time.process_time() < end: pass\ninput()"

@@ -141,6 +141,7 @@ def test_a_sink_may_leave_while_it_is_written_to(published: Published) -> None:
     assert [sink.texts() for sink in leaving] == [[("a", "1")]] * 3
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.sampled_from("abc"), st.sampled_from([(), ("a",), ("a", "b"), ("c",)])), max_size=30))
 def test_however_sockets_come_and_go_each_gets_its_rooms_from_then_on(
     tmp_path_factory: pytest.TempPathFactory, steps: list[tuple[str, tuple[str, ...]]]

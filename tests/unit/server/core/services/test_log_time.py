@@ -78,6 +78,7 @@ def test_an_entry_that_was_long_on_its_way_does_not_take_it_back() -> None:
     assert following.now_ms() == 10_500
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.integers(0, 5_000), st.lists(st.integers(0, 5_000), max_size=3)), max_size=20))
 def test_it_never_goes_back_and_is_never_behind_the_last_entry(steps: list[tuple[int, list[int]]]) -> None:
     following = Following()

@@ -223,6 +223,7 @@ def test_a_long_resume_waits_for_its_turn_and_a_short_one_does_not(team: Team) -
         team.wait_subscribed(2)
 
 
+@pytest.mark.slow
 def test_a_slow_search_ends_its_page_early_if_others_wait(team: Team, monkeypatch: pytest.MonkeyPatch) -> None:
     services = team.worker.server._services
     lasted_s: list[float] = []

@@ -120,6 +120,7 @@ def test_an_unknown_room_is_empty(history: Worker) -> None:
     assert (response.status_code, response.json(), links(response)) == (200, [], {})
 
 
+@pytest.mark.slow
 def test_head_is_get_without_a_body(history: Worker) -> None:
     paths = "/rooms/long /rooms / /raft /retention /rooms/long/retention /livez /readyz /metrics /openapi.json /long"
     for path in paths.split():

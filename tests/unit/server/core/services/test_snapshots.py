@@ -145,6 +145,7 @@ def test_compaction_that_is_ahead_of_this_worker_makes_pages_shorter_and_nothing
     assert worker.texts("a") == ["7", "8", "9"]
 
 
+@pytest.mark.slow
 def test_memory_does_not_grow_with_history(tmp_path: Path) -> None:
     """Neither objects nor bytes that Python knows of are kept for a message."""
 

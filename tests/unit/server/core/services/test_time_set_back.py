@@ -192,6 +192,7 @@ def test_future_dated_signed_ticket_is_invalid_after_a_set_back(chat):
     assert [chat.services.replica.is_unexpired(day(number) + 60_000, 60_000) for number in (1, 366)] == [True, False]
 
 
+@pytest.mark.slow
 def test_set_back_is_reported_in_a_notice_and_the_audit_log(chat):
     chat.leap()
     assert chat.ask("PUT", "/me/settings", chat.ada, {"Language": "de"}).is_success

@@ -205,6 +205,7 @@ def test_quiet_hours_span_midnight_in_the_accounts_time_zone(time_s: int, is_qui
     assert Quiet("19:00", "08:00").covers(time_s * 1000, "Europe/Berlin") == is_quiet
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.deep) for seed in range(2, 10))])
 def test_inbox_and_badges_equal_a_plain_scan(office: Office, seed: int) -> None:
     choose = random.Random(seed)

@@ -331,6 +331,7 @@ def test_pipelined_requests_do_not_heap_up(worker: Worker) -> None:
     worker.call(worker.raft.commit)
 
 
+@pytest.mark.slow
 def test_answers_that_are_not_read_do_not_heap_up(worker: Worker) -> None:
     one = post(GOOD)
     highest = 0

@@ -189,6 +189,7 @@ def chunks(random: Random, requests: list[bytes]) -> list[bytes]:
     return pieces
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.deep) for seed in range(1, 10))])
 def test_known_heads_answer_as_parsed_ones(seed: int) -> None:
     random = Random(seed)

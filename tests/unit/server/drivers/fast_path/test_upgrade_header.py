@@ -68,6 +68,7 @@ def test_it_may_come_in_pieces(worker: Worker, cut: int) -> None:
     assert worker.texts("general") == ["hello"]
 
 
+@pytest.mark.slow
 def test_pipelined_ones_are_answered_in_order(worker: Worker) -> None:
     """Some thousand in one write: neither the stack nor the time grows with what is behind each."""
     numbers = range(1500)

@@ -79,6 +79,7 @@ def test_a_mention_in_an_attachment_counts_although_it_is_shown_as_a_quote(offic
     assert (posted["Message"], posted["Mentions"]) == ("> @all disk full", ["all"])
 
 
+@pytest.mark.slow
 def test_a_large_group_of_alerts_is_shortened_and_still_mentions(office: Office) -> None:
     hook = office.hook()
     alert = "Labels:\n - instance = db{0}\nSilence: https://g.example/silence/new?{1}&last={0}\n"
@@ -282,6 +283,7 @@ def test_a_direct_room_begins_without_the_hooks_of_others(office: Office) -> Non
     wait_for("the end of the hook", lambda: not state.hooks)
 
 
+@pytest.mark.slow
 def test_the_command_line(office: Office, tmp_path: Path) -> None:
     operator, url, office.receiver.status = Operator(office.worker, tmp_path), office.receiver.url, 503
     operator.login("root")

@@ -114,6 +114,7 @@ def pages(office: Office, tool: str, cursor: str, **arguments: Any) -> list[list
         arguments[cursor] = result[cursor]
 
 
+@pytest.mark.slow
 def test_answers_are_bounded_and_their_cursors_lead_to_every_message_once(office: Office) -> None:
     text = "@yan " + "long " * 1000
     root = office.post(office.zoe, text, "big").json()["ID"]
@@ -148,6 +149,7 @@ def rooms(office: Office, token: str) -> list[str]:
     return [room["Name"] for room in office.call(token, "list_rooms")["Rooms"]]
 
 
+@pytest.mark.slow
 def test_each_token_finds_what_it_finds_through_rest(office: Office) -> None:
     for room in (NAME, "hall"):
         office.post(office.zoe, "plans for @all", room)

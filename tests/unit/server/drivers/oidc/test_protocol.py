@@ -157,6 +157,7 @@ def test_attempts_of_several_tabs_end_in_any_order_and_do_not_pile_up(office: Of
         assert back.headers["location"] == f"../../#/room-{number}"
 
 
+@pytest.mark.slow
 def test_unknown_kid_fetches_the_keys_again_at_a_bounded_rate(office: Office) -> None:
     """nextcloud/user_oidc#1035"""
     provider = office.provider
@@ -181,6 +182,7 @@ def test_withdrawn_key_stops_working_within_an_hour(office: Office) -> None:
     assert code_of(signed) == "sign_on_invalid"
 
 
+@pytest.mark.slow
 def test_people_who_sign_on_at_once_share_the_keys_and_get_different_names(office: Office) -> None:
     with ThreadPoolExecutor(8) as pool:
         people = list(pool.map(lambda sub: office.person(sub, preferred_username="kim"), "12345678"))

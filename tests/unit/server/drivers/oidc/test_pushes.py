@@ -16,6 +16,7 @@ from tests.support.stand_ins.push_service import Phone, PushService
 from tests.support.waiting import wait_for
 
 
+@pytest.mark.slow
 def test_phone_rings_after_a_weekend_and_a_leavers_is_warned_and_removed(
     new_office: Callable[..., Office], monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -80,6 +80,7 @@ def test_forbidden_password_login_is_not_extended(new_office: NewOffice) -> None
     assert code_of(bob.post("/me/renew")) == "passwords_off"
 
 
+@pytest.mark.slow
 def test_sign_ons_outlast_a_weekend_without_a_page(office: Office) -> None:
     phone, laptop = staff(office, "ann"), staff(office, "ann")
     go_by(office, 11, times=7)
@@ -200,6 +201,7 @@ def test_late_commands_leave_a_newer_token_alone(office: Office) -> None:
     assert who(ann) == "ann"
 
 
+@pytest.mark.slow
 def test_backup_has_no_usable_token(office: Office, caplog: pytest.LogCaptureFixture) -> None:
     ann = staff(office, "ann")
     assert office.provider.refresh_tokens["ann"].encode() not in office.state.encode()

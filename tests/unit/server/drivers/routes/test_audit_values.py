@@ -152,6 +152,7 @@ def fill(company, count):
     worker.call(worker.raft.commit)
 
 
+@pytest.mark.slow
 def test_audit_paging_filters_and_csv_reach_records_before_the_last_thousand(company):
     fill(company, 2500)
     whole = ["ada", "bob", *(f"r{number}." for number in range(2500))]

@@ -80,6 +80,7 @@ def test_posts_and_edits_mention_by_the_same_rules(talk: Talk, text: str, names:
     assert [message.get("Mentions") for message in talk.get("hall")[-4:]] == [names] * 4
 
 
+@pytest.mark.slow
 def test_a_retry_has_the_same_digest_although_it_resolves_differently(talk: Talk) -> None:
     root = talk.send("root")
     body, url = {"User": "guest", "Message": "@new", "ReplyTo": root}, f"http://127.0.0.1:{talk.worker.port}/rooms/hall"

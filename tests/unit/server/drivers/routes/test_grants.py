@@ -176,6 +176,7 @@ def test_demotion_by_the_provider_ends_tokens_and_says_so(tmp_path: Path) -> Non
         assert f"token {id} of root" in act["Detail"]
 
 
+@pytest.mark.slow
 def test_descriptions_are_translated_only_for_a_request_that_names_a_language(team: Team) -> None:
     team.make_everything()
     for client, path in ((team.root, "/users/ann/grants"), (team.ann, "/me/grants")):
@@ -183,6 +184,7 @@ def test_descriptions_are_translated_only_for_a_request_that_names_a_language(te
         assert "⟦" not in client.get(path, headers={"Accept-Language": "en-XA"}).text
 
 
+@pytest.mark.slow
 def test_members_revoke_only_their_own(team: Team) -> None:
     working = team.make_everything()
     ok(team.root.put("/users/ann/role", json={"Role": "member"}))
@@ -239,6 +241,7 @@ def test_what_is_older_than_the_audit_log_is_listed_without_a_maker(team: Team) 
     }
 
 
+@pytest.mark.slow
 def test_reset_command_prints_the_line_that_ends_the_rest(team: Team, tmp_path: Path) -> None:
     working = team.make_everything()
     (tmp_path / "new").write_text(PASSWORD)
@@ -260,6 +263,7 @@ def test_one_step_spares_what_a_deleted_administrator_made(team: Team) -> None:
     assert "deploy (maker deleted)" in advice
 
 
+@pytest.mark.slow
 def test_enable_command_lists_the_sign_on_that_comes_back(team: Team) -> None:
     """A stolen account is disabled first, and a reset does not list the sign-on of a disabled one."""
     working = team.make_everything()

@@ -157,6 +157,7 @@ def test_group_names_take_any_script_but_cannot_imitate_a_person(team):
     refused(put_group(team, "z\u043ee"), 422, "user_mixed_scripts")
 
 
+@pytest.mark.slow
 def test_emoji_labels_are_served_without_loading_them_into_the_library(team):
     for code in ("ar", "es", "fr", "ja", "pt", "ru", "zh", "de"):
         labels = team.ask("GET", f"/web/emoji-labels/{code}.json").json()

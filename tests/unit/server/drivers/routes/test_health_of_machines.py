@@ -57,6 +57,7 @@ def test_kernel_is_not_asked_again_after_it_has_refused_or_killed_the_asker(monk
     assert not any(checked(monkeypatch, program, *["print(16000000)"] * 6))
 
 
+@pytest.mark.slow
 def test_hint_appears_if_no_member_has_a_synchronized_clock_and_is_dismissed_from_level_6(team):
     def dismiss():
         return team.ask("POST", "/team/health/dismiss", team.ada, {"Code": "clock_not_synchronized"})

@@ -160,6 +160,7 @@ def operations() -> Iterator[tuple[str, str, dict[str, Any]]]:
                 yield path, method, item[method]
 
 
+@pytest.mark.slow
 def test_the_document_is_served_and_its_references_lead_somewhere(shared: Worker) -> None:
     assert shared.client.get("/openapi.json").json() == DOCUMENT
 
@@ -190,6 +191,7 @@ def test_every_route_is_in_the_document(shared: Worker) -> None:
     assert routed - only_for_the_page == set(DOCUMENT["paths"])
 
 
+@pytest.mark.slow
 def test_every_documented_method_is_routed_and_others_are_not(shared: Worker) -> None:
     for path, item in DOCUMENT["paths"].items():
         url = path.replace("{room}", "openapi").replace("{user}", "openapi").replace("{id}", "1")
@@ -201,6 +203,7 @@ def test_every_documented_method_is_routed_and_others_are_not(shared: Worker) ->
             assert (status == 405) == (method.lower() not in item), (method, path, status)
 
 
+@pytest.mark.slow
 def test_what_routes_answer_is_documented(shared: Worker) -> None:
     """Some requests for each operation; the statuses they get are in the document, with the shape they have."""
     number = shared.post("a", "m").json()["ID"]
@@ -561,6 +564,7 @@ def test_files_have_types_and_validators(shared: Worker, path: str, kind: str) -
     assert shared.client.get(path, headers={"If-None-Match": '"other"'}).status_code == 200
 
 
+@pytest.mark.slow
 def test_the_clients_modules_import_only_each_other_and_never_parse_markup() -> None:
     directory = Path(str(static.web_directory()))
     modules = {path.resolve(): path.read_text() for path in directory.rglob("*.js")}

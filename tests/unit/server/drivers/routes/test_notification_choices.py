@@ -52,6 +52,7 @@ def test_keyword_counts_in_later_messages_of_others_in_joined_rooms(office):
     assert (meant(office), office.mine("Mentions")["a"]) == ([(both, "mention")], 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [*range(1), *(pytest.param(seed, marks=pytest.mark.deep) for seed in range(1, 2))])
 def test_keyword_counts_equal_a_plain_scan_under_edits_and_changed_keywords(office, monkeypatch, seed):
     monkeypatch.setattr(keyword_hits, "_STEP_POSTS", 3)

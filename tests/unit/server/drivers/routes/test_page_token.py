@@ -251,6 +251,7 @@ def test_it_neither_outlives_nor_widens_itself(worker: Worker) -> None:
         problem(response, 403, "api_token", retryable=False)
 
 
+@pytest.mark.slow
 def test_an_account_with_as_many_logins_as_it_may_have_loses_none(worker: Worker) -> None:
     first = member(worker, "ada")
     for _ in range(SESSIONS_MAX - 1):
@@ -259,6 +260,7 @@ def test_an_account_with_as_many_logins_as_it_may_have_loses_none(worker: Worker
     assert len(listed(worker, first)) == SESSIONS_MAX
 
 
+@pytest.mark.slow
 def test_logins_take_the_places_of_pages_first(worker: Worker) -> None:
     cookies = [member(worker, "ada"), *(login(worker, "ada") for _ in range(SESSIONS_MAX // 2 - 1))]
     for cookie in cookies:

@@ -107,6 +107,7 @@ def test_another_key_and_a_person_who_was_not_verified_are_refused(company):
         assert company.code_of("POST", "/me/passkeys", company.ada, {"Credential": answer}) == code
 
 
+@pytest.mark.slow
 def test_malformed_answers_are_refused(company):
     passkey = company.add_passkey(company.bob)
     options = company.must("POST", "/me/passkeys/options", company.bob, PROOF)["Options"]

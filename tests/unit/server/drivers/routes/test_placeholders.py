@@ -98,6 +98,7 @@ def test_replies_of_expired_threads_are_searched_once_and_together(forum, monkey
     assert searched == [(replies[0], replies[2]), (replies[2] + 1, late)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [*range(1), *(pytest.param(seed, marks=pytest.mark.deep) for seed in range(1, 3))])
 def test_paging_in_both_directions_has_each_placeholder_once(forum, seed):
     chance, thread_of, live = random.Random(seed), {}, []

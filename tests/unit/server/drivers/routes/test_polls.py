@@ -179,6 +179,7 @@ def test_slack_api_reads_a_poll_and_has_one_vote(team):
     assert (shown["text"], [each["name"] for each in shown["reactions"]]) == (TEXT, ["two"])
 
 
+@pytest.mark.slow
 def test_other_reactions_neither_block_votes_nor_hide_them_from_an_assistant(team):
     poll = team.poll()
     assert [team.vote(team.bob, poll, emoji) for emoji in EMOJI[:49]] == [None] * 48 + ["too_many_reactions"]
@@ -189,6 +190,7 @@ def test_other_reactions_neither_block_votes_nor_hide_them_from_an_assistant(tea
     assert shown["Reactions"][0] == {"Emoji": TWO, "Count": 1, "Users": ["yan"]}
 
 
+@pytest.mark.slow
 def test_two_thousand_voters_are_counted_once_and_a_deleted_account_is_not(team):
     poll, names = team.poll(), tuple(f"voter{number}" for number in range(2000))
     team.commit(*(account_commands.register(name, "hash") for name in names))

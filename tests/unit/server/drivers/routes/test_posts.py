@@ -66,6 +66,7 @@ def test_what_curl_sends_is_parsed_whatever_its_content_type(worker: Worker) -> 
     assert response.status_code == 201
 
 
+@pytest.mark.slow
 def test_posts_of_one_turn_leave_in_one_frame(worker: Worker) -> None:
     def post_some(first: int) -> list[httpx2.Response]:
         """With its own client: the pool of the oldest httpx2 closes connections that it has given to another thread."""

@@ -83,6 +83,7 @@ def test_a_private_room_is_as_one_that_is_not_there(house: House) -> None:
     assert house.texts(house.zoe) == [TEXT]
 
 
+@pytest.mark.slow
 def test_no_route_shows_a_stranger_its_name_or_its_text(house: House) -> None:
     """Every operation of the document, with what a stranger could know filled in: an ID, or an ID that is near."""
     ask = {"since": 0, "epoch": 0, "limit": 1000, "details": "true", "prefix": NAME[:2], "around": house.message}

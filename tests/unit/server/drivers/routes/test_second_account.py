@@ -54,6 +54,7 @@ def test_a_colleague_with_the_name_of_a_connected_external_person_gets_an_accoun
     assert company.alerts(company.ada) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_barred", [False, True])
 def test_only_a_member_invite_lets_a_suspected_external_person_sign_up(company, is_barred):
     if is_barred:

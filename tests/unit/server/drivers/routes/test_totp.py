@@ -98,6 +98,7 @@ def test_a_change_needs_a_login_and_the_password(company, route):
     assert refusals == ["password_missing", "login_failed", "api_token"]
 
 
+@pytest.mark.slow
 def test_the_owner_and_the_audit_log_are_told_of_each_change(company):
     _, recovery = company.add_app(company.bob)
     company.must("DELETE", "/me/totp", company.bob, PROOF)

@@ -68,6 +68,7 @@ def test_a_reader_gets_each_piece_and_a_late_one_all_so_far(space: Workspace) ->
     asyncio.run(watch())
 
 
+@pytest.mark.slow
 def test_the_log_gets_an_entry_for_hundreds_of_bytes_and_no_piece_twice(space: Workspace) -> None:
     id, pieces = start(space), [f"ü{number} " for number in range(300)]
     for number, piece in enumerate(pieces):

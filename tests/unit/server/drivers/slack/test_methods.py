@@ -248,6 +248,7 @@ def test_replies_stay_in_their_thread_unless_they_are_broadcast(space: Workspace
     assert thread(root)[-1] == ["This message was deleted.", "late"]
 
 
+@pytest.mark.slow
 def test_history_is_paged_and_bounded_by_any_time_or_ts(space: Workspace) -> None:
     raft, start_s = space.worker.raft, TIME_MS // 1000 + 10
     for second in range(3):

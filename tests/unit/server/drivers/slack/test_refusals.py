@@ -71,6 +71,7 @@ def test_a_private_room_is_like_none_for_those_who_are_not_in_it(space: Workspac
     assert space.bot.conversations_history(channel=space.hall)["messages"][0]["text"] == f"see #{NAME}"
 
 
+@pytest.mark.slow
 def test_a_token_for_certain_rooms_reaches_no_other_room_and_no_list_of_people(space: Workspace) -> None:
     client, other = space.token(Rooms=["hall"]), space.room("other")
     for channel in (other, space.vault):
@@ -97,6 +98,7 @@ def test_a_token_for_certain_rooms_reaches_no_other_room_and_no_list_of_people(s
     assert "bob" not in space.latest()["Message"]
 
 
+@pytest.mark.slow
 def test_a_read_only_token_reads_and_changes_nothing(space: Workspace) -> None:
     client, arguments = space.token(ReadOnly=True), arguments_for(space, space.hall)
     assert set(errors(space, client, WRITES, arguments).values()) == {"missing_scope"}
@@ -107,6 +109,7 @@ def test_a_read_only_token_reads_and_changes_nothing(space: Workspace) -> None:
     assert space.state.applied_index == index
 
 
+@pytest.mark.slow
 def test_without_a_valid_token_nothing_works_whether_the_team_is_open_or_closed(space: Workspace) -> None:
     arguments = arguments_for(space, space.hall)
     url = space.bot.files_getUploadURLExternal(filename="a", length=1)["upload_url"]
@@ -256,6 +259,7 @@ def test_bad_arguments_get_slacks_errors(space: Workspace) -> None:
         assert errors(space, space.client(space.zoe), [name], good | bad) == {name: error}, bad
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("count", [6, pytest.param(60, marks=pytest.mark.deep)])
 def test_no_value_of_an_argument_makes_a_method_fail(count: int, space: Workspace) -> None:
     deep: Any = "x"

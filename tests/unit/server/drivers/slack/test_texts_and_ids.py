@@ -82,12 +82,14 @@ def written(random: Random) -> str:
     return random.choice(("\n", "\n\n")).join(block() for _ in range(random.randint(1, 4)))
 
 
+@pytest.mark.slow
 def test_a_message_is_the_same_after_the_way_to_mrkdwn_and_back() -> None:
     for seed in range(500):
         markdown = written(Random(seed))
         assert markdown_of({"text": to_mrkdwn(markdown, NAMES)}, USERS, CHANNELS) == markdown, seed
 
 
+@pytest.mark.slow
 def test_no_typed_text_becomes_a_reference_that_was_not_meant() -> None:
     pieces = (*"<>&|*_~`[]()\\#!\n ", "```", "> ", "<@U1>", "<!here>", "https://a.org/", "](https://a.org)", "\0", "0")
     for seed in range(2000):
@@ -96,6 +98,7 @@ def test_no_typed_text_becomes_a_reference_that_was_not_meant() -> None:
         assert not set(rest) & set("<>&\0"), markdown
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("step", [7, pytest.param(1, marks=pytest.mark.deep)])
 def test_the_name_of_every_emoji_leads_back_to_it(step: int) -> None:
     for char in map(usual_form, [*emoji.EMOJI_DATA][::step]):

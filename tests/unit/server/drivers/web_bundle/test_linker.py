@@ -70,6 +70,7 @@ for (const [name, source, stripped] of JSON.parse(readFileSync(0))) {
 """
 
 
+@pytest.mark.slow
 def test_minifying_leaves_every_token_of_the_page_on_its_line() -> None:
     """The linker only guesses whether a slash begins a regular expression. ESLint's parser knows."""
     paths = [path for path in (ROOT / "web").rglob("*.js") if path.parent.name != "vendor"]
@@ -100,6 +101,7 @@ deepStrictEqual([...imported].filter((name) => globals.has(name)), []);
 """
 
 
+@pytest.mark.slow
 def test_no_module_uses_a_global_with_the_name_of_an_import() -> None:
     """In the linked script, another module's import would hide that global. This also finds a forgotten import."""
     paths = [path for path in (ROOT / "web").rglob("*.js") if path.parent.name != "vendor"]
@@ -111,6 +113,7 @@ def test_styles_lose_comments_and_spare_spaces_but_keep_their_strings() -> None:
     assert minify_styles(styles) == 'a :is(b>i,c){content:"x; /* y */";top:calc(0.5px + 10.5px);opacity:.5}'
 
 
+@pytest.mark.slow
 def test_what_is_imported_later_is_a_chunk_that_shares_the_modules(tmp_path: Path) -> None:
     modules = {
         "main.js": b"""import { count } from "./lib/a.js";

@@ -34,6 +34,7 @@ def test_english_has_no_catalog(shared):
     assert catalogs_in(shared.client.get("/", headers=GERMAN | {"Cookie": "raft-chat-language=en"})) == []
 
 
+@pytest.mark.slow
 def test_a_worker_that_did_not_serve_the_page_has_its_catalog(shared, tmp_path):
     (catalog,) = catalogs_in(shared.client.get("/", headers=GERMAN))
     with running(tmp_path) as other:
@@ -41,6 +42,7 @@ def test_a_worker_that_did_not_serve_the_page_has_its_catalog(shared, tmp_path):
         assert other.client.get("/web/assets/catalog-de.0123456789abcdef.js").status_code == 404
 
 
+@pytest.mark.slow
 def test_translations_are_escaped_in_the_page_and_the_service_worker(tmp_path, monkeypatch):
     hostile = '"><img src=x>\\'
     texts = {text: [hostile] for text in ("Sidebar", "Reload", "New message")}
@@ -51,6 +53,7 @@ def test_translations_are_escaped_in_the_page_and_the_service_worker(tmp_path, m
     assert b"t(%b)" % orjson.dumps(hostile) in script.content
 
 
+@pytest.mark.slow
 def test_the_first_catalog_has_the_texts_of_the_first_load_and_names_one_with_all_others(shared):
     page = shared.client.get("/", headers=GERMAN)
     main = shared.client.get(re.search(r"web/assets/main[^\"]+", page.text)[0]).text

@@ -30,6 +30,7 @@ def test_a_page_talks_to_its_own_node_alone(shared: Worker) -> None:
     assert shared.client.get("/web/settings.json").json() == {"Nodes": [], "Auth": "optional"}
 
 
+@pytest.mark.slow
 def test_a_page_also_talks_to_the_nodes_that_are_named(tmp_path: Path) -> None:
     urls = ("http://10.0.0.1:12380", "https://chat.example.org")
     with running(tmp_path, config=Config(public_urls=urls)) as worker:
@@ -107,6 +108,7 @@ def test_gzip_goes_only_to_those_who_accept_it(shared: Worker) -> None:
         assert "Accept-Encoding" in answer.headers["vary"].split(", ")
 
 
+@pytest.mark.slow
 def test_the_page_is_linked_once_at_first_use_and_off_the_loop(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     began, go_on = threading.Semaphore(0), threading.Event()
 
@@ -139,6 +141,7 @@ def styles_of(worker: Worker, encodings: str) -> httpx2.Response:
     return worker.client.get(path, headers={"Accept-Encoding": encodings})
 
 
+@pytest.mark.slow
 def test_a_large_asset_is_served_with_gzip_until_its_brotli_is_ready(tmp_path: Path) -> None:
     with running(tmp_path, config=Config(brotli_delay_ms=0)) as worker:
         first = styles_of(worker, "gzip, br")

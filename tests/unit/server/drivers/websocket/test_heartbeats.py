@@ -50,6 +50,7 @@ def test_no_heartbeat_names_what_a_worker_that_fails_has_not_sent(tmp_path: Path
     assert worker.server._replica.applied_index == 2
 
 
+@pytest.mark.slow
 def test_a_node_that_hears_nothing_of_what_is_said_sends_no_heartbeats_so_that_its_clients_go_elsewhere(
     tmp_path: Path,
 ) -> None:

@@ -63,6 +63,7 @@ def test_the_history_of_a_room_ends_when_its_reader_is_taken_out(house: House, r
     assert len(texts) < BACKLOG
 
 
+@pytest.mark.slow
 def test_history_that_was_read_ahead_is_not_sent_to_a_reader_who_was_taken_out(
     worker: Worker, monkeypatch: pytest.MonkeyPatch
 ) -> None:

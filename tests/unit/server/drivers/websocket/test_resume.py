@@ -77,6 +77,7 @@ def test_only_the_rooms_that_were_asked_for(worker: Worker) -> None:
         assert ids(frames(resumed, 3)) == [703, 1404, 2106]
 
 
+@pytest.mark.slow
 def test_history_that_comes_while_it_is_read(worker: Worker) -> None:
     """Larger than a queue, to a client that is slower than the posts."""
     posts(worker, "a", 600, 8000)
@@ -175,6 +176,7 @@ def test_a_room_that_was_removed_is_told(worker: Worker) -> None:
         assert ids(frames(resumed, 1)) == [6]
 
 
+@pytest.mark.slow
 def test_what_is_removed_before_it_was_sent_is_told_on_the_way(worker: Worker) -> None:
     """A client that has stopped reading for a while: there is more than the system's buffers take."""
     for _ in range(15):

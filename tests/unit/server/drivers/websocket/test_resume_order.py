@@ -166,6 +166,7 @@ STEPS = st.lists(
 )
 
 
+@pytest.mark.slow
 @given(STEPS, st.integers(0, 60), st.sampled_from([(), ("a",), ("a", "b")]))
 def test_however_slowly_a_client_reads_it_gets_everything_once_and_in_order(
     tmp_path_factory: pytest.TempPathFactory, steps: list[tuple[str, str, int]], since: int, rooms: tuple[str, ...]

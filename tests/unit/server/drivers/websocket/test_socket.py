@@ -231,6 +231,7 @@ def test_a_text_that_is_not_utf8_closes_with_1007_and_is_nothing_to_log(
     assert [record.message for record in caplog.records if record.levelno >= logging.WARNING] == []
 
 
+@pytest.mark.slow
 def test_empty_fragments_hold_no_memory(worker: Worker) -> None:
     """Their message has no size that could be limited."""
     with raw_stream(worker) as raw:
@@ -301,6 +302,7 @@ def test_a_slow_reader_is_closed_with_1013_and_others_get_everything(worker: Wor
     silent.close()
 
 
+@pytest.mark.slow
 def test_a_reader_that_falls_behind_and_reads_on_gets_everything_in_order(worker: Worker) -> None:
     """What waited for it waited in two places: the transport, and the socket's own queue behind it."""
     silent = silent_reader(worker)

@@ -87,6 +87,7 @@ def test_advice_names_only_addresses_that_are_known(case: str) -> None:
     assert [" ".join(filter(None, (r.action, r.name, r.address, r.new_address))) for r in records] == expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("peers", ["10.0.0.{}", "11.0.0.{}"])
 @pytest.mark.parametrize("up", [ALL, (1, 2), (1,)])
 def test_there_is_advice_exactly_when_health_finds_a_fault_and_it_mends_that(peers: str, up: Sequence[int]) -> None:

@@ -332,6 +332,7 @@ def test_a_problem_does_not_end_while_its_member_is_silent_or_just_over_the_limi
     assert team.check(times=6)[0].count("**Resolved.**") == 2
 
 
+@pytest.mark.slow
 def test_each_administrator_gets_the_frame_of_a_notice_in_their_language(team):
     team.commit(raise_level(5))
     assert team.ask("PUT", "/users/zoe/role", team.ada, {"Role": "admin"}).is_success
@@ -402,6 +403,7 @@ def test_what_other_programs_said_stays_text(team):
     assert "`@all` `**now**` `[a] (https://example.org)` `#` b." in notice
 
 
+@pytest.mark.slow
 def test_a_notice_of_very_many_problems_is_cut(team):
     team.reports |= dict.fromkeys(range(4, 100))
     notice = team.announce()

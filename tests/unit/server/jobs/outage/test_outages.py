@@ -139,6 +139,7 @@ def team(tmp_path):
         yield team
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("catalog_hangs", [False, True])
 def test_alarm_is_in_the_administrators_language_unless_the_catalog_hangs(team, monkeypatch, catalog_hangs):
     team.commit(raise_level(5), SetPreferences(team.account("ada"), language="de").command())

@@ -4,6 +4,7 @@ from datetime import UTC, datetime, timedelta
 from types import SimpleNamespace
 
 import orjson
+import pytest
 
 from raftchat.chat import takeovers
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Delete, requester
@@ -48,6 +49,7 @@ def test_language_needs_level_5_and_a_well_formed_tag_and_ends_with_its_account(
     assert not away.state.preferences
 
 
+@pytest.mark.slow
 def test_choice_comes_before_the_browsers_language_and_bots_stay_english(away):
     away.commit(raise_level(5), create_bot("robot", [], Tokens("b" * 64, "a" * 64), By(LOCAL_ADMIN, "")))
     for chosen, expected in {"": "ja", "de-CH": "de", "en": "en", "tlh": "ja"}.items():

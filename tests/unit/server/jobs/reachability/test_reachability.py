@@ -182,6 +182,7 @@ def test_probe_accepts_any_certificate_except_a_trusted_but_expired_one(monkeypa
         assert requested(proxy.url).error == error * is_trusted
 
 
+@pytest.mark.slow
 def test_failing_proxy_is_critical_and_stops_the_pings_until_a_visitor_comes(tmp_path):
     with Receiver() as proxy, Receiver() as monitor:
         proxy.body = b'{"Live":true}'
@@ -211,6 +212,7 @@ def test_failing_proxy_is_critical_and_stops_the_pings_until_a_visitor_comes(tmp
             assert (health()["Verdict"], bool(health()["PublicAccess"]["LastVisitor"])) == ("ok", True)
 
 
+@pytest.mark.slow
 def test_other_history_is_critical_while_it_answers_at_a_public_url(tmp_path):
     with Receiver() as proxy:
         proxy.body = b'{"Live":true}'
@@ -236,6 +238,7 @@ def test_metrics_are_not_requested_from_a_loopback_address():
         assert (asyncio.run(probing.serves_metrics(target_of(proxy.url))), len(proxy.got)) == (False, 0)
 
 
+@pytest.mark.slow
 def test_metrics_at_a_public_address_are_a_hint_until_they_are_refused_or_it_is_dismissed(tmp_path, monkeypatch):
     monkeypatch.setattr(probing, "is_public", lambda address: address == "127.0.0.1")
     refusing, serving = b'{"Live":true}', b'{"Live":true} # HELP raftchat_health'

@@ -161,6 +161,7 @@ def test_an_event_that_a_running_program_refuses_does_not_block_the_next(
     assert [each["Error"] for each in office.status()["Refused"]] == noted
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("status", [404, 502])
 def test_events_wait_while_only_a_proxy_answers(office: HttpOffice, program: HttpBot, status: int) -> None:
     program.proxy_reply = Reply(status)
@@ -176,6 +177,7 @@ def test_events_wait_while_only_a_proxy_answers(office: HttpOffice, program: Htt
     wait_for("the report", lambda: not office.failing() and not office.state.bot_places.notes(0, 2**64))
 
 
+@pytest.mark.slow
 def test_a_failure_ends_without_a_further_event_when_the_program_is_back(office: HttpOffice, program: HttpBot) -> None:
     program.proxy_reply = Reply(502)
     office.write("for members")

@@ -150,6 +150,7 @@ def test_an_open_socket_gets_an_unacknowledged_event_twice_more(
             socket.next(0.3)
 
 
+@pytest.mark.slow
 def test_a_bot_that_never_acknowledges_keeps_getting_events_and_costs_a_bounded_list(
     office: Office, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -18,6 +18,7 @@ from tests.support.server.socket_mode import Office
 from tests.support.waiting import wait_for
 
 
+@pytest.mark.slow
 def test_the_example_rolls_dice_and_answers_a_mention(office: Office) -> None:
     url = f"http://127.0.0.1:{office.worker.port}"
     dice = make_bot(office.worker.client, "dice", "/roll", token=office.admin)
@@ -34,6 +35,7 @@ def test_the_example_rolls_dice_and_answers_a_mention(office: Office) -> None:
         assert office.texts(office.zoe, "hall", f"?thread={mention}") == ["Hi @dice", "Hello, @zoe! Try `/roll`."]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("level", [4])
 @pytest.mark.parametrize(("control", "code"), [("approve", 0), ("reject", 1)])
 def test_the_example_with_buttons_exits_with_the_answer(office: Office, control: str, code: int) -> None:
@@ -48,6 +50,7 @@ def test_the_example_with_buttons_exits_with_the_answer(office: Office, control:
         ]
 
 
+@pytest.mark.slow
 def test_the_example_with_buttons_says_that_it_needs_a_bot(office: Office) -> None:
     url = f"http://127.0.0.1:{office.worker.port}"
     assert "token of a bot" in finish("approve.py", "hall", "?", "--url", url, code=1, RAFTCHAT_TOKEN=office.zoe).stderr

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator
 
+import pytest
 from websockets.sync.client import ClientConnection
 
 from raftchat.server.drivers.slack import ids
@@ -63,6 +64,7 @@ def bots_ways(office: Office, bot: Socket, page: ClientConnection, payload: Json
         yield f"response_url, {response_type}", next_frame(page, kind)
 
 
+@pytest.mark.slow
 def test_every_way_gives_the_message_that_a_hook_gives(office: Office) -> None:
     hook = office.ask("POST", "/rooms/hall/hooks", office.zoe, {}).json()["URL"]
     with office.connect() as bot, office.socket(office.zoe, "?ephemeral=true") as page:

@@ -94,6 +94,7 @@ def test_only_a_bot_sends_ephemeral_messages_and_only_to_readers_of_its_rooms(of
     assert refusal(office.bot.token, "zoe", "a" * 33_000) == "message_too_long"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("language", "runner"), [("python", [sys.executable, "-c"]), ("js", [NODEJS, "--input-type=module", "-e"])]
 )
