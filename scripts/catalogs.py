@@ -63,7 +63,7 @@ class Extraction:
         files = [file for file in self._files("web/**/*.js") if not file.startswith(_ENGLISH_SCRIPTS)]
         command = ["node", str(ROOT / "scripts/page_texts.mjs"), "--json", *files]
         if not (output := subprocess.run(command, cwd=self._root, stdout=subprocess.PIPE).stdout):
-            raise click.ClickException("cannot read the page's scripts. `make test-tools` installs what that needs.")
+            raise click.ClickException("cannot read the page's scripts. `make quick-tools` installs what that needs.")
         found = json.loads(output)
         self.faults += found["faults"]
         for text in found["texts"]:
