@@ -11,7 +11,6 @@ from types import SimpleNamespace
 
 import starlette.routing
 
-from raftchat.server import http_server
 from raftchat.server.core.feeds import feed
 from raftchat.server.core.http import api
 from raftchat.server.drivers import routing
@@ -29,7 +28,6 @@ def remember_between_workers():
     static._read = lambda folder, *rest: web_files() if folder == web else read(folder, *rest)
     static.bundle = lambda files: bundled(tuple(files.items()))
     routing.pkgutil = SimpleNamespace(iter_modules=lambda folders, prefix: modules(tuple(folders), prefix))
-    http_server._ACCEPTS_PER_TURN = 2  # Each is a server to open and close, and only a crowd needs more.
     feed.pkgutil = routing.pkgutil
     routing.routing = SimpleNamespace(Route=_Route)
     declared, routes = routing.declared_routes, {}
