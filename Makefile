@@ -214,8 +214,9 @@ test-deep: test-tools
 checks: $(QUICK_TOOLS)
 	@$(MAKE) -j$(WORKERS) -O types lint
 
+# On a disk, flushes would take a fifth of the time.
 unit: $(QUICK_TOOLS)
-	@$(LANE) $(FORKS) -m "not deep and not slow" tests/unit
+	@$(LANE) $(FORKS) --in-memory -m "not deep and not slow" tests/unit
 
 slow: $(QUICK_TOOLS)
 	@$(LANE) $(FORKS) -m "slow and not deep" tests/unit
@@ -258,7 +259,7 @@ deep: $(TOOLS)
 	@$(DEEP_LANE) $(SHARED_OUT) $(WORKERS) tests/unit
 
 fresh: $(TOOLS)
-	@FRESH=1 $(LANE) -m "hypothesis and not deep" tests/unit
+	@FRESH=1 $(LANE) -m "hypothesis and not deep" tests/unit tests/sweeps/protocols tests/sweeps/storage
 
 deep-sim: $(TOOLS)
 	@$(DEEP_LANE) $(SHARED_OUT) $(WORKERS) tests/sim

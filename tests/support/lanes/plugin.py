@@ -7,6 +7,7 @@
 
 import fcntl
 import os
+import tempfile
 import time
 from pathlib import Path
 
@@ -18,14 +19,29 @@ from tests.support.nodes import starts
 
 COLUMNS = ("wall_s", "cpu_s", "pytest_cpu_s", "nodes", "test")
 DOTS = 50
+MEMORY = "/dev/shm"
+MEMORY_MIN_BYTES = 2 << 30
 
 
 def pytest_addoption(parser):
     parser.addoption("--lane", type=Path, required=True, metavar="FOLDER/NAME", help="how the names of its files begin")
     parser.addoption("--fork-nodes", action="store_true", help="start nodes from a fork server where that is possible")
+    parser.addoption(
+        "--in-memory", action="store_true", help=f"keep temporary files in {MEMORY} where that is possible"
+    )
+
+
+def has_room_in_memory():
+    """A container's tmpfs is often tiny, or runs no programs."""
+    if not os.access(MEMORY, os.W_OK):
+        return False
+    mount = os.statvfs(MEMORY)
+    return mount.f_bavail * mount.f_frsize >= MEMORY_MIN_BYTES and not mount.f_flag & os.ST_NOEXEC
 
 
 def pytest_configure(config):
+    if config.option.in_memory and "TMPDIR" not in os.environ and has_room_in_memory():
+        tempfile.tempdir = os.environ["TMPDIR"] = MEMORY
     # With xdist, workers run the tests and send their reports to the first process. Without it, one does both.
     config.pluginmanager.register(Meter())
     if not hasattr(config, "workerinput"):

@@ -115,6 +115,7 @@ def test_one_that_is_gone_already_is_no_matter(tmp_path: Path) -> None:
         pass
 
 
+@pytest.mark.slow  # That lane has a real disk: a tmpfs allocates what is read through a mapping.
 def test_the_end_of_a_file_is_freed_and_reads_as_zeros_as_before(tmp_path: Path) -> None:
     path, used_bytes = tmp_path / "segment", 10_000
     used = bytes(range(250)) * (used_bytes // 250)
