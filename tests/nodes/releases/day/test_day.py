@@ -26,8 +26,9 @@ DIFFERENCES = {
     "* KeepUnread: was true, is (nothing)": _MCP_REPLY,
     "* FeatureLevel: was 5, is 6": _LEVEL,
     'ada: raft-chat * → stdout line[0]: was "node 1 leads*level 5", is "node 1 leads*level 6"': _LEVEL,
-    "* Bytes: was *": _SIZE,
-    "ada: raft-chat room list → stdout line*B  *": _SIZE,
+    "* Bytes: grew by 8 for some posts": _SIZE,
+    'ada: raft-chat room list → *: was "* 5       736 B  *Z  alerts", is "* 5       752 B  *Z  alerts"': _SIZE,
+    'ada: raft-chat room list → *: was "* 1       120 B  *Z  dm-*", is "* 1       128 B  *Z  dm-*"': _SIZE,
     "guest: raft-chat restore * line[6] of 11, now of 14: *--ids-above*": "Corrected: a restore avoids lost IDs.",
 }
 """Each intended difference, as a pattern for its line of the failure, with the reason. `*` stands for any text."""
@@ -77,6 +78,13 @@ def play(day):
     return []
 
 
+def with_named_growth(line):
+    """Rewrite a difference in a room's size by up to five times 8 bytes, so that one pattern allows only that."""
+    sizes = re.fullmatch(r"(.* Bytes): was (\d+), is (\d+)", line)
+    is_intended = sizes and int(sizes[3]) - int(sizes[2]) in range(8, 41, 8)
+    return f"{sizes[1]}: grew by 8 for some posts" if is_intended else line
+
+
 def test_main_answers_a_whole_day_as_the_last_release_does():
     with ExitStack() as old_stack, ExitStack() as new_stack:
         old = Day(old_stack, ["env", f"PYTHONPATH={LATEST.build()}", sys.executable], LATEST.version, first_id=1100)
@@ -85,7 +93,7 @@ def test_main_answers_a_whole_day_as_the_last_release_does():
         broken, wrong_story = play(new), playing.result() + old.surprises
     assert not wrong_story, "\n".join([f"The story does not fit {LATEST.version}:", *wrong_story])
 
-    found = differences(old.recording, new.recording)
+    found = list(map(with_named_growth, differences(old.recording, new.recording)))
     failures = unexplained(found, DIFFERENCES) + broken
     assert not failures, "\n".join([f"main answers otherwise than {LATEST.version}:", *failures])
 
