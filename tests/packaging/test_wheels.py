@@ -90,6 +90,9 @@ def emulated_python(tmp_path: Path) -> Path:
     script = prefix / "bin/emulated"
     script.write_text(f'#!/bin/sh\nexec qemu-{FOREIGN}-static -L {root} -0 {script} {prefix}/bin/python3.11 "$@"\n')
     script.chmod(0o755)
+    command = script.with_name("raft-chat")  # Tests start nodes by it, and `--target` has put it elsewhere.
+    command.write_text(f'#!/bin/sh\nexec {script} -m raftchat "$@"\n')
+    command.chmod(0o755)
     assert run(script, "-c", "import platform; print(platform.machine())").strip() == FOREIGN
     return script
 
