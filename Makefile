@@ -18,8 +18,8 @@ WORKERS ?= $(shell cores=$$(nproc); echo $$((cores < 16 ? cores : 16)))
 # More for the lanes whose tests also wait, and most for those that wait as long as they compute.
 MORE_WORKERS = $(shell expr $(WORKERS) \* 3 / 2)
 MOST_WORKERS = $(shell expr $(WORKERS) \* 2)
-# Their budgets are in tests/support/lanes/run.py.
-QUICK_LANES := checks unit smoke
+# Their budgets are in tests/support/lanes/run.py. `checks` takes the cores that are idle while `unit` collects.
+QUICK_LANES := checks+unit smoke
 CI_LANES := $(QUICK_LANES) slow released sim sweeps docs packaging nodes browser
 # The seed by which CI's lanes sample: tests/support/sample.py.
 SAMPLE ?= $(shell git rev-parse --short=12 'HEAD^{tree}' 2>/dev/null || echo 0)
@@ -48,7 +48,8 @@ CI_LANE = SAMPLE=$(SAMPLE) $(LANE) -m "not deep and not smoke and not wheels" --
 DEEP_LANE = $(LANE) -m "deep or sampled"
 
 .DEFAULT_GOAL := help
-.PHONY: help install run demo test test-ci test-deep quick-tools test-tools prerequisites lint types schema $(CI_LANES)
+.PHONY: help install run demo test test-ci test-deep quick-tools test-tools prerequisites lint types schema
+.PHONY: $(subst +, ,$(CI_LANES))
 .PHONY: deep deep-sim deep-sweeps deep-nodes deep-browser fresh package-test wheels wheels-test full seeds mutants soak fuzz
 .PHONY: all-released bench bench-team bench-sizing bench-released bench-peers trace times reference catalogs pins deb clients clean
 

@@ -53,7 +53,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        lanes: [checks unit smoke slow, sim sweeps docs packaging, nodes, browser]
+        lanes: [checks+unit smoke slow, sim sweeps docs packaging, nodes, browser]
     steps:
       - *prepare
       - uses: actions/download-artifact@v4

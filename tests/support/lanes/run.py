@@ -1,9 +1,10 @@
 """Runs targets of the Makefile in turn, and prints each one's CPU time beside its budget.
 
-    python -m tests.support.lanes.run unit smoke
+    python -m tests.support.lanes.run checks+unit smoke
 
 All lanes run even if one fails, and then the exit code is 1. A lane over its budget is flagged and does not fail,
-because CPU time depends on the machine.
+because CPU time depends on the machine. `a+b` runs both at once, and shows the output of `a` only if it fails. Where
+the system refuses a `CpuClock`, each of the two then also counts what the other took meanwhile.
 """
 
 import math
@@ -11,6 +12,7 @@ import os
 import subprocess
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from tests.support.lanes.cpu_clock import CpuClock
@@ -37,13 +39,23 @@ def busy_s():
     return (user + nice + system + irq + softirq) / os.sysconf("SC_CLK_TCK")
 
 
-def run(lane):
+def run(lane, is_quiet=False):
     """Return whether the lane passed, its wall time and its CPU time."""
     clock, began, busy_before = CpuClock(), time.monotonic(), busy_s()
     # The open descriptors may be those by which an outer `make -j` shares its job slots.
-    done = subprocess.run([os.environ.get("MAKE", "make"), "--no-print-directory", "-k", lane], close_fds=False)
+    command = [os.environ.get("MAKE", "make"), "--no-print-directory", "-k", lane]
+    captured = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT} if is_quiet else {}
+    done = subprocess.run(command, close_fds=False, text=True, errors="replace", **captured)
     cpu_s = clock.seconds()
+    if is_quiet and done.returncode:
+        print(f"\n{done.stdout}", flush=True)
     return not done.returncode, time.monotonic() - began, busy_s() - busy_before if math.isnan(cpu_s) else cpu_s
+
+
+def run_at_once(lanes):
+    """Return what `run` returns for each lane. Each has a thread, because a `CpuClock` counts one."""
+    with ThreadPoolExecutor(len(lanes)) as pool:
+        return list(pool.map(lambda lane: run(lane, is_quiet=lane != lanes[-1]), lanes))
 
 
 def line(outcome, wall_s, cpu_s, budget_s, name):
@@ -52,13 +64,15 @@ def line(outcome, wall_s, cpu_s, budget_s, name):
     return f"{outcome:6} {minutes:3}:{seconds:02} {cpu_s:6.0f} {budget_s or '':>7}  {name}{flag}"
 
 
-def main(lanes):
-    passed, walls_s, cpus_s = zip(*map(run, lanes), strict=True)
+def main(arguments):
+    began, groups = time.monotonic(), [argument.split("+") for argument in arguments]
+    passed, walls_s, cpus_s = zip(*(result for group in groups for result in run_at_once(group)), strict=True)
+    lanes = [lane for group in groups for lane in group]
     budgets_s = [BUDGETS_S.get(lane, 0) for lane in lanes]
     print("\n         time  CPU s  budget  lane")
     for is_passed, *rest in zip(passed, walls_s, cpus_s, budgets_s, lanes, strict=True):
         print(line("passed" if is_passed else "FAILED", *rest))
-    print(line("", sum(walls_s), sum(cpus_s), all(budgets_s) and sum(budgets_s), "together"))
+    print(line("", time.monotonic() - began, sum(cpus_s), all(budgets_s) and sum(budgets_s), "together"))
     print("\n`make times` lists the dearest tests. The details are in test-output/.")
     return 0 if all(passed) else 1
 

@@ -109,6 +109,16 @@ def test_a_failed_lane_fails_the_run_and_later_lanes_still_run(tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("code", [0, 1])
+def test_lanes_joined_by_a_plus_run_at_once_and_the_first_is_quiet_unless_it_fails(tmp_path, code):
+    os.mkfifo(tmp_path / "pipe")
+    first = f"first:\n\t@echo first ran; timeout 20 cat pipe && exit {code}\n"
+    (tmp_path / "Makefile").write_text(f"{first}second:\n\t@echo second ran; timeout 20 sh -c ': >pipe'\n")
+    done = python("tests.support.lanes.run", "first+second", cwd=tmp_path)
+    assert (done.returncode, "first ran" in done.stdout, "second ran" in done.stdout) == (code, bool(code), True)
+
+
+@pytest.mark.slow
 def test_a_lane_over_its_budget_is_flagged_and_still_passes(tmp_path, monkeypatch, capsys):
     (tmp_path / "Makefile").write_text("dear cheap:\n\t@seq 9000000 >/dev/null\n")
     monkeypatch.chdir(tmp_path)
@@ -121,4 +131,5 @@ def test_each_lane_of_ci_has_a_budget_and_a_job_in_the_workflow():
     lanes = re.findall(r"^(?:QUICK|CI)_LANES := (?:\$\(QUICK_LANES\) )?(.*)", (ROOT / "Makefile").read_text(), re.M)
     jobs = yaml.safe_load((ROOT / ".github/workflows/ci.yml").read_text())["jobs"]
     in_jobs = ["released", *jobs["test"]["strategy"]["matrix"]["lanes"]]
-    assert sorted(" ".join(lanes).split()) == sorted(" ".join(in_jobs).split()) == sorted(run.BUDGETS_S)
+    names = [sorted(re.findall(r"\w+", " ".join(each))) for each in (lanes, in_jobs)]
+    assert names == [sorted(run.BUDGETS_S)] * 2
