@@ -115,6 +115,14 @@ def test_files_are_shown_in_place_and_nothing_moves(new_context: NewContext, nod
     assert phone.request.delete(f"{node.url}/rooms/general/messages/{node.history('general')[0]['ID']}").ok
     expect(page.locator("#viewer")).to_be_hidden()
 
+    for count, picture in enumerate(pictures, 1):
+        choose(page, picture)
+        enter(page, "", "Ada")
+        expect(page.locator("[data-id] .file-picture")).to_have_count(count)
+    page.get_by_role("link", name="plan.png").press("Enter")
+    page.keyboard.press("ArrowLeft")
+    expect(page.locator("#viewer")).to_contain_text("office.jpg1 of 2")
+
 
 @pytest.mark.sampled(group="long")
 def test_unsent_files_survive_reloads(new_context: NewContext, new_cluster: Callable[..., Cluster]) -> None:

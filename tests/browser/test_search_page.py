@@ -62,6 +62,11 @@ def test_results_have_context_and_filters_and_lose_what_is_deleted_or_no_longer_
     ids = [ben("POST", "/rooms/board", Message=text).json()["ID"] for text in ("<i>so</i>", "plan B @Ada", "agreed")]
     page = visit_as(new_context().pages[0], node, "Ada")
     texts, around = page.locator(TEXTS), page.locator(".around:visible > bdi")
+    press(page, "Control+k", *"plan")
+    page.get_by_role("option").filter(has_text="plan A").click()
+    press(page, "Control+k")
+    expect(page.get_by_role("option", selected=True)).to_contain_text("plan A")
+    press(page, "Escape")
     press(page, "Control+k", *"from:me plan", "Enter")
     expect(texts).to_have_text(["plan A"])
     page.get_by_role("button", name="Remove the filter: from Ada").click()

@@ -113,7 +113,9 @@ def flips(data: bytes) -> Iterator[MemoryDisk]:
             yield MemoryDisk(bytes(flipped))
 
 
-@pytest.mark.parametrize("last", ["created", "voted", "new term", "hint", "hint without sync", "opened after a crash"])
+@pytest.mark.parametrize(
+    "last", ["created", "voted", "new term", "vote in a stored term", "hint", "hint without sync", "opened after a crash"]
+)
 def test_no_flipped_bit_anywhere_changes_term_and_vote(last: str) -> None:
     disk = MemoryDisk()
     file = HardStateFile(disk)
@@ -122,6 +124,9 @@ def test_no_flipped_bit_anywhere_changes_term_and_vote(last: str) -> None:
         file.write(2, 3, 7)
     if last == "new term":
         file.write(5, 0, 7)
+    elif last == "vote in a stored term":
+        file.write(5, 0, 7)
+        file.write(5, 1, 7)
     elif last == "hint":
         file.write(2, 3, 9)
     elif last == "hint without sync":

@@ -170,6 +170,20 @@ def test_a_worker_that_can_never_be_started_ends_the_node(children: Children) ->
     assert caught.value.code == RUNTIME
 
 
+def test_a_node_that_was_ready_once_restarts_its_worker_without_a_limit(children: Children) -> None:
+    children.worker_errors = [OSError(errno.ENOMEM, "Cannot allocate memory")] * 2 * CONFIG.worker_failures_max
+
+    async def scenario(node: Supervisor, running: asyncio.Task[int]) -> None:
+        await children.raft_started.wait()
+        await children.told("worker")
+        node._stopping.set()
+        await children.told("stop")
+        children.raft.end(0)
+
+    assert run(scenario, before=lambda node: setattr(node, "_ready_sent", True)) == 0
+    assert children.worker_errors == []
+
+
 def test_what_nobody_thought_of_ends_the_node_with_a_message(children: Children) -> None:
     children.worker_errors = [RuntimeError("can't start new thread")]
 

@@ -73,6 +73,7 @@ def test_the_verdict_follows_the_reports(team):
         ({"DiskFull": True}, "disk_full", "critical", 0),
         ({"Certificates": {"peer-ca": soon_ms}}, "certificate_ending", "warning", 1),
         ({"Certificates": {"tls-cert": 1}}, "certificate_ending", "critical", 1),
+        ({"Certificates": {"peer-ca": soon_ms, "tls-cert": 1}}, "certificate_ending", "critical", 1),
         ({"Certificates": {"tls-cert": soon_ms + 14 * DAY_MS}}, None, "ok", 1),
         ({"Backup": failed}, "backup_failed", "warning", 1),
         ({"Backup": failed | {"Stale": True}}, "backup_stale", "warning", 1),
