@@ -84,6 +84,7 @@ def test_failure_is_noted_with_the_end_of_the_output_and_the_backup_stays_good(c
     assert (backup.time_ms > 0, backup.failed_ms) == (True, 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("hang", ["yes", "exec >&- 2>&-; wait"])
 def test_hanging_command_is_killed_with_all_its_processes(hang):
     command = f"trap '' TERM; timeout 100 sleep 100 >&- 2>&- & echo $$ $! >pids; {hang}"

@@ -30,6 +30,7 @@ def durable(monkeypatch, tmp_path):
     return paths
 
 
+@pytest.mark.slow
 def test_pings_are_paused_before_a_restored_node_can_start(durable, tmp_path):
     Node(tmp_path / "old", lambda node: node.post("c"))
     assert invoke("restore", "old", "--data-dir", "new").exit_code == 0

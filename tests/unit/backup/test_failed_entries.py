@@ -110,6 +110,7 @@ def test_up_to_fault_leaves_out_each_and_also_skips_damage(tmp_path, plant):
     assert shown(tmp_path / "new") == node.expected()
 
 
+@pytest.mark.slow
 def test_the_other_servers_get_the_same_cluster_also_without_the_bug(tmp_path, plant, monkeypatch):
     node, _ = with_entries(tmp_path, deletion)
     plant()

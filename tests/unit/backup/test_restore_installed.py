@@ -63,6 +63,7 @@ def files_of(directory: Path) -> dict[Path, bytes]:
     return {path.relative_to(directory): path.read_bytes() for path in directory.rglob("*") if path.is_file()}
 
 
+@pytest.mark.slow
 def test_node_keeps_its_id_members_and_key_and_no_previous_directory_is_lost(commands: list[str]) -> None:
     (systemd.DATA / "cluster.key").write_text("secret")
     for suffix in (".old", ".old2"):

@@ -31,6 +31,7 @@ def node(tmp_path: Path) -> Node:
     return Node(tmp_path / "node")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("room", "number"),
     [("a", 30), ("a", 60), ("a", 140), ("c", 160), ("c", 219)],

@@ -109,6 +109,7 @@ DAMAGES: list[Callable[[Path], object]] = [
 ]
 
 
+@pytest.mark.slow
 def test_a_backup_has_the_named_files_and_is_restored_into_one(node: TableNode, original: Path, tmp_path: Path) -> None:
     (original / "snapshots" / f"{7:020}-merged.table.tmp").write_bytes(b"half a merge")
     backup(str(original), str(tmp_path / "backup"))

@@ -47,6 +47,7 @@ def notes(by, key, numbers):
     return [access.note(key, "set title", str(number), by) for number in numbers]
 
 
+@pytest.mark.slow
 def test_upgrade_to_level_5_keeps_all_audit_records_and_lifts_their_limit():
     story = at_level(4)
     bob = owner_of(story, "bob")

@@ -88,6 +88,7 @@ def test_generated_errors_add_no_markup_to_a_notice(names):
     check([(f"**Warning:** {as_sentence(name)}\nRun `raft-chat status`.", ["strong"], name) for name in names])
 
 
+@pytest.mark.slow
 def test_escaped_room_name_never_links_to_another_room(names):
     others = [name for name in names if not name.startswith("ops")]
     check([(f"in {as_room(name)}. Then", [], f"#{name}") for name in others])
@@ -107,6 +108,7 @@ def test_unusual_names_are_still_mentioned(name):
     assert markup_of(f"Hello {as_mention(name)}!", people=[name]) == [f"mention {name}"]
 
 
+@pytest.mark.slow
 def test_web_client_escapes_as_the_server_does_and_its_composer_converts_no_emoji(names):
     read = on_the_page([f"> {as_text(name)}:\n> hello" for name in names], names)
     assert read["names"] == [[as_text(name), as_mention(name)] for name in names]

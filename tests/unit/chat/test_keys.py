@@ -85,6 +85,7 @@ def test_what_a_snapshot_takes_is_neither_copied_nor_changed_by_what_follows() -
     assert again.find(meta("k25000"), 1000) is None
 
 
+@pytest.mark.slow
 def test_keys_are_found_beyond_four_billion() -> None:
     """A busy node gets there within days."""
     rows = KeyRows(2**32 - 20_000)

@@ -121,6 +121,7 @@ def generated(chance: random.Random) -> str:
     )
 
 
+@pytest.mark.slow
 def test_the_server_finds_the_mentions_of_the_examples(accounts: Accounts) -> None:
     assert {message: on_the_server(accounts, *message) for message in MESSAGES} == MESSAGES
 

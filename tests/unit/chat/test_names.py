@@ -112,6 +112,7 @@ def test_what_is_too_long_for_a_name_is_neither_normalised_nor_remembered():
     assert skeletons("x" * 255) == ("x" * 255,)
 
 
+@pytest.mark.slow
 @given(st.text(st.characters(exclude_categories=["Cs", "Cc"]), min_size=1, max_size=63))
 def test_case_never_makes_another_name(name):
     assert collide(name, name)

@@ -172,6 +172,7 @@ def carried_out_while_posted(log, state, cluster, rooms, busy):
         carry_out(log, state, made, log.all[-1].time_ms)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("limit", ["messages", "bytes"])
 @pytest.mark.parametrize("own", [Policy(max_messages=5), Policy(max_bytes=500), Policy(max_age_ms=200)])
 def test_the_clusters_limits_hold_though_ever_more_rooms_exceed_their_own_than_a_plan_may_change(own, limit):

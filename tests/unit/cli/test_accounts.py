@@ -26,6 +26,7 @@ from tests.support.server.worker import running
 __all__ = ["operator"]
 
 
+@pytest.mark.slow
 def test_accounts_from_the_first_administrator_on(operator: Operator) -> None:
     assert operator.with_password("user", "add", "root", "--admin") == "root has an account and may administer.\n"
     assert "401" in operator.run("user", "list").stderr

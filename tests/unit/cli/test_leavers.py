@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from raftchat.chat.feature_level import raise_level
 from tests.support.rest import bearer
 from tests.support.server.operator import Operator
@@ -12,6 +14,7 @@ from tests.support.server.worker import running
 from tests.support.waiting import wait_for
 
 
+@pytest.mark.slow
 def test_an_operator_edits_a_profile_takes_hooks_over_and_deletes_spam(tmp_path: Path) -> None:
     with running(tmp_path, config=FAST) as worker:
         worker.call(lambda: worker.raft.append(worker.server._services.pack(*raise_level(3))))

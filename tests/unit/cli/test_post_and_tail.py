@@ -34,6 +34,7 @@ def posts(operator: Operator, *arguments: str) -> list[dict[str, Any]]:
     return [json.loads(line)["Post"] for line in lines]
 
 
+@pytest.mark.slow
 def test_a_text_comes_from_arguments_or_standard_input(operator: Operator) -> None:
     first = int(operator.done("post", "general", "hello", "world"))
     operator.run("post", "general", "--user", "ada", "--reply-to", str(first), stdin="  one\r\ntwo\n\n")
@@ -98,6 +99,7 @@ def test_what_cannot_be_posted_is_refused_in_words(operator: Operator, tmp_path:
     assert posts(operator) == []
 
 
+@pytest.mark.slow
 def test_tail_begins_with_the_newest_messages_of_all_its_rooms(operator: Operator) -> None:
     for number, room in enumerate("abcab"):
         operator.done("post", room, str(number))

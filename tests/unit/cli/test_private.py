@@ -14,6 +14,7 @@ from tests.support.server.people import member
 __all__ = ["operator"]
 
 
+@pytest.mark.slow
 def test_a_private_room_from_its_beginning_to_its_end(operator: Operator) -> None:
     for name in ("zoe", "bob"):
         member(operator.worker, name)
@@ -30,6 +31,7 @@ def test_a_private_room_from_its_beginning_to_its_end(operator: Operator) -> Non
     assert operator.run("room", "members", "board").exit_code == 1
 
 
+@pytest.mark.slow
 def test_a_program_keeps_a_private_room(operator: Operator) -> None:
     zoe, bob = (member(operator.worker, name) for name in ("zoe", "bob"))
     # Until there is one, everybody on this machine administers.
@@ -65,6 +67,7 @@ CAFE, CAFE_APART = "café", "cafe\u0301"
 """One name to the eye: `é`, and `e` with an accent, as file names of macOS have it."""
 
 
+@pytest.mark.slow
 def test_a_name_that_looks_like_a_rooms_is_told_and_nothing_is_changed_by_a_guess(operator: Operator) -> None:
     for name in ("zoe", "bob"):
         member(operator.worker, name)

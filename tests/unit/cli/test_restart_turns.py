@@ -12,6 +12,7 @@ from raftchat.cli import api, node_process, restart_turns
 from raftchat.datadir import upgrade_note
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("wait_s", "backups"), [(60, 1), (86_400, 2)])
 def test_backup_is_repeated_before_the_restart_only_after_a_long_wait(monkeypatch, tmp_path, wait_s, backups):
     clock, events = SimpleNamespace(s=0.0), []

@@ -90,6 +90,7 @@ def ways_to_call(method: Any) -> Iterator[dict[str, Any]]:
     return (dict(zip(choices, values, strict=True)) for values in itertools.product(*choices.values()))
 
 
+@pytest.mark.slow
 def test_every_operation_of_the_api_has_a_call() -> None:
     requests = set()
 

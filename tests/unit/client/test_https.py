@@ -35,6 +35,7 @@ async def say_and_hear(chat: Client) -> None:
         assert event.message.id == posted.id
 
 
+@pytest.mark.slow
 def test_an_authority_of_ones_own_is_named_by_a_context_or_the_environment(
     worker: Worker, authority: Authority, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -5,6 +5,8 @@ from __future__ import annotations
 from datetime import UTC, datetime
 from typing import Any
 
+import pytest
+
 from raftchat.chat.feature_level import raise_level
 from raftchat.client import AllRead, Arrival, PushAnswer, Settings, SyncClient, SyncStream, ThreadChanged
 from tests.support.server.pushes import Away, away
@@ -17,6 +19,7 @@ def next_of(stream: SyncStream, kind: type) -> Any:
     return next(event for event in iter(lambda: stream.next(20), None) if isinstance(event, kind))
 
 
+@pytest.mark.slow
 def test_the_inbox_threads_and_quiet_hours_with_their_events(away: Away) -> None:
     url = str(away.worker.client.base_url)
     with (

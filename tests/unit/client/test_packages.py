@@ -18,6 +18,7 @@ TYPES = (ROOT / "web/client.d.ts").read_text()
 NOT_ON_WINDOWS = {"curses", "fcntl", "grp", "posix", "pty", "pwd", "readline", "resource", "syslog", "termios", "tty"}
 
 
+@pytest.mark.slow
 def test_the_wheel_imports_only_itself_its_dependencies_and_portable_standard_modules() -> None:
     sources = {path: text for path, text in client_packages.wheel_files().items() if path.endswith(".py")}
     own = {re.sub(r"^raft-chat-client/|(/__init__)?\.py$", "", path).replace("/", ".") for path in sources}

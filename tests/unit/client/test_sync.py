@@ -54,6 +54,7 @@ def chat(url: str) -> Iterator[SyncClient]:
         yield chat
 
 
+@pytest.mark.slow
 def test_a_message_is_posted_changed_and_deleted(author: SyncClient) -> None:
     chat = author
     with chat.stream("general") as stream:
@@ -120,6 +121,7 @@ def test_an_administrator_manages_accounts_and_tokens(chat: SyncClient, url: str
     assert chat.audit()[-1]["By"] == "root"
 
 
+@pytest.mark.slow
 def test_a_dry_run_removes_nothing(chat: SyncClient) -> None:
     for text in "ab":
         chat.post("general", text)
@@ -292,6 +294,7 @@ def interrupt_at(line: int):
     return trace
 
 
+@pytest.mark.slow
 def test_ctrl_c_at_any_line_of_a_wait_loses_no_event_and_warns_of_nothing(chat: SyncClient, recwarn) -> None:
     with chat.stream(["r"]) as stream:
         for line in itertools.count():

@@ -21,6 +21,7 @@ def cells_seen(text):
     yield from re.split("[,;\t\r\n]", text)
 
 
+@pytest.mark.slow
 def test_escaped_csv_cells_start_no_formula_and_lose_no_character():
     chance = random.Random(1)
     for _ in range(3000):

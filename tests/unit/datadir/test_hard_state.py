@@ -114,7 +114,8 @@ def flips(data: bytes) -> Iterator[MemoryDisk]:
 
 
 @pytest.mark.parametrize(
-    "last", ["created", "voted", "new term", "vote in a stored term", "hint", "hint without sync", "opened after a crash"]
+    "last",
+    ["created", "voted", "new term", "vote in a stored term", "hint", "hint without sync", "opened after a crash"],
 )
 def test_no_flipped_bit_anywhere_changes_term_and_vote(last: str) -> None:
     disk = MemoryDisk()

@@ -17,6 +17,7 @@ from raftchat.datadir.lock import DirectoryLock, is_copy, still_locks
 HOLD = "import sys; from raftchat.datadir.lock import DirectoryLock; l = DirectoryLock(sys.argv[1]); print('held', flush=True); sys.stdin.read()"  # noqa: E501
 
 
+@pytest.mark.slow
 def test_a_second_owner_is_refused_by_name_and_gets_in_once_the_first_is_gone(tmp_path: Path) -> None:
     with subprocess.Popen(
         [sys.executable, "-c", HOLD, str(tmp_path)], stdin=subprocess.PIPE, stdout=subprocess.PIPE

@@ -2,6 +2,8 @@
 
 from contextlib import closing
 
+import pytest
+
 from raftchat.chat.team.commands import set_closed
 from raftchat.import_export.exporting import export
 from tests.support.server.lived_in import ADMIN, Team
@@ -9,6 +11,7 @@ from tests.support.storage.exports import Outcome, lines
 from tests.unit.import_export.outcomes import reported, state_of
 
 
+@pytest.mark.slow
 def test_export_and_import_both_report_that_the_audit_log_is_not_exported(tmp_path):
     with closing(Team(tmp_path)) as team:
         team.do(set_closed(ADMIN, closed=True))

@@ -20,6 +20,7 @@ def test_closed_and_guest_come_in_and_out_beside_another_export(tmp_path, closed
     assert [each["Message"] for each in out.messages if each.get("Guest")] == ["forged"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("flags", "was_closed"), [(["--closed"], False), ([], True), ([], False)])
 def test_import_closes_the_team_or_says_that_it_is_open(tmp_path, flags, was_closed):
     own = lines(tmp_path / "own.jsonl", {"Export": 1, "Closed": was_closed}, {"Account": "ada"})

@@ -24,6 +24,7 @@ def rooms_of(out, user):
     return [name for name, room in out.rooms.items() if any(one["User"] == user for one in room.get("Members", ()))]
 
 
+@pytest.mark.slow
 def test_slacks_guests_keep_their_channels_and_their_end_also_through_an_export(tmp_path):
     first = Outcome(tmp_path, with_guests(tmp_path))
     assert "it is closed, because it has external people" in first.report

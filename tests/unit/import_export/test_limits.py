@@ -33,6 +33,7 @@ def refused(folder, path, why, kind="slack"):
         tracemalloc.stop()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("kind", "name"), [("slack", "C1/1.json"), ("jsonl", "a.jsonl")])
 def test_json_that_is_packed_too_well_is_refused_unread(tmp_path, kind, name):
     assert refused(tmp_path, packed(tmp_path, {name: b"{}," * 7 * MIB}), "100 times its size", kind) < 4 * MIB
@@ -66,6 +67,7 @@ def test_methods_without_a_bound_are_refused(tmp_path, method):
     refused(tmp_path, packed(tmp_path, {}, method), "not packed with Deflate; unpack it")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("kind", "name", "value"), [("slack", "C1/1.json", b"{},"), ("jsonl", "a.jsonl", b"[],")])
 def test_too_many_objects_are_refused_before_they_are_built(tmp_path, kind, name, value):
     path = packed(tmp_path, {name: b"[" + value * archive.CONTAINERS_MAX + b"0]"})

@@ -51,6 +51,7 @@ def followers(state, root):
     return {state.accounts.by_id[id].name for id, place in state.threads.places(b"a", root).items() if place.following}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("have_factors", [False, True])
 def test_import_keeps_joins_stars_and_notification_choices(team, have_factors):
     random = Random(1)
@@ -151,6 +152,7 @@ def test_a_group_with_a_deleted_person_stays_apart_from_the_smaller_group(team):
     assert choices(team.moved()[1]) == choices(team.state)
 
 
+@pytest.mark.slow
 def test_members_keep_their_rights_rooms_emoji_and_marks(team):
     bob, picture = team.ids["bob"], FileStore(str(team.folder / "old")).add(BytesIO(png()))
     team.do(SetSwitches(ADMIN.account, rooms=True, emoji=True).command())

@@ -48,6 +48,7 @@ def moved_by_0_4_0(team):
     return Outcome(team.folder, ("jsonl", str(path))), imported_state(team.folder)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("move", "seen"), [(Team.moved, {"eve", "ada", "bob"}), (moved_by_0_4_0, {"eve", "bob"})])
 def test_external_person_sees_nobody_who_is_in_her_room_only_by_default(team, move, seen):
     team.do(set_closed(ADMIN, closed=True))
@@ -62,6 +63,7 @@ def test_external_person_sees_nobody_who_is_in_her_room_only_by_default(team, mo
     assert ("only once that one uses the room\ta\n" in out.report) == ("ada" not in seen)
 
 
+@pytest.mark.slow
 def test_default_memberships_are_imported_without_a_record_per_room(team):
     for number in range(20):
         team.post("ada", b"%d" % (19 - number))
@@ -86,6 +88,7 @@ def test_name_of_a_deleted_private_room_stays_private_after_an_import(team):
     assert "secret" not in (team.folder / "old-outNone/team.jsonl").read_text()
 
 
+@pytest.mark.slow
 def test_export_for_one_reader_tells_nothing_that_only_administrators_see(team):
     team.private(b"secret1", "ada")
     team.do(remove_room(b"secret1"))
@@ -102,6 +105,7 @@ def test_export_for_one_reader_tells_nothing_that_only_administrators_see(team):
         assert ("secret" in text, "Until" in text) == (False, False)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_deleted", [False, True])
 def test_public_room_of_another_export_never_gets_a_private_name(team, tmp_path, is_deleted):
     team.private(b"general", "ada")
@@ -141,6 +145,7 @@ def test_direct_rooms_with_deleted_people_stay_direct_and_apart(team):
     assert (out.column("RoomName"), list(out.accounts), out.report) == (["dm-1", "dm-2"], ["ada"], NO_AUDIT_LOG)
 
 
+@pytest.mark.slow
 def test_owners_retention_stays_capped_by_the_clusters_or_the_import_reports_it(team):
     team.private(b"a", "ada")
     team.do(set_retention(b"", Policy(max_age_ms=DAY_MS)))
@@ -161,6 +166,7 @@ def test_messages_that_are_being_purged_are_not_exported(team):
     assert [(each["User"], "Thread" in each) for each in out.messages] == [("bob", False), ("ada", True)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("move", [Team.moved, moved_by_0_4_0])
 def test_import_announces_only_new_failures_of_scheduled_messages(team, move):
     for room in (b"a", b"trashed"):
@@ -274,6 +280,7 @@ def test_thread_without_its_first_message_stays_one_thread(team, why, move):
         assert (root < other["ID"], state.rooms[b"a"].count) == (True, team.state.rooms[b"a"].count)
 
 
+@pytest.mark.slow
 def test_older_export_gives_a_thread_its_first_message_back(team, tmp_path):
     root = team.post("ada")
     team.post("bob", ReplyTo=root, Thread=root)

@@ -125,6 +125,7 @@ def test_all_nodes_get_the_same_cluster_with_a_list_and_without(tmp_path):
     assert run(2, "--people", str(path)) == first
 
 
+@pytest.mark.slow
 def test_a_single_node_gets_links_unasked_and_keeps_its_setup_link(tmp_path):
     result = CliRunner().invoke(import_, [*team(tmp_path), "--data-dir", str(tmp_path / "data")])
     assert PEOPLE in result.output

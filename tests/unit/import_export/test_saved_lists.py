@@ -88,6 +88,7 @@ def test_the_report_names_rooms_and_authors_that_look_alike(tmp_path):
     ]
 
 
+@pytest.mark.slow
 def test_without_an_address_the_list_keeps_its_own(tmp_path):
     (path := tmp_path / "people.csv").write_text(PLAIN)
     source = lines(tmp_path / "team.jsonl", {"Account": "ada"}, {"Account": "zoë"})

@@ -54,6 +54,7 @@ def test_empty_and_oversized_frames_are_refused_by_their_size_alone(size: int) -
         FrameReader(1000).feed(frames.SIZE.pack(size))
 
 
+@pytest.mark.slow
 @given(st.sampled_from(CASES), st.binary(max_size=60))
 def test_a_body_of_anything_is_decoded_or_refused(
     case: tuple[FrameType, bytes, Callable[[memoryview], object], object], body: bytes

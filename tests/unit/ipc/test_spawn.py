@@ -20,6 +20,7 @@ print(gc.isenabled(), gc.get_freeze_count() > 1000)
 """
 
 
+@pytest.mark.slow
 def test_the_garbage_collector_pauses_for_the_imports_only(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:

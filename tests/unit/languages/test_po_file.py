@@ -73,6 +73,7 @@ def test_a_broken_or_missing_file_is_logged_and_gives_english(load, content, cap
     assert "English is shown" in caplog.text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("language", offered()[1:])
 def test_each_plural_form_of_a_shipped_catalog_is_one_category_of_cldr(language):
     """The server goes by the catalog's rule, and the page by the browser's CLDR data."""

@@ -276,6 +276,7 @@ def test_each_bit_of_the_header_counts(kit: Kit, where: str) -> None:
     assert kit.open(durable_hint=300).verify()[1] == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("step", [7, pytest.param(1, marks=pytest.mark.deep)])
 def test_cut_at_any_byte_it_is_refused_by_name(step: int, kit: Kit) -> None:
     log = rooms(kit)
@@ -599,6 +600,7 @@ class CopyingDisk(SpyDisk):
             shutil.copytree(self.source, self.target / f"{len(self.steps):03}" / "log")
 
 
+@pytest.mark.slow
 def test_wherever_power_is_lost_nothing_that_lives_is_missing(fast_directory: Path) -> None:
     """And nothing that was let go of durably comes back. Both implementations open each of the states."""
     disk = CopyingDisk(fast_directory / "log", fast_directory / "copies")

@@ -7,6 +7,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 from raftchat import _log
 from tests.support.storage.log_kit import descriptors_in
 from tests.unit.log.long_history import MESSAGES, SEGMENT_SIZE_BYTES, history, tell
@@ -51,6 +53,7 @@ def grown(directory: Path, how: str) -> int:
     return int(done.stdout)
 
 
+@pytest.mark.slow
 def test_nothing_stays_in_memory_for_each_message(history: Path) -> None:
     assert grown(history, "indexed") < 1 << 20
     # What the notes of so many messages cost, if there is no index: else nothing was measured above.
@@ -68,6 +71,7 @@ def test_segments_and_indexes_hold_no_descriptor(history: Path) -> None:
     assert Path("/proc/self/maps").read_text().count(str(history)) == 0
 
 
+@pytest.mark.slow
 def test_what_was_let_go_is_unmapped(history: Path) -> None:
     """Files that were unlinked keep their space as long as somebody has them mapped."""
     reader = _log.LogReader(str(history))

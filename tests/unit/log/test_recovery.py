@@ -144,6 +144,7 @@ def flip_each_bit(kit: Kit, record: int, durable_hint: int) -> tuple[set[tuple[A
     return errors, lengths
 
 
+@pytest.mark.slow
 def test_each_bit_of_a_durable_record_is_rot(kit: Kit) -> None:
     """The next record says that it was durable: refused by file and offset, nothing is cut."""
     log = unsynced(kit, 3)

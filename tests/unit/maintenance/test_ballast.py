@@ -69,6 +69,7 @@ def held_bytes(store: Store) -> int:
     return ballast.size_bytes(str(store.path))
 
 
+@pytest.mark.slow
 def test_a_room_is_removed_on_a_full_disk_and_posts_go_on(store: Store, caplog: pytest.LogCaptureFixture) -> None:
     post_until_full(store)
     assert held_bytes(store) == 3 * SEGMENT_BYTES
@@ -308,6 +309,7 @@ def test_a_node_starts_on_a_full_disk_and_posts_wait_as_before(store: Store, wai
     assert held_bytes(again) == (ballast.SPENT_BYTES if waits else 3 * SEGMENT_BYTES)
 
 
+@pytest.mark.slow
 def test_what_came_of_a_snapshot_goes_before_the_ballast_does(store: Store) -> None:
     """It filled the disk, and then power was lost: to start takes another segment."""
     part = store.path / "part"

@@ -35,6 +35,7 @@ from raftchat.table.table import Table
 HOUR_MS = 3_600_000
 
 
+@pytest.mark.slow
 def test_references_agree_with_a_list() -> None:
     random, references = Random(1), References(Table())
     sizes = {sha256(b"%d" % size).hexdigest(): size for size in range(12)}

@@ -6,6 +6,8 @@ from collections.abc import Callable
 from typing import Any
 from unittest.mock import Mock
 
+import pytest
+
 from raftchat import _log
 from raftchat.chat.messages.keys import Keys
 from raftchat.chat.rooms.my_rooms import KIND_MARKS, Mark, create_room, parse_marks, set_marks
@@ -15,6 +17,7 @@ from raftchat.node.idempotency_keys import KeyTable
 from raftchat.node.read_marks import ReadMarks
 
 
+@pytest.mark.slow
 def test_marks_are_merged_in_order_and_everybody_is_answered() -> None:
     config, entries, timers = Config(), list[Any](), list[Callable[[], None]]()
     marks = ReadMarks(config, lambda *entry: entries.append(entry), lambda _, then: timers.append(then))

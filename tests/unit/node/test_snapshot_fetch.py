@@ -84,6 +84,7 @@ def opened_again(path: str) -> OpenDirectory:
     return opened
 
 
+@pytest.mark.slow
 def test_the_log_goes_and_the_node_recovers(node: str) -> None:
     before = opened_again(node)
     assert before.log.last_index == POSTS

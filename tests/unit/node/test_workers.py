@@ -359,6 +359,7 @@ def test_a_worker_is_told_what_was_dropped_and_its_word_about_an_index_is_passed
     run(scenario())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("size_bytes", "is_dropped"), [(100, False), (4000, True)])
 def test_a_busy_worker_gets_a_burst_of_signals_late_up_to_a_bound(size_bytes: int, is_dropped: bool) -> None:
     async def scenario() -> None:

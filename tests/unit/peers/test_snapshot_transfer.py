@@ -178,6 +178,7 @@ def check(leader: Leader, data_dir: Path) -> None:
     assert snapshots.load(path).state == b"state"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("leader", WAYS, indirect=True)
 def test_everything_arrives_checked_and_becomes_the_log(leader: Leader, tmp_path: Path) -> None:
     async def scenario() -> None:
@@ -498,6 +499,7 @@ def test_the_active_segment_is_never_given_although_it_is_empty(leader: Leader) 
     assert [file.sequence for file in newest.segments] == [s.sequence for s in leader.log.segments()[:-1]]
 
 
+@pytest.mark.slow
 def test_a_rotten_newest_snapshot_is_passed_over_for_an_older_one(leader: Leader, tmp_path: Path) -> None:
     older = leader.index
     fill(leader.log, leader.rng, 6)

@@ -240,6 +240,7 @@ def test_both_sides_show_new_certificates_after_a_reload_whatever_their_keys(
     assert talk(*open_before) == (b"", b"still here")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("change", "words"),
     [

@@ -15,6 +15,7 @@ def test_majority(voters: int, need: int) -> None:
     assert majority(voters) == need
 
 
+@pytest.mark.slow
 @given(st.lists(st.integers(0, 9), min_size=1, max_size=7))
 def test_reached_by_majority(values: list[int]) -> None:
     """Figure 3.1: the largest N such that a majority of matchIndex[i] ≥ N."""

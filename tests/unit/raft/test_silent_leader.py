@@ -45,6 +45,7 @@ def ms_until_led(cluster: Cluster, among: Iterable[int], limit_ms: float, mute_a
     return elapsed_ms
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [3, 5])
 def test_a_leader_that_hears_nothing_is_replaced_within_two_timeouts(size: int) -> None:
     """6.2, 3.4: whatever the time-outs are, and one term later. What is left of two is for slow machines and links."""

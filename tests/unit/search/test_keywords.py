@@ -73,6 +73,7 @@ def test_page_folds_each_character_as_the_server_does():
     assert [(text, words) for text, words in folded if words != words_of(text).decode()] == []
 
 
+@pytest.mark.slow
 def test_post_is_a_candidate_for_its_own_words_whatever_its_characters():
     phrases = Phrases()
     for each in map(chr, (*range(0x3400), *range(0xF900, 0x10000), *range(0x1F100, 0x1F700))):

@@ -172,6 +172,7 @@ def test_marks_are_bounded() -> None:
     assert len(marks("a b " * 8000, parse("a b", ChatState()).clauses)) == MARKS_MAX
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("count", [500, pytest.param(3000, marks=pytest.mark.deep)])
 def test_a_text_is_found_by_each_of_its_words_as_typed(count: int) -> None:
     """Queries are read in Python, and records in C."""
@@ -216,6 +217,7 @@ def test_a_malformed_value_has_no_terms_but_its_own() -> None:
         assert matcher.matches(_log.pack(KIND_POST, b"hall", b"".join(random.choices(pieces, k=random.randrange(30)))))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("count", [2000, pytest.param(20_000, marks=pytest.mark.deep)])
 def test_a_text_is_folded_as_its_characters_are(count: int) -> None:
     """ASCII is folded eight characters at a time, without `fold`."""

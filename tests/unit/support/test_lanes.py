@@ -68,11 +68,13 @@ def test_progress_is_one_line_and_a_failure_is_shown_whole(lane):
     assert "1 failed, 202 passed" in done.stdout
 
 
+@pytest.mark.slow
 def test_lane_writes_the_measurements_of_tests_to_a_file(lane):
     folder, _ = lane
     assert (folder / "test-output/sample.figures.txt").read_text() == "test_sample.py::test_measures: 7 posts\n"
 
 
+@pytest.mark.slow
 def test_each_test_is_recorded_with_the_nodes_that_it_started(lane):
     folder, _ = lane
     assert [row["nodes"] for row in read(folder / "test-output/sample.times.tsv")] == ["1"] + ["0"] * 202
@@ -100,6 +102,7 @@ def test_a_fork_that_ends_early_fails_the_lane_and_warnings_are_shown(tmp_path):
     assert "UserWarning: look" in done.stdout
 
 
+@pytest.mark.slow
 def test_a_failed_lane_fails_the_run_and_later_lanes_still_run(tmp_path):
     (tmp_path / "Makefile").write_text("bad:\n\t@false\ngood:\n\t@echo good ran\n")
     done = python("tests.support.lanes.run", "bad", "good", cwd=tmp_path)

@@ -49,6 +49,7 @@ def compare(chance, model, rows):
     assert rows.get_many((name, low), others) == {o: model[name, low, o] for o in others if (name, low, o) in model}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [*range(6), *(pytest.param(seed, marks=pytest.mark.deep) for seed in range(6, 60))])
 def test_writer_and_late_reader_agree_with_a_dictionary(seed):
     """The reader adopts the writer's files late and not all of them, as a worker does."""

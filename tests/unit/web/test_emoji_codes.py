@@ -5,6 +5,8 @@ from __future__ import annotations
 import json
 import subprocess
 
+import pytest
+
 from raftchat.slack_text.emoji_names import all_names, with_emoji
 from tests.support.nodejs import NODEJS
 from tests.support.repository import ROOT
@@ -20,6 +22,7 @@ const converted = (text) => {
 console.log(JSON.stringify(texts.map(converted)));"""
 
 
+@pytest.mark.slow
 def test_the_page_and_hooks_convert_the_same_codes() -> None:
     names = all_names()
     texts = [f":{name}:" for name in names]

@@ -6,6 +6,8 @@ import json
 import re
 import subprocess
 
+import pytest
+
 from raftchat.server.core.http.problems import KINDS
 from raftchat.server.drivers.routing import declared_routes
 from tests.support.nodejs import NODEJS
@@ -43,6 +45,7 @@ def shown(problems, language="de"):
     return dict(zip(problems, texts, strict=True))
 
 
+@pytest.mark.slow
 def test_every_code_of_the_server_is_translated_or_listed_as_unreachable():
     assert list(declared_routes())  # Importing the routes declares their codes.
     sources = "".join(path.read_text("utf-8") for path in (ROOT / "src" / "raftchat").rglob("*.py"))
@@ -57,6 +60,7 @@ def test_every_code_of_the_server_is_translated_or_listed_as_unreachable():
     assert all(text.startswith("«") for text in texts.values())
 
 
+@pytest.mark.slow
 def test_every_problem_of_the_client_without_a_code_is_translated_also_from_the_stored_outbox():
     sources = "".join(path.read_text("utf-8") for path in (ROOT / "web").glob("raftchat*.js"))
     messages = re.findall(r'(?:new Problem\(|TOO_OLD = )("[^"]+")(?!.*code:)', sources)
@@ -65,6 +69,7 @@ def test_every_problem_of_the_client_without_a_code_is_translated_also_from_the_
     assert [text for text in texts.values() if not text.endswith("»")] == []
 
 
+@pytest.mark.slow
 def test_english_details_follow_only_where_they_add_a_fact():
     expected = {
         "refusal('invite_expired')": "«This invite link has expired. Ask for a new one.»",
@@ -82,6 +87,7 @@ def test_english_details_follow_only_where_they_add_a_fact():
     assert shown(expected) == expected
 
 
+@pytest.mark.slow
 def test_the_advice_for_a_taken_name_is_translated():
     advice = re.findall(r'way_in = "(.*)"', (ROOT / "src/raftchat/server/core/actions/login.py").read_text())
     texts = shown([json.dumps({"code": "name_taken", "detail": each}) for each in advice])
@@ -89,5 +95,6 @@ def test_the_advice_for_a_taken_name_is_translated():
     assert [text.partition("» ")[2] for text in texts.values()] == [f"«{each}»" for each in advice]
 
 
+@pytest.mark.slow
 def test_an_english_page_shows_the_detail_alone():
     assert set(shown(["refusal('file_too_large')", "new TypeError('DETAIL')"], "en").values()) == {"DETAIL"}

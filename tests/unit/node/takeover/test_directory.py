@@ -94,6 +94,7 @@ def starts_recovered(directory: Path) -> bool:
     return True
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "membership", [VOTERS, VOTERS.demote(2), VOTERS.remove(2)], ids=["voter", "learner", "leaving"]
 )
@@ -106,6 +107,7 @@ def test_keeps_uncommitted_entries_and_a_repeat_changes_nothing(directory: Path,
     assert starts_recovered(directory)
 
 
+@pytest.mark.slow
 def test_gap_in_the_ids_takes_no_space_and_survives_a_restore_and_an_export(directory: Path, tmp_path: Path) -> None:
     make_node_2(directory)
     recover(directory)
@@ -164,6 +166,7 @@ def test_node_that_was_catching_up_takes_over_with_a_warning(directory: Path) ->
     assert starts_recovered(directory)
 
 
+@pytest.mark.slow
 def test_repeat_on_a_full_disk_succeeds_only_once_there_is_room(directory: Path) -> None:
     make_node_2(directory)
     with mock.patch("raftchat.node.takeover.entries.append", side_effect=OSError(errno.ENOSPC, "No space left")):

@@ -76,6 +76,7 @@ def add_module(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Call
     sys.modules.pop(f"{routes.__name__}.zoo", None)
 
 
+@pytest.mark.slow
 def test_a_new_module_is_served_and_documented(add_module: Callable[[str], object], tmp_path: Path) -> None:
     add_module(MODULE)
     with running(tmp_path) as worker:

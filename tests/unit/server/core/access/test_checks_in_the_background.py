@@ -98,6 +98,7 @@ def test_a_queued_push_is_judged_again(away: Away, change: str) -> None:
     assert away.texts_until_last() == []
 
 
+@pytest.mark.slow
 def test_a_bot_gets_no_waiting_event_of_a_public_room_that_it_has_left(botted: socket_mode.Office) -> None:
     botted.begin()
     botted.change("PUT", f"{botted.write('hello')}/reactions/🎉")

@@ -149,6 +149,7 @@ def test_flag_schema_reference_and_type_follow_from_the_declaration(team: People
     assert "type RenamedFrame = {\n  RoomName: string;\n  Renamed: boolean;\n};" in types
 
 
+@pytest.mark.slow
 def test_types_are_up_to_date() -> None:
     script = runpy.run_path(str(TYPES))
     assert script["PATH"].read_text("utf-8") == script["render"](), "run `make reference`"

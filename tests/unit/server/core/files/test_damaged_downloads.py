@@ -86,6 +86,7 @@ def reads(monkeypatch: pytest.MonkeyPatch) -> list[int]:
     return sizes
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("was_served", [False, True])
 @pytest.mark.parametrize(
     "damage", [flipped, lambda data: data[:-1], lambda data: data + b"x"], ids=["flipped", "shorter", "longer"]

@@ -41,6 +41,7 @@ def waiting_bytes(worker: Worker) -> list[int]:
     )
 
 
+@pytest.mark.slow
 def test_a_client_that_does_not_read_its_answer_is_cut_off_and_a_slow_one_is_not(tmp_path: Path) -> None:
     with with_much_to_read(tmp_path, Config(unread_timeout_ms=1500)) as worker:
         silent, slow = asking(worker), asking(worker)

@@ -230,6 +230,7 @@ def test_preview_is_withheld_if_its_site_is_forbidden_during_the_fetch(team):
         assert fetch(team, "http://wiki.test/news")["code"] == "no_link_preview"
 
 
+@pytest.mark.slow
 def test_hanging_site_holds_up_neither_posts_nor_other_peoples_previews(team, site):
     with ThreadPoolExecutor() as pool:
         hanging = [pool.submit(fetch, team, "http://news.test/hangs") for _ in range(OWN_AT_ONCE_MAX)]

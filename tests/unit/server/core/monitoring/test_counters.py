@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
 from raftchat.server.core.monitoring.counters import COUNTERS, GAUGES, SECONDS_BOUNDS, Counters
 
 
+@pytest.mark.slow
 @given(st.lists(st.sampled_from(SECONDS_BOUNDS) | st.floats(0, 20)))
 def test_a_batch_of_posts_is_counted_like_its_posts_one_by_one(seconds: list[float]) -> None:
     together, singly = Counters(), Counters()

@@ -146,6 +146,7 @@ def test_restore_without_retention_keeps_the_trash_indefinitely(desk):
     assert desk.ask("GET", "/team/trash", desk.ada).json()[0]["ExpiresAt"] == "9999-12-31T23:59:59.999Z"
 
 
+@pytest.mark.slow
 def test_schedule_and_status_outlast_a_start_with_a_clock_that_was_ahead(desk):
     ids = [desk.schedule(text, number).json()["ID"] for text, number in (("one", 1), ("two", 2), ("last", 8.9))]
     assert desk.ask("PUT", "/me/profile", desk.yan, {"Status": "away", "StatusUntil": text_of(3)}).is_success

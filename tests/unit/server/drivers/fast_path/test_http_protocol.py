@@ -138,6 +138,7 @@ def test_expect_continue_is_honoured(worker: Worker) -> None:
         assert status(read_answer(connection)) == 201
 
 
+@pytest.mark.slow
 def test_of_a_refused_body_only_so_much_is_read(tmp_path: Path) -> None:
     with running(tmp_path, config=Config(request_discard_max_bytes=1 << 20)) as worker, connect(worker) as connection:
         connection.sendall(b"POST /rooms/general HTTP/1.1\r\nHost: x\r\nContent-Length: 100000000\r\n\r\n")
@@ -310,6 +311,7 @@ def test_a_client_that_vanishes_with_posts_under_way_does_not_end_the_worker(wor
     assert worker.server.error is None
 
 
+@pytest.mark.slow
 def test_pipelined_requests_do_not_heap_up(worker: Worker) -> None:
     """uvicorn reads on whenever one of them is answered; a client that only sends would fill the memory."""
     worker.raft.commit_at_once = False

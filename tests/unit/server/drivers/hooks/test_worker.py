@@ -138,6 +138,7 @@ def test_rights_and_limits(office: Office, monkeypatch: pytest.MonkeyPatch) -> N
     assert not office.state.hooks.by_id
 
 
+@pytest.mark.slow
 def test_a_hook_ends_with_its_creators_rights(office: Office) -> None:
     hooks = [office.hook(NAME), office.hook("hall"), office.hook("ops"), office.hook("yard", office.bob)]
 
@@ -177,6 +178,7 @@ def test_matching_messages_are_sent_signed_and_in_order(office: Office) -> None:
     assert Webhook(hook["Secret"]).verify(body, headers) == {"RoomName": "ops", "Post": served}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("status", "attempts"), [(410, 1), (500, 3)])
 def test_a_stopped_hook_continues_with_the_same_id(
     office: Office, monkeypatch: pytest.MonkeyPatch, status: int, attempts: int
@@ -217,6 +219,7 @@ def test_a_new_leader_begins_with_the_message_that_was_refused(office: Office, s
     assert list(dict.fromkeys(receiver.texts[before:])) == ["refused", "later"]
 
 
+@pytest.mark.slow
 def test_a_streamed_answer_is_sent_whole_and_in_its_place(office: Office, tmp_path: Path) -> None:
     office.commit(raise_level(4))
     office.outgoing()

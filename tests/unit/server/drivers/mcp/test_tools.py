@@ -27,6 +27,7 @@ def office(tmp_path: Path) -> Iterator[Office]:
         yield office
 
 
+@pytest.mark.slow
 def test_a_reply_and_a_reaction_appear_in_room_thread_search_and_inbox(office: Office) -> None:
     root = office.call(office.zoe, "post", RoomName="hall", Message="Lunch, @yan?")["ID"]
     reply = office.call(office.yan, "post", RoomName="hall", Message="Gladly", ReplyTo=root, Key=None)["ID"]
@@ -169,6 +170,7 @@ def test_each_token_finds_what_it_finds_through_rest(office: Office) -> None:
             assert (office.found(token, tool, "ID", **arguments), len(by_rest)) == (by_rest, count)
 
 
+@pytest.mark.slow
 def test_a_private_room_looks_missing_to_others_and_is_forbidden_to_a_token_for_other_rooms(office: Office) -> None:
     limited, before = office.token(office.yan, Rooms=["hall"]), office.worker.raft.log.last_index
     for tool, arguments in {

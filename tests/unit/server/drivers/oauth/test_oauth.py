@@ -59,6 +59,7 @@ def helper(office):
     return Assistant(office.worker.client)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_closed", [False, True])
 def test_while_off_the_endpoints_answer_like_unknown_paths(office, is_closed):
     office.ask("PUT", "/team/profile", office.root, {"Closed": is_closed}).raise_for_status()
@@ -345,6 +346,7 @@ def test_the_log_has_no_secret_and_restore_and_export_name_the_assistants(office
     assert (left_out["Assistants"], left_out.get("Tokens")) == (["zoe: Helper (assistant.example)"], None)
 
 
+@pytest.mark.slow
 def test_the_command_and_the_client_switch_oauth_and_count_the_assistants(office, helper):
     def command(*options):
         return CliRunner().invoke(assistants, ["--url", helper.issuer, *options], env={"RAFTCHAT_TOKEN": office.root})

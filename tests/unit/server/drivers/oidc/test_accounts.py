@@ -128,6 +128,7 @@ def test_disabled_person_stays_out_also_with_a_link_to_another_account(office: O
         assert code_of(office.sign_on(office.browser(), "1", body)) == "account_disabled"
 
 
+@pytest.mark.slow
 def test_unlinked_or_deleted_account_is_not_found_again(office: Office) -> None:
     root = member(office.worker, "root", Role="admin")
     ann, bob = office.person("1", preferred_username="ann"), office.person("2", preferred_username="bob")
@@ -139,6 +140,7 @@ def test_unlinked_or_deleted_account_is_not_found_again(office: Office) -> None:
     assert who(office.person("2"), "ID") > old_id
 
 
+@pytest.mark.slow
 def test_administrators_group_counts_at_each_login(new_office: NewOffice, caplog: pytest.LogCaptureFixture) -> None:
     """Rocket.Chat#15225, #17466"""
     office = new_office(oidc_admin_group="admins")
@@ -212,6 +214,7 @@ def test_any_claims_give_a_valid_account_name(claims: dict[str, Any], name: str)
     assert next(Person(Claims({"sub": "1"} | claims, {}), Config()).account_names()) == name
 
 
+@pytest.mark.slow
 def test_login_is_renewed_in_place_and_a_leaver_is_out_within_a_day(new_office: NewOffice) -> None:
     """keycloak#37981: the provider tells nobody that it has disabled a person."""
     office = new_office(oidc_allowed_groups=["staff"])

@@ -266,6 +266,7 @@ def test_refusal_of_the_provider_is_logged_but_not_shown(usual: Office, caplog: 
     assert "'access_denied' 'Call 555'" in caplog.text
 
 
+@pytest.mark.slow
 def test_provider_needs_a_trusted_certificate_and_https_throughout(
     new_office: Callable[..., Office], caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
 ) -> None:

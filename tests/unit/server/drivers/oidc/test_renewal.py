@@ -71,6 +71,7 @@ def test_used_password_login_goes_on_with_its_cookie(office: Office) -> None:
     assert code_of(office.browser().post("/me/renew", headers=bearer)) == "origin_forbidden"
 
 
+@pytest.mark.slow
 def test_forbidden_password_login_is_not_extended(new_office: NewOffice) -> None:
     office = new_office(oidc_only=True, oidc_admin_group="admins")
     bob = by_password(office, "bob", Setup="setup")
@@ -88,6 +89,7 @@ def test_sign_ons_outlast_a_weekend_without_a_page(office: Office) -> None:
     assert phone.get("/me/sign-on").json()["RenewIn"] > 0
 
 
+@pytest.mark.slow
 def test_abandoned_sign_on_ends_and_its_token_is_dropped(new_office: NewOffice) -> None:
     office = new_office(session_age_ms=2 * DAY_S * 1000)
     used, abandoned = staff(office, "ann"), staff(office, "ann")
@@ -137,6 +139,7 @@ def test_administrators_are_told_if_a_person_no_longer_admitted_has_an_api_token
     assert sum("no longer admits ann" in each for each in told) == is_told
 
 
+@pytest.mark.slow
 def test_new_sign_on_does_not_renew_a_revoked_one(office: Office) -> None:
     stolen = staff(office, "ann")
     office.provider.refresh_tokens.clear()
@@ -263,6 +266,7 @@ def test_person_renews_the_same_login(new_office: NewOffice, level: int) -> None
     assert (who(ann, "Session")["ID"], bool(office.state.renewals)) == (session, level == 4)
 
 
+@pytest.mark.slow
 def test_page_token_follows_a_short_login(new_office: NewOffice) -> None:
     office = new_office(oidc_login_age_ms=HOUR_S * 1000)
     ann = staff(office, "ann")

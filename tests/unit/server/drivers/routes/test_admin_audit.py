@@ -35,6 +35,7 @@ ACTS = [
 ]
 
 
+@pytest.mark.slow
 def test_once_there_is_an_administrator_others_do_not_administer(worker: Worker) -> None:
     worker.post("a", "hello")
     bob, root = member(worker, "bob"), member(worker, "root", Role="admin")

@@ -114,6 +114,7 @@ def company(new_company):
     return new_company(level=5)
 
 
+@pytest.mark.slow
 def test_each_admin_request_is_audited_with_its_values_but_no_secret(company, caplog):
     caplog.set_level(logging.INFO)
     company.account("eve", company.ada)

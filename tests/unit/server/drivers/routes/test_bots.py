@@ -173,6 +173,7 @@ def test_a_bot_alone_neither_sets_up_a_team_nor_shuts_out_other_origins(tmp_path
         register(worker, "ada", Role="admin")
 
 
+@pytest.mark.slow
 def test_the_command_line_prints_the_variables_of_a_bolt_program(shop: Workshop, tmp_path: Path) -> None:
     url = f"http://127.0.0.1:{shop.worker.port}"
 

@@ -118,6 +118,7 @@ def test_they_create_no_rooms_invites_or_hooks_but_talk_with_their_people(compan
     say(company, company.must("POST", "/direct", bob, {"Users": ["ada"]})["Name"], token=bob)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("query", ["", "focus=true&compact=true", "room=hall&room=own"])
 def test_the_role_holds_at_once_on_open_sockets_and_for_cached_rights(company, query):
     ada, bob, zoe = company.ada, company.bob, company.account("zoe", company.ada)
@@ -155,6 +156,7 @@ def test_the_role_holds_at_once_for_pushes(away):
     assert away.texts_until_last() == []
 
 
+@pytest.mark.slow
 def test_only_administrators_give_a_public_room_and_everybody_in_it_is_told(company):
     ada, bob = company.ada, company.bob
     eve = company.account("eve", ada, **EXTERNAL)
@@ -212,6 +214,7 @@ def test_a_provider_does_not_make_an_external_person_a_member(new_company):
     assert {who(company.office.person("e7e", groups=groups), "Role") for groups in ([], ["admins"])} == {"external"}
 
 
+@pytest.mark.slow
 def test_an_external_person_cannot_free_their_identity_for_a_new_account(company):
     office, browser, link = company.office, company.office.browser(), {"Purpose": "link"}
     browser.post("/login", json={"User": "bob", "Password": PASSWORD})

@@ -112,6 +112,7 @@ OF_PERSON = OF_TEAM | {"incoming", "outgoing", "sign-on"}
 ALL = OF_PERSON | {"own", "root's", "invite", "link"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("change", "act", "left"),
     [
@@ -224,6 +225,7 @@ def test_upgrade_ends_only_the_tokens_with_which_a_leaver_administers(team: Team
     assert team.grants("root")[0]["Description"] == "API token of bob (maker deleted)"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("level", [3])
 def test_what_is_older_than_the_audit_log_is_listed_without_a_maker(team: Team) -> None:
     team.program("/users/root/tokens")
@@ -253,6 +255,7 @@ def test_reset_command_prints_the_line_that_ends_the_rest(team: Team, tmp_path: 
     assert "Account eve: created" in team.cli("user", "grants", "ann").stdout
 
 
+@pytest.mark.slow
 def test_one_step_spares_what_a_deleted_administrator_made(team: Team) -> None:
     bot = team.program("/team/bots", Name="deploy")
     ok(team.root.delete("/users/ann"))
@@ -277,6 +280,7 @@ def test_enable_command_lists_the_sign_on_that_comes_back(team: Team) -> None:
     assert working() == {"account"}
 
 
+@pytest.mark.slow
 def test_delete_command_names_rooms_and_asks_only_a_person(team: Team, monkeypatch: pytest.MonkeyPatch) -> None:
     for room in ("plans", "shared"):
         ok(team.bob.put(f"/rooms/{room}", json={"Private": True}))
@@ -293,6 +297,7 @@ def test_delete_command_names_rooms_and_asks_only_a_person(team: Team, monkeypat
     assert team.guest.post(hook, json={"text": "alert"}).is_success
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("order", [("eve", "mal"), ("mal", "eve")])
 def test_deleting_a_go_between_does_not_hide_whom_it_let_in(team: Team, order: tuple[str, str]) -> None:
     mal = team.add(team.add(team.ann, "eve", Role="admin"), "mal", Role="admin")
@@ -307,6 +312,7 @@ def test_deleting_a_go_between_does_not_hide_whom_it_let_in(team: Team, order: t
     assert all(made.by in state.accounts.by_id for made in rows), "the deleted makers' rows are gone"
 
 
+@pytest.mark.slow
 def test_reset_link_lists_the_sign_on_of_an_account_without_a_password(team: Team) -> None:
     stolen = team.office.person("zoe", preferred_username="zoe")
     assert team.office.sign_on(stolen, "thief", {"Purpose": "link"}).status_code == 303

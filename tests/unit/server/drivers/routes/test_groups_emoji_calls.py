@@ -117,6 +117,7 @@ def test_an_emoji_is_a_picture_under_a_free_name_and_its_reactions_outlive_it(te
     assert "Reactions" not in team.ask("GET", f"/rooms/{NAME}", team.yan).json()[0]
 
 
+@pytest.mark.slow
 def test_emoji_names_take_any_script_and_are_normalised(team):
     team.commit(raise_level(5))
     names = {name: name for name in ("承知", "okです", "شكرًا", "да_ok", "नमस्ते", "좋아요", "承" * 20)}
@@ -182,6 +183,7 @@ def test_slacks_api_names_an_emoji_without_colons(team, name):
     assert slack("conversations.history")["messages"][0]["reactions"][0]["name"] == name
 
 
+@pytest.mark.slow
 def test_a_command_adds_a_folder_and_names_each_file_that_it_leaves_out(team, tmp_path):
     (folder := tmp_path / "emoji").mkdir()
     files = {"Ship It.png": PNG, "ship-it.png": PNG, "tada.png": PNG, "notes.txt": b"x", "€.png": PNG, ".DS_Store": b""}

@@ -47,6 +47,7 @@ def checked(monkeypatch, *programs):
     return results
 
 
+@pytest.mark.slow
 def test_clock_counts_as_unsynchronized_from_the_sixth_check_in_a_row_until_it_is_set(monkeypatch):
     free, kept = "print(16000000)", "print(2500)"
     assert checked(monkeypatch, free, kept, *[free] * 6, kept) == [False] * 7 + [True, False]

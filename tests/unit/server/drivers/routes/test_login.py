@@ -380,6 +380,7 @@ ACTS = [
 ]
 
 
+@pytest.mark.slow
 def test_only_administrators_administer(worker: Worker) -> None:
     bob = member(worker, "bob")
     root = member(worker, "root", Role="admin")

@@ -81,6 +81,7 @@ def club(tmp_path, monkeypatch):
         assert (copy.encode(), copy.team.invites) == (encoded, club.state.team.invites)
 
 
+@pytest.mark.slow
 def test_each_switch_gives_only_its_own_right_and_its_use_is_audited(club):
     for name in ALL_ON:
         club.switch(**ALL_OFF | {name: True})
@@ -90,6 +91,7 @@ def test_each_switch_gives_only_its_own_right_and_its_use_is_audited(club):
     assert outcome(club.ask("PUT", "/team/member-rights", club.bob, ALL_ON)) == "admin_only"
 
 
+@pytest.mark.slow
 def test_older_cluster_refuses_switches_and_marks_and_records_no_creator(tmp_path):
     with running(tmp_path, config=FAST) as worker:
         club = Club(worker, level=4)
@@ -98,6 +100,7 @@ def test_older_cluster_refuses_switches_and_marks_and_records_no_creator(tmp_pat
         assert b"MemberRights" not in worker.call(club.state.encode)
 
 
+@pytest.mark.slow
 def test_guests_bots_external_people_and_limited_tokens_get_no_right(club):
     bot = club.administer("POST", "/team/bots", {"Name": "robot"}).json()["Token"]
     limited, whole = (
@@ -184,6 +187,7 @@ def test_members_invite_opens_a_private_room_only_while_they_own_it(club):
     assert outcome(club.post(club.join("eve", code))) == "room_private"
 
 
+@pytest.mark.slow
 def test_members_see_and_revoke_their_own_invites_and_administrators_all(club):
     first, second, third = (club.wish(club.bob).json()["ID"] for _ in range(3))
     assert club.ask("GET", "/invites", club.cat).json() == []
@@ -291,6 +295,7 @@ def test_socket_follows_the_switches_and_the_accounts_role(club):
         assert next_frame(socket, "MemberRights") == ALL_ON | {"Emoji": False}
 
 
+@pytest.mark.slow
 def test_python_client_and_command_set_and_read_the_switches(club):
     url = f"http://127.0.0.1:{club.worker.port}"
     club.add_emoji(club.bob)

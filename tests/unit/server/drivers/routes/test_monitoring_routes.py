@@ -530,6 +530,7 @@ def test_every_status_of_a_problem_is_documented_somewhere() -> None:
 # The web client's files
 
 
+@pytest.mark.slow
 def test_the_page_is_served_with_a_strict_policy(shared: Worker) -> None:
     response = shared.client.get("/")
     assert response.headers["content-type"] == "text/html; charset=utf-8"

@@ -214,6 +214,7 @@ def test_sockets_get_only_what_they_ask_for(team: Team) -> None:
         assert json.loads(stream.recv(timeout=10))["Hello"]["Ready"] is False
 
 
+@pytest.mark.slow
 def test_the_python_client(team: Team) -> None:
     async def use() -> None:
         async with (

@@ -2,6 +2,8 @@
 
 import dataclasses
 
+import pytest
+
 from raftchat.chat.feature_level import raise_level
 from tests.support.rest import bearer
 from tests.support.server.people import FAST, member
@@ -25,6 +27,7 @@ def start(worker, token="", **query):
     return response.json()
 
 
+@pytest.mark.slow
 def test_the_first_unread_messages_are_added_if_the_newest_page_lacks_them(worker):
     ada = member(worker, "ada")
     worker.call(lambda: worker.raft.append(worker.server._services.pack(*raise_level(2))))

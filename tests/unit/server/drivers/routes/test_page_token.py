@@ -94,6 +94,7 @@ def test_it_is_in_no_list_and_ends_no_login(worker: Worker) -> None:
     assert len(worker.client.get("/users/ada/sessions", headers=bearer(root)).json()) == 1
 
 
+@pytest.mark.slow
 def test_tabs_and_reloads_get_the_same_until_half_of_its_time_is_over(worker: Worker, clock: Clock) -> None:
     cookie = member(worker, "ada")
     before = worker.raft.log.last_index

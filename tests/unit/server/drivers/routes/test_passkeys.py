@@ -19,6 +19,7 @@ def tried(company, answer, origin=None):
     return result.get("User") or result["code"]
 
 
+@pytest.mark.slow
 def test_a_passkey_logs_in_alone_and_only_the_first_factor_brings_recovery_codes(company):
     first, second = company.add_passkey(company.bob), company.add_passkey(company.bob)
     assert (len(first.added["RecoveryCodes"]), "RecoveryCodes" in second.added) == (10, False)

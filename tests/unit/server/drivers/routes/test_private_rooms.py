@@ -46,6 +46,7 @@ def test_members_read_and_post_and_nobody_else(house: House) -> None:
     assert house.texts(house.zoe) == [TEXT, "me too", "and me"]
 
 
+@pytest.mark.slow
 def test_a_private_room_is_as_one_that_is_not_there(house: House) -> None:
     """The same answers, word for word, to a stranger who asks for it and who asks for nothing."""
     house.post(room="hall", text="all")
@@ -404,6 +405,7 @@ def test_who_was_let_in_elsewhere_a_moment_ago_is_waited_for(house: House) -> No
         assert raft.reads > before
 
 
+@pytest.mark.slow
 def test_where_nobody_is_anybody_private_rooms_stay_closed(tmp_path: Path) -> None:
     with running(tmp_path, config=FAST) as worker:
         house = House(worker)
@@ -428,6 +430,7 @@ def test_metrics_and_health_name_no_room(house: House) -> None:
         assert NAME not in house.ask("GET", path).text
 
 
+@pytest.mark.slow
 def test_what_was_changed_in_it_is_not_told_to_strangers_who_resume(house: House) -> None:
     first, second = (house.post(house.yan, text).json()["ID"] for text in ("one", "two"))
     mine = f"/rooms/{NAME}/messages"

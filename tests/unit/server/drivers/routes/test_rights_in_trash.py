@@ -138,6 +138,7 @@ def test_removing_people_from_a_room_in_the_trash_needs_all_nodes_upgraded(new_c
         assert team.code_of("DELETE", path, team.ada) == "upgrade_pending"
 
 
+@pytest.mark.slow
 def test_command_line_lists_the_trash_takes_access_away_and_restores(team, monkeypatch):
     monkeypatch.setenv("RAFTCHAT_TOKEN", team.ada)
 

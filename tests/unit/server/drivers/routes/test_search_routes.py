@@ -157,6 +157,7 @@ def test_marking_similar_words_ends_at_the_time_limit_and_links_to_the_rest(tmp_
             assert list(filter(None, pages(team, q="needle", match="similar", order=order))) == expected
 
 
+@pytest.mark.slow
 def test_client_and_command_follow_pages(team: Team) -> None:
     last = team.say("hall", *[f"Café & {number}\x1b" for number in range(130)])
     mention = team.post(team.zoe, "@bob", "hall").json()["ID"]

@@ -38,6 +38,7 @@ def test_a_browser_that_is_logged_in_as_an_external_person_gets_no_new_account(c
     assert refusal(company, "1234", browser_of_eve(company)) == "sign_on_other_person"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", ["/users/eve/sign-on", "/users/eve"], ids=["unlinked", "deleted"])
 def test_sign_on_identity_of_an_unlinked_or_deleted_external_account_cannot_sign_up(company, path):
     company.office.sign_on(browser_of_eve(company), "1234", {"Purpose": "link"})
@@ -74,6 +75,7 @@ def test_only_a_member_invite_lets_a_suspected_external_person_sign_up(company, 
     assert refusal(company, "5678", body={"Invite": member}, preferred_username="eve") == "invite_used_up"
 
 
+@pytest.mark.slow
 def test_administrators_are_told_of_a_sign_up_unless_an_allowed_group_is_required(company):
     company.office.person("1234", preferred_username="stranger")
     (told,) = company.alerts(company.ada)

@@ -55,6 +55,7 @@ def test_each_code_works_once_and_only_with_the_password(company):
     assert recovery[2].replace("-", "").encode() not in company.state.encode().replace(b"-", b"")
 
 
+@pytest.mark.slow
 def test_guesses_are_limited_but_do_not_lock_the_owner_out(company):
     secret, recovery = company.add_app(company.bob)
     for _ in range(FREE_GUESSES_MAX):
@@ -114,6 +115,7 @@ def test_the_owner_and_the_audit_log_are_told_of_each_change(company):
     assert company.refusal("bob", Code=recovery[0]) == "code_wrong", "they ended with the last factor"
 
 
+@pytest.mark.slow
 def test_an_administrator_is_the_way_back(company):
     company.add_app(company.bob)
     company.add_passkey(company.bob)
@@ -138,6 +140,7 @@ def test_the_only_administrator_gets_back_in_on_the_nodes_machine(new_company, m
     assert company.refusal("ada") is None
 
 
+@pytest.mark.slow
 def test_the_command_line_takes_each_kind_of_code(company, tmp_path):
     (tmp_path / "password").write_text(PASSWORD)
     arguments = "token", "login", "bob", "--url", company.origin, "--password-file", str(tmp_path / "password")

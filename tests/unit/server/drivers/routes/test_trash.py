@@ -74,6 +74,7 @@ def team(tmp_path):
         assert ChatState.decode(encoded := worker.call(team.state.encode)).encode() == encoded
 
 
+@pytest.mark.slow
 @both
 def test_it_is_gone_for_everybody_and_comes_back_as_it_was(team, room):
     people = ("", team.yan, team.zoe, team.bob, team.ada)
@@ -107,6 +108,7 @@ def test_sockets_lose_it_and_get_it_again(team, room):
         assert "back" in socket.recv(10)
 
 
+@pytest.mark.slow
 def test_a_room_without_messages_is_hidden_too(team):
     for room in ("a", "b"):
         team.create(room, team.bob)
@@ -123,6 +125,7 @@ def test_a_public_room_that_retention_removes_leaves_the_trash(team):
     assert (team.trashed(), team.post(team.bob, room=PUBLIC).status_code) == ([], 201)
 
 
+@pytest.mark.slow
 def test_owners_may_delete_and_only_administrators_restore(team):
     assert [team.trash(NAME, token).status_code for token in ("", team.bob, team.yan)] == [401, 403, 403]
     assert team.trash(PUBLIC, team.zoe).status_code == 403
@@ -138,6 +141,7 @@ def test_owners_may_delete_and_only_administrators_restore(team):
     assert codes == ["room_direct", "room_not_found", "room_not_found"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("end", ["after seven days", "by DELETE"])
 def test_it_ends_like_a_room_that_is_removed(team, end):
     team.commit(raise_level(5))
@@ -180,6 +184,7 @@ def test_its_files_are_gone_with_it(archive):
     assert statuses == [404, 200]
 
 
+@pytest.mark.slow
 def test_an_assistant_does_not_find_it(team):
     def answers():
         calls = {"list_rooms": {}, "inbox": {}, "read_room": {"RoomName": PUBLIC}, "search": {"Query": "needle"}}

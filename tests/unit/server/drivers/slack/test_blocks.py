@@ -40,6 +40,7 @@ def test_blocks_attachments_and_metadata_come_back_as_they_were_given(space: Wor
     ]
 
 
+@pytest.mark.slow
 def test_an_update_keeps_the_attachments_and_metadata_that_it_does_not_name(space: Workspace) -> None:
     given = {"text": "a", "blocks": [actions(button("go"))], "attachments": [CARD], "metadata": METADATA}
     place = {"channel": space.hall, "ts": space.bot.chat_postMessage(channel=space.hall, **given)["ts"]}
@@ -82,6 +83,7 @@ def test_a_text_keeps_its_form_when_its_bot_changes_only_what_is_beside_it(space
     assert space.latest()["Message"] == f"{text}\nThanks"
 
 
+@pytest.mark.slow
 def test_only_the_text_that_a_message_has_may_exceed_the_limit_of_a_block(space: Workspace) -> None:
     text, controls = "a" * 12_001, actions(button("go"))
     read = space.bot.chat_postMessage(channel=space.hall, markdown_text=text)["message"]
@@ -181,6 +183,7 @@ def test_a_text_with_control_characters_is_served_as_before_an_edit(space: Works
     assert (newest(space)["text"], newest(space)["blocks"]) == (read["text"], blocks)
 
 
+@pytest.mark.slow
 def test_the_longest_answer_can_be_sent_back_with_its_blocks(space: Workspace) -> None:
     place = {"channel": space.hall, "ts": space.bot.chat_startStream(channel=space.hall, thread_ts=None)["ts"]}
     read = space.bot.chat_stopStream(**place, markdown_text="a" * 32_700, blocks=[actions(button("go"))])["message"]
@@ -315,6 +318,7 @@ def test_blocks_past_slacks_limits_get_its_error(space: Workspace) -> None:
     assert "warning" not in space.bot.chat_postMessage(channel=space.hall, text="x", blocks=most).data
 
 
+@pytest.mark.slow
 def test_an_alert_past_the_limits_is_still_posted_unless_its_bot_must_be_invited(space: Workspace) -> None:
     for blocks, error in (
         ([section("a" * 3001)], "invalid_blocks"),

@@ -171,6 +171,7 @@ def has(value: Any, path: list[str]) -> bool:
     return all(has(value.get(name), path[1:]) for name in path[0].strip("{}").split(","))
 
 
+@pytest.mark.slow
 def test_every_method_answers_with_the_members_that_programs_read(answers: dict[str, Any]) -> None:
     assert answers.keys() == REQUIRED.keys() == METHODS.keys()
     lacking = [(name, path) for name, paths in REQUIRED.items() for path in paths.split()]
@@ -224,6 +225,7 @@ def test_a_post_that_is_repeated_with_its_idempotency_key_is_posted_once(space: 
     assert (first, space.texts(room="hall")) == (again, ["once"])
 
 
+@pytest.mark.slow
 def test_replies_stay_in_their_thread_unless_they_are_broadcast(space: Workspace) -> None:
     bot, hall = space.bot, space.hall
     root = bot.chat_postMessage(channel=hall, text="root")["ts"]
@@ -330,6 +332,7 @@ def test_reactions_and_pins_are_those_of_rest_and_a_repeat_is_an_error(space: Wo
     assert error_of(bot.pins_remove, **item) == "no_pin"
 
 
+@pytest.mark.slow
 def test_rooms_are_listed_by_type_joined_left_and_given_a_topic(space: Workspace) -> None:
     bot, zoe, yan = space.bot, space.user("zoe"), space.user("yan")
     others = [space.room(name) for name in ("CUSTOMERS123", "büro 2")]
@@ -365,6 +368,7 @@ def test_rooms_are_listed_by_type_joined_left_and_given_a_topic(space: Workspace
     assert space.ask("GET", "/rooms/hall/topic").json() == {"Topic": "On call: @zoe & @yan"}
 
 
+@pytest.mark.slow
 def test_files_are_uploaded_posted_once_and_downloaded_with_the_token(space: Workspace) -> None:
     bot, http = space.bot, space.worker.client
     space.let_in("robot")

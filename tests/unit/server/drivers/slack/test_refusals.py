@@ -55,6 +55,7 @@ def with_upload(client: WebClient, arguments: dict[str, Any]) -> dict[str, Any]:
     return arguments | {"files": [{"id": client.files_upload_v2(filename="a", content="a")["file"]["id"]}]}
 
 
+@pytest.mark.slow
 def test_a_private_room_is_like_none_for_those_who_are_not_in_it(space: Workspace) -> None:
     arguments = with_upload(space.bot, arguments_for(space, space.vault))
     assert set(errors(space, space.bot, IN_ROOM, arguments).values()) == {"channel_not_found"}
@@ -148,6 +149,7 @@ def test_an_upload_url_that_a_tokens_owner_has_signed_puts_nothing_unchecked_int
     assert status() == 200
 
 
+@pytest.mark.slow
 def test_archived_and_announcement_rooms_and_others_messages_refuse_as_in_rest(space: Workspace) -> None:
     bot = space.bot
     space.let_in("robot")
@@ -176,6 +178,7 @@ def test_an_email_address_is_shown_only_to_its_owner(space: Workspace) -> None:
     assert "example.org" not in f"{space.bot.users_info(user=zoe).data} {space.bot.users_list().data}"
 
 
+@pytest.mark.slow
 def test_too_many_writes_get_429_with_retry_after(tmp_path: Path) -> None:
     with running_workspace(tmp_path, post_rate_per_s=0.01, post_burst_ms=800_000) as limited:
         for _ in range(8):
@@ -230,6 +233,7 @@ def test_a_large_body_is_read_only_after_its_token(space: Workspace) -> None:
         assert answer.json()["error"] == error
 
 
+@pytest.mark.slow
 def test_bad_arguments_get_slacks_errors(space: Workspace) -> None:
     good = arguments_for(space, space.hall)
     for name, bad, error in (

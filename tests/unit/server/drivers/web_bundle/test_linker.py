@@ -39,6 +39,7 @@ console.log("b");""",
 }
 
 
+@pytest.mark.slow
 def test_the_linked_script_does_what_the_modules_do(tmp_path: Path) -> None:
     (tmp_path / "lib").mkdir()
     files = {**MODULES, "linked.js": link(MODULES, ["main.js"]).encode(), "package.json": b'{"type":"module"}'}

@@ -18,6 +18,7 @@ def catalogs_in(page):
     return re.findall(r'src="(web/assets/catalog-[^"]+)"', page.text)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("cookie", "language", "direction"),
     [("", "de", "ltr"), ("ar", "ar", "rtl"), ("../x", "de", "ltr"), ("ja; raft-chat-language=fr", "ja", "ltr")],

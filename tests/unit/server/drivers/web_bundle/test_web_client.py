@@ -25,6 +25,7 @@ def directives(worker: Worker) -> dict[str, str]:
     return {name: sources for name, _, sources in (each.strip().partition(" ") for each in policy.split(";"))}
 
 
+@pytest.mark.slow
 def test_a_page_talks_to_its_own_node_alone(shared: Worker) -> None:
     assert directives(shared)["connect-src"] == "'self'"
     assert shared.client.get("/web/settings.json").json() == {"Nodes": [], "Auth": "optional"}
@@ -45,6 +46,7 @@ def test_a_page_also_talks_to_the_nodes_that_are_named(tmp_path: Path) -> None:
         assert f'<meta name="settings" content="{html.escape(answer.text)}" />' in worker.client.get("/").text
 
 
+@pytest.mark.slow
 def test_once_there_are_accounts_only_pages_of_other_nodes_may_post_with_a_key(tmp_path: Path) -> None:
     url = "http://10.0.0.1:12380"
     asked = {"Access-Control-Request-Method": "POST", "Access-Control-Request-Headers": "idempotency-key"}
@@ -155,6 +157,7 @@ def test_a_large_asset_is_served_with_gzip_until_its_brotli_is_ready(tmp_path: P
             assert styles_of(worker, encodings).headers["content-encoding"] == "gzip", encodings
 
 
+@pytest.mark.slow
 def test_a_failure_of_brotli_is_logged_and_leaves_gzip(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:

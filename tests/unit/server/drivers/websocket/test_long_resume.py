@@ -40,6 +40,7 @@ def stalled(house: House, query: str) -> ClientConnection:
     return connect(url, sock=slow, compression=None, max_queue=1, additional_headers=bearer(house.yan))
 
 
+@pytest.mark.slow
 def test_a_heartbeat_that_was_asked_for_does_not_overtake_the_history(house: House) -> None:
     """A client resumes after the highest heartbeat, and would never get what that has overtaken."""
     with stalled(house, "&heartbeat=1") as stream:

@@ -50,6 +50,7 @@ def test_hello_with_a_heartbeat_says_whether_the_log_has_grown_after_since(worke
             assert frames(resumed, 1)[0]["Hello"].get("Behind") is behind
 
 
+@pytest.mark.slow
 def test_everything_after_an_id_then_what_is_new(worker: Worker) -> None:
     posts(worker, "a", 2000)  # IDs 2 to 2001
     with stream(worker, "since=500") as resumed:

@@ -322,6 +322,7 @@ def test_a_reader_that_falls_behind_and_reads_on_gets_everything_in_order(worker
     silent.close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("end", ["the server's", "the socket's"])
 def test_what_waits_goes_before_the_close_frame(worker: Worker, end: str) -> None:
     silent = silent_reader(worker)
@@ -392,6 +393,7 @@ def test_pings_whose_answers_are_not_read_do_not_heap_up(tmp_path: Path) -> None
         silent.close()
 
 
+@pytest.mark.slow
 def test_sockets_that_come_and_go_leave_nothing(worker: Worker) -> None:
     for n in range(30):
         with watching(worker, f"?room={n % 3}"):

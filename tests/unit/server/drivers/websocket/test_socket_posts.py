@@ -11,6 +11,8 @@ from collections.abc import Callable, Coroutine
 from types import SimpleNamespace
 from typing import Any, cast
 
+import pytest
+
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.ipc.outcome import Outcome, Posted
@@ -167,6 +169,7 @@ def test_no_post_overtakes_one_that_waits() -> None:
     play(scenario)
 
 
+@pytest.mark.slow
 def test_answers_that_wait_for_a_slow_stream_have_a_bound_and_make_room_once_they_leave() -> None:
     """It resumes from far away, and posts meanwhile."""
 

@@ -48,6 +48,7 @@ def team(tmp_path):
         assert ChatState.decode(encoded := worker.call(team.state.encode)).encode() == encoded
 
 
+@pytest.mark.slow
 def test_the_verdict_follows_the_reports(team):
     soon_ms, failed = now_ms() + DAY_MS, {"FailedMs": now_ms(), "Error": "no space"}
     for report, code, verdict, survives in (
@@ -108,6 +109,7 @@ def test_only_administrators_may_ask_and_they_need_no_leader(team):
     assert "member invite" not in str(team.health()), "that command needs a leader"
 
 
+@pytest.mark.slow
 def test_a_problem_is_told_once_then_daily_then_at_its_end(team):
     team.reports[3] = None
     assert team.check() == team.check(4 * MINUTE_S) == []
@@ -322,6 +324,7 @@ def test_planned_work_gets_half_an_hour(team):
     assert "node 3 runs 9.0.0" in team.check(MINUTE_S)[0]
 
 
+@pytest.mark.slow
 def test_a_problem_does_not_end_while_its_member_is_silent_or_just_over_the_limit(team):
     team.reports[3] = disk(9) | {"Version": "9.0.0"}
     team.check()
@@ -387,6 +390,7 @@ def test_nobody_else_can_write_as_the_sender(team):
     assert team.ask("GET", "/rooms/a").json()[0]["User"] == "raft-chat (hook)"
 
 
+@pytest.mark.slow
 def test_notices_go_on_when_the_name_is_taken_or_the_sender_or_its_room_is_deleted(team):
     member(team.worker, "raft-chat")
     team.reports[3] = None
@@ -483,6 +487,7 @@ def test_command_after_backups_that_never_runs_is_a_problem_unless_the_backups_a
         assert [code for code, _ in team.problems()] == codes, team.reports[3]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_removed", [False, True], ids=["replaced", "removed"])
 def test_loss_of_the_only_server_that_copies_backups_is_a_problem_until_another_does(team, is_removed):
     def codes_with(node, report):

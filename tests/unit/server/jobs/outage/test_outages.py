@@ -153,6 +153,7 @@ def test_alarm_is_in_the_administrators_language_unless_the_catalog_hangs(team, 
     assert push["notification"]["title"] == f"raft-chat: {expected}"
 
 
+@pytest.mark.slow
 def test_alarm_is_repeated_until_the_push_service_takes_it(team, tmp_path):
     team.service.refuse(503)
     team.worker.raft.member |= FULL
@@ -162,6 +163,7 @@ def test_alarm_is_repeated_until_the_push_service_takes_it(team, tmp_path):
     assert not team.members_phone.pushes
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("why", ["pushes are off", "the login has expired"])
 def test_alarm_that_may_ring_no_device_says_so_in_the_log(team, tmp_path, caplog, why):
     if why == "pushes are off":
@@ -176,6 +178,7 @@ def test_alarm_that_may_ring_no_device_says_so_in_the_log(team, tmp_path, caplog
     assert caplog.text.count("The alarm reaches nobody") == 1
 
 
+@pytest.mark.slow
 def test_second_outage_rings_although_this_node_could_not_post_between_the_two(team, monkeypatch):
     def caused_by(cause, **more):
         return Obstacle(lambda _: "No posts", lambda _: cause, lambda _: "", **more)

@@ -123,6 +123,7 @@ def test_an_address_that_is_allowed_for_hooks_is_not_allowed_for_another_kind(to
     assert numbers(tower.receiver) == []
 
 
+@pytest.mark.slow
 def test_a_server_that_hangs_gets_few_connections_and_delays_no_other_server_or_kind(tower: Tower) -> None:
     bells, slow = tower.bells, tower.receiver
     tower.outgoing()

@@ -6,6 +6,8 @@ import struct
 from pathlib import Path
 from urllib.parse import urljoin
 
+import pytest
+
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.commands import LOGO, set_picture
@@ -16,6 +18,7 @@ from tests.support.server.files import running_archive
 HOME = "https://chat.example.org/prefix/"
 
 
+@pytest.mark.slow
 def test_a_closed_team_is_installed_under_its_name_with_opaque_icons_and_behind_a_prefix(tmp_path: Path) -> None:
     with running_archive(tmp_path) as archive:
         client = archive.worker.client

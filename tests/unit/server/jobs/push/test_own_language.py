@@ -37,6 +37,7 @@ def choose(away, **settings):
     return away.ask("PUT", "/me/settings", away.yan, settings).json()
 
 
+@pytest.mark.slow
 def test_language_needs_level_5_and_a_well_formed_tag_and_ends_with_its_account(away):
     assert choose(away, Language="de")["code"] == "upgrade_pending"
     away.commit(raise_level(5))
@@ -59,6 +60,7 @@ def test_choice_comes_before_the_browsers_language_and_bots_stay_english(away):
     assert catalog_for(away.state, away.account("robot")) is ENGLISH
 
 
+@pytest.mark.slow
 def test_what_programs_read_stays_english_unless_they_ask(away):
     away.commit(raise_level(5), set_calls("https://meet.example.org/{id}").command())
     choose(away, Language="de")
@@ -73,6 +75,7 @@ def test_what_programs_read_stays_english_unless_they_ask(away):
     assert [each["ErrorDetail"] for each in shown] == [reason, translated("ja", reason)]
 
 
+@pytest.mark.slow
 def test_pushes_translate_the_first_word_of_polls_and_calls(away):
     away.commit(raise_level(5))
     choose(away, Language="de")

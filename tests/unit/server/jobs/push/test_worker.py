@@ -120,6 +120,7 @@ def test_a_push_that_waited_is_judged_by_the_time_and_settings_of_its_sending(
     assert not away.service.got
 
 
+@pytest.mark.slow
 def test_pushes_follow_keywords_names_in_muted_rooms_the_default_and_the_sound(away: Away) -> None:
     away.commit(raise_level(5))
     for room in "abc":
@@ -137,6 +138,7 @@ def test_pushes_follow_keywords_names_in_muted_rooms_the_default_and_the_sound(a
     assert wait_for("a plain message", lambda: away.phone.texts[3:]) == ["c"]
 
 
+@pytest.mark.slow
 def test_a_new_leader_pushes_keywords_of_a_compacted_segment_by_their_last_edit(away: Away) -> None:
     away.commit(raise_level(5))
     away.ask("PUT", "/me/settings", away.yan, {"Keywords": ["outage"]})
@@ -234,6 +236,7 @@ def test_a_new_leader_does_not_judge_again_a_message_that_was_for_nobody(
     assert away.state.applied_index == entries, "an idle cluster writes nothing"
 
 
+@pytest.mark.slow
 def test_a_new_leader_pushes_what_lies_in_and_after_a_compacted_segment(away: Away) -> None:
     direct = away.ask("POST", "/direct", away.zoe, {"Users": ["yan"]}).json()["Name"]
     with away.following():
@@ -246,6 +249,7 @@ def test_a_new_leader_pushes_what_lies_in_and_after_a_compacted_segment(away: Aw
     assert away.texts_until_last() == ["direct", "@yan old", "@yan edited", "@yan fresh"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("status", "is_repeated"), [(400, False), (406, True), (429, True), (500, True)])
 def test_a_refusal_is_told_by_its_reason_without_the_endpoint(
     away: Away, status: int, is_repeated: bool, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
@@ -324,6 +328,7 @@ def test_a_page_at_another_node_leaves_its_device_with_the_login(away: Away) -> 
     assert [device["Current"] for device in away.devices() + away.devices(token)] == [True, True]
 
 
+@pytest.mark.slow
 def test_a_device_is_warned_once_of_each_expiry_also_by_a_new_leader(away: Away) -> None:
     away.expire("yan", 2)
     assert (away.texts_until_last(), away.state.push.warnings) == ([], {}), "older nodes do not know the command"
@@ -341,6 +346,7 @@ def test_a_device_is_warned_once_of_each_expiry_also_by_a_new_leader(away: Away)
     assert [push["notification"].get("silent") for push in away.phone.pushes] == [None, None, True]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_renewed", [False, True])
 def test_a_warning_that_failed_is_repeated_unless_the_login_was_renewed(away: Away, is_renewed: bool) -> None:
     away.commit(raise_level(4))

@@ -74,6 +74,7 @@ def desk(tmp_path):
         team.worker.check_snapshot()
 
 
+@pytest.mark.slow
 def test_messages_are_posted_in_order_once_and_not_early(desk):
     last = desk.schedule("@zoe " + "ü" * 16_000, seconds=61, ReplyTo=desk.first, ThreadOnly=True)
     ids = [desk.schedule(str(number)) for number in range(105)]
@@ -295,6 +296,7 @@ def test_files_wait_with_their_message_and_nobody_else_gets_them(desk):
     assert files.kept_until_ms(kept) == 0
 
 
+@pytest.mark.slow
 def test_waiting_files_and_items_have_their_limits(desk, monkeypatch):
     size_bytes = desk.team.worker.config.upload_max_bytes
     for byte in b"ab":

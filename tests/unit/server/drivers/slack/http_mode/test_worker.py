@@ -95,6 +95,7 @@ def manifest(url: str, **settings: Any) -> Json:
     return {"display_information": {}, "features": features, "settings": settings}
 
 
+@pytest.mark.slow
 def test_a_manifests_urls_are_called_once_they_are_allowed_and_the_program_has_its_secret(office: HttpOffice) -> None:
     with HttpBot() as program:
         secret = office.patch(Manifest=manifest(program.url), Address="https://chat.example/a/").json()["SigningSecret"]
@@ -190,6 +191,7 @@ def test_a_failure_ends_without_a_further_event_when_the_program_is_back(office:
     assert program.got == []
 
 
+@pytest.mark.slow
 def test_a_person_is_told_what_came_of_a_click_or_a_command(office: HttpOffice, program: HttpBot) -> None:
     def told(reply: Reply) -> tuple[str, str]:
         program.reply = lambda request: reply if request.path == "/clicks" else Reply()
@@ -208,6 +210,7 @@ def test_a_person_is_told_what_came_of_a_click_or_a_command(office: HttpOffice, 
     assert "has no request URL for this" in told(Reply())[1]
 
 
+@pytest.mark.slow
 def test_a_hanging_program_gets_a_limited_number_of_clicks(
     office: HttpOffice, program: HttpBot, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -233,6 +236,7 @@ def test_the_policy_of_hooks_stops_all_requests(office: HttpOffice, program: Htt
     assert program.texts_until("Choose") == ["Choose"]
 
 
+@pytest.mark.slow
 def test_new_tokens_replace_the_secret_and_new_urls_do_not(office: HttpOffice, program: HttpBot) -> None:
     assert "SigningSecret" not in office.patch(RequestURLs={"Events": program.url}).json()
     office.wait_state("active")
@@ -244,6 +248,7 @@ def test_new_tokens_replace_the_secret_and_new_urls_do_not(office: HttpOffice, p
     assert "RequestURLs" not in office.patch(RequestURLs={}).json()
 
 
+@pytest.mark.slow
 def test_a_socket_goes_first_and_its_unacknowledged_events_follow_by_http(office: HttpOffice, program: HttpBot) -> None:
     with office.connect() as socket:
         office.write("unacknowledged")
@@ -257,6 +262,7 @@ def test_a_socket_goes_first_and_its_unacknowledged_events_follow_by_http(office
     assert program.texts_until("end") == ["unacknowledged", "end"]
 
 
+@pytest.mark.slow
 def test_the_status_counts_sockets_of_each_kind_and_warns_of_two(office: HttpOffice) -> None:
     def shows(counts: list[int], warning: str) -> None:
         status = wait_for(warning, lambda: [*(found := office.status())["Sockets"].values()] == counts and found)

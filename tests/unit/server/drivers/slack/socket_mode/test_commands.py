@@ -55,6 +55,7 @@ def test_a_command_is_refused_if_its_bot_is_not_connected(office: Office) -> Non
     problem(use(office), 409, "bot_offline", retryable=False)
 
 
+@pytest.mark.slow
 def test_answers_reach_the_person_alone_or_the_room(office: Office) -> None:
     root = office.write("a thread")
     with (

@@ -91,6 +91,7 @@ def desk(office: Office) -> Iterator[Desk]:
         yield Desk(office, bot, page)
 
 
+@pytest.mark.slow
 def test_a_click_reaches_the_bot_and_its_answer_replaces_or_deletes_the_message(desk: Desk) -> None:
     path = desk.post(blocks=[actions(button("go", value="<7>"), MENU)])
     payload, answer = desk.use(path, {"Block": "row", "Control": "go", "State": {"row": {"size": ["large"]}}})
@@ -163,6 +164,7 @@ def test_only_who_may_post_there_clicks(desk: Desk) -> None:
     desk.assert_nothing_came()
 
 
+@pytest.mark.slow
 def test_a_bot_that_is_away_frozen_or_silent_says_so_and_gets_no_click_later(
     desk: Desk, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -187,6 +189,7 @@ def test_a_bot_that_is_away_frozen_or_silent_says_so_and_gets_no_click_later(
         desk.assert_nothing_came()
 
 
+@pytest.mark.slow
 def test_an_answer_keeps_its_form_when_the_reply_to_a_click_replaces_its_buttons(desk: Desk) -> None:
     started = desk.office.slack("chat.startStream", channel="hall", markdown_text="# Hi")
     path = f"/rooms/hall/messages/{desk.office.state.rooms[b'hall'].last_id}/clicks"
@@ -197,6 +200,7 @@ def test_an_answer_keeps_its_form_when_the_reply_to_a_click_replaces_its_buttons
     assert next_frame(desk.page, "Edited")["Message"] == "# Hi\nThanks"
 
 
+@pytest.mark.slow
 def test_a_click_whose_person_has_given_up_is_dropped(desk: Desk, monkeypatch: pytest.MonkeyPatch) -> None:
     """As when a frozen node wakes up, and finds the signal."""
     office = desk.office
@@ -250,6 +254,7 @@ def test_an_offer_is_for_one_person_and_ends_with_its_bots_tokens(desk: Desk) ->
     submit(office.zoe, offer)
 
 
+@pytest.mark.slow
 def test_forms_are_pushed_and_updated_within_slacks_limits(desk: Desk) -> None:
     office, first = desk.office, desk.open(modal(external_id="mine"))
     desk.submit(first, {"response_action": "push", "view": modal(actions(button("more")), title="Second")})
@@ -313,6 +318,7 @@ def test_the_buttons_of_an_attachment_work_as_they_did_before_blocks(desk: Desk)
     assert desk.office.texts(desk.office.zoe, "hall") == ["Go it is"]
 
 
+@pytest.mark.slow
 def test_an_assistants_thread_begins_with_its_context_and_gets_a_title(desk: Desk) -> None:
     office = desk.office
     for context, known in ((NAME, None), ("hall", office.hall)):
