@@ -116,9 +116,9 @@ def test_two_survivors_both_raise_the_alarm_until_one_is_stopped(cluster: Cluste
         assert named_messages(notice(admin, first, "Only there: 2 posts"), cluster.directory) == ["second", "last"]
         assert named_messages(second.said(), cluster.directory) == ["second", "last"]
         wait_for("the pings go on", lambda: len(monitor.got) > pings, 30)
-    assert first.stop() == 0
-    start(first)
-    assert codes(admin, first) == ["history_ended"]
+        assert first.stop() == 0
+        start(first)
+        assert codes(admin, first) == ["history_ended"]
 
 
 @deep
