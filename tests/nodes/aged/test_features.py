@@ -25,7 +25,7 @@ from tests.support.stand_ins.push_service import Phone, PushService
 from tests.support.waiting import wait_for
 
 
-@pytest.mark.deep
+@pytest.mark.sampled(1, group="longest")
 @pytest.mark.timeout(600)
 def test_features_work_on_an_aged_cluster(
     new_cluster: Callable[..., Cluster], subtests: pytest.Subtests, tmp_path: Path
