@@ -51,6 +51,7 @@ def main() -> None:
     try:
         if not UNFINISHED.exists() and (url := api.node_of(str(DATA))):
             print(f"The demo runs already. A new link replaces the earlier one.\n\n{invitation(url)}")
+            print(f"Ctrl-C in its terminal ends the demo, and so does: kill {LOCK.read_text()}")
         else:
             with locked():
                 run()
@@ -81,11 +82,12 @@ def run() -> None:
 @contextmanager
 def locked() -> Iterator[None]:
     FOLDER.mkdir(exist_ok=True)
-    with LOCK.open("w") as file:
+    with LOCK.open("a") as file:
         try:
             fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
             raise Failed("another `make demo` is starting or ending. Try again in a moment.") from None
+        LOCK.write_text(str(os.getpid()))
         yield
 
 
@@ -130,6 +132,8 @@ def running_node() -> Iterator[tuple[subprocess.Popen[bytes], str]]:
 
 
 def node_failure() -> Failed:
+    if not FOLDER.exists():
+        return Failed(f"the demo has ended, because ./{FOLDER} was deleted. `make demo` starts a new one.")
     last_lines = LOG.read_text(errors="replace").splitlines()[-3:]
     return Failed("\n".join([f"the demo's node has failed. {LOG} ends with:", *last_lines, AFRESH]))
 

@@ -2,6 +2,7 @@
 
 import json
 import re
+import shutil
 
 import psutil
 import pytest
@@ -71,10 +72,13 @@ def test_demo_survives_interruption_and_taken_ports_and_keeps_posts(terminal):
         with Demo(terminal.directory, terminal.network) as second:
             assert follow_link(terminal, *second.link())("/me")["User"] == "ben"
             assert second.process.wait(30) == 0
+            second.wait_for(f"kill {(folder / 'lock').read_text()}")
 
     terminal.start(ONE.replace("12379", "12389").replace("12380", "12390"))
     terminal.wait_ready()
     with Demo(terminal.directory, terminal.network) as next_day:
         assert next_day.link()[0] != first.link()[0]
         assert follow_link(terminal, *next_day.link())("/rooms/random")[-1]["Message"] == "mine"
+        shutil.rmtree(folder)
+        next_day.wait_for("because ./raft-chat-demo was deleted")
     assert terminal.curl("curl http://127.0.0.1:12390/rooms") == []
