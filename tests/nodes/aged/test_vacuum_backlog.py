@@ -81,10 +81,11 @@ def test_an_aged_cluster_takes_a_backlog_to_a_new_disk_and_a_new_leader(new_clus
     remove_much(cluster[1])
     aged.compact(cluster, cluster[1].must_post("filler", "only snapshots have the removals"))
     # The grace keeps the entries after a snapshot. Without one, these hastened nodes compact them within a second, and
-    # a follower whose restart takes longer needs one snapshot after another.
+    # a follower whose restart takes longer needs one snapshot after another. So no node may still lead without it.
     for node in cluster:
         node.set_option("--delete-grace", "1h")
-        restart(node, 1)
+        node.kill()
+    cluster.start()
     cluster.replace_disk(cluster[2])
     for node in cluster:
         check_hidden(node)
