@@ -37,7 +37,7 @@ def set_up_team(reader: Reader) -> None:
 
 def test_the_readme_can_be_followed_from_top_to_bottom(terminal: Terminal) -> None:
     reader, page = Reader(terminal), README.read_text()
-    make_run, make_test, make_demo, *requests = steps(page, "Quick start")
+    make_demo, make_run, make_test, *requests = steps(page, "Quick start")
     # make would put the node's data into the repository, so the test runs the target's command itself.
     assert make_run.startswith("make run ")
     assert make_test.startswith("make test ")
