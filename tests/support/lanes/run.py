@@ -3,8 +3,8 @@
     python -m tests.support.lanes.run checks+unit smoke
 
 All lanes run even if one fails, and then the exit code is 1. A lane over its budget is flagged and does not fail,
-because CPU time depends on the machine. `a+b` runs both at once, and shows the output of `a` only if it fails. Where
-the system refuses a `CpuClock`, each of the two then also counts what the other took meanwhile.
+because CPU time depends on the machine. `a+b` runs both at once, and `a` with a low priority and with output only if it
+fails. Where the system refuses a `CpuClock`, each of the two then also counts what the other took meanwhile.
 """
 
 import math
@@ -42,9 +42,9 @@ def busy_s():
 def run(lane, is_quiet=False):
     """Return whether the lane passed, its wall time and its CPU time."""
     clock, began, busy_before = CpuClock(), time.monotonic(), busy_s()
-    # The open descriptors may be those by which an outer `make -j` shares its job slots.
-    command = [os.environ.get("MAKE", "make"), "--no-print-directory", "-k", lane]
+    command = ["nice"] * is_quiet + [os.environ.get("MAKE", "make"), "--no-print-directory", "-k", lane]
     captured = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT} if is_quiet else {}
+    # The open descriptors may be those by which an outer `make -j` shares its job slots.
     done = subprocess.run(command, close_fds=False, text=True, errors="replace", **captured)
     cpu_s = clock.seconds()
     if is_quiet and done.returncode:

@@ -225,7 +225,7 @@ def test_a_real_connection_tells_when_it_is_there() -> None:
 
         async with await asyncio.start_server(never, "127.0.0.1", 0) as server:
             port = server.sockets[0].getsockname()[1]
-            async with Client([f"http://127.0.0.1:{port}"], patience_s=0.2) as chat:
+            async with Client([f"http://127.0.0.1:{port}"], patience_s=2) as chat:
                 with pytest.raises(Unknown):
                     await chat.post("r", "u", "x")
             assert connected.is_set()
@@ -289,7 +289,7 @@ def test_a_page_may_pause_for_longer_than_there_is_patience() -> None:
 
     async def pause(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         writer.write(b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n[")
-        await asyncio.sleep(0.3)
+        await asyncio.sleep(2)
         writer.write(b"]")
         await reader.read()
         writer.close()
@@ -297,7 +297,7 @@ def test_a_page_may_pause_for_longer_than_there_is_patience() -> None:
     async def work() -> None:
         async with await asyncio.start_server(pause, "127.0.0.1", 0) as server:
             url = f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}"
-            async with Client([url], patience_s=0.15) as chat:
+            async with Client([url], patience_s=1) as chat:
                 assert (await chat.messages("r")).messages == ()
 
     run(work())
