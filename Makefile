@@ -18,7 +18,7 @@ WORKERS ?= $(shell cores=$$(nproc); echo $$((cores < 16 ? cores : 16)))
 # More for the lanes whose tests also wait, and most for those that wait as long as they compute.
 MORE_WORKERS = $(shell expr $(WORKERS) \* 3 / 2)
 MOST_WORKERS = $(shell expr $(WORKERS) \* 2)
-# Their budgets are in tests/support/lanes/run.py. `checks` takes the cores that are idle while `unit` collects.
+# The lanes' budgets are in tests/support/lanes/run.py. `checks` takes the cores that are idle while `unit` collects.
 QUICK_LANES := checks+unit smoke
 CI_LANES := $(QUICK_LANES) slow released sim sweeps docs packaging nodes browser
 # The seed by which CI's lanes sample: tests/support/sample.py.
@@ -37,12 +37,12 @@ RUN_LANES := MAKE="$(MAKE)" $(BIN)/python -m tests.support.lanes.run
 PYTEST := $(BIN)/python -m pytest -q -ra
 # Only these: each process of each lane would take seconds to load all that are installed.
 PLUGINS := --disable-plugin-autoload -p xdist -p timeout -p hypothesispytest -p tests.support.lanes.plugin
-# It runs by itself, because each process that collects it makes all its requests.
+# The schema test runs by itself, because each process that collects it makes all its requests.
 SCHEMA := tests/sweeps/test_schema.py
 # One line of progress. Times and figures go to files that are named after the target.
 LANE = $(PYTEST) --no-header -o console_output_style=classic $(PLUGINS) --lane=test-output/$@ --ignore=$(SCHEMA)
 SHARED_OUT = --dist worksteal -n
-# Three for each core, because some of these tests wait for a timeout.
+# Three forks for each core, because some unit tests wait for a timeout.
 FORKS = -p tests.support.lanes.forks --forks $(shell expr $(WORKERS) \* 3)
 CI_LANE = SAMPLE=$(SAMPLE) $(LANE) -m "not deep and not smoke and not wheels" --fork-nodes
 DEEP_LANE = $(LANE) -m "deep or sampled"
@@ -215,7 +215,7 @@ test-deep: test-tools
 checks: $(QUICK_TOOLS)
 	@$(MAKE) -j$(WORKERS) -O types lint
 
-# On a disk, flushes would take a fifth of the time.
+# Temporary files are kept in memory, because flushes to a disk would take a fifth of the time.
 unit: $(QUICK_TOOLS)
 	@$(LANE) $(FORKS) --in-memory -m "not deep and not slow" tests/unit
 
@@ -229,7 +229,7 @@ sim: $(TOOLS)
 	@$(CI_LANE) $(SHARED_OUT) $(WORKERS) tests/sim
 	@SAMPLE=$(SAMPLE) $(BIN)/python -m tests.sim --seeds $(SEEDS_CI) --among $(SEEDS_DEEP) --jobs $(WORKERS)
 
-# File by file, because the tests of one share dear fixtures.
+# Each worker takes whole files, because the tests of a file share expensive fixtures.
 sweeps: $(TOOLS) schema
 	@$(CI_LANE) --dist loadfile -n $(WORKERS) tests/sweeps
 

@@ -31,13 +31,13 @@ UNFINISHED = FOLDER / "unfinished"
 """Exists while the chat is being filled, so that the next start discards half a chat."""
 HOST = "127.0.0.1"
 PORT, PEER_PORT = 12390, 12389
-"""Not those of `make run`, nor of the README's cluster."""
+"""The demo's ports differ from those of `make run` and of the README's cluster, so all can run at once."""
 RAFT_CHAT = (sys.executable, "-m", "raftchat")
 AFRESH = f"To start afresh, end the demo and run: rm -r {FOLDER}"
 
 
 class Failed(Exception):
-    """The message is for the user."""
+    """The demo cannot run. The message is shown to the user."""
 
 
 def main() -> None:

@@ -31,7 +31,7 @@ class Today(NamedTuple):
 class Post:
     when: Earlier | Today
     user: str
-    """The name of an account. Any other name is a hook's."""
+    """The author: an account's name, or any other name for a post by a webhook."""
     text: str
     reactions: Mapping[str, str] = field(default_factory=dict)
     """For each emoji, the names of accounts with spaces between them."""
@@ -50,5 +50,5 @@ class Room:
     topic: str = ""
     kind: str = "public"
     members: str = ""
-    """Of a private or direct room."""
+    """The accounts in a private or direct room, with spaces between their names."""
     starred: bool = False

@@ -8,7 +8,7 @@ NAME = "Lumen (demo)"
 YOU = "ben"
 """The account of whoever opens the link. It is the administrator."""
 AWAY_MINUTES = 45
-"""What others have written in this time is unread."""
+"""The messages of this many last minutes are unread for the visitor."""
 
 PEOPLE = {
     "ben": Person("Ben Okafor", "Backend", ""),

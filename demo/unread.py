@@ -11,7 +11,10 @@ from raftchat.cli import api
 
 
 def mark_unread(url: str, user: str, since: datetime) -> None:
-    """`url` is from `api.node_of`. Raises RequestFailed or HTTPError."""
+    """Mark the messages after `since` as unread for `user`.
+
+    `url` is from `api.node_of`. Raises RequestFailed or HTTPError.
+    """
     token = api.send(url, f"{api.user_path(user)}/tokens", "POST", {"Label": "make demo", "ExpiresIn": "10m"})
     headers = {"Authorization": f"Bearer {token['Token']}"}
     # The node has no TLS, and loading the system's certificates would only take time.

@@ -43,7 +43,11 @@ def pytest_collection() -> Generator[None, object, object]:
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    """For `-m smoke` and the like, import only the files that name that marker: all of them take many seconds."""
+    """With `-m smoke`, `slow`, `deep` or `sampled`, skip the files that cannot have a test with that marker.
+
+    Importing all files takes many seconds. This searches only the text of the file and of the conftest.py beside it,
+    so it misses a marker that comes from anywhere else, except `@also_aged`.
+    """
     markers = config.getoption("markexpr").removesuffix(" and not deep").split(" or ")
     if not {*markers} <= {"smoke", "slow", "deep", "sampled"} or collection_path.suffix != ".py":
         return None

@@ -339,7 +339,7 @@ PARTS = [
     {messages, composer, files, search, lists_for_later},
     {users, own_account, filled_pages, bots},
 ]
-"""Sets of scenes of which a walk may leave out any: no scene needs one of another set."""
+"""Independent sets of scenes. A walk may leave out any set, because no scene needs one from another set."""
 
 
 def scenes(team: Team) -> Iterator[Callable[[Walker, Team], None]]:

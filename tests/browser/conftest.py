@@ -17,9 +17,9 @@ QUICK = {"password_memory_kib": 8, "password_passes": 1, "retention_interval_ms"
 """The shared node's limits: cheap password hashes, frequent retention and no Brotli, which make the tests quicker."""
 
 SAMPLE_SIZES = {"short": 15, "medium": 5, "long": 1, "longest": 1}
-"""How many tests of each group the lane runs. A test takes up to 3, 6 or 14 s of CPU time, or more.
+"""How many tests of each group CI runs. A short test takes up to 3 s of CPU time, a medium one 6, a long one 14.
 
-`@pytest.mark.sampled(group="short")` puts a test into one. A feature's main way has no mark, and always runs.
+`@pytest.mark.sampled(group="short")` puts a test into a group. Each feature's main test has no mark, and always runs.
 """
 
 

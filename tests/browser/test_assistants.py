@@ -83,7 +83,7 @@ def test_official_clients_connect_through_a_second_factor_and_refresh_in_a_failo
     assert sorted(posts) == [(name, text) for name in PROGRAMS for text in ("after", "before")]
 
 
-def test_a_person_sets_up_a_required_factor_denies_chooses_rooms_and_revokes(node, new_context):
+def test_person_sets_up_a_second_factor_then_denies_allows_and_revokes_an_assistant(node, new_context):
     register(node, "ada", Role="admin")
     register(node, "bob")
     for room in ("general", "plans"):

@@ -9,7 +9,7 @@ from .mutants import function_at, twins
 from .mutants.planted import MUTANTS
 
 
-def test_each_bug_in_a_rule_with_a_twin_has_a_counterpart():
+def test_each_mutant_of_a_rule_with_a_cython_twin_has_a_twin_mutant():
     of_rules_with_twins = {
         name
         for name, mutant in MUTANTS.items()
@@ -19,12 +19,12 @@ def test_each_bug_in_a_rule_with_a_twin_has_a_counterpart():
     assert of_rules_with_twins - twins.WITHOUT_COUNTERPART.keys() <= twins.TWIN_MUTANTS.keys() <= MUTANTS.keys()
 
 
-def test_each_counterpart_still_has_its_place():
+def test_each_twin_mutant_still_applies_to_the_cython_source():
     assert twins.source_with_bugs().count(" if BUG == ") == len(twins.TWIN_MUTANTS)
 
 
 @pytest.mark.deep
 @pytest.mark.timeout(900)
-def test_each_counterpart_is_found():
+def test_each_twin_mutant_is_caught_by_a_test():
     # In a process of its own, because it runs pytest.
     subprocess.run([sys.executable, "-m", twins.__name__], cwd=twins.ROOT, check=True)

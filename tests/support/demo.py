@@ -12,7 +12,7 @@ from tests.support.repository import ROOT
 
 class Demo:
     def __init__(self, folder, network=(), **environment):
-        """`network`: what is put in front of the command, as in `Terminal`."""
+        """`network`: a command prefix that enters a network namespace, as in `Terminal`."""
         self.said = ""
         self.process = start_node(
             [*network, sys.executable, "-m", "demo"],

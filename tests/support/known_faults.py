@@ -338,7 +338,7 @@ STRANGERS = (
         "a token is used after its logout, with the leader killed in between",
         (
             "test_the_leader_may_die_between_any_two_steps",
-            "test_a_token_is_refused_everywhere_soon_after_its_end",
+            "test_a_revoked_token_is_soon_refused_by_every_node",
         ),
     ),
     Fault(

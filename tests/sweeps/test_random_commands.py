@@ -18,7 +18,7 @@ from tests.sweeps.state_memory import memory_of
 
 ENTRIES = 1000
 LIKELY = (34, 17, 15, 14, 10, 8)
-"""The seeds that last had the rarest operations. If the stories have changed since, the search only takes longer."""
+"""Seeds to try first, because they had the rarest operations. If they no longer do, the test only takes longer."""
 
 
 @pytest.fixture(autouse=True)

@@ -92,7 +92,7 @@ def steps(cluster: Cluster, name: str) -> Iterator[str]:
     assert texts == ["as myself"]
 
 
-def test_a_transcript_by_curl(shared_cluster: Cluster) -> None:
+def test_an_accounts_steps_work_by_curl(shared_cluster: Cluster) -> None:
     assert len(list(steps(shared_cluster, "zoe"))) == 6
 
 
@@ -106,7 +106,7 @@ def test_the_leader_may_die_between_any_two_steps(shared_cluster: Cluster, momen
     dead.wait_ready()
 
 
-def test_a_token_is_refused_everywhere_soon_after_its_end(shared_cluster: Cluster) -> None:
+def test_a_revoked_token_is_soon_refused_by_every_node(shared_cluster: Cluster) -> None:
     assert longest_s(revoke_tokens(shared_cluster)) < on_a_slow_machine(REVOKED_WITHIN_S)
 
 

@@ -49,7 +49,7 @@ def test_a_stream_sees_everything_once_while_another_node_dies_and_returns(
     assert load.history.count(Outcome.OK) >= 200
 
 
-def test_a_node_that_is_removed_says_that_it_does_not_come_back(shared_cluster: Cluster) -> None:
+def test_a_removed_node_closes_its_websockets_with_1001(shared_cluster: Cluster) -> None:
     """1001, where a node that is only stopped says 1012 (RFC 6455, 7.4.1)."""
     leader = shared_cluster.leader()
     goes = shared_cluster.followers()[0]

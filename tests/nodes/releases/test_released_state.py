@@ -52,7 +52,7 @@ def test_each_entry_gives_the_released_bytes_refusal_and_hash(seeds, tmp_path):
 @in_batches(15, 30, 45)
 @pytest.mark.parametrize("hash_every", [20, pytest.param(1, marks=pytest.mark.deep)])
 def test_replaying_the_last_releases_log_gives_the_same_refusals_and_state_hashes(seeds, hash_every, tmp_path):
-    """A hash takes far longer than an entry, and most differences last until a later one."""
+    """Hashes are compared only every `hash_every` entries: they are slow, and most differences last that long."""
     applied, lines = set(), printed_by_the_release("nodes/releases/print_story.py", [hash_every, *seeds], tmp_path)
     for seed, line in zip(seeds, lines, strict=True):
         log, state = MemoryLog(), ChatState()

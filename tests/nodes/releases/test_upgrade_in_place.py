@@ -14,7 +14,7 @@ from tests.support.waiting import wait_for
 
 
 def install(package, site):
-    """As pip does: the old files go, also those that the new version lacks. Bytecode is kept, to save its time."""
+    """Replace the installed package as pip does, removing all old files. Bytecode is copied too, to save time."""
     new = shutil.copytree(package, site / "new", ignore=shutil.ignore_patterns("*.c", "*.pyx", "web"))
     shutil.copytree(package.parents[1] / "web", new / "web")
     if (site / "raftchat").exists():

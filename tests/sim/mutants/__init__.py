@@ -48,7 +48,7 @@ class Mutant:
 
 
 def without_short_iterations() -> AbstractContextManager[object]:
-    """Short iterations would mostly go around a bug in Python. `twins.py` plants the bugs in their code."""
+    """Turn off short iterations, whose Cython would bypass a bug in Python. `twins.py` plants bugs in the Cython."""
     return patch.object(Plan, "short_iterations", False)
 
 

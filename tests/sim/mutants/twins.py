@@ -32,7 +32,7 @@ FINDERS = (
     [f"{ROOT}/tests/unit/node/test_short_iterations.py"],
     [f"{ROOT}/tests/sweeps/differential/test_seeds.py", "-k", "replication"],
 )
-"""Arguments of pytest, the cheaper first."""
+"""pytest's arguments for each set of tests that may find a planted bug, the cheaper set first."""
 _MODULE = "steady_with_bugs"
 
 TWIN_MUTANTS = {

@@ -69,7 +69,7 @@ class Fork:
 
     def run(self, files, taken):
         capture = self._config.pluginmanager.get_plugin("capturemanager")
-        capture.stop_global_capturing()  # Its files are shared with the other forks.
+        capture.stop_global_capturing()  # The inherited capture files are shared with the other forks.
         capture.start_global_capturing()
         capture.suspend_global_capture()
         self._config.pluginmanager.register(self)

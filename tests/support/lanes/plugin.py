@@ -32,7 +32,7 @@ def pytest_addoption(parser):
 
 
 def has_room_in_memory():
-    """A container's tmpfs is often tiny, or runs no programs."""
+    """Return whether /dev/shm can hold the tests' temporary files. In a container it is often tiny, or `noexec`."""
     if not os.access(MEMORY, os.W_OK):
         return False
     mount = os.statvfs(MEMORY)

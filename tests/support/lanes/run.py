@@ -30,7 +30,10 @@ BUDGETS_S = {
     "nodes": 780,
     "browser": 650,
 }
-"""CPU seconds on a fresh clone; docs/testing.md names the machine. Make a lane cheaper, and keep its number."""
+"""Each lane's budget in CPU seconds, on a fresh clone and the machine that docs/testing.md names.
+
+If a lane exceeds its budget, make the lane cheaper instead of raising the number.
+"""
 
 
 def busy_s():
@@ -40,7 +43,7 @@ def busy_s():
 
 
 def run(lane, is_quiet=False):
-    """Return whether the lane passed, its wall time and its CPU time."""
+    """Run a target of the Makefile. Return whether it passed, its wall time and its CPU time."""
     clock, began, busy_before = CpuClock(), time.monotonic(), busy_s()
     command = ["nice"] * is_quiet + [os.environ.get("MAKE", "make"), "--no-print-directory", "-k", lane]
     captured = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT} if is_quiet else {}
@@ -53,7 +56,11 @@ def run(lane, is_quiet=False):
 
 
 def run_at_once(lanes):
-    """Return what `run` returns for each lane. Each has a thread, because a `CpuClock` counts one."""
+    """Run the lanes in parallel, and return for each whether it passed, its wall time and its CPU time.
+
+    All but the last have a low priority, and print only if they fail. Each is started by its own thread, because a
+    `CpuClock` counts one thread and its descendants.
+    """
     with ThreadPoolExecutor(len(lanes)) as pool:
         return list(pool.map(lambda lane: run(lane, is_quiet=lane != lanes[-1]), lanes))
 

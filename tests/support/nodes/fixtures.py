@@ -32,7 +32,10 @@ def node(node_of_this_process: SharedNode, request: pytest.FixtureRequest) -> No
 
 @pytest.fixture(scope="module")
 def cluster_of_this_module() -> Iterator[SharedCluster]:
-    """Not for the session: in half a minute, three idle nodes take as much CPU time as their start."""
+    """Three nodes that the tests of one file share.
+
+    They do not last for the session, because idling for half a minute takes as much CPU time as starting them.
+    """
     with closing(SharedCluster(3)) as shared:
         yield shared
 

@@ -28,7 +28,7 @@ import uuid
 
 CHILDREN = ("raftchat.node.raft_process", "raftchat.server.__main__")
 LIBRARIES = ("argon2", "cryptography.x509", "httpcore2", "prometheus_client", "uvicorn.lifespan.off")
-"""Those that many nodes or commands import at first use."""
+"""Libraries that the fork server imports ahead, because many nodes or commands would import them at first use."""
 READ_LATE = ("RAFTCHAT_", "NOTIFY_SOCKET", "PYTEST_CURRENT_TEST")
 """Prefixes of the environment variables that no import reads, so that each fork can have its own."""
 PR_SET_MM, PR_SET_MM_MAP, PR_SET_CHILD_SUBREAPER = 35, 14, 36
@@ -152,7 +152,10 @@ def _adopt_orphans(adopts):
 
 
 def _import_ahead():
-    """Import the commands, and what a node does at its start. A feature that workers load late would start early."""
+    """Import the commands, and the modules that a node imports at its start.
+
+    Features that workers load at first use are left out, because importing them would start them early.
+    """
     from starlette.routing import compile_path
 
     from raftchat.cli import COMMANDS
@@ -270,7 +273,7 @@ def main():
 
     @atexit.register  # The first to be registered runs last.
     def end():
-        """Freeing each object would first copy all memory that is shared with the server."""
+        """Exit without freeing objects, which would copy all memory that is shared with the fork server."""
         if isinstance(code, int):
             forks._exit_without_teardown(code)
 

@@ -56,7 +56,7 @@ class SharedCluster:
             self._cluster = None
 
     def _revive(self) -> bool:
-        """Start the members that have ended. Return whether all are then launched as at first."""
+        """Restart the members that have ended. Return whether the members and their options are still the original."""
         ended = [node for node in self._cluster if not node.running()]
         if len(ended) == self._size:
             return False
@@ -96,7 +96,10 @@ def _state_of(node: Node) -> ChatState:
 
 
 def _launch_of(cluster: Cluster) -> object:
-    """Return what differs once a test has changed a next start, the members, or a single node's processes."""
+    """Return the nodes' commands and environments, with the members' roles or a single node's processes.
+
+    If this value has changed, a test has altered the cluster, and it cannot be reused.
+    """
     starts = [([*node.command], {**node.environment}) for node in cluster]
     if len(starts) == 1:
         return starts, cluster[1].processes()

@@ -19,7 +19,7 @@ count = 0
 may_fork = False
 """Whether the running test's nodes and commands may come from a fork server. A lane's `--fork-nodes` sets it."""
 fork_servers = defaultdict(ForkServer)
-"""For even and for odd node IDs. With one hash seed, tests would miss state that depends on a set's order."""
+"""One fork server for even node IDs and one for odd, since one hash seed would hide a dependence on set order."""
 
 
 def start_node(command, **options):
@@ -60,7 +60,10 @@ def run_command(command, *, input="", env=None, cwd=None, stderr=subprocess.PIPE
 
 
 def _fork(server, command, directory, output, environment, **options):
-    """Return None unless the command runs this version, directly or behind `ip netns exec`."""
+    """Start the command as a fork, or return None if it needs a new interpreter.
+
+    Only this version's `raft-chat` can be forked, run directly or behind `ip netns exec`.
+    """
     inside = [*command[:4]] if [*command[:3]] == ["ip", "netns", "exec"] else []
     script = [*command[len(inside) :]]
     if script[:3] == WITH_LIMITS:

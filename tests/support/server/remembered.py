@@ -43,13 +43,13 @@ def remember_between_workers():
 
 
 class _Route(starlette.routing.Route):
-    """Copies what follows from its path and methods, and wraps its endpoint only when it is first asked."""
+    """A route that is cheap to create: it reuses its compiled path, and wraps its endpoint at the first request."""
 
     def __init__(self, path, endpoint, methods):
         vars(self).update(_route_without_app(path, tuple(methods)), endpoint=endpoint)
 
     def matches(self, scope):
-        """Starlette tries a hundred routes in turn. Most differ before their first parameter."""
+        """Compare the path's fixed prefix before the pattern, because Starlette tries a hundred routes in turn."""
         return super().matches(scope) if scope["path"].startswith(self.prefix) else _NO_MATCH
 
     @cached_property

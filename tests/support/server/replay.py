@@ -15,7 +15,10 @@ _recorded = {}
 
 
 def replayed(worker, name, entries, requests):
-    """Return the result of `requests()`, which writes that many entries, or that of the same call before."""
+    """Call `requests()`, which writes `entries` log entries, and return its result.
+
+    If an earlier worker made the same call on the same log, append its entries and return its result instead.
+    """
     raft = worker.raft
     if any(getattr(worker.config, each) != getattr(FAST, each) for each in _RELATED):
         return requests()

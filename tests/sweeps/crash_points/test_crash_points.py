@@ -130,7 +130,7 @@ class Trial:
         return {number for number, call in calls if "sync" in call.name and call.paths[0] not in directories}
 
     def runs(self, program: Traced, numbers: set[int]) -> Iterator[tuple[int, Call, Run, Image]]:
-        """Each of these calls killed or refused: its place, itself, what came of it, and what it left."""
+        """Kill or fail the operation at each of these calls. Yield the call's number, the call, the run, the files."""
         calls = self.whole.calls
         root = self.copy()
         program.begin(self.operation.name, root, calls[min(numbers)])

@@ -114,7 +114,7 @@ def test_a_missing_file(filled: DataDir, name: str) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("step", [3, pytest.param(1, marks=pytest.mark.deep)])
-def test_rot_anywhere_in_the_life_is_named(step: int, filled: DataDir) -> None:
+def test_a_flipped_bit_in_the_incarnation_file_is_reported(step: int, filled: DataDir) -> None:
     """Before the first start there is none."""
     filled.close()
     path = filled.path / incarnation.FILE_NAME

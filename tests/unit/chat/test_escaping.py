@@ -36,7 +36,7 @@ CONTEXTS = {
 
 @cache
 def page():
-    """One process for all tests, since its start takes longer than most of them."""
+    """Return the Node.js process that runs the web client's Markdown. Tests share it, because it starts slowly."""
     command = [NODEJS, ROOT / "tests/web/read-markup.mjs"]
     return subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8")
 

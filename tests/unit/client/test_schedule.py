@@ -1,4 +1,4 @@
-"""The client's reminders, against one worker."""
+"""Tests how the Python client schedules reminders, against a worker in this process."""
 
 from datetime import UTC, datetime, timedelta
 
@@ -10,7 +10,7 @@ from tests.support.server.pushes import away
 __all__ = ["away"]
 
 
-def test_a_repeating_reminder_first_comes_after_not_before(away):
+def test_repeating_reminder_is_first_due_on_its_not_before_day(away):
     away.commit(raise_level(FEATURE_LEVEL))
     start = (datetime.now(UTC) + timedelta(days=30)).replace(hour=0, minute=0, second=0, microsecond=0)
     with SyncClient(str(away.worker.client.base_url), token=away.yan) as yan:

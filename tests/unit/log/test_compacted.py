@@ -278,7 +278,7 @@ def test_each_bit_of_the_header_counts(kit: Kit, where: str) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("step", [7, pytest.param(1, marks=pytest.mark.deep)])
-def test_cut_at_any_byte_it_is_refused_by_name(step: int, kit: Kit) -> None:
+def test_a_truncated_compacted_segment_is_refused_with_its_path(step: int, kit: Kit) -> None:
     log = rooms(kit)
     log.install(compacted(kit, log, 1, 4, {b"r1": 130, b"r2": 180}))
     path = Path(log.segments()[1].path)

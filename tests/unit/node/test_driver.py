@@ -49,7 +49,7 @@ def test_a_proposal_is_accepted_at_once_and_committed_only_when_durable(alone: N
     assert alone.told[1:] == [("commit", 3)]
 
 
-def test_everything_of_an_iteration_is_one_write_and_one_more_is_begun_only_after_it(alone: Node) -> None:
+def test_an_iteration_starts_one_write_and_the_next_write_waits_for_it(alone: Node) -> None:
     for batch in range(5):
         alone.driver.propose(alone, batch, post())
     alone.iterate()
@@ -579,7 +579,7 @@ def test_who_is_told_that_its_disk_was_put_back_begins_another_life(tmp_path: Pa
     assert lives_told == [(7, True), (8, True)]
 
 
-def test_who_answers_after_a_majority_has_is_not_worth_an_iteration(one_of_three: Node) -> None:
+def test_a_reply_after_the_majoritys_needs_no_iteration(one_of_three: Node) -> None:
     """It would find nothing to do, and cost as much as one that does."""
     node = one_of_three
     lead_with_two_followers(node)
@@ -595,7 +595,7 @@ def test_who_answers_after_a_majority_has_is_not_worth_an_iteration(one_of_three
     assert {p.match_index for p in node.raft._s.lead.progress.values()} == {2}  # type: ignore[union-attr]
 
 
-def test_a_disk_that_has_more_to_write_is_worth_an_iteration(one_of_three: Node) -> None:
+def test_a_finished_write_needs_an_iteration_if_more_entries_wait(one_of_three: Node) -> None:
     node = one_of_three
     lead_with_two_followers(node)
     for batch in range(2):

@@ -44,7 +44,7 @@ def test_a_voters_reads_are_answered_between_two_iterations(leader: Node) -> Non
     assert leader.sent == [(3, ReadIndexReply(1, 1, 77, 1))]
 
 
-def test_reads_that_came_meanwhile_are_worth_an_iteration_once_the_round_is_over(leader: Node) -> None:
+def test_reads_queued_during_a_round_need_an_iteration_when_it_ends(leader: Node) -> None:
     assert not leader.driver.read(leader, 9, leader.now_ms)
     (round,) = {m.round for _, m in leader.sent if isinstance(m, AppendEntries)}
     assert leader.driver.read(leader, 10, leader.now_ms), "one round at a time"

@@ -56,7 +56,7 @@ class Scheduled:
         self.loop = Loop()
         self.at_ms: list[float] = []
         self.deadlines_ms: list[float] = []
-        """After each iteration; the last one stays."""
+        """The deadlines to report, one after each iteration. Once they are used up, there is no deadline."""
         self.deadline_ms = inf
         loop: Any = self.loop
         self.iterations = IterationScheduler(loop, lambda: self.loop.now_ms, self._iterate, lambda: self.deadline_ms)
@@ -82,7 +82,7 @@ def test_all_that_arrived_together_is_one_iteration(scheduled: Scheduled) -> Non
     assert scheduled.at_ms == [1000, 1000]
 
 
-def test_what_is_due_is_done_although_nothing_arrives_and_not_before(scheduled: Scheduled) -> None:
+def test_an_iteration_runs_at_each_deadline_without_input(scheduled: Scheduled) -> None:
     scheduled.deadlines_ms = [1100.5, 1300]
     scheduled.iterations.wake()
     scheduled.loop.run(1000)
@@ -99,7 +99,7 @@ def test_a_deadline_that_comes_nearer_counts_at_once(scheduled: Scheduled) -> No
     assert not [timer for timer in scheduled.loop.timers if not timer.cancelled]
 
 
-def test_one_that_moves_away_costs_no_iteration_and_no_new_timer_before_the_old_one_went_off(
+def test_a_postponed_deadline_needs_no_iteration_and_keeps_the_old_timer(
     scheduled: Scheduled,
 ) -> None:
     scheduled.deadlines_ms = [1100, 1500]

@@ -148,7 +148,7 @@ def test_inputs_that_wait_for_their_turn_come_first() -> None:
         VoteReply(3, 1, True),
     ],
 )
-def test_a_follower_takes_an_iteration_for_anything_else(message: PeerMessage) -> None:
+def test_a_followers_fast_path_declines_unusual_messages(message: PeerMessage) -> None:
     cluster = led()
     assert try_fast_path(cluster, 2, message) is None
     assert not cluster[2].raft.has_ready
@@ -168,13 +168,13 @@ def test_a_follower_takes_an_iteration_for_anything_else(message: PeerMessage) -
         AppendEntries(3, 1, 1, 1, 1, 9),
     ],
 )
-def test_a_leader_takes_an_iteration_for_anything_else(message: PeerMessage) -> None:
+def test_a_leaders_fast_path_declines_unusual_messages(message: PeerMessage) -> None:
     cluster = led()
     assert try_fast_path(cluster, 1, message) is None
     assert not cluster[1].raft.has_ready
 
 
-def test_a_leader_whom_too_few_follow_takes_an_iteration() -> None:
+def test_fast_path_declines_a_read_if_too_few_nodes_follow_the_leader() -> None:
     """Heartbeats would not be enough: those who do not follow are to be found first."""
     cluster = led()
     for node in (2, 3):
@@ -189,7 +189,7 @@ def test_a_leader_that_stood_still_takes_an_iteration() -> None:
     assert try_fast_path(cluster, 1, None, 7) is None
 
 
-def test_who_does_not_know_a_leader_takes_an_iteration_to_refuse() -> None:
+def test_fast_path_declines_a_read_without_a_known_leader() -> None:
     cluster = Cluster.of(3)
     cluster.settle()
     assert try_fast_path(cluster, 1, None, 7) is None
@@ -231,7 +231,7 @@ def test_a_follower_tells_without_an_iteration_that_all_it_has_is_durable() -> N
     assert not cluster[2].raft.has_ready
 
 
-def test_a_disk_takes_an_iteration_if_more_is_to_be_written_or_decided() -> None:
+def test_fast_path_declines_a_finished_write_if_more_is_to_be_written_or_committed() -> None:
     cluster = led()
     older = written(cluster, 2)
     written(cluster, 2)

@@ -23,7 +23,7 @@ def test_each_folder_of_quick_tests_mirrors_a_folder_of_the_source() -> None:
 
 
 def test_no_helper_hides_a_mark_that_picks_a_lane() -> None:
-    """`tests/conftest.py` goes by the text of a file: one that takes such a mark from elsewhere would never run."""
+    """`tests/conftest.py` looks for marks in a test file's text, so a test marked by a helper would never run."""
     helpers = [path for path in tracked("tests/*.py") if not path.name.startswith(("test_", "conftest"))]
     marking = {path.name for path in helpers if re.search(r"pytest\.mark\.(smoke|slow|deep|sampled)", path.read_text())}
     assert marking == {"aged.py", "sample.py"}  # The conftest knows `also_aged`, and the other only explains.

@@ -11,7 +11,7 @@ from tests.support.repository import ROOT
 from tests.unit.repository.sources import imported, modules
 
 ANY = {"common", "config", "languages", "net"}
-"""What each package may import, unless that makes a cycle."""
+"""The packages that every package may import, unless that makes a cycle."""
 PACKAGES = {
     "common": "",
     "config": "",
@@ -39,7 +39,7 @@ PACKAGES = {
     "__main__": "cli",
     "__init__": "",
 }
-"""What else each package of `raftchat` may import."""
+"""What each package of `raftchat` may import besides `ANY`."""
 SERVER_LAYERS = ("core", "jobs", "drivers")
 """The folders of `server/`. Each may import only those before it. The modules beside them assemble a worker."""
 CORE = {

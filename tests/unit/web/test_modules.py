@@ -16,7 +16,7 @@ from tests.support.repository import ROOT
 FOLDER = ROOT / "tests/web"
 FILES = sorted(FOLDER.glob("*.test.mjs"))
 GLOBALS = re.compile(r"globalThis|Each\(|^await|(?<!\.)mock\.|process\.env|(page|dialog)\.mjs|[sS]torage|stored", re.M)
-"""Signs that a file changes what the whole process shares. The others run in one process, which halves their time."""
+"""Matches a test file that changes global state. All other files share one process, which halves their time."""
 ALONE = [path for path in FILES if GLOBALS.search(path.read_text())]
 
 

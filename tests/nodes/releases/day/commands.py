@@ -6,7 +6,7 @@ from tests.nodes.releases.day.rest import NEXT_MONTH, PASSWORD, unread
 from tests.support.stand_ins.website import png
 
 OF_THE_LOG = r"\b\d{4}\b"
-"""Positions in the log, which its background work moves."""
+"""Matches log indexes in a command's output. They depend on the node's background work."""
 OF_FILES = r"(?<=[ (])\d[\d,.]*( [KM]iB| B| files| copied| records)|(?<=entry |above )\d+"
 """Numbers and sizes of files and entries, which depend on when the node has made its snapshots."""
 

@@ -22,16 +22,16 @@ POSITIONS = {"x-raft-index", "AsOf", "Index", "Since", "UpTo", "CommitIndex", "L
 _TIME = r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?Z?"
 _VERSION = r"\d\d?\.\d\d?\.\d\d?\b"
 _BASE64 = r"whsec_[\w+/]+|(?<=\$)[\w+/]{22,}"
-"""A hook's secret, and the parts of a password's hash."""
+"""Matches a hook's secret, and the parts of a password's hash."""
 _PART = re.compile(rf"({_TIME}|{_VERSION}|\d{{10}}\.\d{{6}}|{_BASE64}|%[0-9A-F]{{2}}|[\w-]+)", re.ASCII)
 _SLACK_ID = re.compile(r"[ABFU]0[0-9A-Z]{9}")
 _SECRET = re.compile(r"(rc[a-z]_|xoxb-|xapp-|whsec_|)[\w+/-]{11,}", re.ASCII)
 _RECOVERY_CODE = r"[a-z2-7]{4}(-[a-z2-7]{4}){3}"
 _WORDS = re.compile(r"(?:[A-Z]?[a-z]++[_-]?)+|(?:[A-Z]++_)+[A-Z]+")
 _LEEWAY_S = 0.05
-"""A node may date an entry by a clock that it read a moment before."""
+"""How far a time may lie outside its step, because a node may date an entry by an earlier reading of its clock."""
 _SEALED_SIZE = 100
-"""From this length on, a secret is sealed data, whose size is the node's own matter."""
+"""Secrets of at least this length are encrypted data, so their lengths are not compared."""
 _DAY_S = 86_400
 _MISSING = "(nothing)"
 
@@ -45,7 +45,7 @@ class Step(NamedTuple):
 @dataclass
 class Recording:
     ids: range
-    """Holds every index of its log, and none of the other recording's. That tells an ID from any other number."""
+    """The log indexes that this day can reach. The two recordings' ranges are disjoint, so IDs are recognisable."""
     began_s: float
     names: dict[str, str] = field(default_factory=dict)
     """Words that belong to this node, such as its port, and what each is."""
@@ -165,7 +165,11 @@ class _Comparison:
         return True
 
     def slack_times(self, place, was, now):
-        """A `ts` is a time up to the tenths of a second, and then three times the ID. Without an ID it has ms."""
+        """Return whether two of Slack's `ts` values correspond.
+
+        A `ts` is a time to a tenth of a second, then five digits that encode three times the ID. One without an ID is a
+        time in milliseconds.
+        """
         if both(".*000", was, now):
             return self.times(float(was), float(now), 0.001)
         (first, rest), (second, other) = divmod(int(was[-5:]), 3), divmod(int(now[-5:]), 3)

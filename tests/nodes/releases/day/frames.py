@@ -35,9 +35,9 @@ class Socket:
         return frames[-1]
 
     def got(self):
-        """Record the frames so far. The node refuses a post without a text, and that answer comes after them."""
+        """Record the frames sent so far. To find their end, send an invalid post and read up to its refusal."""
         frames = []
-        for _ in range(2):  # What the node does for a frame or a login may take it one more turn.
+        for _ in range(2):  # What the node does for a frame or a login may take one more iteration of its loop.
             self.day.request("guest", "GET /team/profile")
             self.raw.send('{"Key":"end"}')
             frames += self._until(lambda frame: frame.get("Key") == "end")[:-1]
@@ -60,11 +60,11 @@ class Socket:
         return frames
 
     def _next(self, deadline_s):
-        """Not a time for each frame: heartbeats would keep a wait going for ever."""
+        """Return the next frame. The deadline is for the whole wait, because heartbeats would renew a timeout."""
         return json.loads(self.raw.recv(max(deadline_s - time.monotonic(), 0)))
 
     def _record(self, frames, varies=""):
-        if varies != "Heartbeat":  # They come by the clock.
+        if varies != "Heartbeat":  # Heartbeats come by a timer, so their number differs between runs.
             frames = [frame for frame in frames if "Heartbeat" not in frame]
         self.day.note(f"the socket of {self.name} gets", frames, varies)
         self.day.succeeded |= {f"a node's {name}" for frame in frames for name in frame}

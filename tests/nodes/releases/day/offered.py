@@ -9,7 +9,7 @@ from tests.support.released import ROOT
 def offered_by(release, day):
     """Return each item with the pattern that a step of `day.succeeded` must match."""
     files = (release.build() / "raftchat/server").rglob("*.py")
-    source = "\n".join(file.read_text() for file in files if file.name != "api.py")  # That has an example.
+    source = "\n".join(file.read_text() for file in files if file.name != "api.py")  # It has an example route.
     paths = day.openapi["paths"]
     routes = {f"{method.upper()} {path}" for path in paths for method in paths[path] if method != "parameters"}
     routes |= set(re.findall(r'(?m)^ *@api\.Route\(\s*"([A-Z]+ /[^"]*)"', source))  # OpenAPI leaves some out.
@@ -22,7 +22,9 @@ def offered_by(release, day):
         [f"Slack's {name}" for name in re.findall(r'(?m)^@method\(\s*"([\w.]+)"', source)],
         [f"MCP's {name}" for name in day.tools],
     ]
-    assert all([routes, commands, *kinds]), "the release lists something in another way"
+    assert all([routes, commands, *kinds]), (
+        "found no routes, commands, flags, frames, methods or tools: has their format changed?"
+    )
     return (
         {name: re.escape(name) for names in kinds for name in names}
         | {name: f"{name}( .*)?" for name in commands}
@@ -31,7 +33,7 @@ def offered_by(release, day):
 
 
 def _pattern_of(route, routes):
-    """A request that a route without parameters takes does not count for one that has them."""
+    """Return a pattern for the requests to this route, except those that a route without parameters takes."""
     pattern = re.sub(r"\\{\w+\\}", "[^/]+", re.sub(r"\\{\w+:path\\}", ".+", re.escape(route)))
     return "".join(f"(?!{re.escape(other)}$)" for other in routes if "{" not in other and other != route) + pattern
 

@@ -18,15 +18,16 @@ from tests.support.plain import NO_TLS
 from tests.support.waiting import wait_for
 
 ENTRIES_MAX = 900
-"""That a day may add to the log."""
+"""The maximum number of entries that a day may add to the log."""
 TIMEOUT_S = 60
 _CHEAP_PASSWORDS = '{"password_memory_kib": 8}'
 _UNCOMPARED_HEADERS = ("date", "content-length")
 
 
 class Day:
-    """Each step's `varies` names the fields whose values depend on the machine or the moment. Their types still count.
+    """One node, and the recording of its answers to the steps that are played against it.
 
+    A step's `varies` names the fields whose values depend on the machine or the moment. Only their types are compared.
     `refused` says that the release refuses the step. A story that is wrong about that fails, since it would otherwise
     go on comparing two refusals.
     """
@@ -47,7 +48,7 @@ class Day:
         self.name_port(self.url, "node")
         self.name_port(self.cluster.peers[0], "peer")
         self.spare_peer = self.name_port(self.cluster.new_peer_url(), "spare peer")
-        """Reserved for this test, and nothing listens there."""
+        """A peer URL whose port is reserved for this test. Nothing listens there."""
 
     def begin(self):
         """Start the node, and fill its log up to the first ID with posts to a room that is then removed."""

@@ -128,7 +128,7 @@ def search(day):
 
 
 def unread(day, who):
-    """Look at what is unread, which many acts change without saying so."""
+    """Record a person's unread counts and inbox, which many requests change as a side effect."""
     day.read(who, "/me/rooms", "/me/inbox", "/me/inbox/count", f"/me/threads/hall?ids={day.root}")
 
 
@@ -349,7 +349,7 @@ def connect_an_assistant(day):
 
 def add_second_factors(day):
     def change(line, who="eve", **fields):
-        """The leader tells eve of each change, a moment later. The next step must not overtake that."""
+        """Change a second factor, and wait for the alert in eve's inbox, so that no later step overtakes it."""
         told = day.request("eve", "GET /me/inbox").json()
         answer = day.ask(who, line, varies="x-raft-index", **fields)
         day.wait("eve", "/me/inbox", lambda inbox: len(inbox) > len(told))

@@ -125,7 +125,7 @@ def listen(day, people, lobby):
         return envelope["payload"]
 
     def asks(line, **fields):
-        """The node answers these requests only once the bot has acknowledged them."""
+        """Send a request that the node answers only once the bot has acknowledged it. Return the bot's payload."""
         response = later(lambda: day.request("cyd", line, fields))
         payload = gets()
         day.record(f"cyd: {line}", response.result(TIMEOUT_S))

@@ -68,7 +68,7 @@ LEFT_OUT = {
 
 
 def play(day):
-    """Return where the story broke off, if it did. The steps before that usually show why."""
+    """Play all stories against the day's node. Return a list with the traceback if one raised, or an empty list."""
     try:
         day.begin()
         for story in (rest.play, frames.play, mcp.play, slack.play, commands.play, rest.look_back):
@@ -78,8 +78,11 @@ def play(day):
     return []
 
 
-def with_named_growth(line):
-    """Rewrite a difference in a room's size by up to five times 8 bytes, so that one pattern allows only that."""
+def normalise_intended_growth(line):
+    """Replace a difference in `Bytes` by a fixed text if the size grew by 8, 16, 24, 32 or 40. Keep any other line.
+
+    Some posts are 8 bytes longer than in the release. A `*` in `DIFFERENCES` would allow any change of size.
+    """
     sizes = re.fullmatch(r"(.* Bytes): was (\d+), is (\d+)", line)
     is_intended = sizes and int(sizes[3]) - int(sizes[2]) in range(8, 41, 8)
     return f"{sizes[1]}: grew by 8 for some posts" if is_intended else line
@@ -91,12 +94,14 @@ def test_main_answers_a_whole_day_as_the_last_release_does():
         new = Day(new_stack, [sys.executable], __version__, first_id=2100)
         playing = later(lambda: play(old))
         broken, wrong_story = play(new), playing.result() + old.surprises
-    assert not wrong_story, "\n".join([f"The story does not fit {LATEST.version}:", *wrong_story])
+    assert not wrong_story, "\n".join([f"The day's steps do not work as written on {LATEST.version}:", *wrong_story])
 
-    found = list(map(with_named_growth, differences(old.recording, new.recording)))
+    found = list(map(normalise_intended_growth, differences(old.recording, new.recording)))
     failures = unexplained(found, DIFFERENCES) + broken
-    assert not failures, "\n".join([f"main answers otherwise than {LATEST.version}:", *failures])
+    assert not failures, "\n".join([f"main's answers differ from those of {LATEST.version}:", *failures])
 
     patterns = {name: re.compile(pattern) for name, pattern in offered_by(LATEST, old).items()}
     unplayed = {name for name, pattern in patterns.items() if not any(map(pattern.fullmatch, old.succeeded))}
-    assert unplayed == {name for names in LEFT_OUT.values() for name in names}, "play it, or list it in LEFT_OUT"
+    assert unplayed == {name for names in LEFT_OUT.values() for name in names}, (
+        "LEFT_OUT must list exactly what the release offers and no step uses with success"
+    )
