@@ -210,7 +210,7 @@ test-ci: test-tools
 # The tests that take long or need more programs. With FRESH set, tests draw new seeds and builds take the newest tools.
 test-deep: test-tools
 	@sh scripts/prerequisites deep
-	@FRESH=1 $(RUN_LANES) deep fresh deep-sim deep-sweeps package-test deep-nodes deep-browser
+	@FRESH=1 $(RUN_LANES) $(or $(LANES),deep fresh deep-sim deep-sweeps package-test deep-nodes deep-browser)
 
 checks: $(QUICK_TOOLS)
 	@$(MAKE) -j$(WORKERS) -O types lint

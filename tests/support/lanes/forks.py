@@ -65,7 +65,7 @@ def _show(config, message):
 
 class Fork:
     def __init__(self, config, pipe):
-        self._config, self._pipe = config, pipe
+        self._config, self._pipe, self._failed_subtests = config, pipe, []
 
     def run(self, files, taken):
         capture = self._config.pluginmanager.get_plugin("capturemanager")
@@ -92,10 +92,16 @@ class Fork:
         item.ihook.pytest_runtest_logstart(nodeid=item.nodeid, location=item.location)
         reports = runtestprotocol(item, log=False, nextitem=nextitem)
         # The first process has nothing to show of a setup that passed, and a traceback cannot be pickled.
-        shown = [each for each in reports if each.when != "setup" or not each.passed]
+        shown = self._failed_subtests + [each for each in reports if each.when != "setup" or not each.passed]
+        self._failed_subtests = []
         encode = self._config.hook.pytest_report_to_serializable
         self._pipe.send([each if each.passed else encode(config=self._config, report=each) for each in shown])
         return True
+
+    def pytest_runtest_logreport(self, report):
+        """Only subtests report by this hook in a fork."""
+        if report.failed:
+            self._failed_subtests.append(report)
 
     def pytest_warning_recorded(self, warning_message, when, nodeid, location):
         if when == "runtest":

@@ -73,8 +73,11 @@ def line(outcome, wall_s, cpu_s, budget_s, name):
 
 def main(arguments):
     began, groups = time.monotonic(), [argument.split("+") for argument in arguments]
-    passed, walls_s, cpus_s = zip(*(result for group in groups for result in run_at_once(group)), strict=True)
     lanes = [lane for group in groups for lane in group]
+    # For make, a folder without a rule is up to date, so it would pass without a test.
+    if folders := [lane for lane in lanes if lane not in BUDGETS_S and Path(lane).exists()]:
+        sys.exit(f"{folders[0]} is no lane. CI's lanes are: {' '.join(BUDGETS_S)}")
+    passed, walls_s, cpus_s = zip(*(result for group in groups for result in run_at_once(group)), strict=True)
     budgets_s = [BUDGETS_S.get(lane, 0) for lane in lanes]
     print("\n         time  CPU s  budget  lane")
     for is_passed, *rest in zip(passed, walls_s, cpus_s, budgets_s, lanes, strict=True):

@@ -29,6 +29,15 @@ def test_no_helper_hides_a_mark_that_picks_a_lane() -> None:
     assert marking == {"aged.py", "sample.py"}  # The conftest knows `also_aged`, and the other only explains.
 
 
+def test_markers_stand_only_where_a_lane_looks_for_them() -> None:
+    """Elsewhere, the folder's own lane would leave the test out, and no other lane would run it."""
+    folders = {"smoke": {"nodes", "docs"}, "wheels": {"packaging"}}
+    for path in tracked("tests/*test_*.py"):
+        text, lane = path.read_text(), path.relative_to(ROOT).parts[1]
+        assert not re.search(r"^from pytest import .*\bmark\b", text, re.M), path
+        assert all(lane in folders[marker] for marker in re.findall(r"pytest\.mark\.(smoke|wheels)\b", text)), path
+
+
 def imports_of_tests(*folders: str) -> Iterator[tuple[Path, Path]]:
     """Each file in these folders with each file below tests/ that it imports. Both are relative to the root."""
     for path in tracked(*(f"{folder}/*.py" for folder in folders)):

@@ -103,6 +103,20 @@ def test_a_fork_that_ends_early_fails_the_lane_and_warnings_are_shown(tmp_path):
 
 
 @pytest.mark.slow
+def test_a_failed_subtest_in_a_fork_fails_the_lane(tmp_path):
+    (tmp_path / "test_sample.py").write_text("def test_parts(subtests):\n with subtests.test('second'): assert 1 == 2")
+    done = python("pytest", "-p", "tests.support.lanes.forks", "--forks=1", cwd=tmp_path)
+    assert done.returncode == 1
+    assert "assert 1 == 2" in done.stdout
+
+
+def test_the_name_of_a_folder_is_refused_as_a_lane(monkeypatch):
+    monkeypatch.chdir(ROOT)
+    with pytest.raises(SystemExit, match="web is no lane"):
+        run.main(["web"])
+
+
+@pytest.mark.slow
 def test_a_failed_lane_fails_the_run_and_later_lanes_still_run(tmp_path):
     (tmp_path / "Makefile").write_text("bad:\n\t@false\ngood:\n\t@echo good ran\n")
     done = python("tests.support.lanes.run", "bad", "good", cwd=tmp_path)

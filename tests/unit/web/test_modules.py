@@ -14,7 +14,7 @@ from tests.support.nodejs import NODEJS
 from tests.support.repository import ROOT
 
 FOLDER = ROOT / "tests/web"
-FILES = sorted(FOLDER.glob("*.test.mjs"))
+FILES = sorted(FOLDER.rglob("*.test.mjs"))
 GLOBALS = re.compile(r"globalThis|Each\(|^await|(?<!\.)mock\.|process\.env|(page|dialog)\.mjs|[sS]torage|stored", re.M)
 """Matches a test file that changes global state. All other files share one process, which halves their time."""
 ALONE = [path for path in FILES if GLOBALS.search(path.read_text())]

@@ -6,7 +6,8 @@ Equal values are the same. Unequal ones are the same only if they are of one of 
 - Positions in the log. They lie between the same IDs: entries that nobody sees may come at any moment.
 - Times. Both lie in the same step, or the same whole number of minutes from it.
 
-An object may have more fields than the release gave it. Nothing else may differ.
+An object may have more fields than the release gave it. An empty one may not, because it is a map of data, such as
+reactions by emoji. Nothing else may differ.
 """
 
 import json
@@ -27,7 +28,7 @@ _PART = re.compile(rf"({_TIME}|{_VERSION}|\d{{10}}\.\d{{6}}|{_BASE64}|%[0-9A-F]{
 _SLACK_ID = re.compile(r"[ABFU]0[0-9A-Z]{9}")
 _SECRET = re.compile(r"(rc[a-z]_|xoxb-|xapp-|whsec_|)[\w+/-]{11,}", re.ASCII)
 _RECOVERY_CODE = r"[a-z2-7]{4}(-[a-z2-7]{4}){3}"
-_WORDS = re.compile(r"(?:[A-Z]?[a-z]++[_-]?)+|(?:[A-Z]++_)+[A-Z]+")
+_WORDS = re.compile(r"(?:[A-Z]?[a-z]++[_-]?)+|(?:[a-z]++\d{0,2}_)+[a-z]++\d{0,2}|(?:[A-Z]++_?)+")
 _LEEWAY_S = 0.05
 """How far a time may lie outside its step, because a node may date an entry by an earlier reading of its clock."""
 _SEALED_SIZE = 100
@@ -98,7 +99,7 @@ class _Comparison:
         return found
 
     def values(self, place, was, now):
-        if isinstance(was, dict) and isinstance(now, dict):
+        if isinstance(was, dict) and isinstance(now, dict) and was:
             for name, value in was.items():
                 yield from self.values(f"{place} {name}", value, now.get(name, _MISSING))
         elif isinstance(was, list) and isinstance(now, list):
@@ -145,7 +146,7 @@ class _Comparison:
             return len(dates) > 1 and abs(date.fromisoformat(was) - date.fromisoformat(now)).days == 1
         if re.split(r"\d+", was) == re.split(r"\d+", now):  # Such as `token-1234`.
             return self.parts(place, re.findall(r"\d+", was), re.findall(r"\d+", now), self.numbers)
-        return self.secrets(was, now)
+        return not place.endswith(" Hash") and self.secrets(was, now)
 
     def numbers(self, place, was, now):
         if not (was.isdigit() and now.isdigit()):

@@ -103,7 +103,7 @@ class Day:
         body = response.json() if is_json else response.text
         headers = {name: value for name, value in response.headers.items() if name not in _UNCOMPARED_HEADERS}
         if cookies := headers.get("set-cookie"):  # They last for what is left of the login.
-            headers["set-cookie"] = re.sub(r"(?<=Max-Age=)\d+", lambda age: f"{round(int(age[0]) / 3600)}h", cookies)
+            headers["set-cookie"] = re.sub(r"(?<=Max-Age=)\d{4,}", lambda age: f"{round(int(age[0]) / 3600)}h", cookies)
         self.note(title, {"status": response.status_code, "headers": headers, "body": body}, varies)
         if response.status_code < 400:
             self.succeeded.add(f"{response.request.method} {response.request.url.raw_path.decode().split('?')[0]}")

@@ -21,7 +21,7 @@ _MCP_REPLY = "Corrected: a reply by MCP marks its thread as read again, as in 0.
 _LEVEL = "The data format is new."
 _SIZE = "A post's entry names the right by which it was written, so that it is refused once that has ended."
 DIFFERENCES = {
-    "assistant: GET /me/threads/hall?ids=… → body[0] ReadID: *": _MCP_REPLY,
+    "assistant: GET /me/threads/hall?ids=… → body[0] ReadID: was *, is 2*": _MCP_REPLY,
     "assistant: GET /me/threads/hall?ids=… → body[0] Unread: was 1, is 0": _MCP_REPLY,
     "* KeepUnread: was true, is (nothing)": _MCP_REPLY,
     "* FeatureLevel: was 5, is 6": _LEVEL,
