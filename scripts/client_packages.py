@@ -39,6 +39,7 @@ PYTHON_SOURCES = (
 )
 PYTHON_DEPENDENCIES = ("httpx2", "websockets")
 WS_VERSION = "8.23.4"
+TOOLS = json.loads((ROOT / "package.json").read_text("utf-8"))
 
 
 def wheel_files() -> dict[str, bytes]:
@@ -105,9 +106,8 @@ def npm(*arguments: str, cwd: Path) -> None:
         sys.exit(f"npm {arguments[0]} failed, so there is no npm package:\n{done.stdout}{done.stderr}")
 
 
-def build_npm_package(out: Path) -> Path:
-    tools = json.loads((ROOT / "package.json").read_text("utf-8"))
-    manifest = {
+def npm_manifest() -> dict[str, object]:
+    return {
         "name": NAME,
         "version": VERSION,
         "description": SUMMARY,
@@ -120,18 +120,24 @@ def build_npm_package(out: Path) -> Path:
         },
         # tsc also writes declarations for the files that the calls import, and those have no types.
         "files": ["*.js", "client.d.ts", "protocol.d.ts", "raftchat-calls.d.ts"],
-        "engines": tools["engines"],
+        "engines": TOOLS["engines"],
         "dependencies": {"ws": f"^{WS_VERSION}"},
     }
+
+
+def npm_sources() -> list[Path]:
     web = ROOT / "web"
-    sources = [*web.glob("raftchat*.js"), web / "client.d.ts", web / "protocol.d.ts", OWN_FILES / "node.js"]
+    return [*web.glob("raftchat*.js"), web / "client.d.ts", web / "protocol.d.ts", *OWN_FILES.glob("*.js")]
+
+
+def build_npm_package(out: Path) -> Path:
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
-        for source in [*sources, ROOT / "LICENSE"]:
+        for source in [*npm_sources(), ROOT / "LICENSE"]:
             shutil.copy(source, folder)
-        (folder / "package.json").write_bytes(lines(json.dumps(manifest, indent=2)))
+        (folder / "package.json").write_bytes(lines(json.dumps(npm_manifest(), indent=2)))
         npm(
-            *("exec", "--yes", f"--package=typescript@{tools['devDependencies']['typescript']}", "--", "tsc"),
+            *("exec", "--yes", f"--package=typescript@{TOOLS['devDependencies']['typescript']}", "--", "tsc"),
             *("--ignoreConfig", "--allowJs", "--declaration", "--emitDeclarationOnly", "--strict"),
             *("--target", "es2023", "--module", "nodenext", "--outDir", name, "web/raftchat-calls.js"),
             cwd=ROOT,

@@ -51,6 +51,8 @@ export type Options = {
   compact?: boolean;
   /** Seconds between heartbeats. The connection counts as dead when two are missed. */
   heartbeat?: number;
+  /** "@bob" and "#general" are names like any other: see `resolveRoom`. */
+  literalRooms?: boolean;
   /** Replaces the network, the clock or randomness. */
   io?: {
     fetch?(url: URL, options: RequestInit): Promise<Response>;
@@ -71,6 +73,8 @@ export type Events = {
   deleted: [room: string, id: number];
   edited: [room: string, message: api.Message];
   ephemeral: [message: api.EphemeralMessage];
+  /** The stream cannot have its `rooms`. Without a listener, the problem is thrown. */
+  error: [problem: Problem];
   frame: [frame: object];
   heartbeat: [index: number];
   hello: [hello: api.StreamStart];
@@ -96,7 +100,10 @@ export type Events = {
 };
 
 export type OutgoingMessage = {
+  /** A name, or an address such as "@bob": see `resolveRoom`. */
   room: string;
+  /** With false, a post that would create its room is refused. */
+  create?: boolean;
   text: string;
   /** A guest's name. An account needs none. */
   user?: string;
@@ -251,6 +258,11 @@ export class RaftChat extends Calls {
   setMyRoom(room: string, change: api.MyRoomChange, options?: { back?: boolean; keepalive?: boolean }): Promise<{ room: Put["me/rooms/{}"]; index: number }>;
   createRoom(room: string): Promise<Put["rooms/{}"]>;
   direct(users: readonly string[]): Promise<Post["direct"]>;
+  /**
+   * The name of the room that an address means: "@bob" is the direct room with bob, and "#general" is "general", unless
+   * a room has exactly that name. All calls that write or read messages do this.
+   */
+  resolveRoom(address: string): Promise<string>;
   setTopic(room: string, text: string): Promise<Put["rooms/{}/topic"]>;
 
   upload(blob: Blob, options?: { name?: string; onProgress?(sent: number, total: number): void; signal?: AbortSignal }): Promise<Post["files"]["File"]>;

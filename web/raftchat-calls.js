@@ -228,8 +228,9 @@ export class Calls {
 
   // ---- polls; `react` with an option's emoji votes
 
-  /** @param {{ room: string, question: string, options: string[], multiple?: boolean, replyTo?: number, threadOnly?: boolean, key?: string }} poll */
-  postPoll({ room, question, options, multiple, replyTo, threadOnly, key = randomKey() }) {
+  /** @param {{ room: string, question: string, options: string[], multiple?: boolean, replyTo?: number, threadOnly?: boolean, create?: boolean, key?: string }} poll */
+  async postPoll({ room, question, options, multiple, replyTo, threadOnly, create = true, key = randomKey() }) {
+    if (!create) await this.topic(room);
     return this.#postOnce(`${roomPath(room)}/polls`, key, { Question: question, Options: options, Multiple: multiple, ReplyTo: replyTo, ThreadOnly: threadOnly });
   }
 

@@ -82,6 +82,9 @@ export class Stream {
   #io;
   #nodes;
   #filter;
+  #resolve;
+  #refused;
+  #resolving = null; // the attempt that counts
   #query;
   #position;
   #epoch;
@@ -109,7 +112,10 @@ export class Stream {
   // query: more parameters for /ws. token(): for the current node, or null. tell(event, ...details): emits.
   // closed(code, opened): the node closed the socket. stays(ms): whether to retry a node that is down for so long.
   // doubt(isSilent, round trips): a frame is late.
-  constructor(io, nodes, { rooms, query = {}, since, epoch, token, tell, closed, stays, doubt }) {
+  // resolve(): the names of `rooms`, if some are addresses. refused(problem): every node would refuse that.
+  constructor(io, nodes, { rooms, resolve, refused, query = {}, since, epoch, token, tell, closed, stays, doubt }) {
+    this.#resolve = resolve;
+    this.#refused = refused;
     this.#doubt = doubt;
     this.#io = io;
     this.#nodes = nodes;
@@ -163,7 +169,7 @@ export class Stream {
     this.#io.clearTimeout(this.#watchdog);
     this.#expect(null);
     const socket = this.#socket;
-    this.#socket = null;
+    this.#socket = this.#resolving = null;
     this.#marks.abandon();
     socket?.close(1000);
   }
@@ -207,11 +213,14 @@ export class Stream {
     return Boolean(this.#greeted?.hello[flag]) && this.#greeted.socket === this.#socket;
   }
 
-  typing(room) {
+  typing(room, resolve) {
     if (!this.#query.presence || this.#socket?.readyState !== OPEN) return;
     if (Math.abs(this.#io.now() - this.#typedAt) < TYPING_MS) return;
     this.#typedAt = this.#io.now();
-    this.#socket.send(JSON.stringify({ Typing: { RoomName: room } }));
+    const socket = this.#socket;
+    const send = (RoomName) => socket.send(JSON.stringify({ Typing: { RoomName } }));
+    if (resolve) resolve().then(send).catch(() => {}); // the post that follows tells why
+    else send(room);
   }
 
   // A promise as from `SocketMarks.send`. null: this socket cannot mark that message, or would not hear the answer.
@@ -254,6 +263,7 @@ export class Stream {
 
   #connect() {
     if (this.#barred) return this.#state("login");
+    if (this.#resolve) return this.#resolveRooms();
     const url = new URL("ws", this.#nodes.current);
     url.protocol = url.protocol === "https:" ? "wss:" : "ws:";
     for (const room of this.#filter) url.searchParams.append("room", room);
@@ -306,6 +316,16 @@ export class Stream {
       this.#closed(code, opened, reason);
       this.#lost(socket);
     };
+  }
+
+  async #resolveRooms() {
+    this.#state("connecting");
+    const attempt = (this.#resolving = this.#resolve());
+    const problem = await attempt.then((rooms) => void (this.#filter = rooms), (thrown) => thrown);
+    if (attempt !== this.#resolving) return;
+    if (problem) return problem.passing ? this.#lost(null) : this.#refused(problem);
+    this.#resolve = null;
+    this.#connect();
   }
 
   // A dead connection can look open: silence is the only sign.

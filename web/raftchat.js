@@ -9,6 +9,7 @@
 //
 // After `await chat.login({ user, password })`, or with `new RaftChat({ nodes, token })`, send() needs no user.
 
+import { acceptAddresses, isAddress, requireRoom, resolveRoom } from "./raftchat-addresses.js";
 import { BusyRetries } from "./raftchat-busy.js";
 import { Calls, refuseOldNode } from "./raftchat-calls.js";
 import { Failover } from "./raftchat-failover.js";
@@ -60,6 +61,7 @@ export class RaftChat extends Calls {
   #logins = 0; // rises with each login, logout and `identify`, which make answers under way stale
   #isForeign = false; // logged in at another node, so the home node has no cookie
   #account = null;
+  #literalRooms;
 
   // nodes: a base URL, or several with the preferred one first.
   // rooms: stream only these. since, epoch: where the stream resumes.
@@ -77,6 +79,7 @@ export class RaftChat extends Calls {
   // ephemeral: also stream what bots show to this account alone. A reconnect does not repeat it.
   // compact: for large teams. Most reactions come as "reacted"; with `me`, read marks go over the socket.
   // heartbeat: seconds between heartbeats; the connection counts as dead when two are missed.
+  // literalRooms: "@bob" and "#general" are names like any other, as in a page that shows the list of rooms.
   // io: replaces fetch, WebSocket, setTimeout, clearTimeout, now, random, newKey.
   constructor({
     nodes,
@@ -99,11 +102,15 @@ export class RaftChat extends Calls {
     people = false,
     compact = false,
     heartbeat = 0,
+    literalRooms = false,
     io = {},
   }) {
     super();
     this.#nodes = new Nodes(typeof nodes === "string" || nodes instanceof URL ? [nodes] : nodes, home);
     this.#token = token;
+    this.#literalRooms = literalRooms;
+    rooms = typeof rooms === "string" ? [rooms] : [...rooms];
+    rooms.forEach(requireRoom);
     this.#io = {
       fetch: (...given) => fetch(...given),
       WebSocket: globalThis.WebSocket,
@@ -116,6 +123,8 @@ export class RaftChat extends Calls {
     };
     this.#stream = new Stream(this.#io, this.#nodes, {
       rooms,
+      resolve: rooms.some(isAddress) && (() => Promise.all(rooms.map((room) => this.resolveRoom(room)))),
+      refused: (problem) => (problem.status === 401 && this.#listeners.get("login")?.size ? this.#bar(problem) : this.#fail(problem)),
       query: {
         ...{ me, team, conversation, presence, pictures, people, saved, threads, inbox, ephemeral, settings },
         ...{ compact, heartbeat },
@@ -165,6 +174,7 @@ export class RaftChat extends Calls {
   // - mythread ({ RoomName, ID, Following, ReadID }): also before each reply in such a thread; allread (up to this ID)
   // - ephemeral ({ RoomName, User, Text, Thread })
   // - state ({ name, node, retryAt }), hello ({ Epoch, Since }), reset (details), heartbeat (index)
+  // - error (problem): the stream cannot have its `rooms`, and waits for `wake` or a login. Without a listener, it is thrown
   // - account (account or null, the problem that ended a login), login (problem: a login is required)
   on(event, listener) {
     const listeners = this.#listeners.get(event) ?? new Set();
@@ -195,6 +205,11 @@ export class RaftChat extends Calls {
 
   #tell(event, ...details) {
     for (const listener of this.#listeners.get(event) ?? []) listener(...details);
+  }
+
+  #fail(problem) {
+    if (!this.#listeners.get("error")?.size) throw problem;
+    this.#tell("error", problem);
   }
 
   #relay(event, ...details) {
@@ -349,6 +364,13 @@ export class RaftChat extends Calls {
     return this.#call("POST", "direct", { Users: users });
   }
 
+  // The name of the room that an address means: "@bob" is the direct room with bob, and "#general" is "general", unless a
+  // room has exactly that name. All calls that write or read messages do this. Throws Problem.
+  async resolveRoom(address) {
+    requireRoom(address);
+    return this.#literalRooms ? address : resolveRoom(this, address);
+  }
+
   // An empty text removes the topic. Throws Problem.
   setTopic(room, text) {
     return this.#call("PUT", `rooms/${encodeURIComponent(room)}/topic`, { Topic: text });
@@ -356,7 +378,8 @@ export class RaftChat extends Calls {
 
   // Tells the room's readers that the account is typing. Call it at every key. Needs `presence`.
   typing(room) {
-    this.#stream.typing(room);
+    requireRoom(room);
+    this.#stream.typing(room, isAddress(room) && (() => this.resolveRoom(room)));
   }
 
   // Whether this device, of all that ask, should notify of the message. ifMeant: only if it is meant for the account,
@@ -764,8 +787,9 @@ export class RaftChat extends Calls {
   // Queues a post and retries it until a node accepts or refuses it; see the event "outbox". Returns the entry.
   // message: { room, text, user: optional when logged in, replyTo: an ID, threadOnly, files, linkPreview: a token }.
   // keepUnreadAfter: a reply that is posted this many ms later, or more, does not mark its thread as read.
-  // The entry keeps other members too.
+  // create: false refuses a post that would create its room. The entry keeps other members too.
   send(message) {
+    requireRoom(message?.room);
     return this.#posts.send(message);
   }
 
@@ -790,7 +814,10 @@ export class RaftChat extends Calls {
   }
 
   // { ID, PostedAt }
-  async #post({ key, room, user, text, replyTo, threadOnly, files, linkPreview, keepUnreadAfter, at = this.#io.now() }) {
+  async #post({ key, room, user, text, replyTo, threadOnly, files, linkPreview, keepUnreadAfter, create = true, at = this.#io.now() }) {
+    requireRoom(room);
+    if (isAddress(room)) room = await this.resolveRoom(room);
+    if (!create) await this.topic(room);
     const ThreadOnly = threadOnly || undefined;
     const KeepUnread = (replyTo && this.#io.now() - at >= keepUnreadAfter) || undefined;
     const body = JSON.stringify({ Message: text, User: user, ReplyTo: replyTo, ThreadOnly, KeepUnread, Files: files, LinkPreview: linkPreview });
@@ -798,3 +825,5 @@ export class RaftChat extends Calls {
     return (await this.#open(`rooms/${encodeURIComponent(room)}`, {}, options)).json();
   }
 }
+
+acceptAddresses(RaftChat.prototype);

@@ -47,7 +47,7 @@ export class Engine {
     const streamed = { me: true, team: true, pictures: true, presence: true, conversation: true };
     this.#prefetched = new Prefetched(base, page);
     const io = { fetch: this.#prefetched.fetch };
-    this.chat = new RaftChat({ nodes: [base], outbox, home: base, heartbeat: HEARTBEAT_S, compact: true, io, ...streamed });
+    this.chat = new RaftChat({ nodes: [base], outbox, home: base, heartbeat: HEARTBEAT_S, compact: true, literalRooms: true, io, ...streamed });
     // Before any request, which may have to be repeated at one of them.
     this.chat.setNodeNames(read("nodes", []));
     this.store = new Store({ user: read("user", ""), owner: storedOwner() });

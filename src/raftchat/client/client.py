@@ -105,6 +105,7 @@ class Client(
             clock=self._clock,
             backoff=backoff,
             ssl=self._ssl,
+            resolve=self.resolve_room,
             probe=self._is_ready,
             on_silent=self._nodes.leave,
             headers=self._headers,

@@ -12,11 +12,12 @@ from pathlib import Path
 from typing import IO, Any
 from urllib.parse import quote
 
+from raftchat.client.addresses import AddressCalls
 from raftchat.client.connection import Body as Body
-from raftchat.client.connection import Connection, only_given
 from raftchat.client.connection import OnProgress as OnProgress
+from raftchat.client.connection import only_given
 from raftchat.client.errors import ClientError, Problem, Refused
-from raftchat.client.paths import room_path, user_path
+from raftchat.client.paths import user_path
 from raftchat.client.types import File, Message
 
 _RANGE_BYTES = 4 * 1024 * 1024
@@ -32,7 +33,7 @@ def _opened(source: bytes | os.PathLike[str] | str | IO[bytes]) -> AbstractConte
     return io.BytesIO(source) if isinstance(source, bytes) else nullcontext(source)
 
 
-class FileCalls(Connection):
+class FileCalls(AddressCalls):
     async def upload(
         self,
         source: bytes | os.PathLike[str] | str | IO[bytes],
@@ -77,7 +78,7 @@ class FileCalls(Connection):
 
     async def room_files(self, room: str, *, before: int | None = None) -> AsyncIterator[Message]:
         """The messages of a room that have `files`, newest first. `before`: only lower IDs."""
-        async for value in self._items(f"{room_path(room)}/files", only_given({"before": before})):
+        async for value in self._items(f"{await self._room_path(room)}/files", only_given({"before": before})):
             yield Message.from_json(value)
 
     async def set_avatar(self, picture: bytes | None) -> None:

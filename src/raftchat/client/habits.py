@@ -7,11 +7,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from raftchat.client.connection import Connection
-from raftchat.client.paths import room_path, segment
+from raftchat.client.addresses import AddressCalls
+from raftchat.client.paths import segment
 
 
-class HabitCalls(Connection):
+class HabitCalls(AddressCalls):
     async def groups(self) -> dict[str, tuple[str, ...]]:
         """The accounts that `@name` mentions, by that name."""
         return {group["Name"]: tuple(group["Users"]) for group in await self._get("/team/groups")}
@@ -39,4 +39,6 @@ class HabitCalls(Connection):
 
     async def start_call(self, room: str) -> str:
         """Invite a room to a new meeting. Returns its URL."""
-        return str((await self._request("POST", f"{room_path(room)}/calls", key=self._new_key())).json()["URL"])
+        return str(
+            (await self._request("POST", f"{await self._room_path(room)}/calls", key=self._new_key())).json()["URL"]
+        )

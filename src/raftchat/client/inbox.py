@@ -7,7 +7,8 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Any, Literal
 
-from raftchat.client.connection import Connection, only_given
+from raftchat.client.addresses import AddressCalls
+from raftchat.client.connection import only_given
 from raftchat.client.paths import segment
 from raftchat.client.types import Message, Settings, time_or_none, time_text
 
@@ -50,7 +51,7 @@ class MyThread:
         return cls(*place, value["Unread"], value["Replies"], time_or_none(value["LastReplyAt"]), (*value["People"],))
 
 
-class InboxCalls(Connection):
+class InboxCalls(AddressCalls):
     async def inbox(
         self, *, unread: bool = False, before: int | None = None, collapse: bool = False
     ) -> AsyncIterator[InboxItem]:
@@ -68,6 +69,7 @@ class InboxCalls(Connection):
 
     async def mark_done(self, room: str, done_id: int) -> None:
         """Mark a room's items of `inbox` as read, up to this ID. The room's messages stay unread."""
+        room = await self.resolve_room(room)
         await self._request("PUT", f"/me/rooms/{segment(room)}/done", json={"DoneID": done_id})
 
     async def mark_all_read(self, *, up_to: int | None = None) -> None:
@@ -76,6 +78,7 @@ class InboxCalls(Connection):
 
     async def my_threads(self, room: str, ids: Iterable[int]) -> tuple[MyThread, ...]:
         """The threads that begin with these messages, in their order. A room that you cannot see has none."""
+        room = await self.resolve_room(room)
         roots, threads = [str(int(each)) for each in ids], []
         for start in range(0, len(roots), _THREADS_MAX):
             threads += await self._get(f"/me/threads/{segment(room)}", ids=",".join(roots[start:][:_THREADS_MAX]))
@@ -95,6 +98,7 @@ class InboxCalls(Connection):
         `read_id` only moves forward, unless `back` marks the replies above it as unread.
         """
         body = only_given({"Following": following, "ReadID": read_id})
+        room = await self.resolve_room(room)
         path = f"/me/threads/{segment(room)}/{int(message_id)}"
         response = await self._request("PUT", path, json=body, params={"back": True} if back else {})
         return MyThread.from_json(response.json())

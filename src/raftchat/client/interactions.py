@@ -7,14 +7,15 @@ from typing import Any, Literal
 
 import httpx2
 
-from raftchat.client.connection import Connection, names, only_given
-from raftchat.client.paths import message_path, room_path, segment
+from raftchat.client.addresses import AddressCalls
+from raftchat.client.connection import names, only_given
+from raftchat.client.paths import segment
 from raftchat.client.types import Layout
 
 State = Mapping[str, Mapping[str, Sequence[str]]]
 
 
-class InteractionCalls(Connection):
+class InteractionCalls(AddressCalls):
     async def start_answer(
         self,
         room: str,
@@ -26,7 +27,7 @@ class InteractionCalls(Connection):
     ) -> int:
         """As a bot, post a message that grows by `add_to_answer`. Returns its ID. `key` is as in `post`."""
         body = only_given({"Text": text, "ReplyTo": reply_to, "ThreadOnly": thread_only})
-        return int((await self._post_once(f"{room_path(room)}/answers", body, key)).json()["ID"])
+        return int((await self._post_once(f"{await self._room_path(room)}/answers", body, key)).json()["ID"])
 
     async def add_to_answer(
         self,
@@ -40,7 +41,7 @@ class InteractionCalls(Connection):
     ) -> None:
         """Add one piece at a time, at least once a minute. `layout` is shown below the text at the `end`."""
         body = {"Text": text, "End": end, "Layout": list(layout)}
-        await self._post_once(f"{room_path(room)}/answers/{int(message_id)}", body, key)
+        await self._post_once(f"{await self._room_path(room)}/answers/{int(message_id)}", body, key)
 
     async def give_hint(
         self, room: str, *, thread: int = 0, status: str | None = None, prompts: Mapping[str, str] | None = None
@@ -48,12 +49,12 @@ class InteractionCalls(Connection):
         """As a bot, show a status until you post, or suggest prompts: their texts by their labels."""
         listed = None if prompts is None else [{"Label": label, "Text": text} for label, text in prompts.items()]
         body = only_given({"Thread": thread, "Status": status, "Prompts": listed})
-        await self._request("POST", f"{room_path(room)}/hints", json=body)
+        await self._request("POST", f"{await self._room_path(room)}/hints", json=body)
 
     async def post_ephemeral(self, room: str, user: str, text: str, *, thread: int | None = None) -> None:
         """As a bot, show a message to one reader of the room. It is not stored, so only open pages show it."""
         body = only_given({"User": user, "Text": text, "Thread": thread})
-        await self._request("POST", f"{room_path(room)}/ephemeral", json=body, idempotent=False)
+        await self._request("POST", f"{await self._room_path(room)}/ephemeral", json=body, idempotent=False)
 
     async def click(
         self, room: str, message_id: int, control: str, *values: str, block: str = "", state: State | None = None
@@ -64,7 +65,7 @@ class InteractionCalls(Connection):
         without a name needs no `block`.
         """
         body = only_given({"Block": block, "Control": control, "Values": names(values), "State": state})
-        await self._request("POST", f"{message_path(room, message_id)}/clicks", json=body, idempotent=False)
+        await self._request("POST", f"{await self._message_path(room, message_id)}/clicks", json=body, idempotent=False)
 
     async def use_offer(
         self,
@@ -91,6 +92,7 @@ class InteractionCalls(Connection):
         self, bot: str, name: str, *, room: str | None = None, message_id: int | None = None
     ) -> None:
         """A shortcut on messages needs `room` and `message_id`."""
+        room = room and await self.resolve_room(room)
         body = only_given({"Name": name, "RoomName": room, "ID": message_id})
         await self._request("POST", f"/me/bots/{segment(bot)}/shortcuts", json=body, idempotent=False)
 
@@ -100,6 +102,7 @@ class InteractionCalls(Connection):
 
     async def open_assistant_thread(self, bot: str, *, context: str = "", thread: int | None = None) -> tuple[str, int]:
         """Begin a conversation, or return to `thread`. Returns its room and first message. `context`: a room."""
+        context = context and await self.resolve_room(context)
         body = only_given({"Context": context, "Thread": thread})
         made = (await self._request("POST", f"/me/bots/{segment(bot)}/threads", json=body, idempotent=False)).json()
         return made["RoomName"], made["ID"]

@@ -6,8 +6,8 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from raftchat.client.connection import Connection, only_given
-from raftchat.client.paths import message_path
+from raftchat.client.addresses import AddressCalls
+from raftchat.client.connection import only_given
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,7 +25,7 @@ class LinkPreviewSettings:
     """The origins and networks of the intranet that members get previews of."""
 
 
-class LinkPreviewCalls(Connection):
+class LinkPreviewCalls(AddressCalls):
     async def fetch_link_preview(self, url: str) -> FetchedPreview:
         """Have a node fetch the preview of a link, to post it with a text that has exactly this URL."""
         answer = (await self._request("POST", "/me/link-previews", json={"URL": url})).json()
@@ -33,7 +33,7 @@ class LinkPreviewCalls(Connection):
 
     async def remove_link_preview(self, room: str, message_id: int) -> None:
         """Remove the preview from your message. This counts as an edit."""
-        await self._request("DELETE", f"{message_path(room, message_id)}/link-preview")
+        await self._request("DELETE", f"{await self._message_path(room, message_id)}/link-preview")
 
     async def link_preview_settings(self) -> LinkPreviewSettings:
         """Whether links get previews, and which internal ones. For administrators."""

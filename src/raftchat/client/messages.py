@@ -10,9 +10,9 @@ from datetime import datetime
 from typing import Any, TypeVar, cast, overload
 from urllib.parse import quote
 
-from raftchat.client.connection import Connection, only_given, read_params
+from raftchat.client.addresses import AddressCalls
+from raftchat.client.connection import only_given, read_params
 from raftchat.client.errors import Refused
-from raftchat.client.paths import message_path, room_path
 from raftchat.client.types import File, Layout, Message, Page, Posted
 
 _PAGE_LIMIT = 1000
@@ -35,7 +35,7 @@ def _user_may_come_first(post: _F) -> _F:
 _NO_EMOJI = "a reaction is an emoji, not its name, unless the team has an emoji of that name"
 
 
-class MessageCalls(Connection):
+class MessageCalls(AddressCalls):
     @overload
     async def post(
         self,
@@ -50,6 +50,7 @@ class MessageCalls(Connection):
         layout: Layout = (),
         keep_unread: bool = False,
         link_preview: str | None = None,
+        create: bool = True,
     ) -> Posted: ...
 
     @overload
@@ -66,6 +67,7 @@ class MessageCalls(Connection):
         layout: Layout = (),
         keep_unread: bool = False,
         link_preview: str | None = None,
+        create: bool = True,
     ) -> Posted: ...
 
     @_user_may_come_first  # type: ignore[misc]  # The decorator adds the second overload.
@@ -82,9 +84,11 @@ class MessageCalls(Connection):
         layout: Layout = (),
         keep_unread: bool = False,
         link_preview: str | None = None,
+        create: bool = True,
     ) -> Posted:
         """Post once, however many attempts it takes. A guest gives a name as `user`.
 
+        `room` may be `@bob` or `#general`: see `resolve_room`. A first post creates its room, unless `create` is False.
         With `thread_only`, a reply stays in its thread and does not make the room unread. `layout`: a bot's buttons.
         With `keep_unread`, a reply does not mark its thread as read for your account.
         `link_preview`: a token from `fetch_link_preview`. If it is stale, the message goes without a preview.
@@ -103,7 +107,8 @@ class MessageCalls(Connection):
         }
         body = json.dumps(only_given(given)).encode()
         headers = {"Content-Type": "application/json"}
-        response = await self._request("POST", room_path(room), content=body, headers=headers, key=key)
+        path = await self._room_path(room, create=create)
+        response = await self._request("POST", path, content=body, headers=headers, key=key)
         answer = response.json()
         before, dropped_preview = "idempotent-replayed" in response.headers, "x-link-preview" in response.headers
         return Posted(answer["ID"], datetime.fromisoformat(answer["PostedAt"]), key, before, dropped_preview)
@@ -118,6 +123,7 @@ class MessageCalls(Connection):
         reply_to: int | None = None,
         thread_only: bool = False,
         key: str | None = None,
+        create: bool = True,
     ) -> int:
         """Post a poll, and return its message's ID. To vote, `react` with the emoji of an option: 1️⃣, 2️⃣ and so on.
 
@@ -125,7 +131,8 @@ class MessageCalls(Connection):
         """
         poll = {"Question": question, "Options": options, "Multiple": multiple}
         body = {**poll, "ReplyTo": reply_to, "ThreadOnly": thread_only}
-        response = await self._request("POST", f"{room_path(room)}/polls", json=body, key=self._key(key))
+        path = await self._room_path(room, create=create)
+        response = await self._request("POST", f"{path}/polls", json=body, key=self._key(key))
         return int(response.json()["ID"])
 
     async def edit(
@@ -133,16 +140,18 @@ class MessageCalls(Connection):
     ) -> datetime:
         """Replace the text and layout of your message, and return the time of the edit. `key` is as in `post`."""
         body = only_given({"Message": text, "Layout": list(layout) or None})
-        response = await self._request("PATCH", message_path(room, message_id), json=body, key=self._key(key))
+        response = await self._request(
+            "PATCH", await self._message_path(room, message_id), json=body, key=self._key(key)
+        )
         return datetime.fromisoformat(response.json()["EditedAt"])
 
     async def delete(self, room: str, message_id: int) -> None:
         """Delete a message: yours, or any as the room's owner or as an administrator."""
-        await self._request("DELETE", message_path(room, message_id))
+        await self._request("DELETE", await self._message_path(room, message_id))
 
     async def message(self, room: str, message_id: int) -> Message:
         """One message as it is now, such as the one that a reply answers."""
-        return Message.from_json(await self._get(message_path(room, message_id)))
+        return Message.from_json(await self._get(await self._message_path(room, message_id)))
 
     async def messages(
         self,
@@ -164,13 +173,14 @@ class MessageCalls(Connection):
         """
         given = {"before": before, "after": after, "around": around, "thread": thread, "min_index": min_index}
         params = {"limit": limit, **read_params(given, local), **({"placeholders": True} if placeholders else {})}
-        response = await self._request("GET", room_path(room), params=params)
+        response = await self._request("GET", await self._room_path(room), params=params)
         link = response.headers.get("link", "")
         messages = tuple(Message.from_json(value) for value in response.json())
         return Page(messages, 'rel="prev"' in link, 'rel="next"' in link)
 
     async def history(self, room: str, *, after: int = 0, thread: int | None = None) -> AsyncIterator[Message]:
         """Every message of a room or thread with a higher ID, oldest first, page by page, until there are no more."""
+        room = await self.resolve_room(room)
         while True:
             page = await self.messages(room, after=after, thread=thread, limit=_PAGE_LIMIT)
             for message in page.messages:
@@ -181,7 +191,9 @@ class MessageCalls(Connection):
 
     async def message_at(self, room: str, time: datetime) -> int | None:
         """The ID of the room's first message at or after a time, or else of its last one. None: it has none."""
-        response = await self._request("GET", f"{room_path(room)}/at", params={"time": time.astimezone().isoformat()})
+        response = await self._request(
+            "GET", f"{await self._room_path(room)}/at", params={"time": time.astimezone().isoformat()}
+        )
         number: int | None = response.json()["ID"]
         return number
 
@@ -193,7 +205,7 @@ class MessageCalls(Connection):
         # With `..`, the request would delete the message.
         if emoji.isascii() and not re.fullmatch(":[a-z0-9][a-z0-9_+-]*:", emoji):
             raise ValueError(_NO_EMOJI)
-        path = f"{message_path(room, message_id)}/reactions/{quote(emoji, safe='')}"
+        path = f"{await self._message_path(room, message_id)}/reactions/{quote(emoji, safe='')}"
         try:
             await self._request("PUT" if on else "DELETE", path)
         except Refused as refused:
@@ -205,33 +217,34 @@ class MessageCalls(Connection):
         await self.react(room, message_id, emoji, on=False)
 
     async def pin(self, room: str, message_id: int, *, on: bool = True) -> None:
-        await self._request("PUT" if on else "DELETE", f"{room_path(room)}/pins/{int(message_id)}")
+        await self._request("PUT" if on else "DELETE", f"{await self._room_path(room)}/pins/{int(message_id)}")
 
     async def unpin(self, room: str, message_id: int) -> None:
         await self.pin(room, message_id, on=False)
 
     async def pins(self, room: str) -> tuple[Message, ...]:
         """The pinned messages, oldest first."""
-        return tuple(map(Message.from_json, await self._get(f"{room_path(room)}/pins")))
+        return tuple(map(Message.from_json, await self._get(f"{await self._room_path(room)}/pins")))
 
     async def typing(self, room: str) -> None:
         """Tell the room's readers that you are typing. Repeat it every few seconds."""
-        await self._request("POST", f"{room_path(room)}/typing")
+        await self._request("POST", f"{await self._room_path(room)}/typing")
 
     async def commands(self, room: str) -> dict[str, str]:
         """The slash commands of a room, each with the name of its bot."""
-        return {each["Command"]: each["Bot"] for each in await self._get(f"{room_path(room)}/commands")}
+        return {each["Command"]: each["Bot"] for each in await self._get(f"{await self._room_path(room)}/commands")}
 
     async def run_command(self, room: str, command: str, text: str = "", *, thread: int | None = None) -> None:
         """Hand a slash command to its bot. An answer for you alone is an `Ephemeral` event of a stream."""
         body = only_given({"Command": command, "Text": text, "Thread": thread})
-        await self._request("POST", f"{room_path(room)}/commands", json=body, idempotent=False)
+        await self._request("POST", f"{await self._room_path(room)}/commands", json=body, idempotent=False)
 
     async def claim_notification(self, room: str, message_id: int, *, if_meant: bool = False) -> bool:
         """Whether this device should notify of the message: it is unread, and your account has not asked before.
 
         `if_meant`: only if the message is meant for you, and this is none of your quiet times.
         """
+        room = await self.resolve_room(room)
         body = only_given({"RoomName": room, "ID": message_id, "IfMeant": if_meant or None})
         response = await self._request("POST", "/me/notifications", json=body)
         return bool(response.json()["Show"])

@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Mapping
 from typing import Any
 
-from raftchat.client.connection import Connection, only_given, read_params
+from raftchat.client.addresses import AddressCalls
+from raftchat.client.connection import only_given, read_params
 from raftchat.client.paths import room_path, segment
 from raftchat.client.types import MyRoom, Room, RoomMember, RoomPage, RoomSettings, Section
 
 
-class RoomCalls(Connection):
+class RoomCalls(AddressCalls):
     async def rooms(self, *, prefix: str = "", after: str = "", limit: int = 1000, local: bool = False) -> RoomPage:
         """One page of the list of rooms."""
         given = {"prefix": prefix or None, "after": after or None}
@@ -55,7 +56,7 @@ class RoomCalls(Connection):
         body = only_given(
             {"Joined": joined, "Starred": starred, "Notify": notify, "ReadID": read_id, "Section": section}
         )
-        response = await self._request("PUT", f"/me{room_path(room)}", json=body, params={"back": back})
+        response = await self._request("PUT", f"/me{await self._room_path(room)}", json=body, params={"back": back})
         return MyRoom.from_json(response.json())
 
     async def sections(self) -> tuple[Section, ...]:

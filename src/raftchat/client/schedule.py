@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Any, Literal
 
-from raftchat.client.connection import Connection, only_given
-from raftchat.client.paths import room_path
+from raftchat.client.addresses import AddressCalls
+from raftchat.client.connection import only_given
 from raftchat.client.types import File, time_text
 
 
@@ -79,7 +79,7 @@ class Scheduled:
         return cls(*own, *place, files, value.get("Error"), _repeat_in(value), value.get("ForRoom", False))
 
 
-class ScheduleCalls(Connection):
+class ScheduleCalls(AddressCalls):
     async def schedule(
         self,
         room: str,
@@ -92,6 +92,7 @@ class ScheduleCalls(Connection):
         link_preview: str | None = None,
     ) -> int:
         """Have the cluster post a message at that time. Returns its ID in `scheduled`."""
+        room = await self.resolve_room(room)
         optional = {
             "ReplyTo": reply_to,
             "LinkPreview": link_preview,
@@ -102,15 +103,17 @@ class ScheduleCalls(Connection):
 
     async def remind(self, text: str, at: datetime | Repeat, *, room: str | None = None) -> int:
         """Get this note as a direct message, or have it posted to `room`. Returns its ID in `scheduled`."""
-        return await self._add(f"{'/me' if room is None else room_path(room)}/reminders", {"Message": text}, at)
+        return await self._add(
+            f"{'/me' if room is None else await self._room_path(room)}/reminders", {"Message": text}, at
+        )
 
     async def room_reminders(self, room: str) -> list[RoomReminder]:
         """The reminders that anybody has set for this room."""
-        return [RoomReminder.from_json(value) for value in await self._get(f"{room_path(room)}/reminders")]
+        return [RoomReminder.from_json(value) for value in await self._get(f"{await self._room_path(room)}/reminders")]
 
     async def stop_room_reminder(self, room: str, id: int) -> None:
         """Stop a reminder of a room in which you may post. Whoever set it is told."""
-        await self._request("DELETE", f"{room_path(room)}/reminders/{int(id)}", idempotent=False)
+        await self._request("DELETE", f"{await self._room_path(room)}/reminders/{int(id)}", idempotent=False)
 
     async def _when(self, at: datetime | Repeat) -> dict[str, Any]:
         """Return the request's field for a time or a repetition."""
@@ -141,6 +144,7 @@ class ScheduleCalls(Connection):
 
         A message that has failed is tried again.
         """
+        room = room and await self.resolve_room(room)
         body = only_given({"Message": text, "RoomName": room}) | ({"Repeat": None} if once else {})
         if at is not None:
             body |= {"At": None} if isinstance(at, str) else await self._when(at)

@@ -7,7 +7,8 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, Literal
 
-from raftchat.client.connection import Connection, only_given
+from raftchat.client.addresses import AddressCalls
+from raftchat.client.connection import only_given
 from raftchat.client.errors import Problem, Refused
 from raftchat.client.paths import segment
 from raftchat.client.types import Message, time_text
@@ -28,7 +29,7 @@ class Found:
         return cls(value["RoomName"], Message.from_json(value["Post"]), marks, value.get("Corrections", {}))
 
 
-class SearchCalls(Connection):
+class SearchCalls(AddressCalls):
     def search(
         self,
         query: str,
@@ -75,15 +76,16 @@ class SearchCalls(Connection):
 
     async def saved_in(self, room: str) -> tuple[int, ...]:
         """The IDs of a room's messages that are in `saved`, ascending."""
+        room = await self.resolve_room(room)
         return tuple(await self._get(f"/me/saved/{segment(room)}"))
 
     async def save(self, room: str, message_id: int, *, remind_at: datetime | None = None) -> None:
         """Add a message to `saved`. At `remind_at`, a direct message reminds you of it."""
         body = None if remind_at is None else {"RemindAt": time_text(remind_at)}
-        await self._request("PUT", _saved_path(room, message_id), json=body)
+        await self._request("PUT", _saved_path(await self.resolve_room(room), message_id), json=body)
 
     async def unsave(self, room: str, message_id: int) -> None:
-        await self._request("DELETE", _saved_path(room, message_id))
+        await self._request("DELETE", _saved_path(await self.resolve_room(room), message_id))
 
     async def _found(self, path: str, params: Mapping[str, Any], before: int | None) -> AsyncIterator[Found]:
         async for value in self._items(path, only_given({**params, "before": before})):

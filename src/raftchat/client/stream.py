@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import json
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import AbstractContextManager, AsyncExitStack, nullcontext
 from ssl import SSLCertVerificationError, SSLContext
 from typing import Any
@@ -71,7 +71,8 @@ class Stream:
     limit, nor has the wait for an event: use `asyncio.timeout`. Cancelling the wait for an event keeps the connection.
 
     Raises Refused if every node would refuse (an invalid room name, a missing or revoked token), and Unreachable if no
-    node has a trusted certificate. After other failures, the stream reconnects to the next node.
+    node has a trusted certificate or tells what an address such as `@bob` means. After other failures, the stream
+    reconnects to the next node.
 
     A stream can continue after these errors, and can be entered again. Store `position` and `epoch` to resume in a
     later stream. If you iterate without entering, call `close`.
@@ -87,6 +88,7 @@ class Stream:
         clock: Clock,
         backoff: Backoff,
         ssl: SSLContext,
+        resolve: Callable[[str], Awaitable[str]] | None = None,
         probe: Probe | None = None,
         on_silent: Callable[[str, str], None] = lambda left, ready: None,
         headers: Mapping[str, str] | None = None,
@@ -106,6 +108,7 @@ class Stream:
         commands: bool = False,
     ) -> None:
         """`nodes` gives the first node to try; each stream then fails over by itself. `ssl` is for `https://`.
+        `resolve` gives the name of the room that an address means.
         `on_silent(left, ready)`: the stream has left a silent node for another that `probe` found ready."""
         self.position = since
         """All of this stream's events up to and including this ID were delivered. None: it was never entered."""
@@ -120,6 +123,7 @@ class Stream:
         self._backoff = backoff
         self._headers = headers
         self._ssl = ssl
+        self._resolve = resolve
         self._probe = probe
         self._on_silent = on_silent
         self._escapes = 0
@@ -197,10 +201,12 @@ class Stream:
         With `me`, the answer is a `MyRoom` or a `MarkRefused`; a broken connection may lose the mark.
         False: nothing was sent, because the stream is not `compact`, is not connected, or is at an older node.
         """
-        if self._compact_socket is None:
+        if (socket := self._compact_socket) is None:
             return False
+        if self._resolve is not None:
+            room = await self._resolve(room)
         try:
-            await self._compact_socket.send(json.dumps({"Read": {"RoomName": room, "ID": message_id}}))
+            await socket.send(json.dumps({"Read": {"RoomName": room, "ID": message_id}}))
         except ConnectionClosed:
             return False
         return True
@@ -225,6 +231,8 @@ class Stream:
                 frames.put_nowait({})
 
     async def _run(self, frames: _Frames) -> None:
+        if self._resolve is not None:
+            self._rooms = tuple([await self._resolve(room) for room in self._rooms])
         nodes = self._nodes.copy()
         untrusted = set[str]()
         while True:

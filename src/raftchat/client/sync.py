@@ -292,6 +292,7 @@ class SyncClient:
     trash_room = _call(Client.trash_room)
     restore_room = _call(Client.restore_room)
     trash = _call(Client.trash)
+    resolve_room = _call(Client.resolve_room)
     direct = _call(Client.direct)
     topic = _call(Client.topic)
     set_topic = _call(Client.set_topic)

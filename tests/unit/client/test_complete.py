@@ -5,25 +5,23 @@ from __future__ import annotations
 import ast
 import contextlib
 import inspect
-import io
-import itertools
 import json
 import re
 import subprocess
 from collections.abc import Iterator
-from datetime import UTC, datetime
 from importlib import import_module
 from typing import Any
 
 import httpx2
 import pytest
 
-from raftchat.client import Client, File, Refused, Repeat, Stream, SyncClient, SyncStream
+from raftchat.client import Client, Refused, Stream, SyncClient, SyncStream
 from raftchat.config import Config
 from raftchat.server.drivers.openapi import document
 from tests.support.nodejs import NODEJS
 from tests.support.released import RELEASES, Release
 from tests.support.repository import ROOT
+from tests.unit.client.calls import CALLS, ways_to_call
 from tests.unit.client.support import problem
 
 WITHOUT_A_CALL = {
@@ -59,35 +57,6 @@ NOT_IN_JAVASCRIPT = {
     "node": "that is the current node's URL; `status` has all members",
     "logo": "a page shows it by its URL",
 }
-RELEASED_NAMES = {"let_in", "take_out", "conversation", "social", "files", "hooks", "team"}
-CALLS = {name for name in dir(Client) if not name.startswith("_")} - RELEASED_NAMES
-ARGUMENTS: dict[str, list[Any]] = {
-    "Sequence[str]": [["a", "b"]],
-    "str": ["🙂"],
-    "int": [7],
-    "Literal['markdown', 'slack']": ["slack"],
-    "Iterable[int]": [[7]],
-    "Iterable[str] | None": [["x"], None],
-    "bool": [True],
-    "datetime": [datetime.now(UTC)],
-    "datetime | Repeat": [datetime.now(UTC), Repeat("day", "09:00")],
-    "File": [File("0" * 64, "a", "text/plain", 1)],
-    "IO[bytes]": [io.BytesIO()],
-    "Mapping[str, Any]": [{}],
-    "bytes | None": [b"x", None],
-    "bytes | os.PathLike[str] | str | IO[bytes]": [b"x"],
-}
-"""Values to try for a required parameter, by its type."""
-
-
-def ways_to_call(method: Any) -> Iterator[dict[str, Any]]:
-    choices = {}
-    for name, parameter in inspect.signature(method).parameters.items():
-        if parameter.default is parameter.empty and parameter.kind is not parameter.VAR_POSITIONAL:
-            choices[name] = ARGUMENTS[parameter.annotation]
-        elif name in ("user", "room"):
-            choices[name] = [None, "x"]
-    return (dict(zip(choices, values, strict=True)) for values in itertools.product(*choices.values()))
 
 
 @pytest.mark.slow

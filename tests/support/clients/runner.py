@@ -1,0 +1,43 @@
+"""Makes the calls of `scenarios.yaml` with the Python client: a step on each line of input, its result on a line."""
+
+import json
+import sys
+from datetime import UTC, datetime, timedelta
+
+from raftchat.client import Arrival, Refused, SyncClient
+
+clients, streams = {}, {}
+
+
+def listen(chat, **options):
+    streams[chat] = chat.stream(**options).__enter__()
+
+
+def next_event(chat):
+    for event in streams[chat]:
+        if isinstance(event, Arrival):
+            return {"room": event.room, "text": event.message.text}
+
+
+CALLS = {
+    "post": lambda chat, **given: chat.post(**given).id,
+    "edit": lambda chat, id, **given: chat.edit(message_id=id, **given),
+    "react": lambda chat, id, **given: chat.react(message_id=id, **given),
+    "schedule": lambda chat, **given: chat.schedule(at=datetime.now(UTC) + timedelta(days=1), **given),
+    "scheduled": lambda chat: [each.room for each in chat.scheduled()],
+    "messages": lambda chat, room: [each.to_json() for each in chat.history(room)],
+    "search": lambda chat, query: [each.message.text for each in chat.search(query)],
+    "rooms": lambda chat, prefix: [each.name for each in chat.all_rooms(prefix=prefix)],
+    "listen": listen,
+    "next": next_event,
+}
+
+for step in map(json.loads, sys.stdin):
+    try:
+        if (key := (step["who"], *step["nodes"])) not in clients:
+            clients[key] = SyncClient(step["nodes"], token=step["token"])
+        call = CALLS.get(step["call"]) or getattr(SyncClient, step["call"])
+        result = {"gives": call(clients[key], **step["with"])}
+    except Exception as error:
+        result = {"fails": {"code": error.problem.code if isinstance(error, Refused) else "", "says": str(error)}}
+    print(json.dumps(result, default=str), flush=True)
