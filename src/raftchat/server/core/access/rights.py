@@ -7,6 +7,7 @@ from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.accounts.logins import login_of
 from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.services.room_addresses import is_unknown_address
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.visibility import is_external
 
@@ -116,8 +117,9 @@ def lacks_recipient(services: Services, session: Session | None, key: bytes) -> 
 
 
 def may_be_refused(services: Services, session: Session | None, key: bytes) -> bool:
-    """Whether the room, as this worker knows it, might refuse a post of this session."""
-    is_restricted = key in services.replica.state.room_settings.restricted
+    """Whether the room, as this worker knows it, might refuse a post of this session, or may be another room."""
+    state = services.replica.state
+    is_restricted = key in state.room_settings.restricted or is_unknown_address(state, key)
     return is_restricted or services.visibility.is_hidden(session, key) or lacks_recipient(services, session, key)
 
 

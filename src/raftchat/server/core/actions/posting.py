@@ -52,6 +52,7 @@ from raftchat.server.core.actions.writing import Writer, failed, principal_of, p
 from raftchat.server.core.files.receiving import IncomingFile
 from raftchat.server.core.files.storing import require_file_limits, store_on_majority
 from raftchat.server.core.http.problems import Problem, refused_body
+from raftchat.server.core.services.room_addresses import refuse_account, refuse_person
 from raftchat.server.core.services.services import Services
 
 Upload = AbstractAsyncContextManager[tuple[dict[str, Any], Sequence[IncomingFile]]]
@@ -84,6 +85,7 @@ async def post_as_hook(
 
     `mentioning`: the part of the text that may mention somebody. `hook`: the message's member `Hook`.
     """
+    refuse_account(services.replica.state, room)
     members = conversation_members(services, None, room, body, mentioning)
     try:
         value = post_value(body, services.config, members := members | {"Hook": hook})
@@ -155,7 +157,7 @@ def require_may_post(services: Services, session: Session, room: bytes, thread: 
 
 
 def _require_right(services: Services, session: Session | None, room: bytes) -> None:
-    """Raises Problem `login_required`, `room_forbidden`, `room_private`, `room_archived`."""
+    """Raises Problem `login_required`, `room_forbidden`, `room_private`, `room_is_person`, `room_archived`."""
     if session is None:
         require_login(services, session)
     else:
@@ -164,6 +166,7 @@ def _require_right(services: Services, session: Session | None, room: bytes) -> 
         require_visible(services, session, room)
         if lacks_recipient(services, session, room):
             raise Problem("recipient_disabled")
+    refuse_person(services.replica.state, room)
     if room in services.replica.state.room_settings.restricted:
         require_unarchived(services, room)
 

@@ -8,14 +8,16 @@ from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.bots import options
 from raftchat.chat.errors import Refused
 from raftchat.chat.rooms import direct, my_rooms, topics
-from raftchat.chat.rooms.access_commands import remove_member
+from raftchat.chat.rooms.access_commands import make_private, remove_member
 from raftchat.chat.rooms.visibility import is_in_room, takes_part
+from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.commits import commit_account_change, commit_change
 from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.rights import auth_open, require_all_rooms, require_room, require_unarchived
 from raftchat.server.core.actions.read_access import reach_room
 from raftchat.server.core.actions.writing import Writer, logged_in
 from raftchat.server.core.http.problems import Problem, refused_body
+from raftchat.server.core.services.room_addresses import refuse_account
 from raftchat.server.core.services.services import Services
 
 
@@ -66,9 +68,16 @@ def _people(services: Services, session: Session, names: list[str]) -> dict[int,
 async def create_public(services: Services, session: Session | None, room: bytes) -> None:
     """From a worker that has caught up. The session's account joins it. Raises Problem."""
     state = services.replica.state
+    refuse_account(state, room)
     joined = session is None or state.my_rooms.record(session.account.id, room).joined
     if room not in state.my_rooms.created or not joined:
         await commit_account_change(services, session, my_rooms.create_room(room))
+
+
+async def create_private(services: Services, caller: Caller, session: Session, room: bytes) -> None:
+    """Make a room private, with the session's account as its owner. The worker must have caught up. Raises Problem."""
+    refuse_account(services.replica.state, room)
+    await commit_account_change(services, session, make_private(room, caller.acting_as(session.account.id)))
 
 
 async def add_colleague(services: Services, session: Session, room: bytes, account: Account) -> None:

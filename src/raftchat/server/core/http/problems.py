@@ -261,6 +261,9 @@ KINDS = {
         "- a retention policy: `retention_…` with `unknown_member`, `wrong_type`, `invalid` or `out_of_range`;\n"
         "- the body as a whole: `body_wrong_type`, `body_unknown_member`.",
     ),
+    "room_is_person": Kind(
+        422, False, "The name begins with `@`, and no room has it. `POST /direct` gives the room for a direct message."
+    ),
     "invalid_name": Kind(
         422,
         False,

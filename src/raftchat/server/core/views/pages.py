@@ -26,6 +26,7 @@ from raftchat.server.core.http.query import INDEX_MAX, Query
 from raftchat.server.core.http.security import API_HEADERS, Headers
 from raftchat.server.core.services.applying.applied import Slice, Stage
 from raftchat.server.core.services.feature import Feature
+from raftchat.server.core.services.room_addresses import room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.page_cache import PageCache
 
@@ -108,6 +109,8 @@ class Pages(Feature):
         services.counters.pages += 1
         replica = services.replica
         room = replica.state.room(request.key)
+        if room is None and (key := room_meant(replica.state, session, request.key)) != request.key:
+            request, room = request._replace(key=key), replica.state.room(key)
         if room is None or services.visibility.is_hidden(session, request.key):
             return b"[]", b""
         known = self._cache.find(request, room)

@@ -25,6 +25,7 @@ from raftchat.server.core.actions.writing import admit, principal_of
 from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.applying.applied import Slice, Stage
+from raftchat.server.core.services.room_addresses import is_unknown_address
 from raftchat.server.core.services.search import reading
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.visibility import is_external
@@ -54,7 +55,8 @@ def permit(
     try:
         writer = admit(services, Caller(session, None))
         room, body = services.room_of_segment(segment), json_of(skeleton)
-        if session and Joining.of(services).must_join(session, room):
+        must_join = session and Joining.of(services).must_join(session, room)
+        if must_join or is_unknown_address(services.replica.state, room):
             return None
         if parent:
             value = check_caught_up(services, writer, room, body | {"ReplyTo": parent})

@@ -31,6 +31,7 @@ from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.problems import no_leader
 from raftchat.server.core.http.security import Headers
 from raftchat.server.core.http.trusted_proxies import ForwardedClient
+from raftchat.server.core.services.room_addresses import room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.posted import CREATED, REPLAYED, created
 from raftchat.server.drivers.fast_path import permits
@@ -108,6 +109,7 @@ class PostCycle(FastCycle):
         go_on()
 
     def _check(self, writer: Writer, room: bytes, body: Any) -> None:
+        room = room_meant(self._services.replica.state, writer.session, room)
         value = check_caught_up(self._services, writer, room, body)
         if value is None:
             self._in_task(self._prepare(writer, room, body))

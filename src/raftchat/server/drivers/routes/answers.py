@@ -20,7 +20,7 @@ from raftchat.server.core.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.message_by_id import MESSAGE_ID, message_in_path
-from raftchat.server.drivers.routes.request import room_of
+from raftchat.server.drivers.routes.request import destination_of, room_of
 
 _ERRORS = (400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507)
 _Piece = Annotated[str, Rule("Markdown. It may be empty. All pieces together have the limits of a message.")]
@@ -55,7 +55,7 @@ class AnswerPiece(Shape):
 )
 async def _start(services: Services, request: Request) -> Response:
     logged_in_bot(writer := admit(services, caller_of(request.scope)))
-    key, room = _key(services, request), room_of(services, request)
+    key, room = _key(services, request), await destination_of(services, request)
     new = await read_shape(request, services.config, NewAnswer)
     reply = {"ReplyTo": new.reply_to, "ThreadOnly": new.thread_only}
     posted = await start_answer(services, writer, room, reply, new.text, key)

@@ -23,7 +23,7 @@ from raftchat.server.core.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
-from raftchat.server.drivers.routes.request import own_session, query_of, room_of
+from raftchat.server.drivers.routes.request import destination_of, own_session, query_of
 from raftchat.slack_text.markdown import finished, link
 
 declare("calls_off", Kind(409, False, "No administrator has chosen a meeting service."))
@@ -96,7 +96,7 @@ async def _start_call(services: Services, request: Request) -> Response:
     session, writer = own_session(request), admit(services, caller_of(request.scope))
     key, room = (
         idempotency_key(request.scope["headers"], services.config.key_size_max_bytes),
-        room_of(services, request),
+        await destination_of(services, request),
     )
     await services.wait_current()
     require_current(services, session)

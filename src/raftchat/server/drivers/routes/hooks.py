@@ -35,6 +35,7 @@ from raftchat.server.core.http.problems import Problem, refused_body
 from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.http.shape import Rule, Shape, parse
 from raftchat.server.core.services.link.pending import rfc3339
+from raftchat.server.core.services.room_addresses import refuse_person, room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.hooks.incoming import HOOK_ID
 from raftchat.server.drivers.routes.request import room_of, settle_read
@@ -137,7 +138,8 @@ async def _create_hook(services: Services, request: Request) -> Response:
     label, target, word = _new_hook_members(await read_object(request, services.config), services.config)
     await services.wait_current()
     await services.require_level(LEVEL)
-    require_visible(services, session, key)
+    require_visible(services, session, key := room_meant(services.replica.state, session, key))
+    refuse_person(services.replica.state, key)
     if target and (origin := target_of(target).origin) not in services.replica.state.hooks.allowed:
         raise Problem("address_not_allowed", f"An administrator has to allow {origin} first.")
     random = services.random_bytes(TOKEN_SIZE_BYTES)

@@ -27,6 +27,7 @@ from raftchat.server.core.http.body import read_body
 from raftchat.server.core.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.query import whole_number
+from raftchat.server.core.services.room_addresses import find_room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.posted import CREATED, REPLAYED, created
 from raftchat.server.drivers.routes.message_fields import (
@@ -88,7 +89,9 @@ async def _form(
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
         "201: the message is on disk on a majority of the members. Any node takes it. A room begins with its first"
-        " message. After 503 `outcome_unknown`, the message may be posted, now or later; this answer is `retryable`"
+        " message. Unless a room has exactly that name, `#general` means an existing room `general`, and `@ada` gets"
+        " 422 `room_is_person`."
+        " After 503 `outcome_unknown`, the message may be posted, now or later; this answer is `retryable`"
         " only with an `Idempotency-Key`. After every other answer of 4xx, 503 and 507, the message is not posted."
         " The same holds for retention changes and removals."
     ),
@@ -104,12 +107,13 @@ async def _post_message(services: Services, scope: Scope, receive: Receive, send
     key = idempotency_key(scope["headers"], services.config.key_size_max_bytes)
     lost_preview = False
     if (boundary := form_boundary(scope)) is not None:
-        room = services.room_of_segment(segment)
+        room = await find_room_meant(services, writer.session, services.room_of_segment(segment))
         value = await posting.prepare_upload(services, writer, room, _form(services, scope, receive, boundary))
         began_s = services.clock_s()  # The time of an upload says nothing about the node.
     else:
         body = await read_body(scope, receive, services.config.body_size_max_bytes)
         room, given = services.room_of_segment(segment), json_of(body)
+        room = await find_room_meant(services, writer.session, room)
         value = await posting.prepare(services, writer, room, given)
         lost_preview = has_lost_preview(given, value)
     outcome = await posting.commit(services, writer.session, room, value, key)

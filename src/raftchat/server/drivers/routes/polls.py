@@ -23,7 +23,7 @@ from raftchat.server.core.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.core.http.problems import refused_body
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
-from raftchat.server.drivers.routes.request import own_session, room_of
+from raftchat.server.drivers.routes.request import destination_of, own_session
 
 _QUESTION = Rule("Plain text. It mentions nobody.", schema={"minLength": 1, "maxLength": polls.QUESTION_MAX_CHARACTERS})
 _OPTIONS = Rule(
@@ -62,7 +62,7 @@ class PostedPoll(Shape):
 )
 async def _post_poll(services: Services, request: Request) -> Response:
     own_session(request)  # Guests cannot vote, so they post no polls either.
-    writer, room = admit(services, caller_of(request.scope)), room_of(services, request)
+    writer, room = admit(services, caller_of(request.scope)), await destination_of(services, request)
     key = idempotency_key(request.scope["headers"], services.config.key_size_max_bytes)
     new = await read_shape(request, services.config, NewPoll)
     try:

@@ -34,7 +34,7 @@ from raftchat.server.core.access.rights import (
     require_room,
     require_visible,
 )
-from raftchat.server.core.actions.rooms import create_public, leave_private
+from raftchat.server.core.actions.rooms import create_private, create_public, leave_private
 from raftchat.server.core.actions.writing import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
@@ -89,7 +89,8 @@ class RoomMember(Shape):
     description=(
         "With `Create`, everybody who may post under this name creates a public room. The room is listed until it is"
         " removed, even without messages. A private room stays as it is. A cluster has at most"
-        f" {my_rooms.CREATED_MAX:,} created rooms and creates none beyond its `MaxRooms` (409 `too_many_rooms`).\n\n"
+        f" {my_rooms.CREATED_MAX:,} created rooms and creates none beyond its `MaxRooms` (409 `too_many_rooms`)."
+        " No new room may have an account's address, such as `@ada`, as its name (422 `room_is_person`).\n\n"
         'If the body also has `Private`, `Create` is ignored. `"Private":true` needs a name that is not in use (409'
         " `room_in_use`); only administrators can make an existing public room private. Non-members are answered as if"
         " the room did not exist: reads get `[]` or 404, and lists and streams leave it out. But their posts get 403"
@@ -148,8 +149,7 @@ async def _make_private(services: Services, scope: Scope, key: bytes, session: S
         access = services.replica.state.access
         if key in access.rooms and not access.is_vacant(key):
             raise Problem("room_private")
-        by = caller_of(scope).acting_as(session.account.id)
-        await commit_account_change(services, session, commands.make_private(key, by))
+        await create_private(services, caller_of(scope), session, key)
     return _room_response(services, key, services.visibility.role(session, key), private=True, is_new=made)
 
 

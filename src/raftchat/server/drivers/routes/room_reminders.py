@@ -27,7 +27,7 @@ from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.reminder_times import NewReminder, RepeatShape, read_reminder
-from raftchat.server.drivers.routes.request import own_session, query_of, room_of
+from raftchat.server.drivers.routes.request import destination_of, own_session, query_of, room_of
 from raftchat.server.drivers.routes.scheduled import id_in
 
 
@@ -62,7 +62,7 @@ def _shown(state: ChatState, item: Item) -> RoomReminder:
 async def _add(services: Services, request: Request) -> Response:
     session, writer = own_session(request), admit(services, caller_of(request.scope))
     key = idempotency_key(request.scope["headers"], services.config.key_size_max_bytes)
-    room, (text, when) = room_of(services, request), await read_reminder(services, session, request)
+    room, (text, when) = await destination_of(services, request), await read_reminder(services, session, request)
     id = await scheduling.remind_room(services, writer, room, text, when, key)
     return json_response(services, {"ID": id}, status=201)
 

@@ -11,6 +11,7 @@ from msgspec import UNSET, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.errors import Refused
 from raftchat.chat.schedule.commands import NOW
 from raftchat.chat.schedule.rows import Item
@@ -31,6 +32,7 @@ from raftchat.server.core.http.problems import Problem, refused_name
 from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.http.shape import Rule, Shape, given, parse, schema_of
 from raftchat.server.core.http.times import FUTURE, FutureTime
+from raftchat.server.core.services.room_addresses import find_room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.scheduled import LATE_MAX_HOURS, reason_of
 from raftchat.server.drivers.routes.message_fields import posted_schemas, served_schemas
@@ -59,9 +61,9 @@ class ScheduledChange(Shape):
     )
 
 
-def _room(services: Services, name: str) -> bytes:
+async def _room(services: Services, session: Session, name: str) -> bytes:
     try:
-        return room_key(name, services.config)
+        return await find_room_meant(services, session, room_key(name, services.config))
     except Refused as refused:
         raise refused_name(refused) from None
 
@@ -98,7 +100,8 @@ async def _schedule(services: Services, request: Request) -> Response:
     key = idempotency_key(request.scope["headers"], services.config.key_size_max_bytes)
     body = await read_object(request, services.config)
     where = parse(Destination, body, services.config)
-    room, at_ms = _room(services, where.room_name), await own_time_ms(services, session, "At", where.at)
+    room = await _room(services, session, where.room_name)
+    at_ms = await own_time_ms(services, session, "At", where.at)
     id = await scheduling.schedule_message(services, writer, room, body, at_ms, key)
     rows = services.replica.state.schedule.rows
     lost_preview = names_preview(body) and rows.get(id) and not rows.content(id).link_preview
@@ -174,7 +177,7 @@ async def _list(services: Services, request: Request) -> Response:
 async def _change(services: Services, request: Request) -> Response:
     session, writer = own_session(request), admit(services, caller_of(request.scope))
     id, new = id_in(request), await read_shape(request, services.config, ScheduledChange)
-    room = None if new.room_name is UNSET else _room(services, new.room_name)
+    room = None if new.room_name is UNSET else await _room(services, session, new.room_name)
     when: scheduling.When | None
     if isinstance(new.at, str) or isinstance(new.repeat, dict):
         when = await read_when(services, session, new.at, new.repeat)

@@ -12,6 +12,7 @@ _NAMES = {
     "room_not_found": "channel_not_found",
     "room_private": "channel_not_found",
     "room_in_trash": "channel_not_found",
+    "room_is_person": "invalid_name_specials",
     "room_archived": "is_archived",
     "room_direct": "method_not_supported_for_channel_type",
     "announcements_only": "restricted_action_read_only_channel",

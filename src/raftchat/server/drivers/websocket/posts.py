@@ -25,6 +25,7 @@ from raftchat.server.core.actions.writing import Writer, admit, failed, principa
 from raftchat.server.core.http.idempotency import check_key
 from raftchat.server.core.http.problems import Problem, refused_name
 from raftchat.server.core.services.fanout.hub import Sink
+from raftchat.server.core.services.room_addresses import room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.websocket.answers import SocketAnswers
 from raftchat.server.drivers.websocket.socket_login import SocketLogin
@@ -147,8 +148,9 @@ class SocketPosts:
             self._end(post.key, None)
             return
         try:
-            value = await prepare_caught_up(self._services, post.writer, post.room, parsed(post.frame))
-            self._propose(post.writer, post.key, post.room, value)
+            room = room_meant(self._services.replica.state, post.writer.session, post.room)
+            value = await prepare_caught_up(self._services, post.writer, room, parsed(post.frame))
+            self._propose(post.writer, post.key, room, value)
         except Exception as error:
             self._end(post.key, self._services.faults.problem_of("checking a post", error))
 

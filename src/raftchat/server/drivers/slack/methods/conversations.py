@@ -5,7 +5,7 @@ from __future__ import annotations
 from heapq import nsmallest
 
 from raftchat.chat.errors import Refused
-from raftchat.chat.rooms.access_commands import RoomRole, make_private, set_member
+from raftchat.chat.rooms.access_commands import RoomRole, set_member
 from raftchat.chat.rooms.direct import PEOPLE_MAX
 from raftchat.chat.rooms.my_rooms import ADDING_LEVEL, Mark
 from raftchat.chat.rooms.visibility import is_in_room
@@ -13,7 +13,14 @@ from raftchat.chat.text import room_key
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.rights import auth_open, refuse_external, require_all_rooms, require_unarchived
 from raftchat.server.core.actions.read_marks import change_record
-from raftchat.server.core.actions.rooms import add_colleague, create_public, leave_private, open_direct, set_topic
+from raftchat.server.core.actions.rooms import (
+    add_colleague,
+    create_private,
+    create_public,
+    leave_private,
+    open_direct,
+    set_topic,
+)
 from raftchat.server.core.services.time_slices import TimeSlices
 from raftchat.server.core.views.rooms import page_of_rooms, people_in
 from raftchat.server.drivers.slack import ids
@@ -146,7 +153,7 @@ async def _create(call: Call) -> Json:
     elif services.auth == "open":
         raise auth_open()
     else:
-        await commit_account_change(services, session, make_private(room, call.writer.acting_as(session.account.id)))
+        await create_private(services, call.writer, session, room)
     return {"channel": _channel(call, room)}
 
 
