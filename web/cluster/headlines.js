@@ -66,6 +66,7 @@ const HEADLINES = {
   clock_not_synchronized: t("No time service keeps the clock right."),
   metrics_public: t("The metrics are public."),
   election_timeout_short: t("The servers are too far apart for their election timeout."),
+  room_is_person: t("A public room gets the messages for a person."),
   old_upgrade_backup: t("An old backup still holds deleted messages."),
   no_notices: t("Nobody is notified of problems."),
 };

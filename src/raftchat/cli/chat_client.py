@@ -73,12 +73,10 @@ def connected(urls: list[str], timeout_ms: int) -> Iterator[SyncClient]:
             raise api.RequestFailed(f"the server at {' or '.join(urls)} is not raft-chat") from None
 
 
-def room_meant(chat: SyncClient, typed: str) -> str:
-    """`#general` is how the room `general` is shown, unless a room really has that name."""
-    if typed.startswith("#") and typed != "#" and not exists(chat, typed):
-        return typed[1:]
-    return typed
-
-
-def exists(chat: SyncClient, room: str) -> bool:
-    return any(each.name == room for each in chat.rooms(prefix=room, limit=1).rooms)
+def is_unseen(chat: SyncClient, room: str) -> bool:
+    """Return whether the chat says that the caller sees no such room. Any token may ask for its own rooms' topics."""
+    try:
+        chat.topic(room)
+    except Refused as refused:
+        return refused.problem.code == "room_not_found"
+    return False

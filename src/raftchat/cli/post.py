@@ -12,7 +12,7 @@ import click
 
 from raftchat.cli import api, chat_client, output
 from raftchat.cli.param_types import GivenPath, Number
-from raftchat.client import File, SyncClient, Unknown
+from raftchat.client import File, Refused, SyncClient, Unknown
 from raftchat.common import text_files
 from raftchat.common.units import format_size
 from raftchat.config import Config
@@ -21,6 +21,7 @@ from raftchat.console import terminal
 EPILOG = (
     api.example(
         "raft-chat post general 'The build is green.'",
+        "raft-chat post @bob 'Your export is ready.'",
         "df -h | raft-chat post ops",
         "raft-chat post ops -- '-5 degrees in the server room'",
         "raft-chat post ops 'Last night' --file report.pdf --file load.png",
@@ -52,6 +53,7 @@ _INPUT_MAX_BYTES = 4 * _TEXT_MAX_BYTES + 16
     metavar="KEY",
     help="Idempotency key: a repeated command with the same key posts nothing new, for 24 hours.",
 )
+@click.option("--no-create", "must_exist", is_flag=True, help="Fail if the room does not exist.")
 @click.option("--json", "as_json", is_flag=True, help="Print ID, time and key as a JSON object.")
 @chat_client.options
 def post(
@@ -61,12 +63,14 @@ def post(
     reply_to: int | None,
     user: str | None,
     key: str | None,
+    must_exist: bool,
     as_json: bool,
     urls: list[str],
     timeout_ms: int,
 ) -> None:
     """Post a message to ROOM, and print its ID.
 
+    ROOM may be @NAME for a direct message, and may begin with #. A first post creates its room, which is public.
     The text comes from standard input if TEXT is -, or if there is neither TEXT nor --file. When a node fails, the
     command repeats the post at another one, and it still appears once.
     """
@@ -80,7 +84,10 @@ def post(
     key = uuid.uuid4().hex if key is None else key
     with chat_client.connected(urls, timeout_ms) as chat:
         message.encode()  # Raises for an argument that is not UTF-8, before anything is uploaded.
-        room = chat_client.room_meant(chat, room)
+        room = chat.resolve_room(room)
+        if (is_new := chat_client.is_unseen(chat, room)) and must_exist:
+            raise api.RequestFailed(f"you see no room {room}, so nothing was posted", "room_not_found")
+        is_namesake = room.startswith("@") and _has_account(chat, room[1:])
         user = _login_name() if user is None and api.token() is None else user
         files = [_upload(chat, path) for path in paths]
         try:
@@ -89,11 +96,23 @@ def post(
             why = error.why.rstrip(".") if isinstance(error, Unknown) else "interrupted"
             remedy = f"To post it at most once, repeat the command with --key {shlex.quote(key)}"
             raise api.RequestFailed(f"{why}. The message may have been posted. {remedy}") from None
+    if is_new:
+        output.echo(f"Created the room {room}, which is public.", err=True)
+    elif is_namesake:
+        output.echo(f"This is no direct message: it went to the room that is named {room}.", err=True)
     if as_json:
         at = posted.posted_at.isoformat(timespec="milliseconds").replace("+00:00", "Z")
         click.echo(terminal.as_json({"ID": posted.id, "PostedAt": at, "Key": key, "Replayed": posted.before}))
     else:
         output.echo(str(posted.id))
+
+
+def _has_account(chat: SyncClient, name: str) -> bool:
+    """Return whether an account has this name. False if the caller may not list people."""
+    try:
+        return any(each.user.casefold() == name.casefold() for each in chat.find_people(name))
+    except Refused:
+        return False
 
 
 def _standard_input() -> str:

@@ -20,6 +20,7 @@ from raftchat.console import logs, terminal
 EPILOG = (
     api.example(
         "raft-chat tail general ops",
+        "raft-chat tail @bob",
         "raft-chat tail ops -n 100 --no-follow",
         "raft-chat tail --json | jq -r '.Post.Message // empty'",
     )
@@ -71,9 +72,9 @@ def tail(
         count = _LINES_DEFAULT if since is None else 0
     try:
         with contextlib.suppress(KeyboardInterrupt), chat_client.connected(urls, timeout_ms) as chat:
-            rooms = tuple(chat_client.room_meant(chat, room) for room in rooms)
+            rooms = tuple(map(chat.resolve_room, rooms))
             for room in rooms:
-                if not chat_client.exists(chat, room):
+                if chat_client.is_unseen(chat, room):
                     output.echo(f"You see no room {room} so far.", err=True)
             for event in _events(chat, rooms, count, since) if follow else _last(chat, rooms, count, None):
                 _show(event, as_json)

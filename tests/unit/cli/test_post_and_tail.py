@@ -53,6 +53,34 @@ def test_a_room_may_be_typed_as_it_is_shown(operator: Operator) -> None:
     assert "no room genral" in operator.run("tail", "--no-follow", "genral").stderr
 
 
+def test_a_post_to_a_person_is_a_direct_message(operator: Operator) -> None:
+    member(operator.worker, "kim")
+    assert operator.run("post", "@bob", "from a guest").exit_code == 1
+    operator.login("kim")
+    assert operator.run("post", "@bob", "hunter2").stderr == ""
+    assert "no account 'bbo'" in operator.run("post", "@bbo", "hunter2").stderr
+    operator.login("bob")
+    assert [post["Message"] for post in posts(operator, "@kim")] == ["hunter2"]
+    operator.login("yan")
+    assert "hunter2" not in str(posts(operator))
+
+
+def test_a_post_says_so_if_a_room_takes_the_place_of_a_person(operator: Operator) -> None:
+    operator.login("bob")
+    for room in ("@bob", "@alerts"):
+        operator.worker.call(lambda room=room: operator.worker.raft.post(room, "from an earlier release"))
+    assert "no direct message" in operator.run("post", "@bob", "hello").stderr
+    assert operator.run("post", "@alerts", "hello").stderr == ""
+
+
+def test_a_first_post_says_that_it_created_its_room_and_no_create_refuses(operator: Operator) -> None:
+    refused = operator.run("post", "genral", "hello", "--no-create")
+    assert (refused.exit_code, "no room genral" in refused.stderr, posts(operator)) == (1, True, [])
+    assert operator.run("post", "general", "hello").stderr == "Created the room general, which is public.\n"
+    again = operator.run("post", "general", "hello", "--no-create")
+    assert (again.exit_code, again.stderr) == (0, "")
+
+
 def test_files_are_posted_and_leave_standard_input_alone_unless_asked(operator: Operator, tmp_path: Path) -> None:
     member(operator.worker, "kim")
     operator.login("kim")

@@ -15,6 +15,7 @@ from raftchat.server.jobs.health.facts import COPY_AGE_MAX_INTERVALS, Facts
 DISMISSIBLE_RULE = Rule("Whether `POST /team/health/dismiss` takes its code.")
 _ROUND_TRIPS_MIN, _ROUND_TRIPS_ADVISED = 10, 12
 """The election timeout, in round trips. The advice has a margin, so that the hint does not come back."""
+_ROOMS_CHECKED, _ROOMS_NAMED = 1000, 10
 
 
 class HealthHint(Shape):
@@ -27,7 +28,8 @@ class HealthHint(Shape):
             " `restart_needed`: a member runs a Python or OpenSSL that was updated since;"
             " `clock_not_synchronized`: no time service keeps any member's clock; `metrics_public`: a public URL serves"
             " `/metrics`; `election_timeout_short`: the voters are too far apart for `--election-timeout`;"
-            " `old_upgrade_backup`: a member keeps an old backup from before an upgrade. Later versions may add more."
+            " `old_upgrade_backup`: a member keeps an old backup from before an upgrade; `room_is_person`: a public"
+            " room is named `@` and an account. Later versions may add more."
         ),
     ]
     detail: str
@@ -65,6 +67,7 @@ def hints(facts: Facts, auth: str) -> Iterator[HealthHint]:
     yield from _metrics(facts)
     yield from _election_timeout(facts)
     yield from _upgrade_backups(facts)
+    yield from _rooms_named_like_people(facts)
     if outdated := [each for each in facts.status.members if each.replaced_code]:
         detail = " ".join(f"Node {each.id} still runs the old {each.replaced_code}." for each in outdated)
         yield HealthHint("restart_needed", detail, "Run `raft-chat restart` there, to load the system's update.", False)
@@ -123,6 +126,24 @@ def _metrics(facts: Facts) -> Iterator[HealthHint]:
             "Let a proxy refuse `/metrics`; the nodes look again within ten minutes. If strangers cannot get there, "
             "run `raft-chat dismiss metrics_public`.",
             True,
+        )
+
+
+def _rooms_named_like_people(facts: Facts) -> Iterator[HealthHint]:
+    """Yield a hint for public rooms such as `@bob`. Releases before 0.6.0 made one of a message to that person."""
+    state = facts.state
+    names = [
+        room.name
+        for room in state.rooms.after(_ROOMS_CHECKED, prefix="@")[0]
+        if room.name.encode() not in state.access.rooms and state.accounts.resolve(room.name[1:])
+    ]
+    if names:
+        yield HealthHint(
+            "room_is_person",
+            f"Programs that write to {', '.join(names[:_ROOMS_NAMED])} post in a public room of that name, and send no "
+            "direct message.",
+            "Change any secrets that these rooms show, and then delete the rooms.",
+            False,
         )
 
 

@@ -291,6 +291,13 @@ def test_a_new_problem_does_not_put_off_the_reminder_of_an_old_one(team):
     assert team.check(60 * MINUTE_S)[0].count("Unresolved") == 2
 
 
+def test_a_public_room_with_the_address_of_an_account_gets_a_hint(team):
+    for room in ("@Bob", "@alerts"):
+        team.say(room, "your password is hunter2")
+    (hint,) = [each for each in team.health()["Hints"] if each["Code"] == "room_is_person"]
+    assert "write to @Bob post in a public room" in hint["Detail"]
+
+
 def test_auth_open_gets_a_hint_and_a_closed_team_overrides_it(team):
     object.__setattr__(team.worker.config, "auth", "open")
     team.reports[3] = {"Options": {"Auth": "open"}}
