@@ -56,8 +56,8 @@ Exit codes: 0 done (what could not come along is listed), 1 done without the mes
     "--address",
     metavar="URL",
     callback=lambda context, parameter, value: value and _checked_address(value),
-    help=f"Where people open the chat, for their links.  [default: that of the links in --people, or this "
-    f"node's host, port {DEFAULT_PORT}]",
+    help=f"Where people open the chat, for their links and those to messages.  [default: that of the links in "
+    f"--people, or this node's host, port {DEFAULT_PORT}]",
 )
 @click.option(
     "--passwords",
@@ -88,7 +88,8 @@ def import_(
     target = data_dir_of(data_dir, node_id)
     if people and passwords and os.path.realpath(people) == os.path.realpath(passwords):
         raise click.UsageError("--people and --passwords name the same file")
-    own = f"http://{urlsplit(cluster[node_id - 1]).netloc.rpartition(':')[0]}:{DEFAULT_PORT}"
+    # Links to messages have the address, and all nodes must write the same. A list of people carries it to the others.
+    own = f"http://{urlsplit(cluster[node_id - 1 if people else 0]).netloc.rpartition(':')[0]}:{DEFAULT_PORT}"
     pairs = _pairs(sources)
     with output.exit_on_error():
         base = address or (people and PeopleList(people, own, with_links=True).given_address) or own
@@ -99,6 +100,10 @@ def import_(
         output.echo(f"left out or changed (each is named in {os.path.join(target, REPORT)}):")
     for what, count in made.losses.most_common():
         output.echo(f"{count:8} {what}")
+    if made.links and not address:
+        output.echo(
+            f"links to messages now begin with {plan.address}; if people open another address, import with --address"
+        )
     _tell_ways_in(plan, made, is_address_given=bool(address))
     output.echo(f"cluster {made.identity.cluster_id}, epoch {made.identity.epoch}")
     if len(cluster) > 1:

@@ -1,4 +1,4 @@
-"""Writes an import's sections, groups, emoji, meeting service, scheduled messages and reminders."""
+"""Writes an import's topics, sections, groups, emoji, meeting service, scheduled messages and reminders."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from raftchat.chat.conversation.mentions import means_everybody
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import ATTACHMENTS_MAX
 from raftchat.chat.messages.message import checked_text
+from raftchat.chat.rooms import topics
 from raftchat.chat.schedule.commands import Add, Content, Fail
 from raftchat.chat.schedule.repeat import Repeat
 from raftchat.chat.team import calls, emoji, groups
@@ -20,7 +21,7 @@ from raftchat.common.units import rfc3339
 from raftchat.import_export.bot_members import checked_members
 from raftchat.import_export.history import History
 from raftchat.import_export.link_previews import add_preview_settings
-from raftchat.import_export.model import Emoji, Group, Lose, Scheduled, Team
+from raftchat.import_export.model import Emoji, Group, Lose, Room, Scheduled, Team
 from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.roster import Roster
 from raftchat.import_export.sections import add_sections
@@ -38,6 +39,8 @@ class Extras:
     def add_all(self) -> None:
         """Of several exports, the first that has a name keeps it."""
         staging = self._staging
+        for source, key, room in self._roster.described:
+            self._add_topic(source, key, room)
         add_sections(self._log, staging, self._roster, self._lose)
         for source, group in staging.items(Group):
             if why := self._add_group(source, group):
@@ -60,6 +63,15 @@ class Extras:
                 self._log.append(calls.set_calls(template).command(), "meeting service", template)
             except Refused as refused:
                 self._lose(f"meeting service: {refused.code}", template)
+
+    def _add_topic(self, source: int, key: bytes, room: Room) -> None:
+        # A topic is plain text, in which a name needs no escapes.
+        links = [link | {"form": "code"} if link["form"] == "tag" else link for link in room.links]
+        topic = self._history.links.rewritten(source, key, room.topic, links, f"the topic of {key.decode()}")
+        if topic and not self._log.state.topics.text(key):
+            self._log.commit(topics.set_topic(key, topics.fitted(topic)), "topic", room.name)
+        if topic and self._log.state.topics.text(key).split() != topic.split():
+            self._lose("topic: too long, or the room has another one", f"{room.name}: {topic}")
 
     def _add_group(self, source: int, group: Group) -> str | None:
         """Returns why it is lost, as the others do."""
@@ -88,8 +100,9 @@ class Extras:
         if (account := self._roster.accounts.get((source, item.user))) is None:
             return "account_not_found"
         files = [{name: file[name] for name in file if name != "ID"} for file in item.files if "Missing" not in file]
+        text = self._history.links.rewritten(source, b"", item.text, item.links, f"scheduled by {item.user}")
         try:
-            text = item.text and checked_text(item.text, self._log.config, {"Files": files})
+            text = text and checked_text(text, self._log.config, {"Files": files})
             is_note = item.is_reminder and not item.room
             key = (
                 b"" if is_note else self._roster.keys.get((source, item.room)) or room_key(item.room, self._log.config)

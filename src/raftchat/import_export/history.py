@@ -2,26 +2,29 @@
 
 from __future__ import annotations
 
+import heapq
 from bisect import bisect_left
 from collections import deque
 from collections.abc import Hashable, Iterable, Iterator
 from contextlib import suppress
 from functools import cached_property, partial
 from itertools import zip_longest
-from typing import Any
+from typing import Any, NamedTuple
 
 from raftchat.chat.attention.threads import accounts_in
-from raftchat.chat.commands import KIND_NOOP, Command, delete_message
+from raftchat.chat.commands import KIND_NOOP, Command, delete_message, edit_message
 from raftchat.chat.conversation.commands import is_emoji, pin, react
 from raftchat.chat.conversation.mentions import EVERYBODY, fitting, mentions_in
 from raftchat.chat.conversation.polls import Poll, checked_poll, replaced_by
+from raftchat.chat.errors import Refused
 from raftchat.chat.events import MessageImported
 from raftchat.chat.files.attachments import ATTACHMENTS_MAX
 from raftchat.chat.links.preview import if_linked
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.team.emoji import is_new_name, name_in
-from raftchat.common.units import rfc3339
+from raftchat.common.units import TIME_MAX_MS, rfc3339
 from raftchat.import_export.bot_members import checked_members
+from raftchat.import_export.links import Links
 from raftchat.import_export.model import MALFORMED, MISSING_FILE, UNREADABLE, GoneMessage, Lose, Message
 from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.overlap import Copies, distinct
@@ -31,11 +34,27 @@ from raftchat.slack_text.emoji_names import usual_form
 from raftchat.slack_text.markdown import without_half_link
 
 WITHOUT_ROOM = "message of a room that could not be made"
+_LATER_LINK = "link to a later message"
 _GONE = "tombstone of a thread's first message"
 
 
+class _Edit(NamedTuple):
+    """A written message that links to a later one. That has no ID yet, so the link takes an edit, as it did before."""
+
+    time_ms: int
+    id: int
+    source: int
+    message: Message
+    user: str
+    members: dict[str, Any]
+    file_lines: str
+
+
 class History:
-    def __init__(self, log: NewLog, roster: Roster, parents: set[Ref], lose: Lose) -> None:
+    def __init__(self, log: NewLog, roster: Roster, parents: set[Ref], links: Links, lose: Lose) -> None:
+        self.links = links
+        self._edits: list[_Edit] = []
+        """A heap."""
         self._log, self._roster, self._parents, self._lose = log, roster, parents, lose
         self._threads: dict[Ref, dict[str, int]] = {}
         """For each parent that is written: the members of a reply to it."""
@@ -53,11 +72,32 @@ class History:
         waiting = deque(() if may_overlap else sorted(gone, key=lambda found: found[1].time_ms))
         for copies in distinct(messages, self._place) if may_overlap else ([one] for one in messages):
             while waiting and waiting[0][1].time_ms <= copies[0][1].time_ms:
+                self._add_edits(before_ms=waiting[0][1].time_ms)
                 self._add_gone(*waiting.popleft())
+            self._add_edits(before_ms=copies[0][1].time_ms)
             self._add(copies)
+        self._add_edits(before_ms=TIME_MAX_MS)
         for command in self._last_commands:
             self._log.append(command, "a thread that was left", command.key.decode())
         self._roster.attention.add_followers()
+
+    def _add_edits(self, *, before_ms: int) -> None:
+        while self._edits and self._edits[0].time_ms < before_ms:
+            time_ms, id, source, message, user, members, file_lines = heapq.heappop(self._edits)
+            key = self._roster.keys[source, message.room]
+            if (text := self._linked_text(source, key, message)) == message.text:
+                continue
+            self._log.time_ms = max(self._log.time_ms, time_ms)
+            try:
+                edit = edit_message(key, id, 0, user, _joined(text, file_lines), self._log.config, members)
+                self._log.append(edit, _LATER_LINK, _where(key, message))
+            except Refused as refused:
+                self._lose(f"{_LATER_LINK}: {refused.code}", _where(key, message))
+
+    def _linked_text(self, source: int, key: bytes, message: Message) -> str:
+        if not message.links:
+            return message.text
+        return self.links.rewritten(source, key, message.text, message.links, _where(key, message))
 
     def _add_gone(self, source: int, gone: GoneMessage) -> dict[str, int]:
         """Give an ID to a thread's first message that is gone. Returns the members of a reply to it."""
@@ -90,7 +130,11 @@ class History:
         if key is None:
             self._lose(WITHOUT_ROOM, _where(message.room.encode(), message))
             return
-        text, stored = self._content(key, message)
+        file_lines, stored = self._files(key, message)
+        awaited_ms = message.links and self.links.awaited_ms(source, message.links, message.time_ms)
+        if awaited_ms and (len(stored) > ATTACHMENTS_MAX or not self._is_one_piece(_joined(message.text, file_lines))):
+            awaited_ms = 0  # An edit cannot change a message that is split.
+        text = _joined(message.text if awaited_ms else self._linked_text(source, key, message), file_lines)
         if not text.strip() and not stored:
             self._lose("empty message", _where(key, message))
             return
@@ -118,6 +162,12 @@ class History:
         if message.edited_ms:  # Not as an edit, which would count against the author's quota.
             members["EditedAt"] = rfc3339(message.edited_ms).decode()
         self._note_attention(key, id, copies, {**members, "User": user})
+        for number, copy in copies:
+            self.links.note_message((number, copy.room, copy.ref), id)
+        if awaited_ms:
+            kept = {**members, "Files": stored, "EditedAt": None}
+            edit = _Edit(max(awaited_ms, message.edited_ms), id, source, message, user, kept, file_lines)
+            heapq.heappush(self._edits, edit)
         files = (stored[at : at + ATTACHMENTS_MAX] for at in range(0, len(stored), ATTACHMENTS_MAX))
         for piece, shown in zip_longest(_pieces(text, self._log.config.message_size_max_bytes), files):
             self._log.append_post(key, encode_post(user, piece or "", {**members, "Files": shown}))
@@ -138,6 +188,9 @@ class History:
             if copy.others:
                 thread, account_of = members.get("Thread", id), partial(self._account_of, number)
                 self._add_others(MessageImported(key, id, thread, copy.others, account_of), message)
+
+    def _is_one_piece(self, text: str) -> bool:
+        return len(text.encode()) <= self._log.config.message_size_max_bytes
 
     def _poll(self, key: bytes, message: Message) -> Poll | None:
         """Return the message's poll. One that this version could not have posted is reported and left out."""
@@ -178,16 +231,16 @@ class History:
         account = self._roster.accounts.get((source, name))
         return None if account is None else account.id
 
-    def _content(self, key: bytes, message: Message) -> tuple[str, list[dict[str, Any]]]:
-        """The text, which names the files that are missing, and the other files."""
-        lines, stored = [message.text] if message.text else [], []
+    def _files(self, key: bytes, message: Message) -> tuple[str, list[dict[str, Any]]]:
+        """Return the lines that name a message's missing files, and its other files."""
+        lines, stored = list[str](), []
         for file in message.files:
             if "Missing" in file:
                 self._lose(f"file: {file['Missing']}", f"{file['Name']} in {_where(key, message)}")
                 lines += filter(None, (f"{MISSING_FILE}{file['Name']})", file["Excerpt"]))
             else:
                 stored.append({name: value for name, value in file.items() if name != "ID"})
-        return "\n".join(lines).replace("\0", ""), stored
+        return "\n".join(lines), stored
 
     def _thread(self, key: bytes, copies: Copies) -> dict[str, int]:
         """`ReplyTo` and `Thread` of the message that is written next."""
@@ -249,6 +302,10 @@ class History:
         self.own_emoji.update(filter(None, [own]))
         emoji = f":{own}:" if own else usual_form(emoji)
         return self._log.refusal_of(react(key, id, account.id, emoji, replaces=replaced_by(poll, emoji)))
+
+
+def _joined(text: str, file_lines: str) -> str:
+    return "\n".join(filter(None, (text, file_lines))).replace("\0", "")
 
 
 def _where(key: bytes, message: Message) -> str:

@@ -35,6 +35,7 @@ from raftchat.import_export.extras import Extras
 from raftchat.import_export.formats import require_format
 from raftchat.import_export.history import WITHOUT_ROOM, History
 from raftchat.import_export.jsonl import JsonlReader
+from raftchat.import_export.links import Links
 from raftchat.import_export.mattermost import MattermostReader
 from raftchat.import_export.member_rights import add_member_rights
 from raftchat.import_export.model import BadExport, Counts, GoneMessage, Loss, Message, Person, Reader, Room, Team
@@ -69,7 +70,7 @@ class Plan:
     people: str | None = None
     """The path of the list of people. None: `PEOPLE` in the new directory."""
     address: str = ""
-    """Of the web client, for the links in that list. Empty: there are none."""
+    """Of the web client, for the links in that list and those to messages. Empty: there are none."""
     closed: bool = False
     """Close the team, also if no export says that it was closed."""
 
@@ -91,6 +92,8 @@ class Imported(NamedTuple):
     without_password: int
     admins: int
     is_closed: bool
+    links: int
+    """How many links in messages and topics begin with `Plan.address`."""
 
     @property
     def without_room(self) -> int:
@@ -144,7 +147,7 @@ def _import(plan: Plan, step: Step, on_found: Callable[[Counts], None], stack: E
         people = {person.name for _, person in staging.items(Person)}
         on_found(Counts(len(people), len(rooms), staging.totals()[0], len(store.hashes())))
         with open(Path(plan.data_dir, REPORT), "w", encoding="utf-8", opener=private_opener) as report:
-            losses = _write_log(plan, staging, passwords, people_list, report, step, is_single=len(sources) == 1)
+            losses, links = _write_log(plan, staging, passwords, people_list, report, step, is_single=len(sources) == 1)
             report.flush()
             os.fsync(report)
     with step(f"Writing {plan.data_dir}") as on_progress:
@@ -159,7 +162,7 @@ def _import(plan: Plan, step: Step, on_found: Callable[[Counts], None], stack: E
     others = (account for id, account in state.accounts.by_id.items() if id not in state.sign_on.identities)
     locked_out = sum(not (each.password_hash or each.disabled or each.is_bot) for each in others)
     counts = Counts(len(state.accounts), listed, messages, len(store.hashes()))
-    return Imported(counts, losses, new, locked_out, state.accounts.admins, state.team.closed)
+    return Imported(counts, losses, new, locked_out, state.accounts.admins, state.team.closed, links)
 
 
 def _sources(plan: Plan, archives: list[Archive]) -> list[_Source]:
@@ -215,8 +218,8 @@ def _write_log(
     step: Step,
     *,
     is_single: bool,
-) -> Counter[str]:
-    """Make the work folder a copy that can be restored. Returns the losses."""
+) -> tuple[Counter[str], int]:
+    """Make the work folder a copy that can be restored. Returns `losses` and `links` of `Imported`."""
     losses: Counter[str] = Counter()
 
     def lose(what: str, where: str) -> None:
@@ -251,7 +254,8 @@ def _write_log(
         roster.add_links(people_list)
         people_list.save()
         roster.add_rooms()
-        history = History(new, roster, staging.parents(), lose)
+        links = Links(new, staging, roster, plan.address, lose)
+        history = History(new, roster, staging.parents(), links, lose)
         with step("Merging messages by time") as on_progress:
             history.add_all(_messages(staging, on_progress), staging.items(GoneMessage), may_overlap=not is_single)
         Extras(new, staging, roster, history, lose).add_all()
@@ -259,7 +263,7 @@ def _write_log(
         roster.finish(retention=is_single, closed=plan.closed)
         new.apply()
     identity.store(str(work), identity.bootstrap(1, plan.urls, new.digest.hexdigest()))
-    return losses
+    return losses, links.with_address
 
 
 def _messages(staging: Staging, on_progress: OnProgress) -> Iterator[tuple[int, Message]]:

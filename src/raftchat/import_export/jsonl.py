@@ -24,6 +24,7 @@ from raftchat.chat.values import Digest
 from raftchat.import_export import bot_members
 from raftchat.import_export.archive import Archive
 from raftchat.import_export.left_out import losses_in
+from raftchat.import_export.link_finding import own_links
 from raftchat.import_export.model import (
     MALFORMED,
     BadExport,
@@ -146,6 +147,7 @@ def _scheduled(user: str, given: dict[str, Any]) -> Scheduled:
     )
     item.ref = str(given.get("SavedID") or given.get("ReplyTo") or "")
     item.thread_only, item.files = bool(given.get("ThreadOnly")), [_file(one) for one in given.get("Files") or ()]
+    item.links = own_links(item.text)
     item.link_preview = given.get("LinkPreview")
     item.of_bot = _picked(given, bot_members.NAMES)
     item.for_room, item.repeat = bool(given.get("ForRoom")), given.get("Repeat")
@@ -188,6 +190,7 @@ def _described_room(line: dict[str, Any]) -> Room:
     room = Room(name, name, kind, text(line.get("Topic")), _retention(line, cluster=False))
     # A whole export gives each member `Joined`. A file that somebody wrote may just not care who owns a room.
     room.has_all_owners = any("Joined" in one or "Owner" in one for one in line.get("Members") or ())
+    room.links = own_links(room.topic)
     room.retention_by_owner = bool(line.get("RetentionByOwner"))
     room.creator, room.archived_by_creator = text(line.get("Creator")), line.get("ArchivedByCreator") is True
     return _with_settings(room, line)
@@ -208,6 +211,7 @@ def _retention(line: dict[str, Any], *, cluster: bool) -> dict[str, Any] | None:
 def _message(room: str, post: dict[str, Any], number: int) -> Message:
     ref = str(post.get("ID", f"line {number}"))
     message = Message(room, ref, _ms(post["PostedAt"]), text(post["User"]), text(post["Message"]))
+    message.links = own_links(message.text)
     message.reply_to, message.thread = str(post.get("ReplyTo") or ""), str(post.get("Thread") or "")
     message.edited_ms = _ms(post["EditedAt"]) if post.get("EditedAt") else 0
     message.pinned = bool(post.get("Pinned"))

@@ -80,8 +80,8 @@ class MattermostReader:
             case "direct_channel":
                 yield from people.direct_channel(given, where)
             case "post":
-                yield from thread(f"{given['team']}/{given['channel']}", given, number, where)
+                yield from thread(f"{given['team']}/{given['channel']}", given, self._teams, number, where)
             case "direct_post":
                 # Not every such post has a line for its channel.
                 yield from people.direct_channel({"members": given["channel_members"]}, where)
-                yield from thread(people.direct_ref(given["channel_members"]), given, number, where)
+                yield from thread(people.direct_ref(given["channel_members"]), given, self._teams, number, where)

@@ -33,7 +33,8 @@ _USED = {
         "direct_channel.participants.notify_props": "desktop mark_unread",
         "post": f"team channel channel_members replies thread_followers {_POST}",
         "post.replies": _POST,
-        "post.props": "attachments card from_bot from_webhook override_username override_icon_url override_icon_emoji",
+        "post.props": "attachments card from_bot from_webhook override_username override_icon_url override_icon_emoji"
+        " channel_mentions",
         "post.props.attachments": "id fallback color pretext author_name author_link title title_link text fields"
         " image_url footer",
         "post.attachments": "path",

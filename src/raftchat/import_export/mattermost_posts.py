@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from functools import partial
 from typing import Any
 
 from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.import_export.mattermost_fields import unused_field, unused_fields
 from raftchat.import_export.mattermost_people import file_at, read_ms
+from raftchat.import_export.mattermost_teams import Teams
 from raftchat.import_export.model import Item, Loss, Message, checked, text
 from raftchat.slack_text.emoji_names import emoji_of, with_emoji
 from raftchat.slack_text.message import markdown_of
@@ -20,12 +22,13 @@ _PLAIN = ("", "me", "slack_attachment")
 """The types of posts whose text and attachments are all that they show."""
 
 
-def thread(room: str, first: dict[str, Any], number: int, where: str) -> Iterator[Item]:
+def thread(room: str, first: dict[str, Any], teams: Teams, number: int, where: str) -> Iterator[Item]:
     """Read a post and its replies. The export has no IDs, so the line's `number` identifies the thread."""
-    items = checked(_post(room, first, f"{number}.0", "post", where), where)
+    read = partial(_post, room, teams, text(first.get("team")))
+    items = checked(read(first, f"{number}.0", "post", where), where)
     for place, reply in enumerate(first.get("replies") or (), 1):
         at = f"{where}, reply {place}"
-        for item in checked(_post(room, reply, f"{number}.{place}", "post.replies", at), at):
+        for item in checked(read(reply, f"{number}.{place}", "post.replies", at), at):
             if isinstance(item, Message):
                 item.reply_to, item.thread_only = f"{number}.0", True
             items.append(item)
@@ -48,7 +51,9 @@ def _note_followers(messages: list[Message], followers: list[dict[str, Any]], wh
         yield from unused_fields("post.thread_followers", one, where)
 
 
-def _post(room: str, post: dict[str, Any], ref: str, record: str, where: str) -> Iterator[Item]:
+def _post(
+    room: str, teams: Teams, team: str, post: dict[str, Any], ref: str, record: str, where: str
+) -> Iterator[Item]:
     kind, props = text(post.get("type")), post.get("props") or {}
     if kind.startswith(_NOTICES):
         yield Loss("notice of the old server, such as who joined", where)
@@ -62,6 +67,9 @@ def _post(room: str, post: dict[str, Any], ref: str, record: str, where: str) ->
     parts = [_with_emoji_outside_code(text(post.get("message"))), _markdown_of(attachments)]
     parts.append(props["card"] if type(props.get("card")) is str else "")
     message = Message(room, ref, int(post["create_at"]), text(post["user"]), "\n\n".join(filter(None, parts)))
+    message.links, post_links = teams.links_in(message.text, team, props.get("channel_mentions"))
+    if post_links:
+        yield Loss("link to a post: not changed, because the export has no IDs", where)
     if 0 < message.time_ms < _YEAR_1973_MS:
         yield Loss("post dated before 1973: create_at must count milliseconds", where)
     if props.get("from_webhook") in ("true", True):  # `user` is who made the hook.

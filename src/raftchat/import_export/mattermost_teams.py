@@ -8,8 +8,9 @@ from collections.abc import Iterator
 from typing import Any
 
 from raftchat.import_export.archive import Archive
+from raftchat.import_export.link_finding import mattermost_references
 from raftchat.import_export.mattermost_fields import is_time, unused_fields
-from raftchat.import_export.model import Item, Loss, Room, Team, text, topic_of
+from raftchat.import_export.model import Item, Link, Loss, Room, Team, text, topic_of
 
 _OF_TEAMS = re.compile(r'"type"\s*:\s*"(?:team|channel|scheme|role)"')
 _TO_READ_PUBLIC = ("join_public_channels", "read_public_channel")
@@ -25,6 +26,7 @@ class Teams:
         """The names of each team's channels. A deleted team is not here."""
         self.public: set[str] = set()
         """The `ref` of each public channel."""
+        self._teams_of_name: dict[str, set[str]] = defaultdict(set)
         self._teams_of_title: dict[str, set[str]] = defaultdict(set)
 
     def read(self, archive: Archive, name: str) -> None:
@@ -37,6 +39,7 @@ class Teams:
         name = text(given["name"])
         if kind == "channel":
             self.channels.setdefault(team := text(given["team"]), set()).add(name)
+            self._teams_of_name[name].add(team)
             self._teams_of_title[text(given.get("display_name"))].add(team)
             self.public.update([f"{team}/{name}"] if given["type"] == "O" else [])
         else:
@@ -64,6 +67,7 @@ class Teams:
         if title and len(self._teams_of_title[title]) > 1:
             room.title = f"{title} ({text(its_team.get('display_name')) or team})"
         room.topic = topic_of(text(given.get("header")), text(given.get("purpose")))
+        room.links, _ = self.links_in(room.topic, team)
         room.archived = is_time(given.get("deleted_at"))
         if given["type"] != "O":
             room.kind = "private"
@@ -76,6 +80,32 @@ class Teams:
         yield room
         yield from self._missing_scheme(given, ref)
         yield from unused_fields("channel", given, where)
+
+    def links_in(self, markdown: str, team: str, mentions: Any = None) -> tuple[list[Link], int]:
+        """Return a text's links to channels, and count those to posts, which cannot be followed.
+
+        `team` is empty in a direct channel. There, a post's `channel_mentions` may tell whose `~channel` it means.
+        """
+        links, to_posts = [], 0
+        for found in mattermost_references(markdown) if "~" in markdown or "://" in markdown else ():
+            start, name, its_team = found.start(), found["channel"], found["team"]
+            if typed := (found["name"] or "").lower():
+                name = typed if typed in self._teams_of_name else typed.rstrip("_-")
+                its_team = team or self._team_of(name, mentions)
+            if name in self.channels.get(its_team, ()):
+                span = (start, start + 1 + len(name)) if typed else found.span()
+                # A channel with a random name gets its title as the new one, and only its members may know that.
+                is_named, room = not _RANDOM_NAME.fullmatch(name), f"{its_team}/{name}"
+                links.append(Link(span=span, form="tag" if typed else "url", room=room, ref="", is_named=is_named))
+            to_posts += not name and its_team in self.channels
+        return links, to_posts
+
+    def _team_of(self, channel: str, mentions: Any) -> str:
+        told = mentions.get(channel) if type(mentions) is dict else None
+        if type(told) is dict and told.get("team_name"):
+            return str(told["team_name"])
+        teams = self._teams_of_name.get(channel, ())
+        return next(iter(teams)) if len(teams) == 1 else ""
 
     def _allows(self, role: str, permission: str, *places: dict[str, Any]) -> bool:
         """Whether a role has a permission, by the scheme of the first place that has one, or else by the server's role.

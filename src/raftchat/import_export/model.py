@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
-from typing import IO, Any, NamedTuple, Protocol
+from typing import IO, Any, Literal, NamedTuple, Protocol, TypedDict
 
 from raftchat.datadir.errors import StorageError
 
@@ -25,6 +25,20 @@ Lose = Callable[[str, str], None]
 
 class BadExport(StorageError):
     """The export as a whole cannot be used."""
+
+
+class Link(TypedDict):
+    """A place in a text that refers to a room or message of the same export. It stays if that was not imported."""
+
+    span: tuple[int, int]
+    form: Literal["url", "place", "tag", "code"]
+    """What it becomes: a whole URL, the `room/ID` at a URL's end, a `#room`, or a `#room` within code."""
+    room: str
+    """A room's `ref`, or a `RoomName`."""
+    ref: str
+    """A message's `ref`. Empty for a link to the room."""
+    is_named: bool
+    """The text has the room's name already, so the new link gives nothing away."""
 
 
 @dataclass(slots=True)
@@ -118,6 +132,16 @@ class Room:
     creator: str = ""
     """The name of the person who created a public room, if the export has it."""
     archived_by_creator: bool = False
+    links: list[Link] = field(default_factory=list)
+    """In its topic."""
+
+
+@dataclass(slots=True)
+class RoomName:
+    """A name that a room has or had, by which a link to one of its messages may name it."""
+
+    room: str
+    name: str
 
 
 @dataclass(slots=True)
@@ -144,6 +168,8 @@ class Message:
     time_ms: int
     user: str
     text: str
+    links: list[Link] = field(default_factory=list)
+    """In `text`, in order."""
     reply_to: str = ""
     thread: str = ""
     """The `ref` of the thread's first message, if that is not `reply_to`."""
@@ -221,6 +247,7 @@ class Scheduled:
     for_room: bool = False
     """It is a reminder for its room. `is_reminder` is only for those to oneself."""
     repeat: dict[str, Any] | None = None
+    links: list[Link] = field(default_factory=list)
     of_bot: dict[str, Any] = field(default_factory=dict)
 
 
@@ -261,7 +288,21 @@ class Loss:
     where: str
 
 
-Item = Team | Person | Room | Member | Message | Group | Emoji | Scheduled | Alias | Deletion | GoneMessage | Loss
+Item = (
+    Team
+    | Person
+    | Room
+    | RoomName
+    | Member
+    | Message
+    | Group
+    | Emoji
+    | Scheduled
+    | Alias
+    | Deletion
+    | GoneMessage
+    | Loss
+)
 
 
 class Counts(NamedTuple):

@@ -6,6 +6,7 @@ need this: they are read as one.
 
 from __future__ import annotations
 
+import re
 from collections import defaultdict, deque
 from collections.abc import Callable, Hashable, Iterable, Iterator
 from itertools import groupby
@@ -17,6 +18,8 @@ Copies = list[tuple[int, Message]]
 
 _COMPARED_CHARACTERS = 1000
 """An earlier import may have split a long message."""
+_LINK = re.compile(r"https?://\S+|`?[#~]\S+")
+"""An earlier import may have rewritten it."""
 
 
 def distinct(messages: Iterable[tuple[int, Message]], place: Callable[[int, Message], Hashable]) -> Iterator[Copies]:
@@ -68,7 +71,7 @@ def _is_edit(one: Message, other: Message) -> bool:
 
 
 def _words(message: Message) -> str:
-    return message.text.partition(MISSING_FILE)[0].strip()[:_COMPARED_CHARACTERS]
+    return _LINK.sub("#", message.text.partition(MISSING_FILE)[0]).strip()[:_COMPARED_CHARACTERS]
 
 
 def _worth(copy: tuple[int, Message]) -> tuple[int, int, int]:

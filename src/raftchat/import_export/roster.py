@@ -34,7 +34,7 @@ from raftchat.chat.errors import Refused
 from raftchat.chat.files.commands import LOGO, set_picture
 from raftchat.chat.health import CreateSender
 from raftchat.chat.retention.policy import Policy
-from raftchat.chat.rooms import access_commands, direct, my_rooms, settings, topics
+from raftchat.chat.rooms import access_commands, direct, my_rooms, settings
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.team.commands import set_closed, set_name
 from raftchat.config import NAME_SIZE_MAX_BYTES
@@ -76,6 +76,8 @@ class Roster:
         """By the number of an export and a name in it."""
         self.keys: dict[tuple[int, str], bytes] = {}
         """By the number of an export and a room's `ref`."""
+        self.described: list[tuple[int, bytes, Room]] = []
+        """Each room that was made, with the number of its export and its key."""
         self._enabled: set[int] = set()
         self._externals: dict[int, int] = {}
         """The end of each one's access. They get their role last, so that their earlier reactions count."""
@@ -377,7 +379,7 @@ class Roster:
 
     def _note_room(self, source: int, key: bytes, room: Room, members: dict[int, Member]) -> None:
         self.keys[source, room.ref] = key
-        self._describe(key, room)
+        self.described.append((source, key, room))
         self._note_settings(key, room)
         self._memberships.add_room(key, members)
         for id, member in members.items():
@@ -515,12 +517,6 @@ class Roster:
         )
         if title.split() not in ([], self._settings[key].title.split()):
             self._lose("title: too long, or the room has another one", f"{room.name}: {title}")
-
-    def _describe(self, key: bytes, room: Room) -> None:
-        if room.topic and not self._state.topics.text(key):
-            self._log.commit(topics.set_topic(key, topics.fitted(room.topic)), "topic", room.name)
-        if self._state.topics.text(key).split() != room.topic.split() and room.topic:
-            self._lose("topic: too long, or the room has another one", f"{room.name}: {room.topic}")
 
     def admit(self, key: bytes, account: int) -> None:
         """Let a former member into a private room until `finish`, so that its reactions count."""

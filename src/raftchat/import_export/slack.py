@@ -20,6 +20,7 @@ from functools import partial
 from time import sleep
 from typing import IO, Any
 
+from raftchat.import_export.link_finding import SlackLinks
 from raftchat.import_export.model import (
     DELETED,
     NAMELESS_BOT,
@@ -33,6 +34,7 @@ from raftchat.import_export.model import (
     Part,
     Person,
     Room,
+    RoomName,
     Team,
     checked,
     printable,
@@ -105,7 +107,7 @@ class SlackReader:
             name = str(user.get("name") or id)
             self._names[id] = f"{name}-{id}" if id not in self._names and name in self._taken else name
             self._taken.add(self._names[id])
-        self._channels = {id: str(room.get("name") or id) for id, (room, _) in self._rooms.items()}
+        self._links = SlackLinks(id for id, (_, kind) in self._rooms.items() if kind != "direct")
         self._pins = {
             (id, str(pin.get("id")))
             for id, (room, _) in self._rooms.items()
@@ -141,7 +143,7 @@ class SlackReader:
         for id, (room, kind) in self._rooms.items():
             yield from checked(self._room(room, kind), f"conversation {id}")
             if id not in listed and kind == "public":
-                yield Loss("channel that the newest export lacks: it stays public", self._channels[id])
+                yield Loss("channel that the newest export lacks: it stays public", str(room.get("name") or id))
         for export in self._exports:
             for base in (*DOCUMENTS, INTEGRATIONS):
                 if (name := os.path.join(export.root, base)) in export.archive:
@@ -196,15 +198,19 @@ class SlackReader:
     def _room(self, room: dict[str, Any], kind: str) -> Iterator[Item]:
         about = [(room.get(name) or {}).get("value") for name in ("topic", "purpose")]
         # A topic is shown as plain text, so its @ must get no backslash.
-        topic, purpose = (markdown_of({"text": one, "link_names": True}, self._names, self._channels) for one in about)
-        topic = topic_of(topic, purpose if kind != "direct" else "")
+        topic, purpose = (
+            markdown_of({"text": one, "link_names": True}, self._names, self._links.names) for one in about
+        )
+        topic, links = self._links.found_in(topic_of(topic, purpose if kind != "direct" else ""))
         kind = "private" if kind == "public" and room.get("is_private") else kind
         users = {id: self._names.get(id) or text(id) for id in room.get("members") or ()}
         name = str(room.get("name") or ",".join(users.values()) or room["id"])
         archived = bool(room.get("is_archived"))
         is_notes = kind == "direct" and len(users) == 1 < len(room["members"])  # The person is listed twice.
         team = self._workspace_of.get(room["id"], "")
-        yield Room(room["id"], name, kind, topic, team=team, archived=archived, is_notes=is_notes)
+        yield Room(room["id"], name, kind, topic, team=team, archived=archived, is_notes=is_notes, links=links)
+        former = room["previous_names"] if type(room.get("previous_names")) is list else ()
+        yield from (RoomName(room["id"], str(each)) for each in (name, *former))
         for id, user in users.items():
             yield Member(room["id"], user, owner=id == room.get("creator"))
 
@@ -227,6 +233,8 @@ class SlackReader:
         subtype = text(event.get("subtype"))
         if subtype in _OF_BOTS and (added := _ADDED.search(text(event.get("text")))):
             yield Alias(added[1], html.unescape(added[2]), _NOTICE)
+        if subtype in ("channel_name", "group_name") and event.get("old_name"):
+            yield RoomName(room, str(event["old_name"]))
         if subtype.startswith(_NOTICES):
             yield Loss("notice of the old server, such as who joined", where)
         elif subtype in ("message_deleted", "tombstone"):
@@ -255,7 +263,7 @@ class SlackReader:
             content = {**event, "attachments": own}
             if len(own) < len(event["attachments"]):
                 yield Loss("preview of a link", where)
-        message = Message(room, ts, _ms(ts), user, markdown_of(content, self._names, self._channels))
+        message = Message(room, ts, _ms(ts), user, markdown_of(content, self._names, self._links.names))
         message.is_partial = is_partial
         message.hook = {"ID": 0} if is_bot else None
         message.reply_to = "" if (parent := str(event.get("thread_ts") or ts)) == ts else parent
@@ -278,7 +286,7 @@ class SlackReader:
                 message.text = f"{message.text}\n{line}".lstrip()
             else:
                 message.files.append(self._file(file))
-        message.text = _TOKEN.sub("", message.text)
+        message.text, message.links = self._links.found_in(_TOKEN.sub("", message.text))
         yield message
 
     def _file(self, file: dict[str, Any]) -> dict[str, Any]:

@@ -32,12 +32,13 @@ from raftchat.import_export.model import (
     Message,
     Person,
     Reader,
+    Room,
     Scheduled,
     Team,
     printable,
 )
 
-LAYOUT = 7
+LAYOUT = 8
 """Of the file. An import that another version began starts again."""
 UNREADABLE_MAX = 50_000
 """Records of one export. With more it is something else, and naming each would take long."""
@@ -52,6 +53,7 @@ CREATE TABLE IF NOT EXISTS messages (
     source INTEGER, room TEXT, ref TEXT, time_ms INTEGER, user TEXT, body BLOB, UNIQUE (source, room, ref)
 );
 CREATE TABLE IF NOT EXISTS parents (source INTEGER, room TEXT, ref TEXT, PRIMARY KEY (source, room, ref));
+CREATE TABLE IF NOT EXISTS linked (source INTEGER, room TEXT, ref TEXT, PRIMARY KEY (source, room, ref));
 """
 _ONE_MESSAGE = "WHERE source = ? AND room = ? AND ref = ?"
 
@@ -96,6 +98,9 @@ class Staging:
         self._db.commit()
 
     def _add(self, source: int, reader: Reader, item: Item) -> None:
+        if isinstance(item, Message | Room | Scheduled) and item.links:
+            targets = ((source, link["room"], link["ref"]) for link in item.links if link["ref"])
+            self._db.executemany("INSERT OR IGNORE INTO linked VALUES (?, ?, ?)", targets)
         if isinstance(item, Message):
             self._add_message(source, reader, item)
             return
@@ -228,6 +233,15 @@ class Staging:
         """The messages that have replies, or that a reminder or a scheduled reply refers to."""
         return set(self._db.execute("SELECT * FROM parents"))
 
+    def linked(self) -> Iterator[Ref]:
+        """The messages that links lead to, as the links name them."""
+        return self._db.execute("SELECT * FROM linked")
+
+    def time_of(self, message: Ref) -> int:
+        """Return when a message was posted, or 0 if the export lacks it."""
+        found = self._db.execute(f"SELECT time_ms FROM messages {_ONE_MESSAGE}", message).fetchone()
+        return int(found[0]) if found else 0
+
     def totals(self) -> tuple[int, int, int]:
         """The number of messages, their size, and the time of the first."""
         query = "SELECT count(*), total(length(body)), min(time_ms) FROM messages"
@@ -249,4 +263,11 @@ def _merged(first: Message, later: Message) -> Message:
     edited = other if other.edited_ms > base.edited_ms else base
     theirs = {file["ID"]: file for file in other.files if file["ID"]}
     files = [theirs.get(file["ID"], file) if _is_hidden(file) else file for file in base.files]
-    return replace(base, text=edited.text, edited_ms=edited.edited_ms, files=files, link_preview=edited.link_preview)
+    return replace(
+        base,
+        text=edited.text,
+        links=edited.links,
+        edited_ms=edited.edited_ms,
+        files=files,
+        link_preview=edited.link_preview,
+    )
