@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+from collections import Counter
 from urllib.parse import urlsplit
 
 import click
@@ -14,7 +15,9 @@ from raftchat.cli.node_options import DEFAULT_PORT, check_new_cluster, data_dir_
 from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
 from raftchat.cli.start_line import tell_start
+from raftchat.console.exits import CORRUPT
 from raftchat.import_export.formats import description
+from raftchat.import_export.gaps import Incomplete, gaps_in
 from raftchat.import_export.importing import FORMATS, PEOPLE, REPORT, Imported, Plan, import_exports
 from raftchat.import_export.people_list import PeopleList
 
@@ -35,8 +38,11 @@ members. People with the same name become one account, and public rooms with the
 new IDs. For several nodes, import the same files on each, with its --id and the same --people and --passwords files.
 If an import is interrupted, the same command goes on. Integrations stay behind.
 
+If messages or attached files are lost, the last line begins with "incomplete". With --strict, the import then leaves
+its report, and a directory on which no node starts. Import into it again, with a better export or without --strict.
+
 Exit codes: 0 done (what could not come along is listed), 1 done without the messages of some rooms, 2 wrong usage,
-3 cannot read or write.
+3 cannot read or write, 4 not done, because --strict found a loss.
 """
 
 
@@ -66,6 +72,7 @@ Exit codes: 0 done (what could not come along is listed), 1 done without the mes
 )
 @click.option("--download-files", is_flag=True, help="Fetch the files that a Slack export only links to.")
 @click.option("--closed", is_flag=True, help="Close the team: only accounts get in, whatever a node's --auth says.")
+@click.option("--strict", is_flag=True, help="Fail if a message, a record or an attached file is lost.")
 def import_(
     sources: tuple[str, ...],
     node_id: int,
@@ -77,6 +84,7 @@ def import_(
     passwords: str | None,
     download_files: bool,
     closed: bool,
+    strict: bool,
 ) -> None:
     """Create the data directory for one node of a new cluster, with the original authors, times, threads, reactions and
     files.
@@ -90,16 +98,19 @@ def import_(
         raise click.UsageError("--people and --passwords name the same file")
     # Links to messages have the address, and all nodes must write the same. A list of people carries it to the others.
     own = f"http://{urlsplit(cluster[node_id - 1 if people else 0]).netloc.rpartition(':')[0]}:{DEFAULT_PORT}"
-    pairs = _pairs(sources)
+    pairs, report = _pairs(sources), os.path.join(target, REPORT)
     with output.exit_on_error():
         base = address or (people and PeopleList(people, own, with_links=True).given_address) or own
-        plan = Plan(pairs, target, node_id, cluster, epoch, passwords, download_files, people, base, closed)
-        made = import_exports(plan, output.progress, lambda found: output.echo(f"found:    {found}"))
+        plan = Plan(pairs, target, node_id, cluster, epoch, passwords, download_files, people, base, closed, strict)
+        try:
+            made = import_exports(plan, output.progress, lambda found: output.echo(f"found:    {found}"))
+        except Incomplete as incomplete:
+            _tell_losses(incomplete.losses, report)
+            output.echo("import again with a better export, or without --strict")
+            output.echo(f"incomplete, so nothing was imported: it would lose {incomplete}; see {report}", is_bad=True)
+            raise SystemExit(CORRUPT) from None
     output.echo(f"imported: {made.counts}")
-    if made.losses:
-        output.echo(f"left out or changed (each is named in {os.path.join(target, REPORT)}):")
-    for what, count in made.losses.most_common():
-        output.echo(f"{count:8} {what}")
+    _tell_losses(made.losses, report)
     if made.links and not address:
         output.echo(
             f"links to messages now begin with {plan.address}; if people open another address, import with --address"
@@ -113,11 +124,20 @@ def import_(
     tell_start(node_id, cluster, target, is_closed=made.is_closed)
     if not made.is_closed:
         output.echo("  or import with --closed")
+    if gaps := gaps_in(made.losses):
+        output.echo(f"incomplete: the import has lost {gaps}; see {report}", is_bad=True)
     if made.without_room:
         raise click.ClickException(
             f"{made.without_room} messages were left out, because their rooms could not be made; {REPORT} says why. "
             "Give these rooms members in the export, or make them public there, and import into a new directory."
         )
+
+
+def _tell_losses(losses: Counter[str], report: str) -> None:
+    if losses:
+        output.echo(f"left out or changed (each is named in {report}):")
+    for what, count in losses.most_common():
+        output.echo(f"{count:8} {what}")
 
 
 def _tell_ways_in(plan: Plan, made: Imported, *, is_address_given: bool) -> None:

@@ -25,7 +25,16 @@ from raftchat.chat.team.emoji import is_new_name, name_in
 from raftchat.common.units import TIME_MAX_MS, rfc3339
 from raftchat.import_export.bot_members import checked_members
 from raftchat.import_export.links import Links
-from raftchat.import_export.model import MALFORMED, MISSING_FILE, UNREADABLE, GoneMessage, Lose, Message
+from raftchat.import_export.model import (
+    LOST_FILE,
+    MALFORMED,
+    MISSING_FILE,
+    UNREADABLE,
+    WITHOUT_ROOM,
+    GoneMessage,
+    Lose,
+    Message,
+)
 from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.overlap import Copies, distinct
 from raftchat.import_export.roster import Roster
@@ -33,7 +42,6 @@ from raftchat.import_export.staging import Ref
 from raftchat.slack_text.emoji_names import usual_form
 from raftchat.slack_text.markdown import without_half_link
 
-WITHOUT_ROOM = "message of a room that could not be made"
 _LATER_LINK = "link to a later message"
 _GONE = "tombstone of a thread's first message"
 
@@ -236,7 +244,7 @@ class History:
         lines, stored = list[str](), []
         for file in message.files:
             if "Missing" in file:
-                self._lose(f"file: {file['Missing']}", f"{file['Name']} in {_where(key, message)}")
+                self._lose(LOST_FILE + file["Missing"], f"{file['Name']} in {_where(key, message)}")
                 lines += filter(None, (f"{MISSING_FILE}{file['Name']})", file["Excerpt"]))
             else:
                 stored.append({name: value for name, value in file.items() if name != "ID"})

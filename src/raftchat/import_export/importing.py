@@ -33,12 +33,24 @@ from raftchat.datadir.segment_files import new_segment_id
 from raftchat.import_export.archive import DAMAGED, IMPORTABLE, Archive
 from raftchat.import_export.extras import Extras
 from raftchat.import_export.formats import require_format
-from raftchat.import_export.history import WITHOUT_ROOM, History
+from raftchat.import_export.gaps import Incomplete, gaps_in
+from raftchat.import_export.history import History
 from raftchat.import_export.jsonl import JsonlReader
 from raftchat.import_export.links import Links
 from raftchat.import_export.mattermost import MattermostReader
 from raftchat.import_export.member_rights import add_member_rights
-from raftchat.import_export.model import BadExport, Counts, GoneMessage, Loss, Message, Person, Reader, Room, Team
+from raftchat.import_export.model import (
+    WITHOUT_ROOM,
+    BadExport,
+    Counts,
+    GoneMessage,
+    Loss,
+    Message,
+    Person,
+    Reader,
+    Room,
+    Team,
+)
 from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.passwords import FirstPasswords, private_opener
 from raftchat.import_export.people_list import PeopleList
@@ -73,6 +85,8 @@ class Plan:
     """Of the web client, for the links in that list and those to messages. Empty: there are none."""
     closed: bool = False
     """Close the team, also if no export says that it was closed."""
+    strict: bool = False
+    """Raise `Incomplete` instead of making a directory whose history has gaps."""
 
     @property
     def people_path(self) -> str:
@@ -108,7 +122,7 @@ class _Source(NamedTuple):
 
 
 def import_exports(plan: Plan, step: Step, on_found: Callable[[Counts], None]) -> Imported:
-    """Durable on return. Raises StorageError, LogError, OSError; then the call may be repeated, and goes on."""
+    """Durable on return. Raises Incomplete, StorageError, LogError, OSError; a repeated call then goes on."""
     try:
         with ExitStack() as stack:
             return _import(plan, step, on_found, stack)
@@ -150,6 +164,12 @@ def _import(plan: Plan, step: Step, on_found: Callable[[Counts], None], stack: E
             losses, links = _write_log(plan, staging, passwords, people_list, report, step, is_single=len(sources) == 1)
             report.flush()
             os.fsync(report)
+        if plan.strict and gaps_in(losses):
+            # A file that is put beside a JSON Lines export does not change the export's fingerprint.
+            staging.forget_records()
+            shutil.rmtree(work / "log")
+            (work / identity.FILE_NAME).unlink()
+            raise Incomplete(losses)
     with step(f"Writing {plan.data_dir}") as on_progress:
         state, new = _restore(plan, on_progress)
     identity.store(plan.data_dir, new)

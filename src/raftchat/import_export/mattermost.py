@@ -11,10 +11,10 @@ from typing import IO, Any
 
 from raftchat.import_export import mattermost_people as people
 from raftchat.import_export.archive import Archive
-from raftchat.import_export.mattermost_fields import unused_field, unused_fields
+from raftchat.import_export.mattermost_fields import unused_fields
 from raftchat.import_export.mattermost_posts import thread
 from raftchat.import_export.mattermost_teams import Teams
-from raftchat.import_export.model import BadExport, Emoji, Item, Loss, Part, text
+from raftchat.import_export.model import BadExport, Emoji, Item, Loss, Part, text, unused_field
 
 VERSION = 1
 LINE_TYPES = (

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from raftchat.import_export.model import Loss
+from raftchat.import_export.model import Loss, unused_field
 
 _READ_MARK = "last_viewed_at mention_count mention_count_root urgend_mention_count msg_count msg_count_root"
 """The counts follow from the time. `urgend` is Mattermost's spelling."""
@@ -20,8 +20,8 @@ _USED = {
         "team": "name display_name type description allow_open_invite scheme",
         "channel": "team name display_name type header purpose scheme deleted_at",
         "user": "username email auth_service auth_data nickname first_name last_name position roles delete_at teams"
-        " profile_image notify_props custom_status",
-        "user.notify_props": "desktop",
+        " profile_image notify_props custom_status locale",
+        "user.notify_props": "desktop desktop_sound mention_keys",
         "user.custom_status": "emoji text duration expires_at",
         "user.teams": "name roles channels",
         "user.teams.channels": f"name roles notify_props favorite {_READ_MARK}",
@@ -51,13 +51,12 @@ _DEFAULTS = {
 """What every membership has until its person changes it."""
 _PREFERENCES = frozenset(
     (
-        *("locale", "theme", "military_time", "link_previews", "message_display", "collapse_consecutive_messages"),
+        *("theme", "military_time", "link_previews", "message_display", "collapse_consecutive_messages"),
         *("colorize_usernames", "channel_display_mode", "tutorial_step", "email_interval", "name_format", "formatting"),
         *("feature_enabled_markdown_preview", "show_unread_section", "send_on_ctrl_enter", "code_block_ctrl_enter"),
         *("show_join_leave", "show_unread_scroll_position", "sync_drafts", "limit_visible_dms_gms"),
     )
 )
-_NAME_MAX_CHARACTERS = 60
 
 
 def unused_fields(record: str, given: Mapping[str, Any] | None, where: str) -> Iterator[Loss]:
@@ -70,13 +69,9 @@ def unused_fields(record: str, given: Mapping[str, Any] | None, where: str) -> I
     # Nearly everybody has several of these, and a line for each would bury the rest of the report.
     is_settings = record == "user.notify_props"
     if settings := [name for name in names if is_settings or (record.startswith("user") and name in _PREFERENCES)]:
-        what = "notification settings other than the level" if is_settings else "settings of Mattermost's apps"
+        what = "notification settings that the chat lacks" if is_settings else "settings of Mattermost's apps"
         yield Loss(what, f"{where}: {', '.join(settings)}")
     yield from (unused_field(f"{record}.{name}", where) for name in names if name not in settings)
-
-
-def unused_field(path: str, where: str) -> Loss:
-    return Loss(f"field {path[:_NAME_MAX_CHARACTERS]}", where)
 
 
 def is_time(value: Any) -> bool:

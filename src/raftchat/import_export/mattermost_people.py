@@ -7,8 +7,10 @@ from collections.abc import Iterator
 from datetime import datetime
 from typing import Any
 
+from raftchat.chat.rooms.record_rows import BY_DEFAULT, ONLY_MENTIONS
 from raftchat.common.units import TIME_MAX_MS
-from raftchat.import_export.mattermost_fields import is_time, unused_field, unused_fields
+from raftchat.import_export.choices import set_keywords, set_language
+from raftchat.import_export.mattermost_fields import is_time, unused_fields
 from raftchat.import_export.mattermost_teams import Teams
 from raftchat.import_export.model import (
     MALFORMED,
@@ -21,10 +23,13 @@ from raftchat.import_export.model import (
     checked,
     profile_of,
     text,
+    unused_field,
 )
 from raftchat.slack_text.emoji_names import emoji_of
 
-_LEVELS = {"all": "all", "mention": "mentions", "none": "nothing"}
+_LEVELS = {"all": "all", "none": "nothing"}
+_LEVELS_IF_ALL = {"mention": ONLY_MENTIONS, "none": "nothing"}
+"""For a person whose default is `all`. A room that has the default's level follows the default."""
 _KEPT_ROLES = frozenset(
     ("system_admin", "system_user", "system_guest", "team_user", "team_guest", "channel_user", "channel_guest")
 )
@@ -44,16 +49,15 @@ def user(given: dict[str, Any], teams: Teams) -> Iterator[Item]:
         what = "account of single sign-on: check that its provider still has the person"
         yield Loss(what, f"{name}: {text(given['auth_service'])}")
     yield from _describe(person, given)
-    yield person
+    yield from set_language(person, given.get("locale"))
+    yield from _choose_notifications(person, settings := given.get("notify_props") or {})
     yield from _lost_roles(roles, name)
-    settings = given.get("notify_props") or {}
-    if settings.get("desktop") == "none":  # The level `nothing` would also hide mentions, which this one does not.
-        yield unused_field("user.notify_props.desktop", f"{name}: none")
     for team in given.get("teams") or ():
         if team in own:
-            yield from _team_member(name, team, teams, "all" if settings.get("desktop") == "all" else "mentions")
+            yield from _team_member(person, team, teams)
         else:
             yield Loss("membership in a team that the export lacks", f"{name} in {team['name']}")
+    yield person
     yield from unused_fields("user", given, name)
     yield from unused_fields("user.notify_props", settings, name)
 
@@ -89,21 +93,39 @@ def _describe(person: Person, given: dict[str, Any]) -> Iterator[Loss]:
         yield Loss(UNREADABLE, f"the status of {person.name}: {error}")
 
 
+def _choose_notifications(person: Person, settings: dict[str, Any]) -> Iterator[Loss]:
+    if settings.get("desktop") == "all":
+        person.preferences["Notify"] = "all"
+    elif settings.get("desktop") == "none":  # The level `nothing` would also hide mentions, which this one does not.
+        yield unused_field("user.notify_props.desktop", f"{person.name}: none")
+    if settings.get("desktop_sound") in ("false", False):
+        person.preferences["Sound"] = "none"
+    given = settings.get("mention_keys") or ""
+    typed = map(str, given) if type(given) is list else [str(given)]
+    # Older servers list the person's `@name`, which is a mention anyway.
+    words = (word for each in typed for word in each.split(","))
+    yield from set_keywords(person, (word for word in words if word.strip() != f"@{person.name}"))
+
+
 def _lost_roles(roles: list[str], where: str) -> Iterator[Loss]:
     return (Loss(f"role {role}", where) for role in roles if role not in _KEPT_ROLES)
 
 
-def _team_member(name: str, team: dict[str, Any], teams: Teams, default_level: str) -> Iterator[Item]:
+def _team_member(person: Person, team: dict[str, Any], teams: Teams) -> Iterator[Item]:
+    name = person.name
     yield from _lost_roles(text(team.get("roles")).split(), f"{name} in {team['name']}")
     yield from unused_fields("user.teams", team, f"{name} in {team['name']}")
     for channel in team.get("channels") or ():
-        yield from checked(_channel_member(name, team["name"], channel, teams, default_level), f"a channel of {name}")
+        yield from checked(_channel_member(person, team["name"], channel, teams), f"a channel of {name}")
 
 
-def _channel_member(name: str, team: str, given: dict[str, Any], teams: Teams, default_level: str) -> Iterator[Item]:
-    ref, roles = f"{team}/{text(given['name'])}", text(given.get("roles")).split()
+def _channel_member(person: Person, team: str, given: dict[str, Any], teams: Teams) -> Iterator[Item]:
+    name, ref, roles = person.name, f"{team}/{text(given['name'])}", text(given.get("roles")).split()
     member = Member(ref, name, owner="channel_admin" in roles, starred=bool(given.get("favorite")))
-    yield from _with_settings(member, given, "user.teams.channels", default_level)
+    levels = _LEVELS_IF_ALL if person.preferences.get("Notify") == "all" else _LEVELS
+    yield from _with_settings(member, given, "user.teams.channels", levels)
+    if member.notify == "nothing":  # In Mattermost, a muted channel still shows that one was mentioned.
+        person.preferences["NameInMuted"] = True
     if given["name"] not in teams.channels[team]:
         yield Loss("membership in a channel that the export lacks", f"{name} in {ref}")
     elif member.owner and ref in teams.public:
@@ -126,14 +148,14 @@ def direct_channel(given: dict[str, Any], where: str) -> Iterator[Item]:
     for name, own in people.items():
         member = Member(ref, name, starred=name in (given.get("favorited_by") or ()))
         member.joined = not shown_by or name in shown_by or member.starred
-        yield from _with_settings(member, own, "direct_channel.participants", "mentions")
+        yield from _with_settings(member, own, "direct_channel.participants", _LEVELS)
     yield from unused_fields("direct_channel", given, where)
 
 
-def _with_settings(member: Member, given: dict[str, Any], record: str, default_level: str) -> Iterator[Item]:
+def _with_settings(member: Member, given: dict[str, Any], record: str, levels: dict[str, str]) -> Iterator[Item]:
     settings, where = given.get("notify_props") or {}, f"{member.user} in {member.room}"
     is_muted = settings.get("mark_unread") == "mention"
-    member.notify = "nothing" if is_muted else _LEVELS.get(text(settings.get("desktop")), default_level)
+    member.notify = "nothing" if is_muted else levels.get(text(settings.get("desktop")), BY_DEFAULT)
     member.read_ms = read_ms(given.get("last_viewed_at"), given.get("mention_count"))
     yield member
     yield from unused_fields(record, given, where)

@@ -27,7 +27,7 @@ def add_member_rights(log: NewLog, staging: Staging, roster: Roster, lose: Lose,
     """
     switches = next((team.member_rights for _, team in staging.items(Team) if team.member_rights), None)
     if not is_single:
-        if switches:
+        if switches or any(room.creator for _, room in staging.items(Room)):
             lose("members' rights, and who created rooms and emoji: merged exports keep none", _ADVICE)
         return
     if switches:

@@ -10,7 +10,14 @@ from raftchat.datadir.errors import StorageError
 
 MALFORMED = (ValueError, KeyError, IndexError, TypeError, AttributeError, ArithmeticError)
 """What reading JSON of an unexpected shape raises."""
+# The losses that `gaps.py` counts.
 UNREADABLE = "unreadable record"
+UNREADABLE_FILE = "unreadable file of messages"
+WITHOUT_ROOM = "message of a room that could not be made"
+WRONG_DATE = "message dated before 1970 or in the future"
+SAME_ID = "message with the ID of another one"
+LOST_FILE = "file: "
+"""Why it is `Missing` follows."""
 DELETED = "it was deleted"
 """Why a file is `Missing` that no older export may bring back."""
 NAMELESS_BOT = "bot"
@@ -18,6 +25,7 @@ MISSING_FILE = "(file not imported: "
 """Begins the line that stands for a file in a message's text."""
 IMPORT_ADDRESS = "import"
 """Stands for the client's address in the audit records that an import writes."""
+_FIELD_MAX_CHARACTERS = 60
 
 Lose = Callable[[str, str], None]
 """Reports a `Loss`, given its members."""
@@ -130,7 +138,7 @@ class Room:
     is_reserved: bool = False
     """There is no such room, but its name is still private or has settings."""
     creator: str = ""
-    """The name of the person who created a public room, if the export has it."""
+    """The name of the person who created a public room or a canvas, if the export has it."""
     archived_by_creator: bool = False
     links: list[Link] = field(default_factory=list)
     """In its topic."""
@@ -345,6 +353,11 @@ def text(value: Any) -> str:
 def profile_of(**given: Any) -> dict[str, str]:
     """For `Person.profile`. A value that is no text is left out: it must not cost a person the account."""
     return {name: printable(value) for name, value in given.items() if type(value) is str and value}
+
+
+def unused_field(path: str, where: str) -> Loss:
+    """Report a field by its name alone, since the value may be a secret."""
+    return Loss(f"field {path[:_FIELD_MAX_CHARACTERS]}", where)
 
 
 def topic_of(topic: str, purpose: str) -> str:

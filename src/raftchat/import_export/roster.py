@@ -59,6 +59,7 @@ from raftchat.import_export.pushes import add_push_policy
 from raftchat.import_export.reserved_names import ReservedNames
 from raftchat.import_export.staging import Staging
 from raftchat.import_export.stand_ins import StandIns
+from raftchat.import_export.team_name import main_team
 
 Ref = tuple[int, str]
 """The number of an export, and a room's `ref`."""
@@ -134,7 +135,7 @@ class Roster:
                     self._add_sign_on(account, *person.sign_on)
                 if person.types_slack_marks:
                     self._log.append(SetWriting(account.id, "slack").command(), "choice of Slack's marks", account.name)
-                if person.preferences and account.id not in self._state.preferences.by_account:
+                if person.preferences:
                     self._add_preferences(account, person)
                 if person.quiet_hours:
                     self._add_quiet_hours(account, *person.quiet_hours)
@@ -197,8 +198,15 @@ class Roster:
             raise BadExport(f"the import could not {purpose}: {refusal}")
 
     def _add_preferences(self, account: Account, person: Person) -> None:
+        """Of several exports, the first that has a choice gives it."""
+        known = self._state.preferences.of(account.id).to_json()
+        if others := [name for name, value in person.preferences.items() if known.get(name, value) != value]:
+            self._lose(
+                "language or choice of notifications: another export has another",
+                f"{account.name}: {', '.join(others)}",
+            )
         try:
-            chosen = msgspec.convert(person.preferences | {"By": account.id}, SetPreferences)
+            chosen = msgspec.convert(person.preferences | known | {"By": account.id}, SetPreferences)
         except msgspec.ValidationError:
             self._lose("language, keywords and other choices of notifications: not valid", account.name)
         else:
@@ -353,7 +361,7 @@ class Roster:
         rooms = [one for one in rooms if not one[1].is_reserved]
         # The more accounts are in a room by default, the older it is. In that order, few have to leave a room.
         rooms.sort(key=lambda one: (one[1].kind == "implied", one[0], -len(by_default.get((one[0], one[1].ref), ()))))
-        used = dict.fromkeys(self._staging.rooms_with_messages())
+        used = dict.fromkeys((source, ref) for source, ref, _ in self._staging.messages_by_room())
         rooms += [(source, Room(ref, ref, "private")) for source, ref in used]
         seen = set()
         for source, room in rooms:
@@ -390,8 +398,11 @@ class Roster:
                 self.attention.note_read_mark(id, key, member.read_ms)
 
     def _last_author(self, source: int, room: Room) -> dict[int, Member]:
-        """The member for a room whose members are unknown. Only the last author is sure to have seen all of it."""
-        for name in self._staging.last_authors(source, room.ref):
+        """The member for a room whose members are unknown. Only the last author is sure to have seen all of it.
+
+        If only programs wrote in it, that is its creator.
+        """
+        for name in self._staging.last_authors(source, room.ref) or [room.creator]:
             if (account := self.accounts.get((source, name))) is not None:
                 what = "who may read a room: the export does not say, so it is private for its last author"
                 self._lose(what, f"{room.name}, for {account.name}")
@@ -547,7 +558,7 @@ class Roster:
                 self._lose(f"two {what} whose names look alike: both are kept", pair)
         for id in sorted(self._state.accounts.by_id.keys() - self._enabled):
             self._restrict(account_commands.disable(id, _IMPORT), f"disable {self._name(id)}")
-        team = next((team for _, team in self._staging.items(Team)), Team())
+        team = main_team(self._staging)
         if team.name:
             log.append(set_name(_readable(team.name), _IMPORT), "name of the team", team.name)
         closed = closed or any(each.closed for _, each in self._staging.items(Team))

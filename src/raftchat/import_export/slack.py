@@ -20,10 +20,13 @@ from functools import partial
 from time import sleep
 from typing import IO, Any
 
+from raftchat.import_export import slack_fields
+from raftchat.import_export.choices import set_language
 from raftchat.import_export.link_finding import SlackLinks
 from raftchat.import_export.model import (
     DELETED,
     NAMELESS_BOT,
+    UNREADABLE_FILE,
     Alias,
     BadExport,
     Deletion,
@@ -42,7 +45,8 @@ from raftchat.import_export.model import (
     text,
     topic_of,
 )
-from raftchat.import_export.slack_export import DOCUMENTS, INTEGRATIONS, SlackExport, workspaces_in
+from raftchat.import_export.slack_export import INTEGRATIONS, SlackExport, is_day, workspaces_in
+from raftchat.import_export.slack_previews import first_preview
 from raftchat.net.retry_after import retry_after_s
 from raftchat.net.url_handler import UrlHandler
 from raftchat.slack_text.emoji_names import emoji_of
@@ -100,6 +104,12 @@ class SlackReader:
             self._packed |= {path: (export, name) for name, path in paths.items()}
             self._uploads |= {id: paths[name] for id, name in export.uploads.items() if id not in self._uploads}
             self._avatars |= {id: paths[name] for id, name in export.avatars.items() if id not in self._avatars}
+        self._comments: dict[str, str] = {}
+        """The ID of the conversation of each canvas or list."""
+        for file, room in (each for export in self._exports for each in export.comments().items()):
+            if file not in self._comments:
+                self._comments[file] = id = file if room["id"] in self._rooms else room["id"]
+                self._rooms[id] = room | {"id": id}, "comments"  # They come last, so every channel keeps its name.
         self._names = {"USLACKBOT": "slackbot"}
         self._taken = {"slackbot"}
         # People of other workspaces may have the same name. It stays with the workspace's own.
@@ -129,7 +139,7 @@ class SlackReader:
             # Another export may have given the same file.
             pairs = (export.uploads, self._uploads), (export.avatars, self._avatars)
             known = {name for own, chosen in pairs for id, name in own.items() if chosen[id] in read}
-            yield from (self._where(export, name) for name in export.others if name not in known)
+            yield from (self._where(export, name) for name in export.others if name not in known and not is_day(name))
 
     def _where(self, export: SlackExport, name: str) -> str:
         return printable(name if len(self._exports) == 1 else f"{export.archive.path}: {name}")
@@ -145,16 +155,21 @@ class SlackReader:
             if id not in listed and kind == "public":
                 yield Loss("channel that the newest export lacks: it stays public", str(room.get("name") or id))
         for export in self._exports:
-            for base in (*DOCUMENTS, INTEGRATIONS):
-                if (name := os.path.join(export.root, base)) in export.archive:
-                    read = _integrations if base == INTEGRATIONS else _documents
-                    yield from checked(read(export, name), self._where(export, name))
+            for name in export.documents:
+                yield from checked(_documents(export, name), self._where(export, name))
+            if (name := os.path.join(export.root, INTEGRATIONS)) in export.archive:
+                yield from checked(_integrations(export, name), self._where(export, name))
+            attached = set(export.uploads.values())
+            for name in (name for name in export.others if is_day(name) and name not in attached):
+                yield Loss(UNREADABLE_FILE, f"{self._where(export, name)}: it is not CONVERSATION/DATE.json")
 
     def _person(self, id: str, user: dict[str, Any]) -> Iterator[Item]:
         name, profile = self._names[id], user["profile"] if type(user.get("profile")) is dict else {}
         if self._is_bot(id):
             if profile.get("bot_id"):
                 yield Alias(text(profile["bot_id"]), name, _ACCOUNT)
+            if id != "USLACKBOT" and not user.get("deleted"):
+                yield Loss("bot: its messages keep its name, but it gets no account", name)
             return
         is_stranger, why_disabled = id in self._strangers, self._why_disabled(id, user)
         if why_disabled and not user.get("deleted"):
@@ -178,6 +193,10 @@ class SlackReader:
             email=profile.get("email"),
             time_zone=user.get("tz"),
         )
+        if (full_name := shown[1] or shown[2]) not in (None, "", name, person.profile.get("display_name")):
+            yield Loss("full name of a person who has a display name", f"{name}: {full_name}")
+        yield from set_language(person, user.get("locale"))
+        yield from slack_fields.unused_of_user(user, name)
         yield person
 
     def _why_disabled(self, id: str, user: dict[str, Any]) -> str:
@@ -203,26 +222,37 @@ class SlackReader:
         )
         topic, links = self._links.found_in(topic_of(topic, purpose if kind != "direct" else ""))
         kind = "private" if kind == "public" and room.get("is_private") else kind
+        # Whoever created a private channel may have left it.
+        creator = self._names.get(str(room.get("creator")), "") if kind in ("public", "comments") else ""
+        kind = "private" if kind == "comments" else kind
         users = {id: self._names.get(id) or text(id) for id in room.get("members") or ()}
         name = str(room.get("name") or ",".join(users.values()) or room["id"])
         archived = bool(room.get("is_archived"))
         is_notes = kind == "direct" and len(users) == 1 < len(room["members"])  # The person is listed twice.
         team = self._workspace_of.get(room["id"], "")
-        yield Room(room["id"], name, kind, topic, team=team, archived=archived, is_notes=is_notes, links=links)
+        made = Room(room["id"], name, kind, topic, team=team, archived=archived, is_notes=is_notes, links=links)
+        made.creator, made.announcements = creator, slack_fields.is_for_announcements(room)
+        yield made
+        yield from slack_fields.unused_of_conversation(room, name)
         former = room["previous_names"] if type(room.get("previous_names")) is list else ()
         yield from (RoomName(room["id"], str(each)) for each in (name, *former))
         for id, user in users.items():
             yield Member(room["id"], user, owner=id == room.get("creator"))
 
     def _day(self, export: SlackExport, name: str) -> Iterator[Item]:
+        file = export.file_of(name)
         # A conversation that no list has gets a private room, named as its folder.
-        room = export.room_of(name) or printable(os.path.basename(os.path.dirname(name)))
+        room = (
+            self._comments[file[0]]
+            if file
+            else export.room_of(name) or printable(os.path.basename(os.path.dirname(name)))
+        )
         try:
             events = export.archive.document(name)
             if type(events) is not list:
                 raise ValueError("it is not a list")
         except ValueError as error:
-            yield Loss("unreadable file of messages", f"{self._where(export, name)}: {error}")
+            yield Loss(UNREADABLE_FILE, f"{self._where(export, name)}: {error}")
             return
         for number, event in enumerate(events, 1):
             # Without the export's name, so that the report has what several exports share only once.
@@ -256,13 +286,11 @@ class SlackReader:
         ts = str(event["ts"])
         user, is_bot = self._author(event)
         yield from self._aliases(event, user)
-        content = event
+        content, previews = event, []
         # Slack made the previews of links, not the author. Without a text, though, only the preview has the link.
         if not is_bot and event.get("attachments") and (event.get("text") or event.get("blocks")):
-            own = [one for one in event["attachments"] if one.get("is_share") or "from_url" not in one]
-            content = {**event, "attachments": own}
-            if len(own) < len(event["attachments"]):
-                yield Loss("preview of a link", where)
+            previews = [one for one in event["attachments"] if _is_preview(one)]
+            content = {**event, "attachments": [one for one in event["attachments"] if not _is_preview(one)]}
         message = Message(room, ts, _ms(ts), user, markdown_of(content, self._names, self._links.names))
         message.is_partial = is_partial
         message.hook = {"ID": 0} if is_bot else None
@@ -287,6 +315,11 @@ class SlackReader:
             else:
                 message.files.append(self._file(file))
         message.text, message.links = self._links.found_in(_TOKEN.sub("", message.text))
+        message.link_preview = first_preview(previews, message.text)
+        if len(previews) > bool(message.link_preview):
+            yield Loss("preview of a link", where)
+        elif previews and (previews[0].get("image_url") or previews[0].get("thumb_url")):
+            yield Loss("picture in the preview of a link", where)
         yield message
 
     def _file(self, file: dict[str, Any]) -> dict[str, Any]:
@@ -351,6 +384,10 @@ class SlackReader:
             except (OSError, http.client.HTTPException) as error:
                 why = str(error)
         raise BadExport(f"cannot download from {FILES_URL}: {why}; the same command goes on from here")
+
+
+def _is_preview(attachment: dict[str, Any]) -> bool:
+    return not attachment.get("is_share") and "from_url" in attachment
 
 
 def _documents(export: SlackExport, name: str) -> Iterator[Item]:

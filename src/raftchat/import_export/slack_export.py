@@ -2,7 +2,8 @@
 
 An export has lists of people and conversations, and a folder for each conversation with a file a day ("How to read
 Slack data exports"). It holds only links to files. Some tools add the files, as `__uploads/ID/NAME` or as
-`CONVERSATION/attachments/ID-NAME`, and the avatars as `__avatars/ID/NAME`.
+`CONVERSATION/attachments/ID-NAME`, and the avatars as `__avatars/ID/NAME`. The comments on a canvas or a list are a
+conversation of their own, in a folder `FC:ID:TITLE`, whose colons may have become other characters.
 """
 
 from __future__ import annotations
@@ -17,11 +18,14 @@ from typing import Any
 
 from raftchat.import_export.archive import IMPORTABLE, Archive
 from raftchat.import_export.garbled_names import composed, garbled
-from raftchat.import_export.model import MALFORMED, BadExport
+from raftchat.import_export.model import MALFORMED, BadExport, printable
 
 KINDS = {"channels.json": "public", "groups.json": "private", "dms.json": "direct", "mpims.json": "direct"}
 DOCUMENTS = ("canvases.json", "lists.json", "huddle_transcripts.json")
 INTEGRATIONS = "integration_logs.json"
+_COMMENTS = "file_conversations.json"
+_CANVASES_OF_ROOM = "canvas_in_the_conversation.json"
+_OF_FILE = re.compile(r"FC[\W_](F[A-Z0-9]+)(?:[\W_](.*))?", re.DOTALL)
 _PEOPLE = ("org_users.json", "users.json")
 _UPLOAD = re.compile(r"(?:^|/)(?:__uploads/([^/]+)/|(F[A-Z0-9]+)-)[^/]*$")
 _AVATAR = re.compile(r"(?:^|/)__avatars/([^/]+)/[^/]+$")
@@ -33,21 +37,28 @@ class SlackExport:
         """`names`: the files below the folder `root`. Raises BadExport."""
         self.archive, self.root = archive, root
         self.people = {user["id"]: user for name in _PEOPLE for user in self._list(name)}
-        self.rooms = [(room, kind) for name, kind in KINDS.items() for room in self._list(name)]
+        listed = [(room, kind) for name, kind in KINDS.items() for room in self._list(name)]
+        self.rooms = [(room, kind) for room, kind in listed if not _is_of_file(room)]
+        self._of_files = [room for room, _ in listed if _is_of_file(room)]
         self.uploads: dict[str, str] = {}
         self.avatars: dict[str, str] = {}
         self.days: list[str] = []
+        self.documents: list[str] = []
+        """Files that list canvases and the like."""
         self.others: list[str] = []
         """Files that are neither lists nor messages."""
         for name in names:
             folder, base = os.path.split(name)
-            if folder == root and base in (*KINDS, *DOCUMENTS, INTEGRATIONS, *_PEOPLE):
+            if folder == root and base in (*KINDS, INTEGRATIONS, _COMMENTS, *_PEOPLE):
                 continue
             if upload := _UPLOAD.search(name):
                 self.uploads[upload[1] or upload[2]] = name
             elif avatar := _AVATAR.search(name):
                 self.avatars[avatar[1]] = name
-            elif folder != root and os.path.dirname(folder) == root and name.endswith(".json"):
+            elif base in (DOCUMENTS if folder == root else (_CANVASES_OF_ROOM,)):
+                self.documents.append(name)
+                continue
+            elif name.endswith(".json") and folder != root and (os.path.dirname(folder) == root or self.file_of(name)):
                 self.days.append(name)
                 continue
             self.others.append(name)
@@ -61,6 +72,24 @@ class SlackExport:
         if type(found) is not list or not all(type(one) is dict and type(one.get("id")) is str for one in found):
             raise BadExport(f"{self.archive.path}: {name} is not a list of objects with an id")
         return found
+
+    def file_of(self, day: str) -> tuple[str, str] | None:
+        """Return the ID and title of the canvas or list, if a file of messages has comments on one."""
+        # A slash in the title makes a further folder.
+        folder = os.path.dirname(day).removeprefix(self.root).lstrip("/")
+        found = None if folder in self._folders else _OF_FILE.fullmatch(folder)
+        return found and (found[1], found[2] or "")
+
+    def comments(self) -> dict[str, dict[str, Any]]:
+        """Return a conversation for each canvas or list that has comments, by the file's ID."""
+        of_files = self._of_files
+        with contextlib.suppress(BadExport):  # Without its members, a room is private for its last author.
+            of_files = of_files + self._list(_COMMENTS)
+        named = ((_OF_FILE.fullmatch(_string(room.get("name"))), room) for room in of_files)
+        listed = {found[1]: room | {"name": found[2] or ""} for found, room in named if found}
+        files = dict(filter(None, map(self.file_of, self.days)))
+        rooms = {id: listed.get(id, {"id": id, "name": title}) for id, title in files.items()}
+        return {id: room | {"name": f"Comments on {printable(room['name']) or id}"} for id, room in rooms.items()}
 
     def room_of(self, day: str) -> str | None:
         """The ID of the conversation that a file of messages belongs to."""
@@ -127,6 +156,11 @@ class SlackExport:
         return max(_seconds(stamps), default=0), sum(map(self.archive.size_of, self.days))
 
 
+def is_day(name: str) -> bool:
+    """Whether a file is named like one of messages, also if it is a copy such as `2020-09-13.json.txt`."""
+    return _DAY.match(os.path.basename(name).lower()) is not None
+
+
 def list_names(archive: Archive) -> list[str]:
     """The files that list conversations. Every export has one."""
     return [name for name in archive.names if os.path.basename(name) in KINDS and not _UPLOAD.search(name)]
@@ -159,6 +193,10 @@ def workspaces_in(exports: Sequence[SlackExport]) -> dict[SlackExport, str]:
         if os.path.basename(teams := os.path.dirname(export.root)) == "teams"
         and any(os.path.join(os.path.dirname(teams), name) in export.archive for name in _PEOPLE)
     }
+
+
+def _is_of_file(room: dict[str, Any]) -> bool:
+    return _string(room.get("name")).startswith("FC:F")
 
 
 def _organisation(user: dict[str, Any]) -> str:

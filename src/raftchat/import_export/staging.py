@@ -22,7 +22,10 @@ from raftchat.datadir.file_store import FileStore
 from raftchat.import_export.link_previews import checked_preview
 from raftchat.import_export.model import (
     DELETED,
+    LOST_FILE,
+    SAME_ID,
     UNREADABLE,
+    WRONG_DATE,
     Alias,
     BadExport,
     Deletion,
@@ -121,7 +124,7 @@ class Staging:
         where = f"{message.room}, message {message.ref}"
         # A message from the future would put the log's time ahead.
         if not (0 < message.time_ms <= time.time() * 1000 and 0 <= message.edited_ms <= time.time() * 1000):
-            self._add(source, reader, Loss("message dated before 1970 or in the future", where))
+            self._add(source, reader, Loss(WRONG_DATE, where))
             return
         message.files = [self._file(source, reader, file, where) for file in message.files]
         message.link_preview = self._preview(source, reader, message.link_preview, where)
@@ -135,7 +138,7 @@ class Staging:
             return
         old = Message(**orjson.loads(self._db.execute(f"SELECT body FROM messages {_ONE_MESSAGE}", ref).fetchone()[0]))
         if old.time_ms != message.time_ms:
-            self._add(source, reader, Loss("message with the ID of another one", where))
+            self._add(source, reader, Loss(SAME_ID, where))
         elif (new := _merged(old, message)) != old:
             self._db.execute(
                 f"UPDATE messages SET user = ?, body = ? {_ONE_MESSAGE}", (new.user, orjson.dumps(new), *ref)
@@ -152,7 +155,7 @@ class Staging:
         file = self._file(source, reader, given, where)
         if "Missing" not in file:
             return file
-        self._add(source, reader, Loss(f"file: {file['Missing']}", f"{given['Name']} in {where}"))
+        self._add(source, reader, Loss(LOST_FILE + file["Missing"], f"{given['Name']} in {where}"))
         return None
 
     def _file(self, source: int, reader: Reader, given: dict[str, Any], where: str) -> dict[str, Any]:
@@ -198,6 +201,12 @@ class Staging:
         self._db.execute("CREATE INDEX IF NOT EXISTS by_time ON messages (time_ms)")
         self._db.commit()
 
+    def forget_records(self) -> None:
+        """Make the next run read the exports again. It finds the files that are stored, so it downloads none twice."""
+        for table in ("progress", "items", "messages", "parents", "linked"):
+            self._db.execute(f"DELETE FROM {table}")
+        self._db.commit()
+
     def items(self, kind: type[T]) -> Iterator[tuple[int, T]]:
         """Each with the number of its export, in the order of reading."""
         query = "SELECT source, body FROM items WHERE kind = ? ORDER BY rowid"
@@ -216,8 +225,10 @@ class Staging:
             names.setdefault((source, alias.id), alias.name)
         return names
 
-    def rooms_with_messages(self) -> list[tuple[int, str]]:
-        return self._db.execute("SELECT DISTINCT source, room FROM messages ORDER BY source, room").fetchall()
+    def messages_by_room(self) -> list[tuple[int, str, int]]:
+        """Return the number of the export, the `ref`, and the count of messages, for each room that has any."""
+        query = "SELECT source, room, count(*) FROM messages GROUP BY source, room ORDER BY source, room"
+        return self._db.execute(query).fetchall()
 
     def last_authors(self, source: int, room: str) -> list[str]:
         """The people who wrote in a room, the last one first."""

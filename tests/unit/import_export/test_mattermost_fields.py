@@ -151,7 +151,7 @@ def test_notification_levels_stars_and_closed_conversations_are_imported(tmp_pat
         for room in out.rooms.values()
     )
     assert direct == {"kim": (False, False, "nothing"), "zoe": (True, True, "mentions")}
-    assert (harvest["kim"], out.report) == ((True, True, "all"), "")
+    assert (harvest["kim"], out.accounts["kim"]["Notify"], out.report) == ((True, True, "mentions"), "all", "")
 
 
 def test_report_counts_each_field_that_is_not_imported(tmp_path):
@@ -161,7 +161,7 @@ def test_report_counts_each_field_that_is_not_imported(tmp_path):
     export = [
         {"type": "version", "version": 1, "info": {"generator": "mattermost-server"}},
         *ORCHARD,
-        user("kim", teams=teams, roles="system_user system_manager", notify_props={"mention_keys": "pear"}, **about),
+        user("kim", teams=teams, roles="system_user system_manager", notify_props={"email": "true"}, **about),
         channel("new", banner="Hello", header=""),
         posted(1, "poll", type="custom_poll", props={"poll_id": "7"}, priority="urgent", replies=[post(2, "a", x=1)]),
         posted(3, "b", priority="urgent", reactions=[{"user": "zoe", "emoji_name": "tada", "create_at": 5}]) | {"y": 1},
@@ -186,7 +186,7 @@ def test_report_counts_each_field_that_is_not_imported(tmp_path):
         "role system_manager": 1,
         "role team_admin": 1,
         "settings of Mattermost's apps": 1,
-        "notification settings other than the level": 1,
+        "notification settings that the chat lacks": 1,
     }
 
 

@@ -1,0 +1,86 @@
+"""An import that loses messages or files says so in its last line, and `--strict` refuses it."""
+
+from functools import partial
+
+import pytest
+from click.testing import CliRunner
+
+from raftchat.cli import output
+from raftchat.cli.import_ import import_
+from raftchat.datadir import identity
+from raftchat.datadir.errors import StorageError
+from raftchat.import_export import importing
+from raftchat.import_export.gaps import Incomplete
+from raftchat.import_export.slack import SlackReader
+from tests.support.storage.exports import SEGMENT_SIZE_BYTES, Outcome, imported, said, slack
+from tests.unit.import_export.mattermost import bulk, channel, posted, team, user
+
+BROKEN = {"general/2020-09-14.json": b"[{"}
+
+
+@pytest.fixture
+def run(tmp_path, monkeypatch):
+    """Run the command. Returns its exit code and its lines."""
+    monkeypatch.setattr(output, "setup_logging", lambda name: None)
+    monkeypatch.setattr(importing, "Config", partial(importing.Config, segment_size_bytes=SEGMENT_SIZE_BYTES))
+
+    def run(*arguments, data_dir="data"):
+        result = CliRunner().invoke(import_, [*arguments, "--data-dir", str(tmp_path / data_dir)])
+        return result.exit_code, result.output.splitlines()
+
+    return run
+
+
+def test_last_line_counts_what_is_lost_and_the_exit_code_stays_0(tmp_path, run):
+    files = [{"id": "F1", "name": "a"}, {"id": "F2", "name": "b"}, {"id": "F3", "mode": "tombstone"}]
+    events = said(1, "kept", files=files), {"text": "no time"}, said(10**10, "future")
+    code, lines = run(*slack(tmp_path, *events, more=BROKEN | {"general/old/2020-09-12.json": [said(0, "astray")]}))
+    lost = "2 files of messages, 1 unreadable record, 1 message, 2 attached files"
+    assert (code, lines[-1]) == (0, f"incomplete: the import has lost {lost}; see {tmp_path}/data/import-report.txt")
+
+
+def test_strict_import_passes_if_only_settings_notices_and_deleted_files_are_left_out(tmp_path, run):
+    events = said(1, "joined", subtype="channel_join"), said(2, "a", files=[{"id": "F3", "mode": "tombstone"}])
+    code, lines = run(*slack(tmp_path, *events), "--strict")
+    assert (code, [line for line in lines if line.startswith("incomplete")]) == (0, [])
+
+
+@pytest.mark.slow
+def test_strict_import_exits_with_4_and_leaves_no_chat_until_it_is_run_without_strict(tmp_path, run):
+    source = slack(tmp_path, said(1, "kept"), more=BROKEN)
+    for _ in range(2):
+        code, lines = run(*source, "--strict")
+        assert (code, "nothing was imported: it would lose 1 file of messages;" in lines[-1]) == (4, True)
+        assert "general/2020-09-14.json" in (tmp_path / "data/import-report.txt").read_text()
+        with pytest.raises(StorageError, match="refused by --strict"):
+            identity.load(str(tmp_path / "data"))
+    code, lines = run(*source)
+    assert (code, "imported: 3 people, 1 rooms, 1 messages, 0 files" in lines) == (0, True)
+
+
+def test_strict_import_finds_a_file_that_was_put_beside_the_export_since(tmp_path):
+    post = posted(1, "a", attachments=[{"path": "plan.txt"}])
+    source = bulk(tmp_path, team(), channel("harvest"), user("zoe", "harvest"), post)
+    with pytest.raises(Incomplete, match="1 attached file"):
+        imported(tmp_path / "data", source, strict=True)
+    (tmp_path / "plan.txt").write_bytes(b"pears")
+    out = Outcome(tmp_path, source, strict=True)
+    assert (out.bytes_of(out.messages[0]["Files"][0]), out.report) == (b"pears", "")
+
+
+def test_import_after_a_strict_one_fetches_no_file_twice(tmp_path, monkeypatch):
+    source = slack(tmp_path, said(1, "", files=[{"id": "F1", "name": "a"}]), more=BROKEN | {"__uploads/F1/a": b"x"})
+    with pytest.raises(Incomplete):
+        imported(tmp_path / "data", source, strict=True)
+    monkeypatch.setattr(SlackReader, "open", lambda *_: pytest.fail("opened again"))
+    out = Outcome(tmp_path, source)
+    assert out.bytes_of(out.messages[0]["Files"][0]) == b"x"
+
+
+@pytest.mark.slow
+def test_nodes_without_an_address_write_the_same_links_and_say_which(tmp_path, run):
+    source = slack(tmp_path, said(1, "a"), said(2, "<https://a.slack.com/archives/C1/p1600000001123456>"))
+    cluster = "--cluster", "http://127.0.0.1:12379,http://127.0.0.2:12379,http://127.0.0.3:12379"
+    outputs = (run(*source, *cluster, "--id", id, data_dir=id)[1] for id in "12")
+    one, two = ([line for line in lines if line.startswith(("cluster", "links"))] for lines in outputs)
+    assert (one == two, "links to messages now begin with http://127.0.0.1:" in one[0]) == (True, True)
