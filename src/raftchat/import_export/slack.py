@@ -49,6 +49,7 @@ from raftchat.import_export.slack_export import INTEGRATIONS, SlackExport, is_da
 from raftchat.import_export.slack_previews import first_preview
 from raftchat.net.retry_after import retry_after_s
 from raftchat.net.url_handler import UrlHandler
+from raftchat.slack_text.elements import has_controls
 from raftchat.slack_text.emoji_names import emoji_of
 from raftchat.slack_text.markdown import fenced, finished, link, literal
 from raftchat.slack_text.message import markdown_of
@@ -70,6 +71,7 @@ _YEAR_3000_S = 32_503_680_000
 # Where the name of an author comes from, the best first.
 _ACCOUNT, _PROFILE, _NOTICE, _LOG, _OTHER_MESSAGE, _NOWHERE = range(6)
 _BROADCASTS = ("thread_broadcast", "reply_broadcast")
+_CALLS = ("huddle_thread", "sh_room_created", "sh_room_shared")
 _NOTICES = ("channel_", "group_", "pinned_item", "unpinned_item", "bot_add", "bot_remove")
 _GONE = frozenset(range(400, 500)) - {407, 408, 429}
 """Asking again would not help, and one file must not hold up the import for ever."""
@@ -292,6 +294,10 @@ class SlackReader:
             previews = [one for one in event["attachments"] if _is_preview(one)]
             content = {**event, "attachments": [one for one in event["attachments"] if not _is_preview(one)]}
         message = Message(room, ts, _ms(ts), user, markdown_of(content, self._names, self._links.names))
+        if is_bot and has_controls(event):
+            yield Loss("buttons and menus of a bot's message: only their text is kept", where)
+        if event.get("subtype") in _CALLS:
+            yield Loss("huddle or call: only its text is kept", where)
         message.is_partial = is_partial
         message.hook = {"ID": 0} if is_bot else None
         message.reply_to = "" if (parent := str(event.get("thread_ts") or ts)) == ts else parent
