@@ -11,6 +11,7 @@ from raftchat.import_export.model import (
     DELETED,
     LOST_FILE,
     SAME_ID,
+    UNKNOWN_LINE,
     UNREADABLE,
     UNREADABLE_FILE,
     WITHOUT_ROOM,
@@ -39,6 +40,8 @@ def gaps_in(losses: Counter[str]) -> str:
     for what, count in losses.items():
         if what in _KINDS:
             counts[_KINDS[what]] += count
+        elif what.startswith(UNKNOWN_LINE):
+            counts[_RECORDS] += count
         elif what.startswith(LOST_FILE) and what != LOST_FILE + DELETED:
             counts[_ATTACHED] += count
     return ", ".join(f"{count:,} {noun.format('s' * (count > 1))}" for noun, count in counts.items() if count)

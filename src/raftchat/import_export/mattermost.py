@@ -14,7 +14,7 @@ from raftchat.import_export.archive import Archive
 from raftchat.import_export.mattermost_fields import unused_fields
 from raftchat.import_export.mattermost_posts import thread
 from raftchat.import_export.mattermost_teams import Teams
-from raftchat.import_export.model import BadExport, Emoji, Item, Loss, Part, text, unused_field
+from raftchat.import_export.model import UNKNOWN_LINE, BadExport, Emoji, Item, Loss, Part, text, unused_field
 
 VERSION = 1
 LINE_TYPES = (
@@ -54,7 +54,7 @@ class MattermostReader:
     def _line(self, line: dict[str, Any], number: int) -> Iterator[Item]:
         kind, where = text(line["type"]), f"{self._name}, line {number}"
         if kind not in LINE_TYPES:
-            yield Loss(f"line of the type {kind[:40]}", where)
+            yield Loss(UNKNOWN_LINE + kind[:40], where)
             return
         yield from self._record(kind, line[kind], number, where)
         known = ("type", kind, "info" if kind == "version" else "type")

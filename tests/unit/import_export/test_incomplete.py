@@ -68,6 +68,11 @@ def test_strict_import_finds_a_file_that_was_put_beside_the_export_since(tmp_pat
     assert (out.bytes_of(out.messages[0]["Files"][0]), out.report) == (b"pears", "")
 
 
+def test_strict_import_refuses_a_line_of_an_unknown_type(tmp_path):
+    with pytest.raises(Incomplete, match="1 unreadable record"):
+        imported(tmp_path / "data", bulk(tmp_path, team(), posted(1, "a") | {"type": "Post"}), strict=True)
+
+
 def test_import_after_a_strict_one_fetches_no_file_twice(tmp_path, monkeypatch):
     source = slack(tmp_path, said(1, "", files=[{"id": "F1", "name": "a"}]), more=BROKEN | {"__uploads/F1/a": b"x"})
     with pytest.raises(Incomplete):
