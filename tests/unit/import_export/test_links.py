@@ -93,6 +93,7 @@ def test_links_follow_a_channel_that_slack_or_the_import_has_renamed(tmp_path):
     assert out.rooms["other"]["Topic"] == f"#general-2 {link}"
 
 
+@pytest.mark.slow
 def test_private_room_is_named_only_where_all_readers_are_its_members(tmp_path):
     text = f"<#G1> <#G1|board> <{permalink(1, 'G1')}> <https://orchard.slack.com/archives/G1>"
     groups = [{"id": "G2", "name": "own", "members": ["U1"]}, {"id": "G3", "name": "both", "members": ["U1", "U2"]}]
@@ -133,6 +134,7 @@ def test_links_of_an_own_export_follow_the_new_ids(tmp_path):
     assert len(reported(out, "link to a message that was not")) == 1
 
 
+@pytest.mark.slow
 def test_message_whose_links_an_earlier_import_has_rewritten_is_not_imported_twice(tmp_path):
     export = slack(tmp_path, said(1, "a"), said(2, f"In <#C1>: <{permalink(1)}|this>, <{permalink(1)}>"))
     first = Outcome(tmp_path, export, address=CHAT)
