@@ -26,6 +26,7 @@ from raftchat.slack_text.markdown import (
     quoted,
     silenced,
 )
+from raftchat.slack_text.marks import with_markdown_marks
 
 Part = Mapping[str, Any]
 """A JSON object in a Slack message."""
@@ -49,8 +50,6 @@ _IN_MARKDOWN = lazy_pattern(
     re.DOTALL | re.MULTILINE,
 )
 """Code and URLs, which stay as they are, and references."""
-_BOLD = lazy_pattern(r"(?<![^\W_])(?<![*/\\])\*(?![\s.])([^*\n]+)(?<![\s/])\*(?![^\W_]|\*)")
-_STRUCK = lazy_pattern(r"(?<![^\W_])(?<!~)~(?![\s/])([^~\n]+)(?<!\s)~(?![^\W_]|~)")
 _LONG_QUOTE = lazy_pattern(r"^>>> ?(.*)", re.MULTILINE | re.DOTALL)
 _STRAY_FENCE = lazy_pattern(r"`{3,}|^~~~(?=\w*$)", re.MULTILINE)
 """Slack shows it as typed. Here it could turn all up to the next fence into code."""
@@ -184,7 +183,7 @@ def _trimmed(url: str) -> tuple[str, str]:
 
 
 def _marks(text: str) -> str:
-    return unescaped(_STRUCK.sub(r"~~\1~~", _BOLD.sub(r"**\1**", with_emoji(text))))
+    return unescaped(with_markdown_marks(with_emoji(text)))
 
 
 def _verbatim(found: re.Match[str], reading: Reading) -> str:
