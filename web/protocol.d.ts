@@ -228,6 +228,8 @@ export type Answers = {
     "files": {
       File: File;
     };
+    "hooks/{}/{}": null;
+    "hooks/{}/{}/{}": null;
     "invites": NewInvite;
     "login": Login;
     "login/oidc": ProviderAddress;
@@ -844,11 +846,19 @@ export type Hook = {
   Word?: string;
   Deliveries?: Delivery[];
   WaitsFor?: number;
+  Requests?: HookRequests[];
 };
 
 export type HookPolicy = {
   Allowed: string[];
   Enabled: boolean;
+};
+
+export type HookRequests = {
+  Result: "posted" | "refused" | "repeated" | "skipped";
+  Detail: string;
+  Count: number;
+  LastAt: string;
 };
 
 export type InboxCount = {

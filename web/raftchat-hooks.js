@@ -14,7 +14,8 @@ export class Hooks {
     return response.status === 204 ? null : response.json();
   }
 
-  // [{ ID, Label, CreatedBy, CreatedAt, Status }]. Outgoing ones also have Target, Word and Deliveries.
+  // [{ ID, Label, CreatedBy, CreatedAt, Status }]. Outgoing ones also have Target, Word and Deliveries, and
+  // incoming ones Requests.
   list(room) {
     return this.#ask("GET", path(room));
   }

@@ -42,6 +42,10 @@ def test_hooks_from_adding_to_removing(new_context: NewContext, node: Node) -> N
         assert httpx2.post(url, json={"username": sender} | sample.payload, timeout=15).text == "ok"
 
     dialog = page.locator("#hooks-dialog")
+    assert httpx2.post(url, json={}, timeout=15).status_code == 422
+    expect(dialog).to_contain_text("The last request was refused: 422 message_empty", timeout=30_000)
+    press(dialog.get_by_text("Last requests"))
+    expect(dialog.get_by_text(f"Posted · {len(SAMPLES)} requests · Slack")).to_be_visible()
     with Receiver() as receiver:
         choose(page, "Edit list")
         page.keyboard.type(receiver.url)
@@ -60,7 +64,7 @@ def test_hooks_from_adding_to_removing(new_context: NewContext, node: Node) -> N
         receiver.status = 410
         node.must_post("ops", "deploy")
         expect(dialog).to_contain_text("Stopped. Delivery failed: The receiver answered 410 Gone.", timeout=30_000)
-        press(dialog.locator("summary"))
+        press(dialog.get_by_text("Last deliveries"))
         check(page)
         page.emulate_media(color_scheme="dark")
         receiver.status = 200

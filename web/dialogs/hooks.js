@@ -9,6 +9,7 @@ import { Form } from "../ui/form.js";
 import { html, keyed } from "../ui/render.js";
 import { Dialog } from "./dialog.js";
 import { FormDialog } from "./form-dialog.js";
+import { requestsView } from "./hook-requests.js";
 
 const REFRESH_MS = 2000; // no frame announces a delivery
 const LABEL = { name: "label", label: tc("of a room, group or other thing", "Name"), maxlength: 100, codes: /^label/ };
@@ -140,13 +141,13 @@ export class RoomHooks {
       ${this.#dialog.heading(t("Webhooks for {room}", { room: roomLabel(this.#app.store, this.#room) }))}
       <p class="status-line bad" role="status">${this.#problem && errorText(this.#problem)}</p>
       ${this.#form.status()}
-      ${section(tc("webhooks", "Add incoming"), tc("webhooks", "Incoming"), t("Programs that can post to Slack can post here."), this.#incoming, those(false))}
+      ${section(tc("webhooks", "Add incoming"), tc("webhooks", "Incoming"), t("GitHub, GitLab, Alertmanager and programs that can post to Slack or Discord can post here."), this.#incoming, those(false))}
       ${section(tc("webhooks", "Add outgoing"), tc("webhooks", "Outgoing"), t("Send this room's new messages to a program."), this.#outgoing, those(true))}
       ${this.#policy && this.#policyView(this.#policy)}
     `;
   }
 
-  #row({ ID, Label, CreatedBy, CreatedAt, Status, Target, Word, WaitsFor, Deliveries = [] }) {
+  #row({ ID, Label, CreatedBy, CreatedAt, Status, Target, Word, WaitsFor, Deliveries = [], Requests = [] }) {
     const name = Label || tc("webhooks", "Unnamed");
     const hook = { room: this.#room, id: ID };
     const mayChange = Boolean(this.#isOwner || this.#policy || CreatedBy === this.#app.store.account?.User);
@@ -170,6 +171,7 @@ export class RoomHooks {
           <summary>${t("Last deliveries")}</summary>
           ${keyed(Deliveries, ({ MessageID }) => MessageID, deliveryView)}
         </details>`}
+        ${requestsView(Requests)}
       </div>
       ${mayChange && html`<div class="buttons">
         ${error && button(t("Retry"), t("Retry {webhook}", { webhook: name }), retry)}${button(t("Remove"), t("Remove {name}", { name }), remove)}
@@ -201,7 +203,7 @@ export class RoomHooks {
   #madeView() {
     const { URL: url, Secret } = this.#made;
     const use = url
-      ? t("Copy the URL now: it is shown only once. Paste it where a program asks for a Slack webhook URL. Anyone who has it can post in this room.")
+      ? t("Copy the URL now: it is shown only once. Paste it where a program asks for a webhook URL. Anyone who has it can post in this room.")
       : t("Copy the secret now: it is shown only once. The program can verify each request with it and a Standard Webhooks library.");
     return html`
       ${this.#result.heading(url ? t("Your webhook's URL") : t("Your webhook's signing secret"))}

@@ -45,7 +45,24 @@ def _hooks(url: str, room: str) -> list[dict[str, Any]]:
     hooks = api.require_objects(url, api.ask(url, _path(room)), "ID", "Label", "Status", "CreatedBy")
     for each in hooks:
         api.require_objects(url, each.get("Deliveries", []), "MessageID", "TriedAt", "Attempts", "Error")
+        api.require_objects(url, each.get("Requests", []), "Result", "Detail", "Count", "LastAt")
     return hooks
+
+
+def _status(hook: dict[str, Any]) -> str:
+    if hook["Status"] != "active":
+        return str(hook["Status"])
+    has_failed = any(last["Error"] for last in hook.get("Deliveries", [])[:1])
+    has_refused = any(last["Result"] == "refused" for last in hook.get("Requests", [])[:1])
+    return "failing" if has_failed or has_refused else "waiting" if "WaitsFor" in hook else "active"
+
+
+def _direction(hook: dict[str, Any]) -> str:
+    if "Target" in hook:
+        return f"{hook.get('Word') or 'all'} to {hook['Target']}"
+    rows = hook.get("Requests", [])
+    counts = {result: sum(row["Count"] for row in rows if row["Result"] == result) for result in ("refused", "skipped")}
+    return ", ".join(["incoming", *(f"{count} {result}" for result, count in counts.items() if count)])
 
 
 @hook.command(epilog=example("raft-chat hook create ops --label Grafana"))
@@ -81,11 +98,7 @@ def list_hooks(url: str, room: str, as_json: bool) -> None:
     row = "{!s:>12}  {!s:<11}  {!s:<16}  {!s:<20}  {}".format
     output.echo(row("ID", "STATUS", "CREATED BY", "LABEL", "DIRECTION"))
     for each in hooks:
-        is_failing = each["Status"] == "active" and any(last["Error"] for last in each.get("Deliveries", [])[:1])
-        direction = f"{each.get('Word') or 'all'} to {each['Target']}" if "Target" in each else "incoming"
-        status = "failing" if is_failing else each["Status"]
-        status = "waiting" if status == "active" and "WaitsFor" in each else status
-        output.echo(row(each["ID"], status, each["CreatedBy"] or "-", each["Label"], direction))
+        output.echo(row(each["ID"], _status(each), each["CreatedBy"] or "-", each["Label"], _direction(each)))
 
 
 @hook.command(epilog=example("raft-chat hook log ops 4711"))
@@ -93,17 +106,31 @@ def list_hooks(url: str, room: str, as_json: bool) -> None:
 @room_argument
 @id_argument
 def log(url: str, room: str, number: int) -> None:
-    """Show the last deliveries of an outgoing hook."""
+    """Show the last requests to an incoming hook, or the last deliveries of an outgoing one."""
     with api.exit_on_error():
-        found = next((each for each in _hooks(url, room) if each["ID"] == number and "Deliveries" in each), None)
+        found = next((each for each in _hooks(url, room) if each["ID"] == number), None)
         if found is None:
-            raise api.RequestFailed(f"{room} has no outgoing hook {number}")
+            raise api.RequestFailed(f"{room} has no hook {number}")
+        if not {"Deliveries", "Requests"} & found.keys():
+            raise api.RequestFailed("this node's version keeps no log of incoming hooks")
+    if "Requests" in found:
+        _show_requests(found["Requests"])
+        return
     row = "{!s:>12}  {!s:<24}  {!s:>8}  {}".format
     output.echo(row("MESSAGE", "LAST TRIED", "ATTEMPTS", "RESULT"))
     for each in found["Deliveries"]:
         output.echo(row(each["MessageID"], each["TriedAt"], each["Attempts"], each["Error"] or "Delivered."))
     if "WaitsFor" in found:
         output.echo(f"It waits for the end of message {found['WaitsFor']}, a bot's streamed answer.")
+
+
+def _show_requests(requests: list[dict[str, Any]]) -> None:
+    row = "{!s:<24}  {!s:>6}  {!s:<8}  {}".format
+    output.echo(row("LAST REQUEST", "COUNT", "RESULT", "DETAIL"))
+    for each in requests:
+        output.echo(row(each["LastAt"], each["Count"], each["Result"], each["Detail"]))
+    if not requests:
+        output.echo("No request has had this hook's URL since this node started.", err=True)
 
 
 @hook.command(epilog=example("raft-chat hook retry ops 4711"))

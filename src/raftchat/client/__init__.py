@@ -24,7 +24,7 @@ from raftchat.client.bots import Bot, BotStatus, RequestUrls
 from raftchat.client.client import Client
 from raftchat.client.errors import ClientError, Problem, Refused, Unknown, Unreachable
 from raftchat.client.factors import FactorRule, Factors, Passkey, TotpSecret
-from raftchat.client.hooks import Delivery, Hook, HookPolicy
+from raftchat.client.hooks import Delivery, Hook, HookPolicy, HookRequests
 from raftchat.client.inbox import InboxItem, MyThread
 from raftchat.client.link_previews import FetchedPreview, LinkPreviewSettings
 from raftchat.client.member_rights import MemberRights, OwnRights
@@ -103,6 +103,7 @@ __all__ = [
     "Growth",
     "Hook",
     "HookPolicy",
+    "HookRequests",
     "InboxItem",
     "Invite",
     "LinkPreviewSettings",

@@ -30,6 +30,22 @@ class Delivery:
 
 
 @dataclass(frozen=True, slots=True)
+class HookRequests:
+    """Requests to an incoming hook that ended alike."""
+
+    result: str
+    """`posted`, `repeated`, `skipped` or `refused`."""
+    detail: str
+    """The format and the event, or why they were refused."""
+    count: int
+    last_at: datetime
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> HookRequests:
+        return cls(value["Result"], value["Detail"], value["Count"], datetime.fromisoformat(value["LastAt"]))
+
+
+@dataclass(frozen=True, slots=True)
 class Hook:
     id: int
     label: str
@@ -47,6 +63,8 @@ class Hook:
     """The signing key of an outgoing hook. Only `create_hook` returns it."""
     waits_for: int | None = None
     """The ID of a streamed answer that must end before the hook goes on."""
+    requests: tuple[HookRequests, ...] = ()
+    """The log of an incoming hook, newest first."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Hook:
@@ -61,6 +79,7 @@ class Hook:
             value.get("URL"),
             value.get("Secret"),
             value.get("WaitsFor"),
+            tuple(map(HookRequests.from_json, value.get("Requests", ()))),
         )
 
 

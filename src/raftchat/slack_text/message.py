@@ -92,7 +92,7 @@ def _body(payload: Part, reading: Reading, top_level: Reading) -> str:
     title = bold(text_of(string_of(payload.get("title")), reading))
     message = text_of(string_of(payload.get("message")), reading)
     body = joined((title, "" if text.strip() in body else text, "" if message == text else message, body))
-    return _dotted(_APPRISE_TYPES.get(string_of(payload.get("type")), ""), body)
+    return dotted(_APPRISE_TYPES.get(string_of(payload.get("type")), ""), body)
 
 
 def attachment_text(part: Any, reading: Reading) -> str:
@@ -121,7 +121,7 @@ def attachment_text(part: Any, reading: Reading) -> str:
     image = url_of(part.get("image_url"))
     actions = text_of(parts_of(part.get("actions")), reading, between=" · ")
     body = joined((author, content, image and link(image, "Image"), actions, text("footer")))
-    return joined((text("pretext"), quoted(_dotted(_dot(string_of(part.get("color"))), body))))
+    return joined((text("pretext"), quoted(dotted(dot_of(string_of(part.get("color"))), body))))
 
 
 def _field(field: Any, reading: Reading) -> str:
@@ -131,14 +131,14 @@ def _field(field: Any, reading: Reading) -> str:
     return joined((title and bold(title.removesuffix(":") + ":"), value), "\n" if "\n" in value else " ")
 
 
-def _dotted(dot: str, text: str) -> str:
+def dotted(dot: str, text: str) -> str:
     if not (dot and text):
         return text
     # Code, lists and quotes must begin their line.
     return dot + ("\n" if re.match(r"```|[>|#]|\\#|[-*•] |\d+\. ", text) else " ") + text
 
 
-def _dot(color: str) -> str:
+def dot_of(color: str) -> str:
     """Often only the colour tells an alarm from its end. Greyish colours are decoration, and get no dot."""
     digits = color.removeprefix("#")
     if not re.fullmatch("(?:[0-9a-fA-F]{3}){1,2}", digits):

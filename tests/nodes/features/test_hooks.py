@@ -9,11 +9,14 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
+import httpx2
+
 from raftchat.server.jobs.outgoing.sender import PAUSE_MAX_S
 from tests.support.nodes.aged import also_aged
 from tests.support.nodes.cluster import Cluster, Node, command, free_port
 from tests.support.nodes.people import asked
 from tests.support.stand_ins.hook_receiver import Receiver
+from tests.support.stand_ins.hook_senders import github
 from tests.support.waiting import wait_for
 
 OUTAGE_S = int(os.environ.get("HOOK_OUTAGE_S", "1"))
@@ -48,6 +51,21 @@ def test_a_new_leader_repeats_under_the_same_id(three_nodes: Cluster) -> None:
     assert receiver.texts.count(texts[0]) > 1
     pairs = {(each.body, each.headers["webhook-id"]) for each in receiver.got}
     assert len(pairs) == len({body for body, _ in pairs}) == len({name for _, name in pairs})
+
+
+def test_all_nodes_know_a_delivery_and_a_refusal_that_one_of_them_took(three_nodes: Cluster) -> None:
+    url = wait_for("a hook", lambda: asked(three_nodes[1], "POST", "/rooms/ops/hooks", body={}).json().get("URL"), 30)
+    path, (headers, payload) = urlsplit(url).path, github("push")
+    for node in (three_nodes[1], three_nodes[2]):
+        answer = httpx2.post(node.url + path, json=payload, headers=headers | {"X-GitHub-Delivery": "a"}, timeout=30)
+        assert answer.text == "ok"
+    assert asked(three_nodes[3], "POST", path, body={}).status_code == 422
+    assert len(three_nodes[3].texts("ops")) == 1
+
+    def logs() -> list[list[str]]:
+        return [sorted(row["Result"] for row in hook_at(node)["Requests"]) for node in three_nodes]
+
+    wait_for("the logs", lambda: logs() == [["posted", "refused", "repeated"]] * 3, 30)
 
 
 @also_aged

@@ -54,6 +54,7 @@ BODIES = {
     "put /team/profile": {"Name": "Team"},
     "put /users/{user}/profile": {"Title": "chief"},
     "post /hooks/{id}/{secret}": {"text": "hello"},
+    "post /hooks/{id}/{secret}/{format}": {"text": "hello"},
     "post /rooms/{room}/ephemeral": {"User": "bob", "Text": "hello"},
     "post /rooms/{room}/answers": {"Text": "hello"},
     "post /rooms/{room}/messages/{id}/clicks": {"Control": "when", "Values": [TOMORROW]},
@@ -165,6 +166,7 @@ class Team:
     def call_route(self, method, path, token, given):
         user = "robot" if "/bots/" in path else "eve"
         names = {"room": "hall", "user": user, "emoji": "👍", "secret": self.hook["URL"].rpartition("/")[2]}
+        names["format"] = "slack"
         filled = re.sub(r"{(\w+)}", lambda found: encoded((names | given["path"]).get(found[1], "x")), path)
         query = urlencode(given["query"], doseq=True, errors="surrogatepass")
         return self.ask(method, f"{filled}?{query}", given.get("body"), token).is_success

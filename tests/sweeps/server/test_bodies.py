@@ -81,6 +81,7 @@ BODIES: dict[tuple[str, str], Any] = {
     ("post", "/rooms/{room}/hooks"): {"Label": "grün"},
     ("put", "/hooks/outgoing"): {"Enabled": True},
     ("post", "/hooks/{id}/{secret}"): {"text": "grün"},
+    ("post", "/hooks/{id}/{secret}/{format}"): {"text": "grün"},
     ("post", "/team/bots"): {"Name": "grüner", "Commands": ["/grüner"]},
     ("patch", "/team/bots/{user}"): {"Commands": ["/grün"], "Disabled": False},
     ("post", "/invites"): {"Rooms": ["grün"]},
@@ -151,7 +152,8 @@ class House:
         method, path = route
         room = "board" if "members" in path else "a"
         user = "robot" if "bots" in path else "zoe"
-        url = self.hook if "{secret}" in path else path.format(room=room, user=user, id=self.id, name="ours")
+        url = path.replace("/hooks/{id}/{secret}", self.hook)
+        url = url.format(room=room, user=user, id=self.id, name="ours", format="slack")
         login = self.bot if "/answers" in path or path.endswith(("/hints", "/ephemeral")) else self.headers
         return self.worker.client.request(method, url, content=body, headers={**login, **headers})
 
@@ -190,7 +192,7 @@ def test_what_is_no_json_in_utf8_is_told_for_what_it_is(house: House, route: tup
     first = next(iter(BODIES[route]))
     for encoding in ("latin-1", "utf-16", "utf-16-le", "utf-16-be", "utf-32"):
         answer = house.ask(route, to_bytes(body, encoding))
-        if route[1] == "/hooks/{id}/{secret}":
+        if route[1].startswith("/hooks/{id}/{secret}"):
             assert answer.text == "ok", "an alert is posted in whatever encoding its script has"
         else:
             assert "UTF-8" in told(answer, 400, "invalid_json")

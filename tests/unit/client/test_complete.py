@@ -37,6 +37,7 @@ WITHOUT_A_CALL = {
     ),
     "GET /team/nodes": "the client asks by itself",
     "POST /hooks/{id}/{secret}": "for programs that speak Slack's format; a client posts",
+    "POST /hooks/{id}/{secret}/{format}": "for programs that speak another's format; a client posts",
     **dict.fromkeys(
         ("GET /login/oidc", "POST /login/oidc", "GET /login/oidc/callback", "GET /me/sign-on"), "only browsers sign on"
     ),

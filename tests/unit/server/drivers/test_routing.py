@@ -155,7 +155,13 @@ def test_only_these_paths_skip_a_check() -> None:
             "/login/passkey",
             "/login/passkey/options",
         },
-        "SECRET_URL": {"/hooks/{id}/{secret}", "/login/shared", "/slack/commands/{secret}", "/slack/upload/{secret}"},
+        "SECRET_URL": {
+            "/hooks/{id}/{secret}",
+            "/hooks/{id}/{secret}/{format}",
+            "/login/shared",
+            "/slack/commands/{secret}",
+            "/slack/upload/{secret}",
+        },
         "STATELESS": {
             *("/", "/livez", "/me/start", "/metrics", "/openapi.json", "/readyz"),
             *("/web/{path:path}", "/web/libraries/{path:path}", "/slack/api/{method}", "/api/{method}"),

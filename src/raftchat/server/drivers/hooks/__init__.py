@@ -1,1 +1,1 @@
-"""Webhooks in a worker: the URL that takes Slack's payloads, and what outgoing hooks send."""
+"""Incoming webhooks in a worker: their URL, the formats that it takes, and their logs."""

@@ -1,4 +1,4 @@
-"""`POST /hooks/{id}/{secret}`: posts what a program would send to an incoming webhook of Slack."""
+"""`POST /hooks/{id}/{secret}`: posts what a program would send to Slack or Discord, or a forge's event."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ import re
 from itertools import chain, count
 from typing import Any
 
+import orjson
 from starlette.requests import Request
 from starlette.responses import Response
 
@@ -19,51 +20,101 @@ from raftchat.config import Config
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.former_requests import HOOK
 from raftchat.server.core.access.identity import digest_of
-from raftchat.server.core.access.respond import api_headers, text_headers
+from raftchat.server.core.access.respond import api_headers, json_response, no_content, text_headers
 from raftchat.server.core.actions.posting import post_as_hook
 from raftchat.server.core.actions.writing import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.body import read_body
 from raftchat.server.core.http.idempotency import idempotency_key, key_parameter
-from raftchat.server.core.http.problems import Problem, refused_body
+from raftchat.server.core.http.problems import KINDS, Problem, refused_body
 from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.slack_ts import parent_of
+from raftchat.server.drivers.hooks.formats.cards import Rendered
+from raftchat.server.drivers.hooks.formats.choice import DISCORD, FORMATS, Format, delivery_of, format_of, sender_of
+from raftchat.server.drivers.hooks.formats.discord import message_object
 from raftchat.server.drivers.hooks.payload import payload_of
+from raftchat.server.drivers.hooks.request_log import RequestLogs
 from raftchat.server.drivers.slack.conversion import to_message
 from raftchat.server.jobs.outgoing.hook_status import hook_status, session_for
 from raftchat.slack_text.emoji_names import emoji_of
+from raftchat.slack_text.markdown import shortened
 from raftchat.slack_text.mrkdwn import string_of
 
 HOOK_ID = api.path("id", api.INDEX | api.ID)
 
 _NAME_SIZE_MAX_BYTES = 100
 _SLACK_TS = re.compile(r"[0-9]{10}\.[0-9]{6}")
+_SLACK = "slack"
+_REASONS = {
+    "message_empty": "The payload has nothing to show in a format that hooks know.",
+    "body_wrong_type": "The payload is not a JSON object.",
+    "invalid_json": "The body is neither JSON nor a form with JSON in `payload`.",
+    "body_too_large": "The body is too large.",
+    "not_found": f"After its secret, a hook's URL may have only /{', /'.join([_SLACK, *FORMATS])}.",
+    "account_disabled": "The account that created this hook is disabled or external, or cannot see its room.",
+}
+"""By code, where its general meaning would tell a hook's owner too little."""
+_ANSWERS = {
+    **api.answer({"const": "ok"}, "Committed, unless `wait` asks for Discord's JSON", media_type="text/plain"),
+    **api.answer({"type": "string"}, "A forge's event that is not shown", status=202, media_type="text/plain"),
+    "204": api.COMMITTED["204"] | {"description": "Committed, with Discord's format"},
+}
 
 
-@api.Route(
-    "POST /hooks/{id}/{secret}",
+def _route(path: str, operation_id: str, summary: str, description: str, *parameters: Json) -> api.Route:
+    return api.Route(
+        f"POST {path}",
+        operation_id,
+        summary,
+        answers=_ANSWERS,
+        errors=(400, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
+        description=description,
+        parameters=lambda config: [
+            HOOK_ID,
+            api.path("secret", {"type": "string"}, "Shown once, when the hook is created."),
+            *parameters,
+            api.flag("wait", "With Discord's format: answer with the message."),
+            api.query(
+                "thread_id", {"type": "string"}, "With any format but Slack's: the ID of the message to reply to."
+            ),
+            key_parameter(config),
+        ],
+        body=api.json_body("SlackMessage"),
+        access=api.Access.SECRET_URL,
+    )
+
+
+@_route(
+    "/hooks/{id}/{secret}",
     "postToHook",
     "Post through an incoming hook, as to Slack",
-    answers=api.answer({"const": "ok"}, "Committed", media_type="text/plain"),
-    errors=(400, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
-    description=(
-        "Needs no token. The body is JSON, or a form with the JSON as `payload`. Faults that shell scripts"
-        " make, such as a line break inside a string, are mended. It becomes one message in Markdown,"
-        " shortened if it is too long. A payload with nothing to read: 422 `message_empty`."
-    ),
-    parameters=lambda config: [
-        HOOK_ID,
-        api.path("secret", {"type": "string"}, "Shown once, when the hook is created."),
-        key_parameter(config),
-    ],
-    body=api.json_body("SlackMessage"),
-    access=api.Access.SECRET_URL,
+    "Needs no token. The body is JSON, or a form with the JSON as `payload`. Faults that shell scripts make, such as a"
+    " line break inside a string, are mended. It becomes one message in Markdown, shortened if it is too long. If it"
+    " has nothing to show in Slack's format, it is read as a message for Discord, an event of GitHub or GitLab, or"
+    " Alertmanager's alerts. A payload with nothing to read: 422 `message_empty`.",
+)
+@_route(
+    "/hooks/{id}/{secret}/{format}",
+    "postToHookInFormat",
+    "Post through an incoming hook in a given format",
+    "Like the hook's plain URL, but the payload is read only in this format.",
+    api.path("format", {"enum": [_SLACK, *FORMATS]}, "`github` is also for Gitea and Forgejo."),
 )
 async def _post_to_hook(services: Services, request: Request) -> Response:
     request.scope["path"] = "/hooks/{id}/{secret}"  # A fault logs the path, which must not reveal the secret.
-    config = services.config
+    try:
+        return await _post(services, request)
+    except Problem as problem:
+        # Not without the secret, or strangers could fill the log.
+        if (hook := _hook_of(services, request)) is not None:
+            RequestLogs.of(services).note(hook.id, "refused", _reason(problem))
+        raise
+
+
+async def _post(services: Services, request: Request) -> Response:
+    config, logs = services.config, RequestLogs.of(services)
     key = idempotency_key(request.scope["headers"], config.key_size_max_bytes)
     # The hook may just have been created or removed through another node.
     await services.wait_current()
@@ -74,25 +125,78 @@ async def _post_to_hook(services: Services, request: Request) -> Response:
     # A large one would hold up the worker's other clients.
     is_large = len(sent) > config.message_size_max_bytes
     payload = await asyncio.to_thread(payload_of, sent) if is_large else payload_of(sent)
-    message = await to_message(services, None, hook.key, payload)
+    format, message = await _read(services, request, hook, payload, is_large=is_large)
     hook = _active_hook(services, request)
+    what = f"{format.name if format else 'Slack'} {message.event}".rstrip()
     if not message.markdown:
-        raise refused_body(Refused("message_empty", "The payload has no text, blocks or attachments to show."))
-    body = {
-        "User": _author(services, string_of(payload.get("username")), hook.label),
-        "Message": message.markdown,
-        "ReplyTo": _parent(services, hook, string_of(payload.get("thread_ts"))),
-    }
-    await post_as_hook(services, hook.key, body, message.mentions, _hook_member(hook, payload), key)
-    # Senders compare the body with exactly these two bytes.
-    return Response(b"ok", media_type="text/plain", headers=text_headers(api_headers(services)))
+        if not message.event:
+            raise refused_body(Refused("message_empty", "The payload has no text, blocks or attachments to show."))
+        logs.note(hook.id, "skipped", what)
+        # Forges turn a hook off that keeps failing.
+        return _text(services, f"Skipped: the chat does not show {what}.", 202)
+    body = _body(services, request, hook, format, payload) | {"Message": message.markdown}
+    if key is None and format and (delivery := delivery_of(request.headers)):
+        # One event goes to several hooks under one ID, and GitLab gives it to the events that it causes too.
+        key = digest_of(orjson.dumps([hook.secret, delivery, body])).hex().encode()
+    posted = await post_as_hook(services, hook.key, body, message.mentions, _hook_member(hook, format, payload), key)
+    logs.note(hook.id, "repeated" if posted.before else "posted", what)
+    if format is not DISCORD:
+        return _text(services, "ok")  # Senders compare the body with exactly these two bytes.
+    if request.query_params.get("wait", "").lower() in ("true", "1"):
+        return json_response(services, message_object(posted, hook.id, body["User"], message.markdown))
+    return no_content(services)
+
+
+async def _read(
+    services: Services, request: Request, hook: Hook, payload: dict[str, Any], *, is_large: bool
+) -> tuple[Format | None, Rendered]:
+    """The payload's format, which is None for Slack's, and its message. Raises Problem."""
+    named, headers = request.path_params.get("format"), request.headers
+    if named in (None, _SLACK):
+        # Slack's comes first: Grafana's alerts and GitLab's tags have a `message`, which hooks have always posted.
+        slack = await to_message(services, None, hook.key, payload)
+        if slack.markdown or named or (format := format_of(headers, payload)) is None:
+            return None, Rendered(slack.markdown, mentions=slack.mentions)
+    elif (format := FORMATS.get(named)) is None:
+        raise Problem("not_found", _REASONS["not_found"])
+    elif not format.matches(headers, payload):
+        raise refused_body(Refused("message_empty", f"The request does not have {format.name}'s format."))
+    message = await asyncio.to_thread(format.render, headers, payload) if is_large else format.render(headers, payload)
+    return format, message._replace(markdown=shortened(message.markdown, services.config.message_size_max_bytes))
+
+
+def _body(
+    services: Services, request: Request, hook: Hook, format: Format | None, payload: dict[str, Any]
+) -> dict[str, Any]:
+    """The post's author, and the message that it replies to."""
+    if format in (None, DISCORD):
+        author = _author(services, string_of(payload.get("username")), hook.label)
+    else:
+        author = _author(services, hook.label, sender_of(request.headers, format))
+    thread = request.query_params.get("thread_id", "") if format else string_of(payload.get("thread_ts"))
+    return {"User": author, "ReplyTo": _parent(services, hook, thread)}
+
+
+def _text(services: Services, text: str, status: int = 200) -> Response:
+    return Response(text, status, media_type="text/plain", headers=text_headers(api_headers(services)))
+
+
+def _reason(problem: Problem) -> str:
+    """Why a request was refused, for the hook's log. The problem's own detail may quote the request."""
+    meaning = KINDS[problem.code if problem.code in KINDS else "invalid_body"].meaning.partition("\n")[0]
+    return f"{problem.status} {problem.code}: {_REASONS.get(problem.code, meaning)}"
+
+
+def _hook_of(services: Services, request: Request) -> Hook | None:
+    """The incoming hook whose ID and secret the path has."""
+    hook = services.replica.state.hooks.by_id.get(whole_number(request.path_params["id"]) or 0)
+    digest = digest_of(request.path_params["secret"].encode("latin-1")).hex()
+    return hook if hook is not None and not hook.url and hmac.compare_digest(hook.secret, digest) else None
 
 
 def _active_hook(services: Services, request: Request) -> Hook:
     """Raises Problem."""
-    hook = services.replica.state.hooks.by_id.get(whole_number(request.path_params["id"]) or 0)
-    digest = digest_of(request.path_params["secret"].encode("latin-1")).hex()
-    if hook is None or hook.url or not hmac.compare_digest(hook.secret, digest):
+    if (hook := _hook_of(services, request)) is None:
         raise Problem("hook_not_found")
     request.scope[HOOK] = hook.id
     if hook.stopped:
@@ -101,9 +205,7 @@ def _active_hook(services: Services, request: Request) -> Hook:
     if hook.key in services.replica.state.trash.rooms:
         raise Problem("room_in_trash")
     if hook_status(services, hook) != "active":
-        raise Problem(
-            "account_disabled", "The account that created this hook is disabled or external, or cannot see its room."
-        )
+        raise Problem("account_disabled", _REASONS["account_disabled"])
     return hook
 
 
@@ -133,11 +235,12 @@ def _truncated(text: str, size_max_bytes: int) -> str:
     return text.encode()[:size_max_bytes].decode(errors="ignore")
 
 
-def _hook_member(hook: Hook, payload: dict[str, Any]) -> dict[str, Any]:
+def _hook_member(hook: Hook, format: Format | None, payload: dict[str, Any]) -> dict[str, Any]:
     member: dict[str, Any] = {"ID": hook.id}
     if icon := emoji_of(string_of(payload.get("icon_emoji"))):
         member["Icon"] = icon
-    if (url := string_of(payload.get("icon_url"))).startswith(("https://", "http://")) and len(url) <= URL_SIZE_MAX:
+    url = string_of(payload.get("avatar_url" if format is DISCORD else "icon_url"))
+    if url.startswith(("https://", "http://")) and len(url) <= URL_SIZE_MAX:
         member["IconURL"] = url
     return member
 

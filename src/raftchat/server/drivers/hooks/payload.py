@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import re
+from collections.abc import Iterator
 from contextlib import suppress
 from typing import Any
 from urllib.parse import unquote_to_bytes
@@ -14,11 +15,16 @@ from urllib.parse import unquote_to_bytes
 from raftchat.chat.errors import Refused
 from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.problems import Problem, refused_body
+from raftchat.server.drivers.hooks.formats.discord import FILES
 
 _FORM = re.compile(rb"(?:\w++=[^&]*+&){0,100}?payload=")
 _BOUNDARY = re.compile(rb"--[^\r\n]{1,70}(?=\r\n)")
 _PART_NAME = re.compile(rb'; *name=(?:"payload"|payload\b)')
 _PARTS_MAX = 100
+_FIELD_NAME = re.compile(rb'; *+name="?(\w{1,40})')
+_FILE_NAME = re.compile(rb'; *+filename="([^"\r\n]{1,255})')
+_DISCORD_FORM = re.compile(rb"(?:\w++=[^&]*+&){0,99}?(?:content|payload_json)=")
+_DISCORD_FIELDS = ("content", "username", "avatar_url")
 _WINDOWS_1252 = {0xDC00 + byte: bytes([byte]).decode("cp1252", "replace") for byte in range(128, 256)}
 """For bytes that are not UTF-8, as `surrogateescape` leaves them."""
 _TOKEN = re.compile(
@@ -41,19 +47,55 @@ def payload_of(body: bytes) -> dict[str, Any]:
         if not (b'"' in body and body.rstrip().endswith(b"}")):
             body = unquote_to_bytes(body.partition(b"&")[0].replace(b"+", b" "))
     elif boundary:  # As of `curl -F`.
-        parts = (part.partition(b"\r\n\r\n") for part in body.split(b"\r\n" + boundary[0], _PARTS_MAX))
-        body = next((content for head, _, content in parts if _PART_NAME.search(head)), body)
+        parts = [part.partition(b"\r\n\r\n")[::2] for part in body.split(b"\r\n" + boundary[0], _PARTS_MAX)]
+        if (field := next((content for head, content in parts if _PART_NAME.search(head)), None)) is not None:
+            body = field
+        elif message := _discord_message(*_fields_and_files(parts)):
+            return message
+    elif _DISCORD_FORM.match(body):
+        return _discord_message(dict(_pairs(body)), [])
+    try:
+        return _object_of(body)
+    except Problem as problem:
+        if problem.code == "invalid_json" and boundary and not body.startswith(boundary[0]):  # The form has that part.
+            advice = "The form needs JSON in `payload`. curl -F cuts it at a semicolon: use --form-string."
+            raise Problem(problem.code, advice) from None
+        raise
+
+
+def _object_of(body: bytes) -> dict[str, Any]:
+    """Raises Problem."""
     try:
         payload = json_of(body)
-    except Problem as problem:
+    except Problem:
         if (payload := _mended(body)) is None:
-            if boundary and not body.startswith(boundary[0]):  # The form has that part.
-                advice = "The form needs JSON in `payload`. curl -F cuts it at a semicolon: use --form-string."
-                raise Problem(problem.code, advice) from None
             raise
     if type(payload) is not dict:
         raise refused_body(Refused("body_wrong_type", 'The payload must be a JSON object like {"text":"hello"}.'))
     return payload
+
+
+def _fields_and_files(parts: list[tuple[bytes, bytes]]) -> tuple[dict[bytes, bytes], list[bytes]]:
+    """Of a multipart form, its values by name, and the names of its files."""
+    files = [found[1] for head, _ in parts if (found := _FILE_NAME.search(head))]
+    return {found[1]: content for head, content in parts if (found := _FIELD_NAME.search(head))}, files
+
+
+def _pairs(form: bytes) -> Iterator[tuple[bytes, bytes]]:
+    for pair in form.split(b"&", _PARTS_MAX):
+        name, _, value = pair.partition(b"=")
+        yield name, unquote_to_bytes(value.replace(b"+", b" "))
+
+
+def _discord_message(fields: dict[bytes, bytes], files: list[bytes]) -> dict[str, Any]:
+    """Discord's forms have the JSON in `payload_json`, or its members as fields. Empty for any other form."""
+    if b"payload_json" in fields:
+        message = _object_of(fields[b"payload_json"])
+    elif b"content" in fields:
+        message = {name: fields.get(name.encode(), b"").decode(errors="replace") for name in _DISCORD_FIELDS}
+    else:
+        return {}
+    return message | {FILES: [{"name": name.decode(errors="replace")} for name in files]}
 
 
 def _mended(body: bytes) -> Any:

@@ -38,6 +38,7 @@ from raftchat.server.core.services.link.pending import rfc3339
 from raftchat.server.core.services.room_addresses import refuse_person, room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.hooks.incoming import HOOK_ID
+from raftchat.server.drivers.hooks.request_log import ROWS_MAX, RequestLogs, Result
 from raftchat.server.drivers.routes.request import room_of, settle_read
 from raftchat.server.jobs.outgoing.hook_status import STATUSES, hook_status
 from raftchat.server.jobs.outgoing.hooks import SECRET_PREFIX, OutgoingHooks, awaited_answer
@@ -76,6 +77,15 @@ class DeliveryShape(Shape):
     error: Annotated[str | None, Rule("Why the last attempt failed. null: the message was taken.")]
 
 
+class HookRequests(Shape):
+    """Requests to an incoming hook that ended alike."""
+
+    result: Annotated[Result, Rule("`repeated`: it was posted before. `skipped`: a forge's event that is not shown.")]
+    detail: Annotated[str, Rule("The format and the event, or why they were refused. It quotes no payload.")]
+    count: Annotated[int, Meta(ge=1)]
+    last_at: api.Time
+
+
 class HookShape(Shape):
     id: api.Id
     label: api.Label
@@ -92,12 +102,20 @@ class HookShape(Shape):
         UNSET
     )
     waits_for: Annotated[api.Id | UnsetType, Rule("Outgoing: a streamed answer that must end first.")] = UNSET
+    requests: (
+        Annotated[
+            list[HookRequests],
+            Meta(max_length=ROWS_MAX),
+            Rule("Incoming: the last requests to any node since this one started, newest first."),
+        ]
+        | UnsetType
+    ) = UNSET
 
 
 @api.Route(
     "GET /rooms/{room}/hooks",
     "getHooks",
-    "A room's hooks, with their last deliveries",
+    "A room's hooks, with their last deliveries or requests",
     answers=api.answer(api.array(HookShape), "Oldest first"),
     errors=(400, 401, 403, 422, 503),
     description="For accounts that see the room, and for administrators who would if it were not in the trash.",
@@ -255,6 +273,11 @@ def _shown(services: Services, hook: Hook, reader: int) -> HookShape:
                 one.message, rfc3339(one.time_ms).decode(), one.attempts, one.status or None, one.error or None
             )
             for one in reversed(hook.deliveries)
+        ]
+    else:
+        rows = reversed(RequestLogs.of(services).by_hook.get(hook.id, []))
+        shown.requests = [
+            HookRequests(row.result, row.detail, row.times, rfc3339(row.time_ms).decode()) for row in rows
         ]
     return shown
 

@@ -35,6 +35,7 @@ from tests.unit.server.core.all_drivers import drivers
 
 WITHOUT_TOKEN = {
     "POST /hooks/{id}/{secret}",
+    "POST /hooks/{id}/{secret}/{format}",
     "POST /login",
     "POST /login/oidc",
     "POST /login/passkey",

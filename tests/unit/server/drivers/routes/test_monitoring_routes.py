@@ -419,6 +419,7 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/hooks/outgoing", "get"): [("/hooks/outgoing", b"", 200)],
         ("/hooks/outgoing", "put"): [("/hooks/outgoing", b"{", 400)],
         ("/hooks/{id}/{secret}", "post"): [("/hooks/1/x", b"{", 404)],
+        ("/hooks/{id}/{secret}/{format}", "post"): [("/hooks/1/x/github", b"{", 404)],
         ("/files/{hash}/{name}", "get"): [(f"/files/{0:064}/a", b"", 404)],
         ("/team/people", "get"): [("/team/people", b"", 401)],
         ("/me/profile", "get"): [("/me/profile", b"", 401)],

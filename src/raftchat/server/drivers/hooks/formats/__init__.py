@@ -1,0 +1,1 @@
+"""The formats that an incoming hook takes besides Slack's. `choice.py` tells them apart."""

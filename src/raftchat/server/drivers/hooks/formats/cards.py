@@ -1,0 +1,106 @@
+"""Writes an event as a card, which is a quote with a dot, a title and fields (web/text/cards.js).
+
+Strangers write the titles of issues, so all text of a payload goes through `text`, and all URLs through `linked`.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping
+from typing import Any, NamedTuple
+
+from raftchat.chat.addresses import URL_SIZE_MAX
+from raftchat.chat.conversation.escaping import as_sentence, as_text
+from raftchat.slack_text.markdown import finished, joined, link, quoted
+from raftchat.slack_text.mrkdwn import Part, string_of
+
+RED, ORANGE, GREEN, BLUE, PURPLE, NO_DOT = "🔴", "🟠", "🟢", "🔵", "🟣", ""
+_TEXT_MAX = 200
+"""In characters."""
+_PLACEHOLDER = re.compile(r"\{(.+?)\}")
+_NUMBER = re.compile(r"(?<!\S)\((#[0-9]+)\)(?!\S)")
+"""As in the subject of a merge. `as_sentence` would make its closing parenthesis code too."""
+_EVENT_NAME = re.compile("[a-z_]{1,40}")
+
+
+class Rendered(NamedTuple):
+    """What a format makes of a payload."""
+
+    markdown: str
+    """Empty: the event is not shown."""
+    event: str = ""
+    """For the hook's log, so without anybody's text."""
+    mentions: str = ""
+    """Markdown with those who are to be notified."""
+
+
+class Subject(NamedTuple):
+    """Where a payload has the parts of a card. A template has paths in braces: `#{issue.number} {issue.title}`."""
+
+    title: str
+    """A template."""
+    url: str
+    """A path."""
+    fields: Mapping[str, str]
+    """Templates by name. A field is left out if the payload lacks one of its values."""
+    excerpt: str = ""
+    """The path of a comment, whose beginning is shown."""
+
+
+class Event(NamedTuple):
+    """A row of a forge's table."""
+
+    dot: str
+    headline: str
+    subject: Subject
+
+    def card(self, payload: Part, lines: Iterable[str] = ()) -> str:
+        """`lines`: more Markdown, below the title."""
+        subject = self.subject
+        title = joined((self.headline, _filled(subject.title, payload)), ": ")
+        excerpt = text(at(payload, subject.excerpt)) if subject.excerpt else ""
+        fields = ((name, _filled(template, payload)) for name, template in subject.fields.items())
+        return card(self.dot, linked(at(payload, subject.url), title), (excerpt and f"“{excerpt}”", *lines), fields)
+
+
+def card(dot: str, title: str, lines: Iterable[str], fields: Iterable[tuple[str, str]]) -> str:
+    """All arguments are Markdown. Empty lines and fields are left out."""
+    named = (f"**{name}:** {value}" for name, value in fields if name and value)
+    return finished(quoted(joined((f"{dot} **{title}**".lstrip(), *lines, *named))))
+
+
+def at(payload: Any, path: str) -> Any:
+    """The value at a path such as `issue.title`, or None. Of `name|tag`, the first that has a value."""
+    for alternative in path.split("|"):
+        value = payload
+        for name in alternative.split("."):
+            value = value.get(name) if isinstance(value, dict) else None
+        if value not in (None, ""):
+            return value
+    return None
+
+
+def text(value: Any) -> str:
+    """Markdown that shows the beginning of a value as it is, and mentions nobody. It must not begin a line."""
+    words = " ".join(string_of(value[: 4 * _TEXT_MAX] if isinstance(value, str) else value).split())
+    if len(words) > _TEXT_MAX:
+        words = words[:_TEXT_MAX] + "…"
+    pieces = enumerate(_NUMBER.split(words))
+    return joined((f"({as_text(piece)})" if n % 2 else as_sentence(piece) for n, piece in pieces), " ")
+
+
+def linked(url: Any, label: str) -> str:
+    """A link, or only the label if `url` is no address on the web."""
+    is_web = isinstance(url, str) and len(url) <= URL_SIZE_MAX and url.startswith(("https://", "http://"))
+    return link(string_of(url), label) if is_web and label else label
+
+
+def event_name(*parts: Any) -> str:
+    """Such as `issues.opened`. It goes into the hook's log, so a part that is no plain word becomes `unknown`."""
+    words = (part if isinstance(part, str) and _EVENT_NAME.fullmatch(part) else "unknown" for part in parts if part)
+    return ".".join(words) or "unknown"
+
+
+def _filled(template: str, payload: Part) -> str:
+    values = {path: text(at(payload, path)) for path in _PLACEHOLDER.findall(template)}
+    return _PLACEHOLDER.sub(lambda found: values[found[1]], template) if all(values.values()) else ""
