@@ -11,26 +11,13 @@ message text cannot imitate them.
 from __future__ import annotations
 
 import argparse
-import json
 import os
 import sys
 from datetime import datetime
 from pathlib import Path
 
 from common import connected, options, run, visible
-from raftchat.client import Access, Arrival, Deleted, Edited, Event, Reset, Stream
-
-
-def load(path: Path | None) -> dict[str, int]:
-    return json.loads(path.read_text(encoding="utf-8")) if path and path.exists() else {}
-
-
-def save(path: Path | None, stream: Stream) -> None:
-    if path is None or stream.position is None:
-        return
-    new = path.with_suffix(".new")
-    new.write_text(json.dumps({"since": stream.position, "epoch": stream.epoch}), encoding="utf-8")
-    new.replace(path)
+from raftchat.client import Access, Arrival, Deleted, Edited, Event, Reset
 
 
 def tell(head: str, text: str = "") -> None:
@@ -61,17 +48,9 @@ def show(event: Event) -> None:
 
 
 async def follow(given: argparse.Namespace) -> None:
-    state: Path | None = given.state
-    known = load(state)
-    async with (
-        connected(given) as chat,
-        chat.stream(given.rooms, since=known.get("since"), epoch=known.get("epoch")) as stream,
-    ):
-        # Save the starting position at once. After that, save only after an event was shown.
-        save(state, stream)
+    async with connected(given) as chat, chat.stream(given.rooms, position_file=given.state) as stream:
         async for event in stream:
             show(event)
-            save(state, stream)
 
 
 def main() -> None:

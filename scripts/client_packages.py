@@ -39,6 +39,7 @@ PYTHON_SOURCES = (
 )
 PYTHON_DEPENDENCIES = ("httpx2", "websockets")
 WS_VERSION = "8.23.4"
+FOR_BOTH = ("## Addresses", "## Restarts")
 TOOLS = json.loads((ROOT / "package.json").read_text("utf-8"))
 
 
@@ -56,6 +57,14 @@ def wheel_files() -> dict[str, bytes]:
     }
 
 
+def readme(*headings: str) -> str:
+    """Return these sections of the manual. Links become plain text, because a package has no other page."""
+    manual = (ROOT / "docs/clients.md").read_text("utf-8")
+    sections = {part.partition("\n")[0]: part for part in re.split(r"^(?=##+ )", manual, flags=re.M)}
+    text = re.sub(r"\[([^][]+)\]\([\w./#-]+\)", r"\1", "".join(sections[heading] for heading in headings))
+    return f"# {NAME}\n\n{SUMMARY}.\nThis page is a part of `docs/clients.md` in raft-chat's sources.\n\n{text.strip()}"
+
+
 def wheel_metadata() -> bytes:
     server = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["project"]
     requirements = {re.split(r"[^\w-]", each)[0]: each for each in server["dependencies"]}
@@ -68,6 +77,9 @@ def wheel_metadata() -> bytes:
         "License-File: LICENSE",
         f"Requires-Python: {server['requires-python']}",
         *(f"Requires-Dist: {requirements[name]}" for name in PYTHON_DEPENDENCIES),
+        "Description-Content-Type: text/markdown",
+        "",
+        readme("## Python", "### Calls", "### Errors", "### Streams", "### Threads and event loops", *FOR_BOTH),
     )
 
 
@@ -135,6 +147,7 @@ def build_npm_package(out: Path) -> Path:
         folder = Path(name)
         for source in [*npm_sources(), ROOT / "LICENSE"]:
             shutil.copy(source, folder)
+        (folder / "README.md").write_bytes(lines(readme("## JavaScript", "### Calls", *FOR_BOTH)))
         (folder / "package.json").write_bytes(lines(json.dumps(npm_manifest(), indent=2)))
         npm(
             *("exec", "--yes", f"--package=typescript@{TOOLS['devDependencies']['typescript']}", "--", "tsc"),

@@ -15,6 +15,7 @@ type Cursor = Consistency & { before?: number; after?: number; around?: number; 
 type RoomQuery = Consistency & { prefix?: string; after?: string; limit?: number } & Query;
 type PageQuery = { limit?: number; before?: number | null; after?: number | null; order?: string };
 type StoredFile = Pick<api.File, "Hash"> & Partial<api.File>;
+type Bytes = Blob | ArrayBuffer | ArrayBufferView;
 type Rendition = { preview?: boolean; thumbnail?: boolean };
 type LinkCodes = { setup?: string; invite?: string };
 
@@ -30,6 +31,11 @@ export type Options = {
   /** With `epoch`: the `position` at which an earlier client stopped. */
   since?: number | null;
   epoch?: number | null;
+  /**
+   * Only on Node.js: a restarted program continues where it stopped. An event is handled once its listeners and their
+   * promises have ended, and what they gave to `send` is posted or refused. Others come again.
+   */
+  positionFile?: string | URL | null;
   outbox?: Outbox;
   /** The node that served this page. It gets the browser's cookie instead of a token. */
   home?: string | URL | null;
@@ -47,6 +53,12 @@ export type Options = {
   ephemeral?: boolean;
   settings?: boolean;
   people?: boolean;
+  /** For a bot: stream the event `click`. */
+  clicks?: boolean;
+  /** For a bot: serve its slash commands, which come as the event `command`. */
+  commands?: boolean;
+  /** Stream the event `growth`. */
+  answers?: boolean;
   /** For large teams: most reactions come as the event `reacted`. */
   compact?: boolean;
   /** Seconds between heartbeats. The connection counts as dead when two are missed. */
@@ -70,12 +82,15 @@ export type Events = {
   account: [account: OwnAccount | null, problem: Problem | null];
   allread: [upTo: number];
   changed: [room: string, message: api.Message, index: number];
+  click: [click: api.Click];
+  command: [command: api.UsedCommand];
   deleted: [room: string, id: number];
   edited: [room: string, message: api.Message];
   ephemeral: [message: api.EphemeralMessage];
   /** The stream cannot have its `rooms`. Without a listener, the problem is thrown. */
   error: [problem: Problem];
   frame: [frame: object];
+  growth: [growth: api.Growth];
   heartbeat: [index: number];
   hello: [hello: api.StreamStart];
   login: [problem: Problem];
@@ -111,6 +126,10 @@ export type OutgoingMessage = {
   threadOnly?: boolean;
   /** Results of `upload`, or their hashes. */
   files?: readonly (StoredFile | string)[];
+  /** A bot's buttons and menus. */
+  layout?: readonly object[];
+  /** A reply does not mark its thread as read. */
+  keepUnread?: boolean;
   /** The token from `fetchLinkPreview`. */
   linkPreview?: string;
   /** A reply that is posted this many milliseconds late, or more, does not mark its thread as read. */
@@ -142,13 +161,15 @@ export interface MemoryOutbox extends Outbox {}
 
 /** What calls reject with: an answer that is not 2xx, or no answer, and then `status` is 0. */
 export class Problem extends Error {
-  constructor(detail: string, facts?: { status?: number; code?: string; retryable?: boolean; retryAfter?: number; timedOut?: boolean });
+  constructor(detail: string, facts?: { status?: number; code?: string; retryable?: boolean; retryAfter?: number; timedOut?: boolean; cause?: unknown });
   status: number;
   /** Empty if the answer is not a node's own. */
   code: string;
   retryable: boolean;
   retryAfterMs: number;
   timedOut: boolean;
+  /** Of a post: repeat it with this key, and it appears once. */
+  key?: string;
   /** The node is healthy, but too many reads wait there. */
   readonly busy: boolean;
   /** Another attempt, or another node, may do better. */
@@ -226,16 +247,19 @@ export class RaftChat extends Calls {
   ): Promise<{ status: number; headers: Headers; json(): Promise<Answer> }>;
 
   readonly entries: OutboxEntry[];
-  /** Queues a post and, after `start`, repeats it until a node accepts or refuses it. The event `outbox` tells which. */
+  /**
+   * Queues a post and, after `start`, repeats it until a node accepts or refuses it. The event `outbox` tells which.
+   * Before `start`, awaiting the entry posts it, and rejects if it is refused or not confirmed within a minute.
+   */
   send(message: OutgoingMessage & { waiting?: boolean }): OutboxEntry;
   retry(key: string): void;
   amend(key: string, change: Partial<OutboxEntry>): void;
   discard(key: string): void;
   adopt(entries: Iterable<OutboxEntry>): void;
 
-  /** Makes one attempt to post. It is safe to repeat with the same `key`. */
+  /** Posts without the outbox, at one node after the other. It is safe to repeat with the same `key`. */
   post(message: OutgoingMessage): Promise<Post["rooms/{}"]>;
-  edit(change: MessageKey & { text: string; key?: string }): Promise<api.Answers["PATCH"]["rooms/{}/messages/{}"]>;
+  edit(change: MessageKey & { text: string; layout?: readonly object[]; key?: string }): Promise<api.Answers["PATCH"]["rooms/{}/messages/{}"]>;
   delete(message: MessageKey): Promise<null>;
   remove(message: MessageKey): Promise<null>;
   react(reaction: MessageKey & { emoji: string; on?: boolean }): Promise<null>;
@@ -265,12 +289,13 @@ export class RaftChat extends Calls {
   resolveRoom(address: string): Promise<string>;
   setTopic(room: string, text: string): Promise<Put["rooms/{}/topic"]>;
 
-  upload(blob: Blob, options?: { name?: string; onProgress?(sent: number, total: number): void; signal?: AbortSignal }): Promise<Post["files"]["File"]>;
+  /** A string or a URL is the path of a file, and works only on Node.js. */
+  upload(source: Bytes | string | URL, options?: { name?: string; onProgress?(sent: number, total: number): void; signal?: AbortSignal }): Promise<Post["files"]["File"]>;
   download(file: StoredFile, options?: Rendition & { range?: readonly [start: number, end: number]; signal?: AbortSignal }): Promise<Blob>;
   fileUrl(file: StoredFile, options?: Rendition & { download?: boolean }): string;
-  setAvatar(picture: Blob | null): Promise<Put["me/avatar"]["Hash"] | null>;
-  setLogo(picture: Blob | null): Promise<Put["team/logo"]["Hash"] | null>;
-  setEmoji(name: string, picture: Blob | null): Promise<Put["team/emoji/{}"]["Hash"] | null>;
+  setAvatar(picture: Bytes | null): Promise<Put["me/avatar"]["Hash"] | null>;
+  setLogo(picture: Bytes | null): Promise<Put["team/logo"]["Hash"] | null>;
+  setEmoji(name: string, picture: Bytes | null): Promise<Put["team/emoji/{}"]["Hash"] | null>;
 
   team: TeamCalls;
   teamProfile: TeamCalls["profile"];

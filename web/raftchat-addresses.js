@@ -64,7 +64,7 @@ export function acceptAddresses(calls) {
         if (names !== OPTIONALLY_ADDRESSED) requireRoom(room);
         if (names === LITERAL || !isAddress(room)) return call.call(this, first, ...rest);
         const found = await this.resolveRoom(room);
-        return call.call(this, room === first ? found : { ...first, room: found }, ...rest);
+        return call.call(this, room === first ? found : Object.create(first, { room: { value: found } }), ...rest);
       };
       Object.defineProperty(calls, name, { value, writable: true, configurable: true });
     }

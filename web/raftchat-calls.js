@@ -276,7 +276,8 @@ export class Calls {
   // ---- using what a bot offers; each call waits for the bot
 
   /** @param {MessageKey & ControlUse} use */
-  click({ room, id, ...use }) {
+  click(use) {
+    const { room, id } = use;
     return this.#call("POST", `${roomPath(room)}/messages/${part(id)}/clicks`, useBody(use));
   }
 
@@ -284,7 +285,8 @@ export class Calls {
    * In a form, a home or an ephemeral message.
    * @param {{ offer: string, operation?: "click" | "submit" | "close" } & ControlUse} use
    */
-  useOffer({ offer, operation, ...use }) {
+  useOffer(use) {
+    const { offer, operation } = use;
     return this.#call("POST", "me/offers", { Offer: offer, Operation: operation, ...useBody(use) });
   }
 
@@ -728,13 +730,13 @@ export class Calls {
   }
 
   /** @param {{ name: string } & BotSettings} bot */
-  createBot({ name, ...settings }) {
-    return this.#call("POST", "team/bots", { Name: name, ...botBody(settings) });
+  createBot(bot) {
+    return this.#call("POST", "team/bots", { Name: bot.name, ...botBody(bot) });
   }
 
   /** Changes what is given. @param {{ name: string, disabled?: boolean } & BotSettings} bot */
-  setBot({ name, disabled, ...settings }) {
-    return this.#call("PATCH", botPath(name), { ...botBody(settings), Disabled: disabled });
+  setBot(bot) {
+    return this.#call("PATCH", botPath(bot.name), { ...botBody(bot), Disabled: bot.disabled });
   }
 
   /** @param {string} name */

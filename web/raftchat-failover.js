@@ -17,7 +17,21 @@ const PROBE_PAUSE_MAX_MS = 5000;
  * @property {(node: URL) => Promise<unknown>} probe Is rejected unless the node is ready.
  * @property {(node: URL) => void} moveTo
  */
+/** @typedef {import("./client.js").Problem} Problem */
 /** @typedef {{ setTimeout: Function, clearTimeout: Function, now(): number, random(): number }} Io */
+
+/** Node.js tells that no connection came about; a browser does not. @param {any} problem */
+function wasNotSent(problem) {
+  const error = problem.cause?.cause;
+  const { syscall, code } = error?.errors?.[0] ?? error ?? {};
+  return syscall === "connect" || syscall === "getaddrinfo" || code === "UND_ERR_CONNECT_TIMEOUT";
+}
+
+const hadNoEffect = (/** @type {Problem} */ problem) =>
+  wasNotSent(problem) || (problem.status > 0 && problem.retryable && problem.code !== "outcome_unknown");
+
+/** Another node may do better. A rate limit concerns the sender. */
+export const isNodesFault = (/** @type {Problem} */ problem) => problem.passing && !problem.busy && problem.status !== 429;
 
 export class Failover {
   #io;
@@ -105,6 +119,26 @@ export class Failover {
     if (!this.#client.others(node).length) return answer;
     const timer = this.#io.setTimeout(check, DOUBT_MS);
     return answer.finally(() => this.#io.clearTimeout(timer));
+  }
+
+  /**
+   * After a failure at one node, tries each of the others once, as long as that cannot do anything twice.
+   * @template T @param {URL} node @param {Problem} problem @param {boolean} isRepeatable
+   * @param {(node: URL) => Promise<T>} attempt @param {(failed: URL) => void} leave
+   */
+  async elsewhere(node, problem, isRepeatable, attempt, leave) {
+    for (const other of this.#client.others(node)) {
+      if (!isRepeatable && !hadNoEffect(problem)) break;
+      try {
+        return await attempt(other);
+      } catch (/** @type {any} */ next) {
+        if (!isNodesFault(next)) throw next;
+        leave(other);
+        // The caller must learn of an attempt that may have had an effect.
+        if (hadNoEffect(problem) && !wasNotSent(next)) problem = next;
+      }
+    }
+    throw problem;
   }
 
   /** The first other node that is ready; null once none is wanted. @param {URL} own @param {() => boolean} isWanted */

@@ -71,6 +71,12 @@ async function requireFits(io, url, size, options) {
   }
 }
 
+function asBlob(source) {
+  if (ArrayBuffer.isView(source) || source instanceof ArrayBuffer) return new Blob([source]);
+  if (typeof source?.stream === "function") return source;
+  throw new TypeError("A file is a Blob or bytes. In Node.js, `upload` of the npm package also takes a path.");
+}
+
 export class FileCalls {
   #chat;
   #io;
@@ -87,8 +93,8 @@ export class FileCalls {
     return requestURL(filePath(file, rendition), this.#chat.node).href + (download ? "?download=true" : "");
   }
 
-  async upload(blob, { name = blob.name ?? "file", ...options } = {}) {
-    return (await this.#send("POST", `files?${new URLSearchParams({ name })}`, blob, options)).File;
+  async upload(blob, { name = blob?.name ?? "file", onProgress, signal } = {}) {
+    return (await this.#send("POST", `files?${new URLSearchParams({ name })}`, blob, { onProgress, signal })).File;
   }
 
   download(file, { range, signal, ...rendition } = {}) {
@@ -107,7 +113,8 @@ export class FileCalls {
     return null;
   }
 
-  #send(method, path, body, { onProgress = () => {}, signal }) {
+  #send(method, path, source, { onProgress = () => {}, signal }) {
+    const body = asBlob(source);
     const send = globalThis.XMLHttpRequest ? sendWithProgress : sendAsStream;
     return this.#atAnyNode(path, signal, async (url, login, node) => {
       if (body.size > UNASKED_MAX_BYTES) {
@@ -135,7 +142,7 @@ export class FileCalls {
       } catch (error) {
         signal?.throwIfAborted();
         const problem =
-          error instanceof Problem ? error : new Problem("The server cannot be reached.", { retryable: true });
+          error instanceof Problem ? error : new Problem("The server cannot be reached.", { retryable: true, cause: error });
         if (!problem.passing || failures >= others.length + RETRIES) throw problem;
         const delay = Math.max(problem.retryAfterMs, backoffMs(failures, this.#io.random));
         await new Promise((resolve) => this.#io.setTimeout(resolve, delay));

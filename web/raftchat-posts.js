@@ -66,6 +66,10 @@ export class Posts {
     return [...this.#entries.values()];
   }
 
+  has(key) {
+    return this.#entries.has(key);
+  }
+
   start() {
     this.#started = true;
     this.#sendAll();

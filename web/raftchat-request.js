@@ -9,8 +9,8 @@ const HTTP_DATE = /^(mon|tue|wed|thu|fri|sat|sun)[a-z]*,? .*\d\d:\d\d:\d\d/i;
 
 // An answer that is not 2xx (RFC 9457), or none at all: then status is 0. code: "" if it is not a node's own.
 export class Problem extends Error {
-  constructor(detail, { status = 0, code = "", retryable = false, retryAfter = 0, timedOut = false } = {}) {
-    super(detail);
+  constructor(detail, { status = 0, code = "", retryable = false, retryAfter = 0, timedOut = false, cause } = {}) {
+    super(detail, cause && { cause });
     this.status = status;
     this.code = code;
     this.retryable = retryable;
@@ -33,9 +33,10 @@ export function backoffMs(failures, random, min = DELAY_MIN_MS, max = DELAY_MAX_
   return random() * Math.min(max, min * 2 ** Math.min(failures, 30));
 }
 
-// The base URL of a node, whichever way it is written.
+// The base URL of a node, whichever way it is written. `raft-chat bot create` prints it with the path of Slack's API.
 export function nodeURL(node) {
-  return new URL(String(node).endsWith("/") ? node : `${node}/`);
+  if (!/^\s*https?:/i.test(node)) throw new TypeError(`"${node}" is not the URL of a node: http://host:port`);
+  return new URL(String(node).trim().replace(/(\/slack\/api)?\/?$/, "/"));
 }
 
 // Throws Problem for the segments . and .., which URLs resolve even when percent-encoded. No room or account has such a
@@ -79,7 +80,7 @@ export async function ask(fetch, url, token, timeout, options = {}) {
   } catch (error) {
     const timedOut = error.name === "TimeoutError";
     const detail = timedOut ? "The server did not answer in time." : "The server cannot be reached.";
-    throw new Problem(detail, { retryable: true, timedOut });
+    throw new Problem(detail, { retryable: true, timedOut, cause: error });
   }
   let problem = {};
   try {

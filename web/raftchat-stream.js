@@ -213,13 +213,17 @@ export class Stream {
     return Boolean(this.#greeted?.hello[flag]) && this.#greeted.socket === this.#socket;
   }
 
-  typing(room, resolve) {
-    if (!this.#query.presence || this.#socket?.readyState !== OPEN) return;
+  // request(): sends it without a socket.
+  typing(room, resolve, request) {
+    const bySocket = this.#query.presence && this.#started;
+    if (bySocket && this.#socket?.readyState !== OPEN) return;
     if (Math.abs(this.#io.now() - this.#typedAt) < TYPING_MS) return;
     this.#typedAt = this.#io.now();
     const socket = this.#socket;
     const send = (RoomName) => socket.send(JSON.stringify({ Typing: { RoomName } }));
-    if (resolve) resolve().then(send).catch(() => {}); // the post that follows tells why
+    // After a failure, the post that follows tells why.
+    if (!bySocket) request().catch(() => {});
+    else if (resolve) resolve().then(send).catch(() => {});
     else send(room);
   }
 
@@ -410,6 +414,12 @@ export class Stream {
       this.#tell("saved", frame.Saved.RoomName, frame.Saved.ID, frame.Saved.On);
     } else if (frame.Ephemeral) {
       this.#tell("ephemeral", frame.Ephemeral);
+    } else if (frame.Click) {
+      this.#tell("click", frame.Click);
+    } else if (frame.Command) {
+      this.#tell("command", frame.Command);
+    } else if (frame.Growth) {
+      this.#tell("growth", frame.Growth);
     } else if (frame.Team) {
       this.#tell("team", { Closed: false, ...frame.Team });
     } else if (frame.Account) {

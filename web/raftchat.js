@@ -10,9 +10,10 @@
 // After `await chat.login({ user, password })`, or with `new RaftChat({ nodes, token })`, send() needs no user.
 
 import { acceptAddresses, isAddress, requireRoom, resolveRoom } from "./raftchat-addresses.js";
+import { AwaitedSends } from "./raftchat-awaiting.js";
 import { BusyRetries } from "./raftchat-busy.js";
 import { Calls, refuseOldNode } from "./raftchat-calls.js";
-import { Failover } from "./raftchat-failover.js";
+import { Failover, isNodesFault } from "./raftchat-failover.js";
 import { FileCalls } from "./raftchat-files.js";
 import { WayHome } from "./raftchat-home.js";
 import { Hooks } from "./raftchat-hooks.js";
@@ -48,6 +49,7 @@ export class RaftChat extends Calls {
   #io;
   #stream;
   #posts;
+  #awaited;
   #files;
   #busy;
   #token; // of a login of this client
@@ -77,6 +79,8 @@ export class RaftChat extends Calls {
   // saved: also stream what the account saves and unsaves. A reconnect does not repeat it.
   // threads, inbox: also stream the events mythread and allread. A reconnect does not repeat them.
   // ephemeral: also stream what bots show to this account alone. A reconnect does not repeat it.
+  // clicks, commands: for a bot, the events click and command. answers: the event growth.
+  // positionFile: only in the npm package on Node.js.
   // compact: for large teams. Most reactions come as "reacted"; with `me`, read marks go over the socket.
   // heartbeat: seconds between heartbeats; the connection counts as dead when two are missed.
   // literalRooms: "@bob" and "#general" are names like any other, as in a page that shows the list of rooms.
@@ -100,14 +104,19 @@ export class RaftChat extends Calls {
     ephemeral = false,
     settings = false,
     people = false,
+    clicks = false,
+    commands = false,
+    answers = false,
+    positionFile = null,
     compact = false,
     heartbeat = 0,
     literalRooms = false,
     io = {},
   }) {
     super();
-    this.#nodes = new Nodes(typeof nodes === "string" || nodes instanceof URL ? [nodes] : nodes, home);
-    this.#token = token;
+    if (positionFile) throw new TypeError("positionFile needs the npm package on Node.js. Elsewhere, store `position` and `epoch`.");
+    this.#nodes = new Nodes([nodes].flat(), home);
+    this.#token = token && token.trim(); // one that was read from a file has a line end
     this.#literalRooms = literalRooms;
     rooms = typeof rooms === "string" ? [rooms] : [...rooms];
     rooms.forEach(requireRoom);
@@ -127,7 +136,7 @@ export class RaftChat extends Calls {
       refused: (problem) => (problem.status === 401 && this.#listeners.get("login")?.size ? this.#bar(problem) : this.#fail(problem)),
       query: {
         ...{ me, team, conversation, presence, pictures, people, saved, threads, inbox, ephemeral, settings },
-        ...{ compact, heartbeat },
+        ...{ compact, heartbeat, interactions: clicks, commands, answers },
       },
       since,
       epoch,
@@ -160,6 +169,11 @@ export class RaftChat extends Calls {
       tell: (entry) => this.#tell("outbox", entry),
       move: () => this.#stream.move(),
     });
+    this.#awaited = new AwaitedSends(this, this.#io, {
+      start: () => this.#posts.start(),
+      stop: () => this.#posts.stop(),
+      isStarted: () => this.#stream.started,
+    });
   }
 
   // Returns a function that unsubscribes. The events and their arguments:
@@ -173,6 +187,7 @@ export class RaftChat extends Calls {
   // - mysettings ({ TimeZone, QuietFrom, QuietTo, PausedUntil }): a reconnect does not repeat it
   // - mythread ({ RoomName, ID, Following, ReadID }): also before each reply in such a thread; allread (up to this ID)
   // - ephemeral ({ RoomName, User, Text, Thread })
+  // - click ({ RoomName, ID, User, Control, … }), command ({ RoomName, User, Name, Text }), growth ({ RoomName, ID, Text })
   // - state ({ name, node, retryAt }), hello ({ Epoch, Since }), reset (details), heartbeat (index)
   // - error (problem): the stream cannot have its `rooms`, and waits for `wake` or a login. Without a listener, it is thrown
   // - account (account or null, the problem that ended a login), login (problem: a login is required)
@@ -376,10 +391,11 @@ export class RaftChat extends Calls {
     return this.#call("PUT", `rooms/${encodeURIComponent(room)}/topic`, { Topic: text });
   }
 
-  // Tells the room's readers that the account is typing. Call it at every key. Needs `presence`.
+  // Tells the room's readers that the account is typing. Call it at every key.
   typing(room) {
     requireRoom(room);
-    this.#stream.typing(room, isAddress(room) && (() => this.resolveRoom(room)));
+    const request = async () => this.#call("POST", `rooms/${encodeURIComponent(await this.resolveRoom(room))}/typing`);
+    this.#stream.typing(room, isAddress(room) && (() => this.resolveRoom(room)), request);
   }
 
   // Whether this device, of all that ask, should notify of the message. ifMeant: only if it is meant for the account,
@@ -388,14 +404,14 @@ export class RaftChat extends Calls {
     return (await this.#call("POST", "me/notifications", { RoomName: room, ID: id, IfMeant: ifMeant })).Show;
   }
 
-  // One attempt to post, without the outbox of `send`: { ID, PostedAt }. Repeat it with the same key. Throws Problem.
+  // Posts without the outbox of `send`: { ID, PostedAt }. Throws Problem; repeat the post with its `key`.
   post({ key = this.#io.newKey(), ...message }) {
-    return this.#post({ key, ...message });
+    return this.#post({ key, ...message }).catch((problem) => Promise.reject(Object.assign(problem, { key })));
   }
 
   // Edits one of the user's messages: { ID, EditedAt }. Throws Problem.
-  edit({ room, id, text, key = this.#io.newKey() }) {
-    return this.#call("PATCH", messagePath(room, id), { Message: text }, { "Idempotency-Key": key });
+  edit({ room, id, text, layout, key = this.#io.newKey() }) {
+    return this.#call("PATCH", messagePath(room, id), { Message: text, Layout: layout }, { "Idempotency-Key": key });
   }
 
   // Deletes a message; idempotent. Throws Problem.
@@ -449,10 +465,13 @@ export class RaftChat extends Calls {
     const url = urlAt(first);
     const logins = this.#logins;
     const isRead = (options.method ?? "GET") === "GET";
+    const key = options.headers?.["Idempotency-Key"];
+    const isRepeatable = isRead || Boolean(key);
+    const isQueued = key && this.#posts.has(key); // the outbox repeats it
     const askAt = (base) => this.#ask(urlAt(base), base, timeout, options);
     const attempt = () => {
       if (node) return askAt(node);
-      if (isRead || options.headers?.["Idempotency-Key"]) return this.#failover.hedged(first, askAt);
+      if (isRepeatable) return this.#failover.hedged(first, askAt);
       return this.#failover.watched(first, askAt(first), () => this.request("readyz").catch(() => {}));
     };
     try {
@@ -462,6 +481,12 @@ export class RaftChat extends Calls {
       // Only the home node gets the cookie.
       const elsewhere = !this.#nodes.isHome(url) && this.#nodes.isElsewhere && !this.#token;
       if (problem.code === "login_required" && elsewhere && this.#stream.started) this.#wayHome.seek();
+      // A page's login may be known to one node only, so there the stream decides when to move.
+      if (!node && !this.#nodes.home && !this.#stream.isHeard && isNodesFault(problem)) {
+        const leave = (failed) => !this.#stream.started && this.node === failed && this.#nodes.next();
+        leave(first);
+        if (!isQueued) return this.#failover.elsewhere(first, problem, isRepeatable, (other) => this.request(path, query, options, timeout, other), leave);
+      }
       throw problem;
     }
   }
@@ -521,7 +546,7 @@ export class RaftChat extends Calls {
 
   // ---- files: these try other nodes too, and throw Problem, or the reason of an aborted `signal`
 
-  // Resolves to { Hash, Name, Type, Size }, for `files` of `send`. options: name, onProgress(sent, total), signal.
+  // Takes a Blob or bytes. Resolves to { Hash, Name, Type, Size }, for `files` of `send`. options: name, onProgress(sent, total), signal.
   upload(blob, options) {
     return this.#files.upload(blob, options);
   }
@@ -785,12 +810,15 @@ export class RaftChat extends Calls {
   }
 
   // Queues a post and retries it until a node accepts or refuses it; see the event "outbox". Returns the entry.
-  // message: { room, text, user: optional when logged in, replyTo: an ID, threadOnly, files, linkPreview: a token }.
+  // Before `start`, awaiting the entry posts it, and throws Problem if it is refused or not confirmed within a minute.
+  // message: { room, text, user: optional when logged in, replyTo: an ID, threadOnly, files, layout, linkPreview: a token }.
+  // keepUnread: a reply does not mark its thread as read.
   // keepUnreadAfter: a reply that is posted this many ms later, or more, does not mark its thread as read.
   // create: false refuses a post that would create its room. The entry keeps other members too.
   send(message) {
     requireRoom(message?.room);
-    return this.#posts.send(message);
+    const entry = this.#posts.send(message);
+    return this.#stream.started ? entry : this.#awaited.awaitable(entry);
   }
 
   // Once more, under the same key, unless nodes may have forgotten it.
@@ -814,13 +842,13 @@ export class RaftChat extends Calls {
   }
 
   // { ID, PostedAt }
-  async #post({ key, room, user, text, replyTo, threadOnly, files, linkPreview, keepUnreadAfter, create = true, at = this.#io.now() }) {
+  async #post({ key, room, user, text, replyTo, threadOnly, files, layout, linkPreview, keepUnread, keepUnreadAfter, create = true, at = this.#io.now() }) {
     requireRoom(room);
     if (isAddress(room)) room = await this.resolveRoom(room);
     if (!create) await this.topic(room);
     const ThreadOnly = threadOnly || undefined;
-    const KeepUnread = (replyTo && this.#io.now() - at >= keepUnreadAfter) || undefined;
-    const body = JSON.stringify({ Message: text, User: user, ReplyTo: replyTo, ThreadOnly, KeepUnread, Files: files, LinkPreview: linkPreview });
+    const KeepUnread = keepUnread || (replyTo && this.#io.now() - at >= keepUnreadAfter) || undefined;
+    const body = JSON.stringify({ Message: text, User: user, ReplyTo: replyTo, ThreadOnly, KeepUnread, Files: files, Layout: layout, LinkPreview: linkPreview });
     const options = { method: "POST", body, headers: { "Idempotency-Key": key } };
     return (await this.#open(`rooms/${encodeURIComponent(room)}`, {}, options)).json();
   }

@@ -1,9 +1,15 @@
-// What Node.js imports from the npm package: raftchat.js, with what older versions of Node.js lack.
+// What Node.js imports from the npm package: raftchat.js, with files, warnings, and what older versions of Node.js lack.
 
 import { webcrypto } from "node:crypto";
+import fs from "node:fs";
+import { basename } from "node:path";
+import { fileURLToPath } from "node:url";
 
 import WebSocket from "ws";
 
+import { PositionFile } from "./node-position.js";
+import { Unheard } from "./node-unheard.js";
+import { warnOfUnknownOptions, watchingReads } from "./node-options.js";
 import { RaftChat as ForBrowsers } from "./raftchat.js";
 
 export * from "./raftchat.js";
@@ -11,10 +17,46 @@ export * from "./raftchat.js";
 // Node.js 18 has no global one, and idempotency keys are drawn from it.
 globalThis.crypto ??= webcrypto;
 
+async function opened(path) {
+  if (!(await fs.promises.stat(path)).isFile()) throw new TypeError(`${path} is no regular file.`);
+  // Node.js 18 must read it whole.
+  return fs.openAsBlob?.(path) ?? fs.promises.readFile(path);
+}
+
 export class RaftChat extends ForBrowsers {
+  #position;
+  #unheard;
+
   /** @param {import("./client.js").Options} options */
-  constructor(options) {
+  constructor({ positionFile, ...options }) {
+    const position = positionFile ? new PositionFile(positionFile) : null;
     // Node.js has a WebSocket only from version 22 on. With `ws` for all, a bot behaves the same on each.
-    super({ ...options, io: { WebSocket, ...options.io } });
+    const all = { ...options, ...position?.load(), io: { WebSocket, ...options.io } };
+    const { watched, warn } = watchingReads("new RaftChat", all);
+    super(watched);
+    warn();
+    const on = (event, listener) => super.on(event, listener);
+    position?.follow(this, on);
+    this.#position = position;
+    this.#unheard = new Unheard(this, on, options);
+  }
+
+  on(event, listener) {
+    // The constructor of raftchat.js also listens.
+    if (!(#unheard in this)) return super.on(event, listener);
+    const stops = [super.on(event, this.#position?.awaiting(listener) ?? listener), this.#unheard.hears(event)];
+    return () => stops.map((stop) => stop())[0];
+  }
+
+  send(message) {
+    return this.#unheard.sent(super.send(message));
+  }
+
+  async upload(source, options) {
+    if (typeof source !== "string" && !(source instanceof URL)) return super.upload(source, options);
+    const path = source instanceof URL ? fileURLToPath(source) : source;
+    return super.upload(await opened(path), { ...options, name: options?.name ?? basename(path) });
   }
 }
+
+warnOfUnknownOptions(RaftChat);

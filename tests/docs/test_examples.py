@@ -26,7 +26,9 @@ pytestmark = pytest.mark.sampled(2, group="examples")
 
 @contextlib.contextmanager
 def running(output: IO[str], name: str, *arguments: str) -> Iterator[None]:
-    process = subprocess.Popen([sys.executable, str(EXAMPLES / name), *arguments], stdout=output, text=True)
+    """It runs in the folder of its output, where a bot keeps its position."""
+    command = [sys.executable, str(EXAMPLES / name), *arguments]
+    process = subprocess.Popen(command, cwd=Path(output.name).parent, stdout=output, text=True)
     try:
         yield
     finally:
@@ -186,12 +188,15 @@ def test_bad_lines_of_an_import_are_named_and_the_others_posted(node: Node, tmp_
     assert [line.partition(":")[0] for line in failed[-2:-1]] == ["broken off, start it again to go on"]
 
 
-def test_a_bot_answers(node: Node, tmp_path: Path) -> None:
+def test_a_bot_answers_also_what_came_while_it_was_down(node: Node, tmp_path: Path) -> None:
     with (tmp_path / "bot").open("w") as output, running(output, "bot.py", "games", node.url):
         answers = lambda: [m for m in node.history("games") if m["User"] == "dice"]  # noqa: E731
         # It hears what is said once it is there; until then it is asked again.
         wait_for("an answer", lambda: node.must_post("games", "!roll 2d6") and answers(), 60, 0.2)
         assert answers()[0]["Message"].startswith("[")
+    node.must_post("games", "!roll 7d1")
+    with (tmp_path / "bot").open("w") as output, running(output, "bot.py", "games", node.url):
+        wait_for("the answer to what it missed", lambda: answers()[-1]["Message"].count(",") == 6, 60)
 
 
 def test_a_bot_that_is_started_twice_answers_once_and_both_go_on(new_cluster, tmp_path: Path) -> None:

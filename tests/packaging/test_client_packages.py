@@ -1,4 +1,5 @@
-"""The clients' wheel and npm package are built and installed outside the checkout, and run the manual's bots."""
+"""The clients' wheel and npm package are built and installed outside the checkout, and run the scenarios and the
+manual's bots."""
 
 from __future__ import annotations
 
@@ -15,7 +16,10 @@ import pytest
 
 from scripts.client_packages import WS_VERSION
 from tests.packaging.installing import ENVIRONMENT, PINS, Packages, install, run, unpack
+from tests.support import released
+from tests.support.clients.playing import SCENARIOS, player
 from tests.support.nodejs import NODEJS
+from tests.support.nodes.cluster import Cluster
 from tests.support.repository import ROOT
 from tests.support.waiting import wait_for
 
@@ -56,6 +60,28 @@ def dist(tmp_path_factory: pytest.TempPathFactory) -> Path:
 @pytest.fixture
 def wheel(dist: Path) -> Path:
     return next(dist.glob("*.whl"))
+
+
+@pytest.mark.parametrize("is_old", [False, True], ids=["this version", "last release"])
+@pytest.mark.parametrize("language", ["python", "javascript"])
+def test_the_installed_package_plays_the_scenarios(dist: Path, tmp_path: Path, language: str, is_old: bool) -> None:
+    if language == "python":
+        runner = install(tmp_path / "venv", "--only-binary=:all:", *dist.glob("*.whl")).with_name("python"), "runner.py"
+    else:
+        install_npm_package(dist, tmp_path)
+        runner = "node", "runner.mjs"
+    with (
+        Cluster(1, command=released.LATEST.command() if is_old else None) as cluster,
+        player(*runner, tmp_path, cluster.start()[1].url, ENVIRONMENT) as playing,
+    ):
+        for scenario in SCENARIOS:
+            playing.play(scenario)
+
+
+def install_npm_package(dist: Path, folder: Path, *more: str) -> None:
+    (folder / "package.json").write_text("{}")
+    options = "--ignore-scripts", "--no-audit", "--no-fund"
+    run("npm", "install", *options, *dist.glob("*.tgz"), f"ws@{WS_VERSION}", *more, cwd=folder)
 
 
 def manuals_bot(language: str) -> str:
@@ -138,13 +164,12 @@ def test_the_manuals_javascript_bot_runs_on_the_npm_package_and_passes_strict_ts
     dist: Path, node, tmp_path: Path
 ) -> None:
     pins = json.loads((ROOT / "package-lock.json").read_text())["packages"]
-    pinned = f"ws@{WS_VERSION}", f"@types/node@{pins['node_modules/@types/node']['version']}"
-    (tmp_path / "package.json").write_text("{}")
-    run("npm", "install", "--ignore-scripts", "--no-audit", "--no-fund", *dist.glob("*.tgz"), *pinned, cwd=tmp_path)
+    install_npm_package(dist, tmp_path, f"@types/node@{pins['node_modules/@types/node']['version']}")
     assert "raft-chat-client" in run("npm", "explain", "ws", cwd=tmp_path)
     for name in ("bot.mjs", "typed.mts"):
         (tmp_path / name).write_text(manuals_bot("js"))
     require_pong(node, "newbot", NODEJS, "bot.mjs", cwd=tmp_path)
+    (tmp_path / "bot.position").unlink()  # The next bot is another account.
     (tmp_path / "as-node-18.cjs").write_text("delete globalThis.WebSocket; delete globalThis.crypto;")
     require_pong(node, "oldbot", "node", "--require", "./as-node-18.cjs", "bot.mjs", cwd=tmp_path)
 

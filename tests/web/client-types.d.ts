@@ -22,7 +22,7 @@ export type Checked = [
   None<Differences<source.RaftChat, declared.RaftChat>>,
   None<Differences<source.RaftChat["team"], declared.RaftChat["team"]>>,
   None<Differences<source.RaftChat["hooks"], declared.RaftChat["hooks"]>>,
-  None<Differences<source.Problem, declared.Problem>>,
+  None<Differences<source.Problem, Omit<declared.Problem, "key">>>,
   None<Differences<source.MemoryOutbox, declared.MemoryOutbox>>,
   None<Undeclared<FileCalls, declared.RaftChat>>,
 ];

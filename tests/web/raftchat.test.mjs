@@ -310,6 +310,10 @@ test("pages and lists are read with their links", async () => {
   assert.deepEqual(await page, { messages: [ID(1)], hasOlder: true, hasNewer: false, index: 12 });
   const refused = chat.rooms({ prefix: "x" });
   await world.settle();
-  world.request.answer(502, null);
+  for (const host of ["a:1", "b:2"]) {
+    assert.equal(world.request.url.host, host);
+    world.request.answer(502, null);
+    await Promise.race([refused.catch(() => {}), world.settle()]);
+  }
   await assert.rejects(refused, (problem) => problem instanceof Problem && problem.status === 502 && problem.passing);
 });

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Sequence
 from functools import cached_property
 
@@ -20,6 +21,7 @@ from raftchat.client.link_previews import LinkPreviewCalls
 from raftchat.client.member_rights import MemberRightsCalls
 from raftchat.client.messages import MessageCalls
 from raftchat.client.people import PeopleCalls
+from raftchat.client.position_file import PositionFile
 from raftchat.client.push import PushCalls
 from raftchat.client.rooms import RoomCalls
 from raftchat.client.schedule import ScheduleCalls
@@ -71,6 +73,7 @@ class Client(
         *,
         since: int | None = None,
         epoch: int | None = None,
+        position_file: str | os.PathLike[str] | None = None,
         me: bool = False,
         heartbeat_s: int | None = None,
         conversation: bool = False,
@@ -88,6 +91,10 @@ class Client(
     ) -> Stream:
         """Live events of `rooms`, or of all rooms. They start after ID `since` of `epoch`, or on entering.
 
+        With `position_file`, a restarted program continues where it stopped; `since` is for its first start.
+        An event is handled once you ask for the next, or leave the `with` block without an exception. Others
+        come again.
+
         `me` adds `MyRoom` and `AccountChanged`. With `heartbeat_s`, a node that is silent three times as long is left.
         `conversation` adds `Changed` and `TopicChanged`. `settings` adds `RoomSettings` and your `Settings`.
         `presence` adds `Typing` and `Presence`, and shows you as online. `saved` adds `Saved`.
@@ -97,6 +104,8 @@ class Client(
         `commands` adds `UsedCommand`: the bot then serves its slash commands in `rooms`.
         """
         backoff = Backoff(self._random)
+        file = None if position_file is None else PositionFile(position_file)
+        since, epoch = (file and file.load()) or (since, epoch)
         return Stream(
             self._stream_nodes,
             rooms,
@@ -105,6 +114,7 @@ class Client(
             clock=self._clock,
             backoff=backoff,
             ssl=self._ssl,
+            position_file=file,
             resolve=self.resolve_room,
             probe=self._is_ready,
             on_silent=self._nodes.leave,

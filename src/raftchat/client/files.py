@@ -30,7 +30,7 @@ _SLOWEST_BYTES_PER_S = 50_000
 def _opened(source: bytes | os.PathLike[str] | str | IO[bytes]) -> AbstractContextManager[IO[bytes]]:
     if isinstance(source, str | os.PathLike):
         return open(source, "rb")
-    return io.BytesIO(source) if isinstance(source, bytes) else nullcontext(source)
+    return io.BytesIO(source) if isinstance(source, bytes | bytearray | memoryview) else nullcontext(source)
 
 
 class FileCalls(AddressCalls):

@@ -31,8 +31,9 @@ class Nodes:
     """Stays with a node while it works, then moves to the next one in round-robin order."""
 
     def __init__(self, urls: Sequence[str]) -> None:
-        # Lower-case the scheme, and drop the line end of a URL that was read from a file.
-        self._given = tuple(urlsplit(url).geturl().rstrip("/") for url in urls)
+        # Lower-case the scheme, and drop the line end of a URL that was read from a file. `raft-chat bot create` prints
+        # the URL of a node with the path of Slack's API.
+        self._given = tuple(urlsplit(url).geturl().rstrip("/").removesuffix("/slack/api") for url in urls)
         self.learned: list[str] = []
         """The nodes' own names under `--domain`. All copies share this list."""
         if not self.urls:

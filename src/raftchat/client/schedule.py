@@ -90,8 +90,9 @@ class ScheduleCalls(AddressCalls):
         thread_only: bool = False,
         files: Sequence[File] = (),
         link_preview: str | None = None,
+        key: str | None = None,
     ) -> int:
-        """Have the cluster post a message at that time. Returns its ID in `scheduled`."""
+        """Have the cluster post a message at that time. Returns its ID in `scheduled`. `key` is as in `post`."""
         room = await self.resolve_room(room)
         optional = {
             "ReplyTo": reply_to,
@@ -99,12 +100,12 @@ class ScheduleCalls(AddressCalls):
             "ThreadOnly": thread_only or None,
             "Files": [f.to_json() for f in files] or None,
         }
-        return await self._add("/me/scheduled", {"RoomName": room, "Message": text, **only_given(optional)}, at)
+        return await self._add("/me/scheduled", {"RoomName": room, "Message": text, **only_given(optional)}, at, key)
 
-    async def remind(self, text: str, at: datetime | Repeat, *, room: str | None = None) -> int:
+    async def remind(self, text: str, at: datetime | Repeat, *, room: str | None = None, key: str | None = None) -> int:
         """Get this note as a direct message, or have it posted to `room`. Returns its ID in `scheduled`."""
         return await self._add(
-            f"{'/me' if room is None else await self._room_path(room)}/reminders", {"Message": text}, at
+            f"{'/me' if room is None else await self._room_path(room)}/reminders", {"Message": text}, at, key
         )
 
     async def room_reminders(self, room: str) -> list[RoomReminder]:
@@ -122,8 +123,8 @@ class ScheduleCalls(AddressCalls):
         await self._refuse_old_node("repeating reminders")
         return {"Repeat": at.to_json()}
 
-    async def _add(self, path: str, body: dict[str, Any], at: datetime | Repeat) -> int:
-        response = await self._request("POST", path, key=self._new_key(), json=body | await self._when(at))
+    async def _add(self, path: str, body: dict[str, Any], at: datetime | Repeat, key: str | None) -> int:
+        response = await self._request("POST", path, key=self._key(key), json=body | await self._when(at))
         return int(response.json()["ID"])
 
     async def scheduled(self, *, language: str = "") -> AsyncIterator[Scheduled]:

@@ -19,6 +19,7 @@ from websockets.exceptions import ConnectionClosed, InvalidStatus, WebSocketExce
 from raftchat.client.errors import Problem, Refused, Unreachable
 from raftchat.client.failover import Probe, watching
 from raftchat.client.nodes import Nodes
+from raftchat.client.position_file import PositionFile
 from raftchat.client.timing import Backoff, Clock
 from raftchat.client.types import (
     Access,
@@ -88,6 +89,7 @@ class Stream:
         clock: Clock,
         backoff: Backoff,
         ssl: SSLContext,
+        position_file: PositionFile | None = None,
         resolve: Callable[[str], Awaitable[str]] | None = None,
         probe: Probe | None = None,
         on_silent: Callable[[str, str], None] = lambda left, ready: None,
@@ -123,6 +125,7 @@ class Stream:
         self._backoff = backoff
         self._headers = headers
         self._ssl = ssl
+        self._position_file = position_file
         self._resolve = resolve
         self._probe = probe
         self._on_silent = on_silent
@@ -159,20 +162,28 @@ class Stream:
         self._closed = False
         try:
             await self._next_frame()
+            self._save(self.position, self.epoch)
         except BaseException:
             # `__aexit__` is not called if entering fails.
             await self.close()
             raise
         return self
 
-    async def __aexit__(self, *_: object) -> None:
+    async def __aexit__(self, failure: object = None, *_: object) -> None:
         await self.close()
+        if failure is None:
+            self._save(self.position, self.epoch)
+
+    def _save(self, position: int | None, epoch: int | None) -> None:
+        if self._position_file is not None:
+            self._position_file.save(position, epoch)
 
     def __aiter__(self) -> Stream:
         return self
 
     async def __anext__(self) -> Event:
         while not self._closed:
+            self._save(self.position, self.epoch)
             event = self._take(await self._next_frame())
             if event is not None:
                 return event

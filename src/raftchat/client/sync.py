@@ -76,8 +76,10 @@ class SyncStream:
         except TimeoutError:
             raise Unreachable(f"{', '.join(urls)}: no stream within {patience_s:g} s") from None
 
-    def __exit__(self, *_: object) -> None:
+    def __exit__(self, failure: object = None, *_: object) -> None:
         self.close()
+        if failure is None:
+            self._stream._save(self.position, self.epoch)
 
     def __iter__(self) -> Self:
         return self

@@ -25,7 +25,7 @@ from tests.support.rest import bearer
 
 HERE = Path(__file__).parent
 SCENARIOS: dict[str, list[Any]] = yaml.safe_load((HERE / "scenarios.yaml").read_text("utf-8"))
-_STEP_MAX_S = 60
+_STEP_MAX_S = 30
 
 
 def make_team(url: str) -> dict[str, str | None]:
@@ -55,7 +55,9 @@ class Runner:
         )
         process.stdin.write(json.dumps(step).encode() + b"\n")
         process.stdin.flush()
-        assert select.select([process.stdout], [], [], _STEP_MAX_S)[0], f"no answer to {step}"
+        if not select.select([process.stdout], [], [], _STEP_MAX_S)[0]:
+            self.kill()  # Its late answer must not count for the next scenario.
+            raise TimeoutError(f"no answer to {step}")
         return json.loads(process.stdout.readline())
 
     def kill(self) -> None:

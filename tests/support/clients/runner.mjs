@@ -15,6 +15,7 @@ function listen(chat, given, options) {
   const arrive = (event) => new Promise((finish) => stream.wake(stream.events.push({ event, finish })));
   streams.set(chat, stream);
   listening.on("message", (room, { Message }) => arrive({ room, text: Message }));
+  listening.on("click", ({ ID, User, Control }) => arrive({ id: ID, user: User, control: Control }));
   return new Promise((resolve, reject) => {
     listening.on("hello", resolve);
     listening.on("error", reject);
@@ -33,6 +34,9 @@ async function next(chat) {
 
 const CALLS = {
   post: async (chat, given) => (await chat.post(given)).ID,
+  send: async (chat, given) => (await chat.send(given)).ID,
+  upload: (chat, { path, content, ...given }) => chat.upload(path ?? Buffer.from(content), given),
+  download: async (chat, { file }) => (await chat.download(file)).text(),
   schedule: (chat, given) => chat.schedule({ ...given, at: new Date(Date.now() + 86_400_000) }),
   scheduled: async (chat) => (await chat.scheduled()).map((each) => each.RoomName),
   messages: async (chat, { room }) => (await chat.messages(room)).messages,

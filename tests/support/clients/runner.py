@@ -1,10 +1,11 @@
 """Makes the calls of `scenarios.yaml` with the Python client: a step on each line of input, its result on a line."""
 
+import io
 import json
 import sys
 from datetime import UTC, datetime, timedelta
 
-from raftchat.client import Arrival, Refused, SyncClient
+from raftchat.client import Arrival, Click, File, Refused, SyncClient
 
 clients, streams = {}, {}
 
@@ -17,10 +18,29 @@ def next_event(chat):
     for event in streams[chat]:
         if isinstance(event, Arrival):
             return {"room": event.room, "text": event.message.text}
+        if isinstance(event, Click):
+            return {"id": event.id, "user": event.user, "control": event.control}
+
+
+def post(chat, files=(), **given):
+    return chat.post(files=list(map(File.from_json, files)), **given).id
+
+
+def upload(chat, path=None, content=None, **given):
+    return chat.upload(path or bytearray(content.encode()), **given).to_json()
+
+
+def download(chat, file):
+    chat.download(File.from_json(file), to := io.BytesIO())
+    return to.getvalue().decode()
 
 
 CALLS = {
-    "post": lambda chat, **given: chat.post(**given).id,
+    "post": post,
+    "send": post,
+    "upload": upload,
+    "download": download,
+    "click": lambda chat, id, **given: chat.click(message_id=id, **given),
     "edit": lambda chat, id, **given: chat.edit(message_id=id, **given),
     "react": lambda chat, id, **given: chat.react(message_id=id, **given),
     "schedule": lambda chat, **given: chat.schedule(at=datetime.now(UTC) + timedelta(days=1), **given),

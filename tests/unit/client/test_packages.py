@@ -36,6 +36,12 @@ def test_the_wheel_shares_no_file_with_the_server() -> None:
     assert not [path for path in client_packages.wheel_files() if (ROOT / "src" / path).exists()]
 
 
+def test_the_wheels_readme_has_the_manuals_bot_and_no_link_to_a_page_that_it_lacks() -> None:
+    readme = client_packages.wheel_metadata().decode().partition("\n\n")[2]
+    assert "!ping" in readme
+    assert "](" not in readme
+
+
 def declared_fields(name: str) -> set[str]:
     return set(re.findall(r"^  (\w+)\??:", TYPES.partition(f"export type {name} = ")[2].partition("\n};")[0], re.M))
 
@@ -49,6 +55,8 @@ def test_the_types_have_every_event_option_and_field_of_a_post() -> None:
     assert set(re.findall(r"^ +(\w+)", options, re.M)) == declared_fields("Options")
     (fields,) = re.findall(r"async #post\({(.*)}\)", source)
     assert {field.split()[0] for field in fields.split(",")} - {"at"} == declared_fields("OutgoingMessage")
+    (known,) = re.findall(r'"(room text .*?)"', (client_packages.OWN_FILES / "node-options.js").read_text())
+    assert set(known.split()) - {"at", "waiting"} == declared_fields("OutgoingMessage")
 
 
 @pytest.mark.slow

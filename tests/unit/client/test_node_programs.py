@@ -1,0 +1,100 @@
+"""Whole programs on the npm package, against a worker: what they post, print and store, and how they exit."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+
+from tests.support.clients.linking import copy_npm_package
+from tests.support.nodejs import NODEJS
+from tests.support.server.fixtures import worker
+from tests.support.server.worker import Worker
+
+__all__ = ["worker"]
+
+pytestmark = pytest.mark.slow
+Program = Callable[..., subprocess.CompletedProcess[str]]
+
+
+@pytest.fixture
+def program(worker: Worker, tmp_path: Path) -> Program:
+    """Runs code that has `chat`, a client with these options."""
+    copy_npm_package(folder := tmp_path / "program")
+
+    def run(code: str, **options: object) -> subprocess.CompletedProcess[str]:
+        given = json.dumps({"nodes": f"http://127.0.0.1:{worker.port}", **options})
+        source = f'import {{ RaftChat }} from "raft-chat-client"; const chat = new RaftChat({given}); {code}'
+        command = NODEJS, "--input-type=module", "-e", source
+        return subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=60)
+
+    return run
+
+
+def test_a_send_without_await_or_start_is_posted_at_the_end_or_fails_the_program(
+    program: Program, worker: Worker
+) -> None:
+    done = program('for (const text of ["one", "two", ""]) chat.send({ room: "r", user: "u", text });')
+    assert (worker.texts("r"), done.returncode) == (["one", "two"], 1)
+    assert "message_empty" in done.stderr
+
+
+def test_each_unknown_option_is_named_once_and_known_ones_are_not(program: Program) -> None:
+    code = """const { ID: id } = await chat.post({ room: "r", user: "u", text: "t", reply_to: 1 });
+        await chat.send({ room: "r", user: "u", text: "t", replyTo: id });
+        for (const room of ["r", "#r"]) await chat.message({ room, id, thread: 1 });
+        await chat.messages("#r", { before: 99 });
+        await chat.search("t", { limit: 1, order: "oldest" }).catch(() => {});"""
+    done = program(code, tokn="x", compact=True)
+    named = [line.split("raft-chat-client: ")[1] for line in done.stderr.splitlines() if "raft-chat-client: " in line]
+    expected = ("new RaftChat", "tokn"), ("post", "reply_to"), ("message", "thread")
+    assert named == [f'{call}() does not know the option "{name}", and ignores it.' for call, name in expected]
+    assert done.returncode == 0
+
+
+def test_failures_without_a_listener_are_printed(program: Program) -> None:
+    code = """let count = 0;
+        process.on("warning", () => ++count === 2 && chat.stop());
+        chat.start();
+        chat.send({ room: "r", user: "u", text: "" });"""
+    said = program(code, rooms=["a/b"]).stderr
+    assert "A message to r was not posted." in said
+    assert "No stream at" in said
+    assert "no WebSocket opens" not in said
+
+
+def test_a_stream_of_an_address_that_is_refused_fails_the_program(program: Program) -> None:
+    done = program("chat.start();", rooms=["@bob"])
+    assert done.returncode == 1
+    assert "Cannot open the direct room with @bob" in done.stderr
+
+
+def test_a_message_comes_again_until_its_listener_has_succeeded_and_its_answer_is_posted(
+    program: Program, worker: Worker
+) -> None:
+    options = {"rooms": ["jobs"], "positionFile": "position"}
+    assert program('chat.on("hello", () => chat.stop()); chat.start();', **options).returncode == 0
+    worker.post("jobs", "work")
+    listeners = (
+        'async () => { await null; throw new Error("failed"); }',
+        '() => { chat.send({ room: "done", user: "u", text: "t", waiting: true }); chat.stop(); }',
+        '() => { console.log("handled"); chat.stop(); }',
+    )
+    ended = [program(f'chat.on("message", {each}); chat.start();', **options) for each in listeners]
+    assert [(done.returncode, done.stdout) for done in ended] == [(1, ""), (0, ""), (0, "handled\n")]
+    assert (
+        program("console.log(chat.position);", **options).stdout
+        == f"{worker.client.get('/rooms/jobs').json()[0]['ID']}\n"
+    )
+
+
+def test_a_bot_whose_token_is_invalid_says_so_and_keeps_its_position(program: Program, worker: Worker) -> None:
+    assert program('chat.on("hello", () => chat.stop()); chat.start();', positionFile="position").returncode == 0
+    before = program("console.log(chat.position);", positionFile="position").stdout
+    worker.post("r", "as a guest, it still gets this")
+    done = program('chat.on("message", () => chat.stop()); chat.start();', positionFile="position", token="revoked\n")
+    assert "The login has ended." in done.stderr
+    assert program("console.log(chat.position);", positionFile="position").stdout == before
