@@ -226,7 +226,8 @@ def test_failing_disk_of_a_joined_server_is_replaced_as_its_one_notice_says(net,
         segment = min(failing.node.data_dir.glob("log/*.log"))
         (disk.directory / "kept").hardlink_to(segment)  # So that no new file gets the bad block.
         disk.spoil(segment, 8192)
-        with pytest.raises(AssertionError, match="the disk cannot read it"):
+        # The check or the copy meets the sector first, depending on what the kernel still has cached.
+        with pytest.raises(AssertionError, match=r"\.log\b.*the disk cannot read (it|or write there)"):
             failing.back_up(net.directory / "backup")
         wait_for("the repair", lambda: (disk.directory / "kept").stat().st_nlink == 1, 60)
         first.machine.run("status", "--wait")
