@@ -249,7 +249,8 @@ export class RaftChat extends Calls {
   readonly entries: OutboxEntry[];
   /**
    * Queues a post and, after `start`, repeats it until a node accepts or refuses it. The event `outbox` tells which.
-   * Before `start`, awaiting the entry posts it, and rejects if it is refused or not confirmed within a minute.
+   * Before `start`, awaiting the entry tries to post it for up to a minute. It never rejects: `state` tells the outcome.
+   * A message that is not posted stays for `start`. If Node.js ends before that, its exit code is 1.
    */
   send(message: OutgoingMessage & { waiting?: boolean }): OutboxEntry;
   retry(key: string): void;

@@ -164,15 +164,15 @@ export class RaftChat extends Calls {
     this.#busy = new BusyRetries(this.#io);
     this.#wayHome = new WayHome(this.#io, () => this.#goHome());
     this.#pageToken = new PageToken(this.#io, () => this.#askPageToken());
-    this.#posts = new Posts(outbox, this.#io, {
-      post: (entry) => this.#post(entry),
-      tell: (entry) => this.#tell("outbox", entry),
-      move: () => this.#stream.move(),
-    });
     this.#awaited = new AwaitedSends(this, this.#io, {
       start: () => this.#posts.start(),
       stop: () => this.#posts.stop(),
       isStarted: () => this.#stream.started,
+    });
+    this.#posts = new Posts(outbox, this.#io, {
+      post: (entry) => this.#post(entry),
+      tell: (entry) => this.#awaited.noteChange(entry) && this.#tell("outbox", entry),
+      move: () => this.#stream.move(),
     });
   }
 
@@ -289,6 +289,7 @@ export class RaftChat extends Calls {
   start({ since = null } = {}) {
     if (this.#stream.started) return;
     this.#stream.start(since);
+    this.#awaited.retryRefused();
     this.#posts.start();
   }
 
@@ -810,7 +811,7 @@ export class RaftChat extends Calls {
   }
 
   // Queues a post and retries it until a node accepts or refuses it; see the event "outbox". Returns the entry.
-  // Before `start`, awaiting the entry posts it, and throws Problem if it is refused or not confirmed within a minute.
+  // Before `start`, awaiting the entry tries to post it for up to a minute. It throws nothing: `state` tells the outcome.
   // message: { room, text, user: optional when logged in, replyTo: an ID, threadOnly, files, layout, linkPreview: a token }.
   // keepUnread: a reply does not mark its thread as read.
   // keepUnreadAfter: a reply that is posted this many ms later, or more, does not mark its thread as read.

@@ -1,6 +1,6 @@
 // What Node.js imports from the npm package: raftchat.js, with files, warnings, and what older versions of Node.js lack.
 
-import { webcrypto } from "node:crypto";
+import { createHash, webcrypto } from "node:crypto";
 import fs from "node:fs";
 import { basename } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -10,7 +10,7 @@ import WebSocket from "ws";
 import { PositionFile } from "./node-position.js";
 import { Unheard } from "./node-unheard.js";
 import { warnOfUnknownOptions, watchingReads } from "./node-options.js";
-import { RaftChat as ForBrowsers } from "./raftchat.js";
+import { Problem, RaftChat as ForBrowsers } from "./raftchat.js";
 
 export * from "./raftchat.js";
 
@@ -50,6 +50,16 @@ export class RaftChat extends ForBrowsers {
 
   send(message) {
     return this.#unheard.sent(super.send(message));
+  }
+
+  // Also checks a whole file against its hash. A browser could do that only with a second copy in memory.
+  async download(file, options) {
+    const blob = await super.download(file, options);
+    if (options?.range || options?.preview || options?.thumbnail) return blob;
+    const hash = createHash("sha256");
+    for await (const bytes of blob.stream()) hash.update(bytes);
+    if (hash.digest("hex") !== file.Hash) throw new Problem(`The bytes of "${file.Name ?? "file"}" do not match its hash.`);
+    return blob;
   }
 
   async upload(source, options) {

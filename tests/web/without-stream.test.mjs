@@ -47,15 +47,42 @@ test("an awaited send posts what was queued before it first, and leaves no timer
   assert.deepEqual([(await sent).ID, (await sent).text, world.timers.size], [2, "two", 0]);
 });
 
-test("an awaited send gives up after a minute, and is not posted later", async () => {
+test("an awaited send waits for a minute of an outage, and start then goes on with it", async (t) => {
+  const warned = t.mock.method(console, "warn", () => {});
   const world = new World();
-  const fetch = () => Promise.reject(new TypeError("fetch failed"));
+  let isDown = true;
+  const fetch = (...given) => (isDown ? Promise.reject(new TypeError("fetch failed")) : world.io.fetch(...given));
   const chat = new RaftChat({ nodes: "http://a:1", io: { ...world.io, fetch } });
   const sent = outcome(chat.send({ room: "r", text: "t" }));
   await world.settle();
   await world.pass(60_000);
-  const { message, key } = await sent;
-  assert.deepEqual([message, key, chat.entries, world.timers.size], ["The server cannot be reached.", "key-1", [], 0]);
+  assert.deepEqual([(await sent).state, world.timers.size], ["sending", 0]);
+  assert.match(warned.mock.calls[0].arguments[0], /The server cannot be reached/);
+  isDown = false;
+  chat.start();
+  await world.settle();
+  assert.equal(world.request.headers["Idempotency-Key"], "key-1");
+});
+
+test("an awaited send that is refused before the login is posted after start, and no listener hears of a failure", async (t) => {
+  t.mock.method(console, "warn", () => {});
+  const { world, chat } = client();
+  const states = new Set();
+  chat.on("outbox", ({ state }) => states.add(state));
+  const sent = outcome(chat.send({ room: "r", text: "t" }));
+  await world.settle();
+  world.request.answer(422, { code: "user_missing" });
+  assert.equal((await sent).problem.code, "user_missing");
+  const login = chat.login({ user: "ada", password: "p" });
+  await world.settle();
+  world.request.answer(200, { ID: 1, User: "ada", Token: "secret" });
+  await login;
+  chat.start();
+  await world.settle();
+  assert.deepEqual([world.request.url.pathname, world.request.headers.Authorization], ["/rooms/r", "Bearer secret"]);
+  world.request.answer(201, { ID: 2 });
+  await world.settle();
+  assert.deepEqual([...states], ["sending", "sent"]);
 });
 
 test("after start, awaiting send does not wait for the post", async () => {

@@ -34,7 +34,11 @@ async function next(chat) {
 
 const CALLS = {
   post: async (chat, given) => (await chat.post(given)).ID,
-  send: async (chat, given) => (await chat.send(given)).ID,
+  send: async (chat, given) => {
+    const { ID, key, problem } = await chat.send(given);
+    chat.discard(key);
+    return ID ?? Promise.reject(problem);
+  },
   upload: (chat, { path, content, ...given }) => chat.upload(path ?? Buffer.from(content), given),
   download: async (chat, { file }) => (await chat.download(file)).text(),
   schedule: (chat, given) => chat.schedule({ ...given, at: new Date(Date.now() + 86_400_000) }),

@@ -42,6 +42,25 @@ def test_a_send_without_await_or_start_is_posted_at_the_end_or_fails_the_program
     assert "message_empty" in done.stderr
 
 
+@pytest.mark.parametrize(("ending", "code"), [("process.exit(0);", 1), ("chat.discard(key);", 0)])
+def test_an_awaited_send_that_is_refused_fails_the_program_unless_it_is_discarded(
+    program: Program, ending: str, code: int
+) -> None:
+    done = program(f'const {{ key }} = await chat.send({{ room: "r", user: "u", text: "" }}); console.log(1); {ending}')
+    assert (done.stdout, done.returncode) == ("1\n", code)
+    assert "message_empty" in done.stderr
+
+
+def test_a_download_whose_bytes_do_not_match_the_hash_fails(program: Program) -> None:
+    code = """globalThis.fetch = async () => new Response("other bytes");
+        const file = { Hash: "0".repeat(64), Name: "a.txt" };
+        console.log(await (await chat.download(file, { range: [0, 5] })).text());
+        await chat.download(file);"""
+    done = program(code)
+    assert (done.stdout, done.returncode) == ("other\n", 1)
+    assert 'The bytes of "a.txt" do not match its hash.' in done.stderr
+
+
 def test_each_unknown_option_is_named_once_and_known_ones_are_not(program: Program) -> None:
     code = """const { ID: id } = await chat.post({ room: "r", user: "u", text: "t", reply_to: 1 });
         await chat.send({ room: "r", user: "u", text: "t", replyTo: id });
