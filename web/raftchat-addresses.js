@@ -16,7 +16,10 @@ const OPTIONALLY_ADDRESSED = "remind changeScheduled useShortcut";
 const LITERAL = `createRoom deleteRoom trashRoom restoreRoom setPrivate topic setTopic roomSettings setRoomSettings
   roomPeople addPerson removePerson members member addMember removeMember createHook listHooks deleteHook retryHook`;
 
-export const isAddress = (/** @type {string} */ room) => /^(@|#.)/s.test(room);
+// What a node takes for a person: src/raftchat/server/core/services/room_addresses.py.
+const PERSON = /^[\s#]*[@\uff20]/;
+
+export const isAddress = (/** @type {string} */ room) => /^#./s.test(room) || PERSON.test(room);
 
 /** Throws a TypeError for a forgotten room, which a path would turn into the room "undefined". @param {unknown} room */
 export function requireRoom(room) {
@@ -29,7 +32,7 @@ export function requireRoom(room) {
 const sees = (chat, room) =>
   chat.topic(room).then(() => true, (problem) => (UNSEEN.includes(problem.code) ? false : Promise.reject(problem)));
 
-/** Only a post tells of a private or trashed room, and one without a text is refused. @param {Chat} chat @param {string} room */
+/** Whether a private or trashed room has this name. Only a post tells, and one without a text is refused. @param {Chat} chat @param {string} room */
 const isHidden = (chat, room) =>
   chat.request(`rooms/${encodeURIComponent(room)}`, {}, { method: "POST", body: "{}" })
     .then(() => false, (problem) => (problem.passing ? Promise.reject(problem) : HIDDEN.includes(problem.code)));
@@ -43,7 +46,7 @@ export async function resolveRoom(chat, address) {
     return (await sees(chat, room)) || !(await isHidden(chat, address)) ? room : address;
   }
   try {
-    return (await chat.direct([address.slice(1)])).Name;
+    return (await chat.direct([address.replace(PERSON, "").trim()])).Name;
   } catch (problem) {
     if (problem instanceof Problem && !problem.passing) problem.message = `Cannot open the direct room with ${address}. ${problem.message}`;
     throw problem;

@@ -6,12 +6,15 @@ The client does this itself, because a node before 0.6.0 takes every name litera
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 
 from raftchat.client.connection import Connection
 from raftchat.client.errors import Refused, Unknown, Unreachable
 from raftchat.client.paths import message_path, room_path
 
+_PERSON = re.compile(r"[\s#]*[@\N{FULLWIDTH COMMERCIAL AT}]")
+"""What a node takes for a person, in `server/core/services/room_addresses.py`."""
 _UNSEEN = ("room_not_found", "room_forbidden")
 _HIDDEN = ("room_private", "room_in_trash")
 
@@ -26,11 +29,12 @@ class AddressCalls(Connection):
         """
         if not isinstance(address, str) or not address:
             raise ValueError(f"a room is given by its name, not by {address!r}")
-        if address[0] not in "@#" or address == "#" or await self._sees(address):
+        has_hash = address[0] == "#" and address != "#"
+        if not (has_hash or _PERSON.match(address)) or await self._sees(address):
             return address
         try:
-            if address[0] == "@":
-                return await self._direct_room(address[1:])
+            if not has_hash:
+                return await self._direct_room(_PERSON.sub("", address, count=1).strip())
             room = await self.resolve_room(address[1:])
             # What was meant for a private room that you have lost must not begin a public one.
             return room if await self._sees(room) or not await self._is_hidden(address) else address

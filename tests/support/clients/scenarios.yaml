@@ -19,6 +19,12 @@
     with: {room: $direct}
     gives: [{Message: another secret, Reactions: [{Emoji: 👍}]}, {Poll: {Question: "When?"}}, {Message: live}]
 
+"the forms of @name that a node refuses as a room are direct messages too":
+  - {who: ada, call: post, with: {room: " @eve ", text: one}}
+  - {who: ada, call: post, with: {room: "＠eve", text: two}}
+  - {who: ada, call: post, with: {room: " #@ eve", text: three}}
+  - {who: eve, call: messages, with: {room: "@ada"}, gives: [{Message: one}, {Message: two}, {Message: three}]}
+
 "an @name that cannot be reached is refused, and nothing is posted":
   - {who: ada, call: post, with: {room: "@nobody", text: x}, fails: {code: account_not_found, says: "@nobody"}}
   - {who: ada, call: post, with: {room: "@", text: x}, fails: {says: direct room}}
