@@ -35,11 +35,11 @@ from raftchat.server.core.http.problems import Problem, refused_body
 from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.http.shape import Rule, Shape, parse
 from raftchat.server.core.services.link.pending import rfc3339
-from raftchat.server.core.services.room_addresses import refuse_person, room_meant
+from raftchat.server.core.services.room_addresses import refuse_person
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.hooks.incoming import HOOK_ID
 from raftchat.server.drivers.hooks.request_log import ROWS_MAX, RequestLogs, Result
-from raftchat.server.drivers.routes.request import room_of, settle_read
+from raftchat.server.drivers.routes.request import addressed_room_of, settle_read
 from raftchat.server.jobs.outgoing.hook_status import STATUSES, hook_status
 from raftchat.server.jobs.outgoing.hooks import SECRET_PREFIX, OutgoingHooks, awaited_answer
 from raftchat.server.jobs.outgoing.request import TIMEOUT_S
@@ -156,7 +156,7 @@ async def _create_hook(services: Services, request: Request) -> Response:
     label, target, word = _new_hook_members(await read_object(request, services.config), services.config)
     await services.wait_current()
     await services.require_level(LEVEL)
-    require_visible(services, session, key := room_meant(services.replica.state, session, key))
+    require_visible(services, session, key := addressed_room_of(services, request))
     refuse_person(services.replica.state, key)
     if target and (origin := target_of(target).origin) not in services.replica.state.hooks.allowed:
         raise Problem("address_not_allowed", f"An administrator has to allow {origin} first.")
@@ -217,7 +217,7 @@ def _base_url(services: Services, request: Request) -> str:
 
 
 def _key(services: Services, request: Request) -> bytes:
-    key = room_of(services, request)
+    key = addressed_room_of(services, request)
     require_room(session_of(request.scope), key)
     if services.visibility.is_hidden(None, key) and administers_by_socket(services, caller_of(request.scope)):
         raise login_required()  # A private room's hooks are its members'. An empty list would mislead root.

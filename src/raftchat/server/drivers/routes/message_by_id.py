@@ -6,7 +6,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.config import Config
-from raftchat.server.core.access.identity import caller_of, session_of
+from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.actions.editing import delete, edit
 from raftchat.server.core.actions.message_fields import Draft, layout_members
@@ -19,11 +19,10 @@ from raftchat.server.core.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.query import INDEX_MAX, whole_number
 from raftchat.server.core.http.shape import Shape
-from raftchat.server.core.services.room_addresses import room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.message_fields import layout_schemas
 from raftchat.server.drivers.routes.new_message import text_shape
-from raftchat.server.drivers.routes.request import query_of, room_of
+from raftchat.server.drivers.routes.request import addressed_room_of, query_of
 
 MESSAGE_ID = api.path("id", api.INDEX | {"minimum": 1}, "The message's ID.")
 
@@ -108,7 +107,7 @@ async def _delete_message(services: Services, request: Request) -> Response:
 
 def message_in_path(services: Services, request: Request) -> tuple[bytes, int]:
     """The room key and the message ID in the path. Raises Problem."""
-    room = room_meant(services.replica.state, session_of(request.scope), room_of(services, request))
+    room = addressed_room_of(services, request)
     message_id = whole_number(request.path_params["id"])
     if message_id is None or not 1 <= message_id <= INDEX_MAX:
         raise Problem("invalid_path", f"The ID of a message is a number from 1 to {INDEX_MAX}.")

@@ -10,7 +10,7 @@ from raftchat.server.core.access.rights import login_required, refuse_api_token
 from raftchat.server.core.http.query import Query
 from raftchat.server.core.http.times import time_ms_of
 from raftchat.server.core.services.read_queue import Requester
-from raftchat.server.core.services.room_addresses import find_room_meant
+from raftchat.server.core.services.room_addresses import find_room_meant, room_meant
 from raftchat.server.core.services.services import Services
 
 
@@ -22,6 +22,11 @@ def query_of(services: Services, request: Request) -> Query:
 def room_of(services: Services, request: Request) -> bytes:
     """The key of the path's `{room}`. Raises Problem `invalid_path`, `room_…`."""
     return services.room_of_segment(request.path_params["room"].encode("latin-1"))
+
+
+def addressed_room_of(services: Services, request: Request) -> bytes:
+    """Return the room of a message, hook or reminder: like `destination_of`, but without catching up first."""
+    return room_meant(services.replica.state, session_of(request.scope), room_of(services, request))
 
 
 async def destination_of(services: Services, request: Request) -> bytes:

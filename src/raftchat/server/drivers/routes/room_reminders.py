@@ -27,7 +27,7 @@ from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.reminder_times import NewReminder, RepeatShape, read_reminder
-from raftchat.server.drivers.routes.request import destination_of, own_session, query_of, room_of
+from raftchat.server.drivers.routes.request import addressed_room_of, destination_of, own_session, query_of
 from raftchat.server.drivers.routes.scheduled import id_in
 
 
@@ -77,7 +77,7 @@ async def _add(services: Services, request: Request) -> Response:
     parameters=api.CONSISTENCY,
 )
 async def _list(services: Services, request: Request) -> Response:
-    session, room = own_session(request), room_of(services, request)
+    session, room = own_session(request), addressed_room_of(services, request)
     await reach_room(services, caller_of(request.scope), room, query_of(services, request))
     refuse_external(session)
     state = services.replica.state
@@ -98,7 +98,7 @@ async def _list(services: Services, request: Request) -> Response:
 )
 async def _stop(services: Services, request: Request) -> Response:
     session, writer = own_session(request), admit(services, caller_of(request.scope))
-    room, id = room_of(services, request), id_in(request)
+    room, id = addressed_room_of(services, request), id_in(request)
     await reach_room(services, writer, room, level=LEVEL)
     refuse_external(session)
     item = next((each for each in services.replica.state.schedule.rows.reminders_for(room) if each.id == id), None)

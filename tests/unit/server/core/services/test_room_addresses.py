@@ -107,6 +107,16 @@ def test_what_posts_later_to_a_room_with_its_hash_sign_needs_the_right_to_that_r
     assert rooms(team) == [NAME]
 
 
+@pytest.mark.parametrize("way", ["hook", "reminder"])
+def test_a_hook_or_reminder_is_listed_and_deleted_under_the_address_that_created_it(team, way):
+    path, body = OTHER_WAYS[way](f"#{NAME}")
+    id = team.ask("POST", path, team.zoe, body).json()["ID"]
+    assert [each["ID"] for each in team.ask("GET", path, team.zoe).json()] == [id]
+    assert team.ask("GET", path, team.bob).json() == team.ask("GET", path.replace("%23", ""), team.bob).json()
+    assert team.ask("DELETE", f"{path}/{id}", team.zoe).status_code == 204
+    assert team.ask("GET", path.replace("%23", ""), team.zoe).json() == []
+
+
 def test_a_scheduled_message_is_moved_by_the_same_addresses(team):
     path, body = OTHER_WAYS["scheduled"]("hall")
     path += f"/{team.ask('POST', path, team.bob, body).json()['ID']}"
