@@ -76,6 +76,12 @@ test("only an address of this chat's own page names a message", () => {
   }
 });
 
+test("a link that an import wrote without --address leads into this chat, wherever it is served", () => {
+  const place = (href) => placeOf(href, [new URL("https://chat.example/team/")]);
+  assert.deepEqual(place("http://127.0.0.1:9121/#/ops/12"), { room: "ops", id: 12 });
+  assert.equal(place("http://127.0.0.1:8080/#/ops/12"), null);
+});
+
 test("an attachment becomes a card with its colour, its title and its short fields side by side", () => {
   const long = "x".repeat(61);
   const text = `pretext\n> 🔴 **Disk**\n> at 93%\n> **severity:** critical\n> **region:** eu\n> **log:** ${long}\n\n> grey`;

@@ -4,6 +4,9 @@ const SHORT_MAX = 60; // characters of a URL that is shown as typed
 const SHOWN_MAX = 44; // of a longer one, unless its host needs more
 const PATH_MIN = 10;
 const HTTPS = "https://";
+// On one server, an import without --address writes links to this page for good (`DEFAULT_PORT` in cli/node_options.py).
+// On a reader's own machine, they would lead nowhere.
+const DEFAULT_PAGE = new URL("http://127.0.0.1:9121");
 const LOOKS_LIKE_URL = /^(?:https?:\/\/|www\.|(?:[\p{L}\p{N}-]{1,63}\.){1,8}\p{L}{2,24}(?::\d+)?[/…])/iu;
 
 /** @typedef {{ room: string, id: number }} Place `id` is 0 for the room itself. */
@@ -48,13 +51,14 @@ export function unexpectedHost(label, href) {
 }
 
 /**
+ * The room or message of this chat that a link leads to, or null.
  * @param {string} href @param {URL[]} pages The addresses of this chat's page.
  * @returns {Place | null}
  */
 export function placeOf(href, pages) {
   const url = href.includes("#/") ? parseURL(href) : null;
   const [, name, id = 0] = /^#\/([^/]+)(?:\/([1-9]\d{0,14}))?$/.exec(url?.hash ?? "") ?? [];
-  if (!url || !name || !pages.some((page) => page.origin === url.origin && page.pathname === url.pathname)) return null;
+  if (!url || !name || ![...pages, DEFAULT_PAGE].some((page) => page.origin === url.origin && page.pathname === url.pathname)) return null;
   try {
     const room = decodeURIComponent(name);
     // In the path of a request, these would name another route.
