@@ -47,7 +47,7 @@ _GONE = "tombstone of a thread's first message"
 
 
 class _Edit(NamedTuple):
-    """A written message that links to a later one. That has no ID yet, so the link takes an edit, as it did before."""
+    """A pending edit that completes a message's link to a later message, once that has its ID."""
 
     time_ms: int
     id: int

@@ -198,7 +198,7 @@ class Roster:
             raise BadExport(f"the import could not {purpose}: {refusal}")
 
     def _add_preferences(self, account: Account, person: Person) -> None:
-        """Of several exports, the first that has a choice gives it."""
+        """Write a person's language and notification choices. Of several exports, the first that has one wins."""
         known = self._state.preferences.of(account.id).to_json()
         if others := [name for name, value in person.preferences.items() if known.get(name, value) != value]:
             self._lose(

@@ -22,7 +22,7 @@ _CRON_LINE = lazy_pattern(r"^(?=\*(?: [0-9*/,-]++){2}(?: (?:[0-9*/,-]|[A-Z]{3})+
 
 
 def with_markdown_marks(text: str) -> str:
-    """`text` has no code and no URLs."""
+    """Return the text with Markdown's marks for bold and struck words. It must have no code and no URLs."""
     if "*" in text:
         text = _BOLD.sub(_bold, _WILDCARDS.sub(_wildcards, text))
         if "\n" in text or not text.startswith("* * "):

@@ -117,7 +117,7 @@ def lacks_recipient(services: Services, session: Session | None, key: bytes) -> 
 
 
 def may_be_refused(services: Services, session: Session | None, key: bytes) -> bool:
-    """Whether the room, as this worker knows it, might refuse a post of this session, or may be another room."""
+    """Whether the room, as this worker knows it, might refuse this session's post, or its name may mean another."""
     state = services.replica.state
     is_restricted = key in state.room_settings.restricted or is_unknown_address(state, key)
     return is_restricted or services.visibility.is_hidden(session, key) or lacks_recipient(services, session, key)

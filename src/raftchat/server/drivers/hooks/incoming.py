@@ -195,7 +195,7 @@ def _hook_of(services: Services, request: Request) -> Hook | None:
 
 
 def _active_hook(services: Services, request: Request) -> Hook:
-    """Raises Problem."""
+    """Return the path's hook if it may post now. Raises Problem."""
     if (hook := _hook_of(services, request)) is None:
         raise Problem("hook_not_found")
     request.scope[HOOK] = hook.id

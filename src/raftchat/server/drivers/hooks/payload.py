@@ -64,7 +64,7 @@ def payload_of(body: bytes) -> dict[str, Any]:
 
 
 def _object_of(body: bytes) -> dict[str, Any]:
-    """Raises Problem."""
+    """Return the body's JSON object, mended if necessary. Raises Problem."""
     try:
         payload = json_of(body)
     except Problem:
@@ -88,7 +88,7 @@ def _pairs(form: bytes) -> Iterator[tuple[bytes, bytes]]:
 
 
 def _discord_message(fields: dict[bytes, bytes], files: list[bytes]) -> dict[str, Any]:
-    """Discord's forms have the JSON in `payload_json`, or its members as fields. Empty for any other form."""
+    """Return the message of a form for Discord, from `payload_json` or from its fields. Empty for any other form."""
     if b"payload_json" in fields:
         message = _object_of(fields[b"payload_json"])
     elif b"content" in fields:

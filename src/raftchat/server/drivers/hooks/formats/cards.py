@@ -55,7 +55,7 @@ class Event(NamedTuple):
     subject: Subject
 
     def card(self, payload: Part, lines: Iterable[str] = ()) -> str:
-        """`lines`: more Markdown, below the title."""
+        """Return the event's card. `lines`: more Markdown, below the title."""
         subject = self.subject
         title = joined((self.headline, _filled(subject.title, payload)), ": ")
         excerpt = text(at(payload, subject.excerpt)) if subject.excerpt else ""
@@ -64,7 +64,7 @@ class Event(NamedTuple):
 
 
 def card(dot: str, title: str, lines: Iterable[str], fields: Iterable[tuple[str, str]]) -> str:
-    """All arguments are Markdown. Empty lines and fields are left out."""
+    """Return a card. All arguments are Markdown. Empty lines and fields are left out."""
     named = (f"**{name}:** {value}" for name, value in fields if name and value)
     return finished(quoted(joined((f"{dot} **{title}**".lstrip(), *lines, *named))))
 
@@ -96,7 +96,7 @@ def linked(url: Any, label: str) -> str:
 
 
 def event_name(*parts: Any) -> str:
-    """Such as `issues.opened`. It goes into the hook's log, so a part that is no plain word becomes `unknown`."""
+    """Return a name such as `issues.opened` for the hook's log. A part that is no plain word becomes `unknown`."""
     words = (part if isinstance(part, str) and _EVENT_NAME.fullmatch(part) else "unknown" for part in parts if part)
     return ".".join(words) or "unknown"
 

@@ -66,7 +66,7 @@ def _contents(part: Part) -> Iterator[Any]:
 
 
 def _markdown(value: Any, mentions: list[str] | None = None) -> str:
-    """`mentions` gets `@everyone` and `@here`, in our words. Without it, they are text, as all other names are."""
+    """Return Discord's text as our Markdown. `@everyone` and `@here` are added to `mentions`, or else stay text."""
 
     def mention(found: re.Match[str]) -> str:
         assert mentions is not None

@@ -15,7 +15,7 @@ _SHORT_HASH = re.compile("[0-9a-f]{7}")
 
 
 def push_card(payload: Part, url: Any, fields: Mapping[str, str]) -> str:
-    """`url`: of the changes. `fields`: as in `Subject`."""
+    """Return the card of a push. `url`: of the changes. `fields`: as in `Subject`."""
     ref, commits = string_of(payload.get("ref")), parts_of(payload.get("commits"))
     is_tag = ref.startswith("refs/tags/")
     if commits and commits[0].get("id") == payload.get("after"):
