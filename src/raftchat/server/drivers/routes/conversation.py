@@ -17,7 +17,7 @@ from raftchat.server.core.http import api
 from raftchat.server.core.http.problems import unreadable
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.message_by_id import MESSAGE_ID, message_in_path
-from raftchat.server.drivers.routes.request import own_session, query_of, room_of
+from raftchat.server.drivers.routes.request import addressed_room_of, own_session, query_of
 
 _EMOJI = api.path(
     "emoji",
@@ -90,7 +90,7 @@ async def _pin(services: Services, request: Request) -> Response:
     parameters=api.CONSISTENCY,
 )
 async def _get_pins(services: Services, request: Request) -> Response:
-    query, room = query_of(services, request), room_of(services, request)
+    query, room = query_of(services, request), addressed_room_of(services, request)
     found = await find_room(services, caller_of(request.scope), room, query)
     ids = () if found is None else services.replica.state.conversation.pins(room)
     try:

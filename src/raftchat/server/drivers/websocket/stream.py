@@ -39,6 +39,7 @@ from raftchat.server.core.feeds.me import MeFeed
 from raftchat.server.core.http.problems import Problem, no_leader, refused_name
 from raftchat.server.core.http.query import Query
 from raftchat.server.core.services.fanout.hub import Detail, Rooms
+from raftchat.server.core.services.room_addresses import room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.websocket.answers import SocketAnswers
 from raftchat.server.drivers.websocket.claims import ClaimFeed
@@ -93,6 +94,9 @@ class Stream:
             require_origin(services, scope)
             credential = credential_in(services, scope)
             session = await session_or_guest(services, credential)
+            if options.rooms is not None:
+                meant = (room_meant(services.replica.state, session, key) for key in options.rooms)
+                options = options._replace(rooms=frozenset(meant))
             require_rooms(session, options.rooms)
             if session is None and not options.login and services.is_ready:
                 with suppress(Problem):  # Without a leader, a guest may listen to what this node has.

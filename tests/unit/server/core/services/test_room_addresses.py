@@ -1,5 +1,6 @@
 """`@bob` never becomes a public room by mistake, and `#general` is the room `general`."""
 
+import json
 from contextlib import ExitStack
 from datetime import UTC, datetime, timedelta
 from urllib.parse import quote
@@ -90,6 +91,22 @@ def test_a_post_to_a_room_with_its_hash_sign_stays_in_that_private_room(team):
     assert rooms(team) == [NAME]
     assert team.texts(team.zoe) == team.texts(team.zoe, f"%23{NAME}") == [TEXT] + ["hello"] * 5
     assert team.texts(team.bob, f"%23{NAME}") == []
+
+
+def test_a_stream_of_an_address_gets_what_is_posted_to_it_if_its_account_may_read_that(team):
+    team.say("hall", "first")
+    query = f"?room=%23{NAME}&room=%23hall"
+    with team.socket(team.yan, query) as member, team.socket(team.bob, query) as other:
+        team.wait_subscribed(2)
+        team.post(team.zoe, "private", f"%23{NAME}")
+        team.post(team.zoe, "public", "%23hall")
+        assert [json.loads(each.recv(5))["Post"]["Message"] for each in (member, other)] == ["private", "public"]
+
+
+def test_a_pin_is_listed_under_the_address_that_pinned_it(team):
+    id = team.post(team.zoe, "new", f"%23{NAME}").json()["ID"]
+    assert team.ask("PUT", f"/rooms/%23{NAME}/pins/{id}", team.zoe).status_code == 204
+    assert [each["ID"] for each in team.ask("GET", f"/rooms/%23{NAME}/pins", team.zoe).json()] == [id]
 
 
 def test_a_message_is_found_under_the_address_that_posted_it(team):
