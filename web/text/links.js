@@ -4,7 +4,7 @@ const SHORT_MAX = 60; // characters of a URL that is shown as typed
 const SHOWN_MAX = 44; // of a longer one, unless its host needs more
 const PATH_MIN = 10;
 const HTTPS = "https://";
-// On one server, an import without --address writes links to this page for good (`DEFAULT_PORT` in cli/node_options.py).
+// An import without --address writes links to this page for good (`_ANY_PAGE` in cli/import_.py).
 // On a reader's own machine, they would lead nowhere.
 const DEFAULT_PAGE = new URL("http://127.0.0.1:9121");
 const LOOKS_LIKE_URL = /^(?:https?:\/\/|www\.|(?:[\p{L}\p{N}-]{1,63}\.){1,8}\p{L}{2,24}(?::\d+)?[/…])/iu;

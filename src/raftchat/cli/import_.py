@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 from collections import Counter
+from dataclasses import replace
 from urllib.parse import urlsplit
 
 import click
@@ -21,6 +22,8 @@ from raftchat.import_export.gaps import Incomplete, gaps_in
 from raftchat.import_export.importing import FORMATS, PEOPLE, REPORT, Imported, Plan, import_exports
 from raftchat.import_export.people_list import PeopleList
 
+_ANY_PAGE = f"http://127.0.0.1:{DEFAULT_PORT}"
+"""The web client follows links to this address within itself, wherever it is served (`web/text/links.js`)."""
 EPILOG = """
 \b
 Examples:
@@ -96,12 +99,14 @@ def import_(
     target = data_dir_of(data_dir, node_id)
     if people and passwords and os.path.realpath(people) == os.path.realpath(passwords):
         raise click.UsageError("--people and --passwords name the same file")
-    # Links to messages have the address, and all nodes must write the same. A list of people carries it to the others.
-    own = f"http://{urlsplit(cluster[node_id - 1 if people else 0]).netloc.rpartition(':')[0]}:{DEFAULT_PORT}"
+    guesses = [f"http://{urlsplit(url).netloc.rpartition(':')[0]}:{DEFAULT_PORT}" for url in cluster]
+    own = guesses[node_id - 1]
     pairs, report = _pairs(sources), os.path.join(target, REPORT)
     with output.exit_on_error():
         base = address or (people and PeopleList(people, own, with_links=True).given_address) or own
         plan = Plan(pairs, target, node_id, cluster, epoch, passwords, download_files, people, base, closed, strict)
+        # All nodes must write the same links, and a list of people does not tell whether its address was a guess.
+        plan = replace(plan, link_address=_ANY_PAGE if base.rstrip("/") in guesses else base)
         try:
             made = import_exports(plan, output.progress, lambda found: output.echo(f"found:    {found}"))
         except Incomplete as incomplete:
@@ -111,10 +116,8 @@ def import_(
             raise SystemExit(CORRUPT) from None
     output.echo(f"imported: {made.counts}")
     _tell_losses(made.losses, report)
-    if made.links and not address:
-        output.echo(
-            f"links to messages now begin with {plan.address}; if people open another address, import with --address"
-        )
+    if made.links and plan.link_address == _ANY_PAGE:
+        output.echo(f"links to messages begin with {_ANY_PAGE}, which the page takes for its own address")
     _tell_ways_in(plan, made, is_address_given=bool(address))
     output.echo(f"cluster {made.identity.cluster_id}, epoch {made.identity.epoch}")
     if len(cluster) > 1:

@@ -82,11 +82,13 @@ class Plan:
     people: str | None = None
     """The path of the list of people. None: `PEOPLE` in the new directory."""
     address: str = ""
-    """Of the web client, for the links in that list and those to messages. Empty: there are none."""
+    """Of the web client, for the links in that list. Empty: there are none."""
     closed: bool = False
     """Close the team, also if no export says that it was closed."""
     strict: bool = False
     """Raise `Incomplete` instead of making a directory whose history has gaps."""
+    link_address: str = ""
+    """Of the web client, for links to messages. Empty: `address`."""
 
     @property
     def people_path(self) -> str:
@@ -107,7 +109,7 @@ class Imported(NamedTuple):
     admins: int
     is_closed: bool
     links: int
-    """How many links in messages and topics begin with `Plan.address`."""
+    """How many links in messages and topics begin with the chat's address."""
 
     @property
     def without_room(self) -> int:
@@ -274,7 +276,7 @@ def _write_log(
         roster.add_links(people_list)
         people_list.save()
         roster.add_rooms()
-        links = Links(new, staging, roster, plan.address, lose)
+        links = Links(new, staging, roster, plan.link_address or plan.address, lose)
         history = History(new, roster, staging.parents(), links, lose)
         with step("Merging messages by time") as on_progress:
             history.add_all(_messages(staging, on_progress), staging.items(GoneMessage), may_overlap=not is_single)
