@@ -40,6 +40,10 @@ class Failed(OSError):
     """There is no answer. The text says why, in sentences for people."""
 
 
+class TimedOut(Failed):
+    """There was no answer in time."""
+
+
 class InternalAddress(Exception):
     """The name leads only to addresses that the caller refuses. The text is one of them."""
 
@@ -132,7 +136,7 @@ async def calling(whom: str, timeout_s: float) -> AsyncIterator[None]:
     except (Failed, BadCertificate) as error:
         why = str(error)
     except TimeoutError:
-        why = f"The {whom} did not answer in time."
+        raise TimedOut(f"The {whom} did not answer in time.") from None
     except (socket.gaierror, UnicodeError):
         why = f"The {whom}'s name cannot be resolved."
     except ssl.SSLCertVerificationError as error:

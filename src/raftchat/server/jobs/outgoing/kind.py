@@ -38,7 +38,7 @@ class Verdict(Enum):
     """What follows from a receiver's answer."""
 
     NEXT = auto()
-    """The message was taken, or it is given up."""
+    """The message was taken, is given up, or is set aside by its kind."""
     REPEAT = auto()
     """After a pause. Later messages wait."""
     STOP = auto()
@@ -119,7 +119,8 @@ class Kind(Protocol[R]):
     def search(self, receiver: R, cursor: int) -> tuple[int, int | None]:
         """Look at a bounded number of messages after `cursor`, up to `last_due`.
 
-        Returns the cursor behind those that are not for the receiver, and the ID of the first that is, if any.
+        Returns the cursor behind those that are not for the receiver, and the ID of the first that is, if any. That
+        may also be an earlier message which the kind has set aside.
         """
 
     def request(self, receiver: R, message: int, time_ms: int) -> tuple[Headers, bytes]:
@@ -137,6 +138,10 @@ class Kind(Protocol[R]):
     def pause_max_s(self, attempts: int) -> float:
         """Shortens the sender's pause after so many attempts, unless the receiver asks for a longer one."""
         return math.inf
+
+    def before_report(self, reports: Sequence[Report]) -> Sequence[Command]:
+        """Return further commands to commit ahead of `report`, which is called in the same step."""
+        return ()
 
     def report(self, reports: Sequence[Report]) -> Command:
         """The command that stores them."""

@@ -19,7 +19,7 @@ import h11
 from raftchat.chat.addresses import Target, is_allowed, may_connect
 from raftchat.config import Config
 from raftchat.net.retry_after import retry_after_s
-from raftchat.server.core.http_client import Connection, Failed, InternalAddress, calling, connect
+from raftchat.server.core.http_client import Connection, Failed, InternalAddress, TimedOut, calling, connect
 from raftchat.server.core.http_client import Headers as Headers
 
 TIMEOUT_S = 15
@@ -43,6 +43,7 @@ class Answer(NamedTuple):
     body: bytes = b""
     was_sent: bool = True
     """False: the receiver certainly did not get the request."""
+    timed_out: bool = False
 
 
 class Pool:
@@ -124,7 +125,7 @@ async def post(
             0, f"The name leads to {address}. An administrator has to allow this internal address.", was_sent=False
         )
     except Failed as failure:
-        return Answer(0, str(failure), was_sent=was_sent)
+        return Answer(0, str(failure), was_sent=was_sent, timed_out=isinstance(failure, TimedOut))
 
 
 async def _body(connection: Connection) -> bytes:

@@ -185,7 +185,7 @@ class _Lane(Generic[R]):
             # A repeat would fail in the same way, and hold up the messages behind it.
             self._services.faults.note(self.doing, error, **{kind.name: run.receiver.id})
             self._record(run, Attempt(message, time_ms, 1, 0, "It was skipped after an internal error."))
-            run.cursor = message
+            run.cursor = max(run.cursor, message)
             return 0
         answer, verdict = await kind.exchange(run.receiver, message, partial(self._post, target), headers, body)
         attempts = run.last.attempts + 1 if run.last is not None and run.last.message == message else 1
@@ -221,6 +221,7 @@ class _Lane(Generic[R]):
 
     async def _commit(self, runs: list[_Run[R]]) -> None:
         reports = [Report(run.receiver.id, run.started_at, run.cursor, run.stopped, run.unreported) for run in runs]
-        await commit_change(self._services, self._kind.report(reports))
+        for command in (*self._kind.before_report(reports), self._kind.report(reports)):
+            await commit_change(self._services, command)
         for run, report in zip(runs, reports, strict=True):
             run.unreported = [attempt for attempt in run.unreported if attempt not in report.attempts]

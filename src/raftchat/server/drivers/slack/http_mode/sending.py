@@ -1,7 +1,8 @@
 """Bots with a URL for events, as a kind of receivers for the leader's sender (`server/jobs/outgoing/`).
 
 A failed request does not tell whether the program is down, or fails at this one event. The URL check does. So events
-wait for as long as the check fails too, and only an event that a running program keeps refusing is given up.
+wait, in order, for as long as the check fails too. An event that a running program refuses is set aside for its retries
+(`retries.py`), and later events go ahead of these.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ import orjson
 
 from raftchat._log import LogError
 from raftchat.chat.bots.bot_endpoints import Endpoint, EventsSent, Sent, Tried
-from raftchat.chat.bots.bot_places import SLOTS, Place, Progress, end_of
+from raftchat.chat.bots.bot_places import SLOTS, UNACKNOWLEDGED_MAX, Place, Progress, end_of
 from raftchat.chat.bots.bots import BOTS_MAX
 from raftchat.chat.commands import Command
 from raftchat.server.core.access.commits import commit_change
@@ -28,9 +29,11 @@ from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.bot_calls import BotCalls, Call
 from raftchat.server.core.services.bot_refusals import BotRefusals
 from raftchat.server.core.services.services import Services
-from raftchat.server.drivers.slack.http_mode.wire import JSON, explained, has_no_listener, signed
+from raftchat.server.drivers.slack.http_mode import wire
+from raftchat.server.drivers.slack.http_mode.retries import Retries
 from raftchat.server.jobs.outgoing.kind import Attempt, Kind, Post, Report, Verdict
 from raftchat.server.jobs.outgoing.request import Answer, Headers
+from raftchat.server.jobs.outgoing.sender import PAUSE_MAX_S
 
 if TYPE_CHECKING:
     from raftchat.server.drivers.slack.delivery.events import Events
@@ -38,11 +41,6 @@ if TYPE_CHECKING:
 
 log = logging.getLogger(__name__)
 
-RETRY_AFTER_S = (1, 10, 60)
-"""The pauses between retries of an event that a running program refuses.
-
-Slack also retries three times, but there no later event waits.
-"""
 SOCKET_CHECK_S = 2.0
 _CHECK = 0
 """Stands for the URL check among the numbers of events."""
@@ -50,6 +48,11 @@ _QUICK_ATTEMPTS, _QUICK_PAUSE_S, _SLOW_PAUSE_S = 120, 5, 60
 _SEARCHED_MAX = 50
 """Events that are rendered in one step."""
 _NOT_ABOUT_THE_EVENT = (HTTPStatus.UNAUTHORIZED, HTTPStatus.TOO_MANY_REQUESTS)
+_NO_PROGRAM = (0, 404, 502, 503, 521, 522, 523, 530)
+"""No answer, or that of a proxy whose program is stopped. The last four are Cloudflare's."""
+_UNSUBSCRIBE = "If it does not want such events, remove them from its subscriptions."
+_CHECK_LASTS_S = 1.0
+"""For so long after a passed URL check, the same refusal needs no other. That halves the requests of a burst."""
 
 
 @dataclass(slots=True)
@@ -58,14 +61,21 @@ class _Program:
 
     endpoint: Endpoint
     place: Place
+    retries: Retries
+    up_to: int = 0
+    """The events up to this number are taken, given up, or among the retries."""
     is_verified: bool = False
     is_failing: bool = False
-    retried: int = _CHECK
-    """The event that the next three fields are about."""
-    failures: int = 0
-    refusals: int = 0
-    """The failures after which the program passed the URL check."""
-    reason: str = ""
+    is_away: bool = False
+    """It gets only URL checks, since an event that got no answer would have to come again as a retry."""
+    is_back: bool = False
+    """It was away, and its last request was the URL check that it passed."""
+    was_down: bool = False
+    """Its last request was a URL check that failed after an event."""
+    errors_in_a_row: int = 0
+    """Refusals that were its own failures: 5xx, or no answer."""
+    confirmed: tuple[int, float] = (0, 0)
+    """The status of the last refusal after which it passed the URL check, and the time of that."""
     numbers: list[int] = field(default_factory=list)
     """The event numbers that may be due to the bot, up to `found_up_to`."""
     found_up_to: int = 0
@@ -84,8 +94,12 @@ class _Program:
 
     @property
     def cursor(self) -> int:
-        """Return where sending starts: before the events that a socket has left unacknowledged."""
-        return min(self.place.unacknowledged, default=self.place.up_to + 1) - 1
+        return self.place.up_to
+
+    @property
+    def holds_back(self) -> bool:
+        """Whether new events wait for room among the retries. A program that fails at everything would lose them."""
+        return min(self.errors_in_a_row, len(self.retries)) >= UNACKNOWLEDGED_MAX
 
 
 class HttpBots(Kind[_Program]):
@@ -128,7 +142,9 @@ class HttpBots(Kind[_Program]):
         if self._listed_at != state.applied_index:
             self._listed_at, old, places = state.applied_index, self._programs, state.bot_places.by_bot
             self._programs = {
-                bot: old[bot] if bot in old and old[bot].endpoint is endpoint else _Program(endpoint, places[bot])
+                bot: old[bot]
+                if bot in old and old[bot].endpoint is endpoint
+                else _Program(endpoint, places[bot], Retries(places[bot]))
                 for bot, endpoint in state.bot_endpoints.by_bot.items()
                 if endpoint.urls.events and bot in places
             }
@@ -143,42 +159,57 @@ class HttpBots(Kind[_Program]):
     def begin(self, program: _Program) -> None:
         last = program.endpoint.last or Tried(_CHECK, 0, 0, 0, "")
         program.is_verified, program.is_failing = program.endpoint.is_verified, bool(last.error)
-        program.retried, program.failures, program.refusals = last.event, last.attempts, 0
-        program.reason = "http_error" if last.status else "connection_failed"
+        program.is_away, program.is_back = program.is_failing and last.status in _NO_PROGRAM, False
+        program.was_down = False
+        program.retries, program.up_to, program.errors_in_a_row = Retries(program.place), program.cursor, 0
         program.numbers, program.found_up_to = [], 0
 
     def last_attempt(self, program: _Program) -> Attempt | None:
         return None if program.endpoint.last is None else Attempt(*program.endpoint.last)
 
     def last_due(self, program: _Program) -> int:
-        """The last log index that the bot may need, or one beyond the log while a URL check is due."""
-        return end_of(self._replica.applied_index) + self._needs_check(program)
+        """The last number that the bot may need, or one beyond the log while a URL check or a retry is due."""
+        last = end_of(self._replica.applied_index)
+        if self._needs_check(program) or program.retries.due(self._services.clock_s()):
+            return last + 1
+        return 0 if program.holds_back else last
 
     def _needs_check(self, program: _Program) -> bool:
         """Whether a URL check is due.
 
-        A bot that has failed is checked until it answers, so that its status is true without further events.
+        A bot that has failed is checked once no retry is left, so that its status is true without further events.
         """
-        return not program.is_verified or program.is_failing
+        return not program.is_verified or program.is_away or (program.is_failing and not program.retries)
 
     def search(self, program: _Program, cursor: int) -> tuple[int, int | None]:
         if not self.may_send(program):
             return cursor, None
-        if not program.is_verified:
+        if not program.is_verified or program.is_away:
             return cursor, _CHECK
         events = self._events(program)
+        if not program.holds_back:
+            program.up_to, number = self._next_new(events, program, cursor)
+            if number is not None or (cursor := program.up_to) < end_of(self._replica.applied_index):
+                return program.up_to, number
+        number = program.retries.due(self._services.clock_s())
+        if number is not None and not self._exists(events, program, number):
+            program.retries.settle(number)
+            program.is_failing = True  # Only a request causes a report, so a URL check follows.
+            return cursor, None
+        return cursor, _CHECK if self._needs_check(program) else number
+
+    def _next_new(self, events: Events, program: _Program, cursor: int) -> tuple[int, int | None]:
+        """Like `search`, for the events that were never refused."""
         if not program.found_up_to:
             cursor = max(cursor, events.expired_up_to())
         if cursor >= program.found_up_to:
             program.numbers, program.found_up_to = events.after(cursor)
         del program.numbers[: bisect_right(program.numbers, cursor)]
         for number in program.numbers[:_SEARCHED_MAX]:
-            if program.place.is_due(number) and self._exists(events, program, number):
+            if self._exists(events, program, number):
                 return cursor, number
             cursor = number
-        if len(program.numbers) <= _SEARCHED_MAX:
-            cursor = max(cursor, program.found_up_to)
-        return cursor, _CHECK if program.is_failing and cursor >= end_of(self._replica.applied_index) else None
+        return cursor if len(program.numbers) > _SEARCHED_MAX else max(cursor, program.found_up_to), None
 
     def _events(self, program: _Program) -> Events:
         from raftchat.server.drivers.slack.delivery.events import Events
@@ -199,52 +230,80 @@ class HttpBots(Kind[_Program]):
 
     def request(self, program: _Program, number: int, time_ms: int) -> tuple[Headers, bytes]:
         if number == _CHECK:
-            challenge = self._services.random_bytes(24).hex()
-            body = orjson.dumps({"token": "", "challenge": challenge, "type": "url_verification"})
-        else:
-            body = orjson.dumps(self._events(program).payload(number))
-        headers = signed(self._services, program.endpoint, JSON, body)
-        if number == program.retried != _CHECK:
-            retry = min(program.failures, len(RETRY_AFTER_S))
-            headers += [("X-Slack-Retry-Num", str(retry)), ("X-Slack-Retry-Reason", program.reason)]
-        return headers, body
+            return wire.check_request(self._services, program.endpoint)
+        body = orjson.dumps(self._events(program).payload(number))
+        return wire.signed(self._services, program.endpoint, wire.JSON, body) + program.retries.headers(number), body
 
     async def exchange(
         self, program: _Program, number: int, post: Post, headers: Headers, body: bytes
     ) -> tuple[Answer, Verdict]:
-        answer = await (_check(post, headers, body) if number == _CHECK else post(headers, body))
-        if number != _CHECK and has_no_listener(answer):
-            answer = answer._replace(error="")
+        if number == _CHECK:
+            answer = await wire.check_url(post, headers, body)
+            program.is_back, program.is_away = program.is_away and not answer.error, _is_absent(answer)
+            program.is_verified, program.was_down = program.is_verified or not answer.error, False
+            verdict = self.verdict(answer)
+        else:
+            answer, verdict = await self._judge(program, number, post, await post(headers, body))
+            program.is_back = False
         program.is_failing = bool(answer.error)
-        program.is_verified |= not answer.error
-        if answer.error and number != _CHECK:
-            return await self._after_failure(program, number, post, explained(answer))
-        return answer, self.verdict(answer)
+        if verdict is Verdict.NEXT:
+            program.up_to = max(program.up_to, number)
+        return answer, verdict
 
     def verdict(self, answer: Answer) -> Verdict:
         return Verdict.REPEAT if answer.error else Verdict.NEXT
 
-    async def _after_failure(
-        self, program: _Program, number: int, post: Post, answer: Answer
-    ) -> tuple[Answer, Verdict]:
-        if program.retried != number:
-            program.retried, program.failures, program.refusals = number, 0, 0
-        program.failures += 1
-        program.reason = "http_error" if answer.status else "http_timeout" if answer.was_sent else "connection_failed"
-        if answer.headers.get("x-slack-no-retry") != "1":
-            if not answer.was_sent or answer.status in _NOT_ABOUT_THE_EVENT or not await self._is_up(program, post):
-                return answer, Verdict.REPEAT
-            program.refusals += 1
-            if program.refusals <= len(RETRY_AFTER_S):
-                pause_s = max(answer.retry_after_s, RETRY_AFTER_S[program.refusals - 1])
-                return answer._replace(retry_after_s=pause_s), Verdict.REPEAT
-        if (bot := self._replica.state.bots.by_id.get(program.id)) is not None:
-            log.warning("A bot's event is given up: %s", answer.error, extra={"bot": bot.account.name})
-            BotRefusals.of(self._services).note(bot.session, f"event {number // SLOTS}", "given_up", answer.error)
+    async def _judge(self, program: _Program, number: int, post: Post, answer: Answer) -> tuple[Answer, Verdict]:
+        """Decide whether an event is taken, is given up, is set aside, or waits together with all later ones."""
+        was_down, program.was_down = program.was_down, False
+        if wire.lacks_installation(answer):
+            return answer._replace(error=wire.NO_INSTALLATION), Verdict.REPEAT
+        if not answer.error or wire.has_no_listener(answer):
+            program.retries.settle(number)
+            program.errors_in_a_row = 0
+            return answer._replace(error=""), Verdict.NEXT
+        check = await self._check_after(program, post, answer)
+        answer, program.is_away, program.was_down = wire.explained(answer, check), _is_absent(check), bool(check.error)
+        # If it was down, it may have started between the event and the check.
+        is_refused = not check.error and not was_down and answer.status not in _NOT_ABOUT_THE_EVENT
+        # An event that crashes the program must not do so after each of its restarts, ahead of all others.
+        has_crashed = program.is_back and program.is_away and answer.was_sent
+        if answer.headers.get("x-slack-no-retry") == "1":
+            program.retries.settle(number)
+            self._note_given_up(program, number, answer.error)
+        elif is_refused or has_crashed or _is_late(answer):
+            self._set_aside(program, number, answer)
+            if answer.status // 100 == 4:
+                answer = answer._replace(error=f"{answer.error} {_UNSUBSCRIBE}")
+        else:
+            return answer, Verdict.REPEAT
         return answer, Verdict.NEXT
 
-    async def _is_up(self, program: _Program, post: Post) -> bool:
-        return self.may_send(program) and not (await _check(post, *self.request(program, _CHECK, 0))).error
+    async def _check_after(self, program: _Program, post: Post, failed: Answer) -> Answer:
+        """Return the answer to a URL check after a failed event. Where none may or need be sent, it is inferred."""
+        if not failed.was_sent or failed.status == HTTPStatus.TOO_MANY_REQUESTS or not self.may_send(program):
+            return failed
+        status, at_s = program.confirmed
+        is_recent = status == failed.status and self._services.clock_s() < at_s + _CHECK_LASTS_S
+        if is_recent and not _is_absent(failed):
+            return Answer(HTTPStatus.OK, "")
+        check = await wire.check_url(post, *self.request(program, _CHECK, 0))
+        program.confirmed = 0 if check.error else failed.status, self._services.clock_s()
+        return check
+
+    def _set_aside(self, program: _Program, number: int, answer: Answer) -> None:
+        # A proxy's answer counts as unhandled even if the check passed: the program may have started in between.
+        reason = "http_timeout" if _is_late(answer) else "" if _is_absent(answer) else "http_error"
+        program.errors_in_a_row = 0 if 0 < answer.status < 500 else program.errors_in_a_row + 1
+        pause_s = min(answer.retry_after_s, PAUSE_MAX_S)
+        if given_up := program.retries.refused(number, self._services.clock_s(), pause_s, reason):
+            why = answer.error if given_up == number else f"{UNACKNOWLEDGED_MAX:,} later events wait for a retry."
+            self._note_given_up(program, given_up, why)
+
+    def _note_given_up(self, program: _Program, number: int, why: str) -> None:
+        if (bot := self._replica.state.bots.by_id.get(program.id)) is not None:
+            log.warning("A bot's event is given up: %s", why, extra={"bot": bot.account.name})
+            BotRefusals.of(self._services).note(bot.session, f"event {number // SLOTS}", "given_up", why)
 
     def pause_max_s(self, attempts: int) -> float:
         """The longest pause between attempts.
@@ -253,17 +312,33 @@ class HttpBots(Kind[_Program]):
         """
         return _QUICK_PAUSE_S if attempts <= _QUICK_ATTEMPTS else _SLOW_PAUSE_S
 
+    def _position(self, bot: int) -> tuple[int, Progress | None]:
+        """Return how far a bot has come, as a number or else as a command.
+
+        The number would settle every earlier event, so it is 0 while there are retries. The sender's cursor is not
+        used: it may be from before the bot's settings changed, and so not belong to these retries.
+        """
+        if (program := self._programs.get(bot)) is None:
+            return 0, None
+        progress = program.retries.progress(bot, program.up_to)
+        return 0 if progress else program.up_to, progress
+
+    def before_report(self, reports: Sequence[Report]) -> Sequence[Command]:
+        return [progress.command() for each in reports if (progress := self._position(each.receiver)[1])]
+
     def report(self, reports: Sequence[Report]) -> Command:
-        sent = [
-            Sent(bot, started_at, cursor, any(not each.error for each in tried), Tried(*tried[-1]) if tried else None)
-            for bot, started_at, cursor, _, tried in reports
-        ]
+        sent = []
+        for bot, started_at, _, _, tried in reports:
+            was_taken, last = any(not each.error for each in tried), Tried(*tried[-1]) if tried else None
+            sent.append(Sent(bot, started_at, self._position(bot)[0], was_taken, last))
         return EventsSent(sent).command()
 
 
-async def _check(post: Post, headers: Headers, body: bytes) -> Answer:
-    """Send a URL check. Slack takes the challenge back as text, as a form or as JSON."""
-    answer = explained(await post(headers, body))
-    if not answer.error and orjson.loads(body)["challenge"].encode() not in answer.body:
-        return answer._replace(error="The answer to url_verification lacks the challenge.")
-    return answer
+def _is_late(answer: Answer) -> bool:
+    """Whether the program may still be working on the request."""
+    return (answer.timed_out and answer.was_sent) or answer.status == HTTPStatus.GATEWAY_TIMEOUT
+
+
+def _is_absent(answer: Answer) -> bool:
+    """Whether nothing shows that the request reached the program."""
+    return answer.status in _NO_PROGRAM or _is_late(answer)

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections import Counter
 from contextlib import suppress
+from functools import partial
 from http import HTTPStatus
 from urllib.parse import urlencode, urlsplit
 
@@ -21,7 +22,15 @@ from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services import bot_calls
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.slack.delivery.requests import NotTaken, Requests
-from raftchat.server.drivers.slack.http_mode.wire import FORM, JSON, explained, has_no_listener, signed
+from raftchat.server.drivers.slack.http_mode.wire import (
+    FORM,
+    JSON,
+    check_request,
+    check_url,
+    explained,
+    has_no_listener,
+    signed,
+)
 from raftchat.server.drivers.slack.shapes import Json, Shapes
 from raftchat.server.jobs.outgoing.request import Answer, post
 
@@ -29,6 +38,8 @@ OPEN_MAX = 100
 """Unanswered requests from one worker to one bot."""
 UNHANDLED_S = 2.9
 """Bolt for JavaScript answers an empty 404 if no listener has acknowledged within three seconds."""
+_CHECK_S = 1.0
+"""For the URL check that explains a 401. The person waits meanwhile."""
 
 
 class HttpCalls:
@@ -82,10 +93,15 @@ class _Transport:
 
     async def _post(self, endpoint: Endpoint, url: str, media_type: str, body: bytes) -> Answer:
         services = self._services
-        request = target_of(url), services.replica.state.hooks.allowed, signed(services, endpoint, media_type, body)
+        allowed = services.replica.state.hooks.allowed
+        send = partial(post, services.config, target_of(url), allowed, reads_body=True)
         self._open[self._bot] += 1
         try:
-            return explained(await post(services.config, *request, body, reads_body=True, timeout_s=bot_calls.ANSWER_S))
+            answer = await send(signed(services, endpoint, media_type, body), body, timeout_s=bot_calls.ANSWER_S)
+            if answer.status != HTTPStatus.UNAUTHORIZED or not is_called(services, self._bot):
+                return explained(answer)
+            check = check_request(services, services.replica.state.bot_endpoints.by_bot[self._bot])
+            return explained(answer, await check_url(partial(send, timeout_s=_CHECK_S), *check))
         finally:
             self._open[self._bot] -= 1
 

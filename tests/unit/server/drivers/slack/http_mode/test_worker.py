@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -18,14 +19,14 @@ from raftchat.chat.state import ChatState
 from raftchat.datadir import signing_secrets
 from raftchat.server.core.bot_endpoints.status import failing_bots
 from raftchat.server.core.services import bot_calls
-from raftchat.server.drivers.slack.http_mode import sending, transport
+from raftchat.server.drivers.slack.http_mode import retries, sending, transport
 from raftchat.server.jobs.domain.former_users import users_of
-from raftchat.server.jobs.outgoing import sender
+from raftchat.server.jobs.outgoing import request, sender
 from tests.support.blocks import Json, actions, button, next_frame
 from tests.support.server.people import FAST, member
 from tests.support.server.socket_mode import Office
 from tests.support.server.worker import running
-from tests.support.stand_ins.http_bot import HttpBot, Reply
+from tests.support.stand_ins.http_bot import HttpBot, Reply, Request
 from tests.support.waiting import wait_for
 
 NO_LISTENER = Reply(404, '{"error": "unhandled request"}')
@@ -71,6 +72,7 @@ def level() -> int:
 def office(tmp_path: Path, level: int, monkeypatch: pytest.MonkeyPatch) -> Iterator[HttpOffice]:
     monkeypatch.setattr(sender, "pause_s", lambda attempts, retry_after_s: 0.02)
     monkeypatch.setattr(sender, "_REPORT_INTERVAL_S", 0.05)
+    monkeypatch.setattr(retries, "RETRY_AFTER_S", (0, 0, 0, 0))
     monkeypatch.setattr(sending, "SOCKET_CHECK_S", 0.1)
     monkeypatch.setattr(bot_calls, "REPEAT_S", 0.1)
     with running(tmp_path, config=FAST) as worker:
@@ -142,39 +144,158 @@ def test_request_urls_wait_for_the_upgrade(office: HttpOffice) -> None:
     assert (answer.json()["code"], office.state.bots.by_id[office.bot.id].commands) == ("upgrade_pending", ("/deploy",))
 
 
+def retry_numbers(program: HttpBot, text: str) -> list[str | None]:
+    return [each.headers.get("X-Slack-Retry-Num") for each in program.got if each.text == text]
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize(
-    ("reply", "retries", "noted"),
+    ("reply", "numbers", "noted"),
     [
         (NO_LISTENER, [None], []),
-        (Reply(500), [None, "1", "2", "3"], ["given_up"]),
+        (Reply(500), [None, "1", "2", "3", "3"], ["given_up"]),
+        (Reply(503), [None] * 5, ["given_up"]),
         (Reply(500, "", "X-Slack-No-Retry: 1\r\n"), [None], ["given_up"]),
     ],
 )
-def test_an_event_that_a_running_program_refuses_does_not_block_the_next(
-    office: HttpOffice, program: HttpBot, reply: Reply, retries: list[str | None], noted: list[str]
+def test_an_event_that_a_running_program_keeps_refusing_is_given_up(
+    office: HttpOffice, program: HttpBot, reply: Reply, numbers: list[str | None], noted: list[str]
 ) -> None:
     program.reply = lambda request: reply if request.text == "bad" else Reply()
     office.write("bad")
     office.write("good")
-    program.texts_until("good")
-    assert [each.headers.get("X-Slack-Retry-Num") for each in program.got] == [*retries, None]
+    wait_for("all attempts", lambda: len(program.got) > len(numbers))
+    wait_for("the report", lambda: not (found := office.status())["Waiting"] and not found["Unacknowledged"])
+    office.wait_state("active")
+    assert (retry_numbers(program, "bad"), retry_numbers(program, "good")) == (numbers, [None])
     assert len({each.payload["event_id"] for each in program.got}) == 2
     assert [each["Error"] for each in office.status()["Refused"]] == noted
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("status", [404, 502])
+def test_refused_events_hold_up_no_mention_and_the_log_keeps_them_for_the_next_sender(
+    office: HttpOffice, program: HttpBot, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(retries, "RETRY_AFTER_S", (3600,))
+    program.reply = lambda request: Reply(200 if request.payload["event"]["type"] == "app_mention" else 400)
+    office.change("PUT", f"{office.write('first')}/reactions/👍")
+    deleted = office.write("deleted")
+    office.write("@robot")
+    wait_for("the report", lambda: office.status()["Unacknowledged"] == 4 and not office.status()["Waiting"])
+    assert [each.payload["event"]["type"] for each in program.got][3:] == ["message", "app_mention"]
+    office.change("DELETE", str(deleted))
+    wait_for("the deletion", lambda: len(program.got) == 6 and not office.status()["Waiting"])
+    program.reply, program.got = lambda request: Reply(), []
+    office.patch(RequestURLs={"Events": program.url})  # The sender begins again from the log, as a new leader does.
+    wait_for("the retries", lambda: not office.place.unacknowledged)
+    types = [each.payload["event"].get("subtype") or each.payload["event"]["type"] for each in program.got]
+    assert types == ["message", "reaction_added", "message", "message_deleted"]
+    assert not any("X-Slack-Retry-Num" in each.headers for each in program.got)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("status", "sent", "given_up"), [(400, 5, 2), (500, 3, 0)])
+def test_past_the_limit_of_retries_the_oldest_is_given_up_unless_the_program_fails_at_everything(
+    office: HttpOffice, program: HttpBot, monkeypatch: pytest.MonkeyPatch, status: int, sent: int, given_up: int
+) -> None:
+    monkeypatch.setattr(retries, "RETRY_AFTER_S", (0.3,) * 100)
+    for module in (retries, sending):
+        monkeypatch.setattr(module, "UNACKNOWLEDGED_MAX", 3)
+    program.reply = lambda request: Reply(status)
+    for text in "01234":
+        office.write(text)
+    wait_for("retries", lambda: len(program.got) > 8)
+    assert len({each.text for each in program.got}) == sent
+    assert (len(office.place.unacknowledged), len(office.status()["Refused"])) == (3, given_up)
+    taken: list[str | None] = []
+    program.reply = lambda request: taken.append(request.text) or Reply()
+    wait_for("all that was kept", lambda: set(taken) == set("01234"[given_up:]))
+
+
+@pytest.mark.slow
+def test_only_the_event_that_a_frozen_program_got_comes_as_a_retry(
+    office: HttpOffice, program: HttpBot, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def freeze(request: Request) -> Reply:
+        program.reply, program.proxy_reply = lambda request: Reply(), Reply(504)
+        thawed.wait()
+        return Reply()
+
+    thawed, program.reply = threading.Event(), freeze
+    monkeypatch.setattr(request, "TIMEOUT_S", 0.3)
+    office.write("first")
+    office.write("second")
+    office.wait_state("failing", "504")
+    monkeypatch.setattr(request, "TIMEOUT_S", 15)
+    thawed.set()
+    program.proxy_reply = None
+    wait_for("both events", lambda: len(program.got) == 3)
+    assert (retry_numbers(program, "first"), retry_numbers(program, "second")) == ([None, "1"], [None])
+    assert program.got[-1].headers["X-Slack-Retry-Reason"] == "http_timeout"
+
+
+@pytest.mark.slow
+def test_an_event_that_crashes_the_program_after_each_restart_lets_the_next_one_pass(
+    office: HttpOffice, program: HttpBot
+) -> None:
+    def crash(request: Request) -> Reply:
+        program.proxy_reply = Reply(502) if request.text == "poison" else None
+        crashed_at[:] = [program.calls]
+        return program.proxy_reply or Reply()
+
+    def restart() -> list[str | None]:
+        if program.calls > crashed_at[0] + 1:
+            program.proxy_reply = None
+        return retry_numbers(program, "next")
+
+    crashed_at, program.reply = [program.calls], crash
+    office.write("poison")
+    office.write("next")
+    assert wait_for("the next event", restart) == [None]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("reply", [Reply(401), Reply(200, "your installation with this app is no longer available.")])
+def test_events_wait_for_a_program_without_an_installation_and_the_status_says_so(
+    office: HttpOffice, program: HttpBot, reply: Reply
+) -> None:
+    program.reply = lambda request: reply
+    office.write("first")
+    office.write("second")
+    office.wait_state("failing", "has no installation")
+    assert "SECRET" not in office.status()["HTTP"]["Detail"]
+    program.reply = lambda request: Reply()
+    assert set(program.texts_until("second")[:-1]) == {"first"}
+    assert set(retry_numbers(program, "first")) == {None}
+
+
+@pytest.mark.slow
+def test_a_401_blames_the_signing_secret_only_if_the_url_check_gets_one_too(
+    office: HttpOffice, program: HttpBot
+) -> None:
+    program.reply = lambda request: Reply(401)
+    office.deploy()
+    office.wait_state("failing", "has no installation")
+    program.secret = "another"
+    office.deploy()
+    office.wait_state("failing", "SLACK_SIGNING_SECRET")
+    office.write("hello")
+    office.wait_state("failing", "events. The receiver answered 401 Unauthorized. Does the program have the present")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("status", [404, 500, 502, 503])
 def test_events_wait_while_only_a_proxy_answers(office: HttpOffice, program: HttpBot, status: int) -> None:
     program.proxy_reply = Reply(status)
     office.change("PUT", f"{office.write('first')}/reactions/👍")
     office.write("second")
-    wait_for("more than three retries", lambda: program.calls > 12)
+    wait_for("more attempts than an event has retries", lambda: program.calls > 12)
     office.wait_state("failing", str(status))
     assert (list(office.failing()), office.status()["Waiting"]) == (["robot"], 3)
     program.proxy_reply = None
     program.texts_until("second")
     assert [each.text or each.payload["event"]["type"] for each in program.got] == ["first", "reaction_added", "second"]
-    assert program.got[0].headers["X-Slack-Retry-Reason"] == "http_error"
+    assert retry_numbers(program, "first") == [None]
     wait_for("the report", lambda: not office.failing() and not office.state.bot_places.notes(0, 2**64))
 
 

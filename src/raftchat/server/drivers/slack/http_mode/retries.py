@@ -1,0 +1,95 @@
+"""The events that one bot has refused, while they wait for a retry. Holds numbers, never an event. Does no I/O.
+
+The log has them as the unacknowledged events of the bot's place, so a new leader or a socket sends them again. It does
+not have their attempts: there they begin anew, without the retry header.
+"""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+
+from raftchat.chat.bots.bot_places import UNACKNOWLEDGED_MAX, Place, Progress
+
+RETRY_AFTER_S = (1, 10, 60, 300)
+"""The pauses before each retry. As at Slack, the last one comes after about six minutes."""
+_RETRY_NUM_MAX = 3
+"""Slack sends no higher number."""
+
+
+@dataclass(slots=True)
+class _Waiting:
+    due_s: float = 0
+    refusals: int = 0
+    handled: int = 0
+    """The refusals after which the program may have acted on the event."""
+    reason: str = ""
+
+
+class Retries:
+    def __init__(self, place: Place) -> None:
+        self._place = place
+        self._waiting: dict[int, _Waiting] = {}
+        self._settled: set[int] = set()
+        """Events that wait no longer, for as long as the log may still list them."""
+        self._adopted: set[int] | None = None
+        self._next: tuple[float, int] | None = None
+        """The time and number of the next retry. None: it must be computed."""
+
+    def __len__(self) -> int:
+        self._follow_log()
+        return len(self._waiting)
+
+    def _follow_log(self) -> None:
+        """Take on what a socket or a former leader has left. Its last report can arrive after this leader began."""
+        place = self._place
+        if self._adopted is not place.unacknowledged:  # Each report replaces the set.
+            self._adopted, self._next = place.unacknowledged, None
+            self._settled = set(filter(place.is_due, self._settled))
+            for number in place.unacknowledged - self._waiting.keys() - self._settled:
+                self._waiting[number] = _Waiting()
+
+    def due(self, now_s: float) -> int | None:
+        """Return the event whose retry is most overdue, or None."""
+        self._follow_log()
+        if self._next is None:
+            self._next = min(((each.due_s, number) for number, each in self._waiting.items()), default=(math.inf, 0))
+        return self._next[1] if self._next[0] <= now_s else None
+
+    def headers(self, number: int) -> list[tuple[str, str]]:
+        """Return Slack's retry headers if the program may have handled the event. Most programs drop such requests."""
+        if (waiting := self._waiting.get(number)) is None or not waiting.handled:
+            return []
+        count = min(waiting.handled, _RETRY_NUM_MAX)
+        return [("X-Slack-Retry-Num", str(count)), ("X-Slack-Retry-Reason", waiting.reason)]
+
+    def refused(self, number: int, now_s: float, retry_after_s: float, reason: str) -> int | None:
+        """Plan the event's next retry. Returns the event that is given up, if any: this one, or the oldest of too many.
+
+        `reason`: for the retry header. Empty if the program did not handle the request.
+        """
+        waiting = self._waiting.setdefault(number, _Waiting())
+        if waiting.refusals == len(RETRY_AFTER_S):
+            self.settle(number)
+            return number
+        waiting.due_s, self._next = now_s + max(retry_after_s, RETRY_AFTER_S[waiting.refusals]), None
+        waiting.refusals += 1
+        if reason:
+            waiting.handled, waiting.reason = waiting.handled + 1, reason
+        if len(self) <= UNACKNOWLEDGED_MAX:
+            return None
+        self.settle(oldest := min(self._waiting))
+        return oldest
+
+    def settle(self, number: int) -> None:
+        """End an event's retries, because it was taken, is given up or is gone."""
+        if self._waiting.pop(number, None) is not None:
+            self._settled.add(number)
+            self._next = None
+
+    def progress(self, bot: int, up_to: int) -> Progress | None:
+        """Return the report that the log needs to pass `up_to` and keep these events, or None if there are none."""
+        if not len(self) and not self._settled:
+            return None
+        new = sorted(number for number in self._waiting if number > self._place.up_to)
+        return Progress(bot, up_to, tuple(new), tuple(sorted(self._settled & self._place.unacknowledged)))
