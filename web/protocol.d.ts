@@ -448,6 +448,7 @@ export type Bot = {
   Home: boolean;
   Assistant: boolean;
   Shortcuts: BotShortcut[];
+  Subscriptions?: ("app_home_opened" | "app_mention" | "assistant_thread_context_changed" | "assistant_thread_started" | "channel_created" | "member_joined_channel" | "message.channels" | "message.groups" | "message.im" | "message.mpim" | "reaction_added" | "reaction_removed" | "team_join")[];
   RequestURLs?: BotUrls;
   Address?: string;
   SigningSecret?: string;
@@ -508,6 +509,7 @@ export type BotWithTokens = {
   Home: boolean;
   Assistant: boolean;
   Shortcuts: BotShortcut[];
+  Subscriptions?: ("app_home_opened" | "app_mention" | "assistant_thread_context_changed" | "assistant_thread_started" | "channel_created" | "member_joined_channel" | "message.channels" | "message.groups" | "message.im" | "message.mpim" | "reaction_added" | "reaction_removed" | "team_join")[];
   RequestURLs?: BotUrls;
   Address?: string;
   SigningSecret?: string;

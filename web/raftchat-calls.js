@@ -14,7 +14,8 @@ import { pageQuery, resultPage } from "./raftchat-search.js";
 /**
  * @typedef {{ commands?: string[], invitedOnly?: boolean, readsEmails?: boolean, home?: boolean, assistant?: boolean,
  *   shortcuts?: import("./protocol.js").BotShortcut[], manifest?: object, address?: string,
- *   requestURLs?: import("./protocol.js").BotUrls }} BotSettings `manifest`: of a Slack app.
+ *   requestURLs?: import("./protocol.js").BotUrls, subscriptions?: import("./protocol.js").Bot["Subscriptions"] | null }} BotSettings
+ * `manifest`: of a Slack app. `subscriptions`: the only events that the bot gets; null for all.
  */
 /**
  * @typedef {{ block?: string, control?: string, values?: string[], state?: Record<string, Record<string, string[]>>,
@@ -33,9 +34,9 @@ const roomPath = (room) => `rooms/${part(room)}`;
 const userPath = (user) => `users/${part(user)}`;
 /** @type {(name: string) => "team/bots/{}"} */
 const botPath = (name) => `team/bots/${part(name)}`;
-const botBody = (/** @type {BotSettings} */ { commands, invitedOnly, readsEmails, home, assistant, shortcuts, manifest, requestURLs, address }) => ({
+const botBody = (/** @type {BotSettings} */ { commands, invitedOnly, readsEmails, home, assistant, shortcuts, manifest, requestURLs, address, subscriptions }) => ({
   Commands: commands, InvitedOnly: invitedOnly, ReadsEmails: readsEmails, Home: home, Assistant: assistant, Shortcuts: shortcuts, Manifest: manifest,
-  RequestURLs: requestURLs, Address: address,
+  RequestURLs: requestURLs, Address: address, Subscriptions: subscriptions,
 });
 const useBody = (/** @type {ControlUse} */ { block, control, values, state, trigger }) =>
   ({ Block: block, Control: control, Values: values, State: state, Trigger: trigger });

@@ -292,7 +292,7 @@ def own_account(walker: Walker, team: Team) -> None:
 def bots(walker: Walker, team: Team) -> None:
     walker.show("bots")
     menu = "#bot-list [aria-haspopup=menu]"
-    for item in ("Change slash commands", "Change options", "Change request URLs"):
+    for item in ("Change slash commands", "Change options", "Change request URLs", "Change events"):
         walker.peek(menu, item)
     walker.look("#bot-list .is-connected")
     walker.open("#to-create-bot")

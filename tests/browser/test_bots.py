@@ -13,6 +13,7 @@ from slack_bolt import App
 from slack_bolt.adapter.socket_mode import SocketModeHandler
 from slack_sdk import WebClient
 
+from raftchat.chat.bots.subscriptions import EVENT_NAMES
 from raftchat.client import Refused, SyncClient
 from tests.browser.looks import assert_accessible
 from tests.browser.messages import row
@@ -181,3 +182,28 @@ def test_a_bot_gets_request_urls_and_its_status_leads_to_the_first_answer(page: 
         look("status")
         page.click("#bot-allow")
         expect(page.locator("#bot-http")).to_contain_text("It took its last request", timeout=30_000)
+
+
+def test_an_administrator_chooses_the_events_of_a_bot(page: Page, node: Node, tmp_path: Path) -> None:
+    def subscriptions() -> list[str] | None:
+        with SyncClient(node.url, token=token_of(node, "Ada")) as chat:
+            return (found := chat.bots()[0].subscriptions) and list(found)
+
+    create_bot(page, "robot", "deploy")
+    shown_variables(page)
+    act(page, "Change events")
+    expect(page.locator("#bot-events-dialog input:checked")).to_have_count(len(EVENT_NAMES))
+    page.get_by_label("message.channels").uncheck()
+    for width in (390, 1100):
+        page.set_viewport_size({"width": width, "height": 720})
+        page.screenshot(path=tmp_path / f"events-{width}.png")
+    assert_accessible(page)
+    with page.expect_response("**/team/bots"):
+        page.get_by_role("button", name="Save").click()
+    assert subscriptions() == [name for name in EVENT_NAMES if name != "message.channels"]
+    act(page, "Change events")
+    expect(page.get_by_label("message.channels")).not_to_be_checked()
+    page.get_by_label("message.channels").check()
+    with page.expect_response("**/team/bots"):
+        page.get_by_role("button", name="Save").click()
+    assert subscriptions() is None

@@ -12,6 +12,7 @@ import { Form } from "../ui/form.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
 import { BotStatuses } from "./status.js";
+import { subscriptionsDialog } from "./subscriptions.js";
 import { ownAddress, urlField, urlsDialog } from "./urls.js";
 
 /** @typedef {import("../protocol.js").Bot} Bot */
@@ -83,6 +84,7 @@ export class BotsPage {
   #changing;
   #configuring;
   #addressing;
+  #subscribing;
   #tokens;
   #statuses;
   /** @type {Bot[] | null} */
@@ -135,6 +137,7 @@ export class BotsPage {
       html`<label class="form-check"><input name=${name} type="checkbox" .checked=${Boolean(this.#chosen?.[field])} />${label}</label>`;
     const done = (/** @type {unknown} */ _, /** @type {Bot} */ bot) => (bot.SigningSecret || bot.Warning ? this.#showTokens(bot) : this.enter());
     this.#addressing = urlsDialog(app.chat, () => this.#chosen, { done, failed });
+    this.#subscribing = subscriptionsDialog(app.chat, () => this.#chosen, { done, failed });
     this.#configuring = new FormDialog({
       name: "bot-options",
       title: t("Change options"),
@@ -176,6 +179,7 @@ export class BotsPage {
     this.#changing.discard();
     this.#configuring.discard();
     this.#addressing.discard();
+    this.#subscribing.discard();
     this.#statuses.stop();
     this.#tokens.close();
     this.#form.reset();
@@ -219,6 +223,7 @@ export class BotsPage {
       { label: t("Change slash commands"), run: change(this.#changing) },
       { label: t("Change options"), run: change(this.#configuring) },
       { label: t("Change request URLs"), run: change(this.#addressing) },
+      { label: t("Change events"), run: change(this.#subscribing) },
       { label: t("Create new tokens"), run: renew },
       { label: Disabled ? t("Enable") : t("Disable"), run: toggle },
       { label: t("Delete bot"), danger: true, run: remove },

@@ -135,7 +135,7 @@ export class BotStatuses {
       <p>${waitingText(Waiting)} · ${t("Events are kept for a day.")}</p>
       ${Unacknowledged > 0 && html`<p class="help">${sentences(
         tn("The bot has not acknowledged {count} event that it received.", "The bot has not acknowledged {count} events that it received.", Unacknowledged),
-        t("Bolt for Python acknowledges only events for which the program has a listener."),
+        isByHTTP(status) ? "" : t("Bolt for Python acknowledges only events for which the program has a listener."),
       )}</p>`}
       <section>
         <h3>${/* Translators: API calls. */ t("Refused calls")}</h3>

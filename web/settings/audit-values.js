@@ -48,6 +48,7 @@ const LABELS = {
   Rooms: t("Rooms"),
   Sessions: t("Logins and tokens"),
   Shortcuts: tc("label in the audit log", "Shortcuts"),
+  Subscriptions: t("Events"),
   Title: tc("label in the audit log", "Title"),
   Until: tc("label in the audit log", "Until"),
   User: t("User"),

@@ -12,6 +12,7 @@ from urllib.parse import quote
 
 import click
 
+from raftchat.chat.bots.subscriptions import EVENT_NAMES
 from raftchat.cli import api, output
 from raftchat.cli.api import example
 from raftchat.cli.param_types import GivenPath
@@ -77,8 +78,13 @@ manifest_option = click.option(
     "--manifest",
     type=GivenPath(dir_okay=False),
     callback=_read_manifest,
-    help="A Slack app's manifest.json, for its commands, shortcuts, home, assistant and request URLs.",
+    help="A Slack app's manifest.json, for its commands, shortcuts, home, assistant, request URLs and events.",
 )
+
+
+def _may_set_urls(manifest: Any) -> bool:
+    settings = manifest.get("settings") if isinstance(manifest, dict) else None
+    return manifest is not None and not (isinstance(settings, dict) and settings.get("socket_mode_enabled"))
 
 
 def _path(name: str) -> str:
@@ -163,7 +169,7 @@ def create(
     body |= {} if manifest is None else {"Manifest": manifest}
     body |= {"Commands": _with_slashes(commands)} if commands or manifest is None else {}
     body |= {"RequestURLs": {"Events": request_url, "Interactivity": request_url}} if request_url else {}
-    body |= {"Address": address or url} if request_url or manifest is not None else {}
+    body |= {"Address": address or url} if address or request_url or _may_set_urls(manifest) else {}
     with api.exit_on_error():
         answer = api.send(url, "/team/bots", "POST", body)
         write_token(_variables(url, answer, address), out)
@@ -226,9 +232,41 @@ def set_options(url: str, name: str, manifest: Any, invited_only: bool | None, e
     for member, label in _FLAGS.items():
         output.echo(f"{label:<24}{'yes' if found[member] else 'no'}")
     output.echo(f"{'shortcuts':<24}{', '.join(str(each['Label']) for each in shortcuts) or 'none'}")
+    if isinstance(events := found.get("Subscriptions"), list):
+        output.echo(f"{'gets only the events':<24}{', '.join(map(str, events)) or 'none'}")
     if manifest is not None:
         with api.exit_on_error():
             _show_next_steps(url, name, found)
+
+
+@bot.command(
+    "events",
+    epilog=example("raft-chat bot events deploybot app_mention message.im", "raft-chat bot events deploybot --all"),
+)
+@api.url_option
+@name_argument
+@click.argument("events", metavar="[EVENT]...", nargs=-1, type=click.Choice(EVENT_NAMES))
+@click.option("--all", "everything", is_flag=True, help="It gets all events, as at first.")
+@click.option("--none", is_flag=True, help="It gets no events, only commands and clicks.")
+def set_events(url: str, name: str, events: tuple[str, ...], everything: bool, none: bool) -> None:
+    """Show or replace the events that the bot NAME gets.
+
+    They have the names of Slack's subscriptions, and hold for HTTP and for Socket Mode.
+    """
+    if bool(events) + everything + none > 1:
+        raise click.UsageError("give either events, --all or --none")
+    body = {"Subscriptions": None} if everything else {"Subscriptions": events} if events or none else {}
+    with api.exit_on_error():
+        found = api.require_object(url, api.send(url, _path(name), "PATCH", body))
+        if events or none:
+            _require_options(found, "no subscriptions were set", "Subscriptions")
+    output.echo(f"{name} gets {'all events' if 'Subscriptions' not in found else 'only some events'}.")
+    for event in EVENT_NAMES:
+        output.echo(f"{event:<34}{'yes' if _gets(found, event) else 'no'}")
+
+
+def _gets(found: dict[str, Any], event: str) -> bool:
+    return not isinstance(listed := found.get("Subscriptions"), list) or event in listed
 
 
 @bot.command(
@@ -269,7 +307,8 @@ def set_urls(
             urls: dict[str, Any] = {} if none else found.get("RequestURLs", {})
             urls = ({"Events": request_url, "Interactivity": request_url} if request_url else urls) | given
             own = urls.get("Commands", {}) | {f"/{command.removeprefix('/')}": to for command, to in commands}
-            body = {"RequestURLs": urls | {"Commands": own}, "Address": address or found.get("Address") or url}
+            body: dict[str, Any] = {"RequestURLs": urls | {"Commands": own}}
+            body |= {"Address": address or found.get("Address") or url} if address or not none else {}
             found = api.require_object(url, api.send(url, _path(name), "PATCH", body))
             if request_url or events or interactivity or any(own.values()):
                 _require_options(found, "no request URLs were set", "RequestURLs")
@@ -280,7 +319,8 @@ def set_urls(
 
 def _show_urls(url: str, found: dict[str, Any], *, err: bool) -> None:
     if "RequestURLs" not in found:
-        output.echo("It has no request URLs.", err=err)
+        reaches = f" It reaches the chat at {found['Address']}." if "Address" in found else ""
+        output.echo(f"It has no request URLs.{reaches}", err=err)
         return
     urls = api.require_object(url, found["RequestURLs"], "Events", "Interactivity", "Commands")
     rows = {"events": urls["Events"], "interactivity": urls["Interactivity"], **urls["Commands"]}
@@ -302,6 +342,8 @@ def status(url: str, name: str) -> None:
         output.echo(f"{name} is {reached}. Waiting events: {found['Waiting']}.")
         if "HTTP" in found:
             _show_http_status(url, name, found["HTTP"])
+            if found.get("Unacknowledged"):
+                output.echo(f"Events that wait for a retry: {found['Unacknowledged']}.")
     for warning in found.get("Warnings", ()):
         _say(warning)
     for each in refused:
@@ -325,7 +367,7 @@ def new_tokens(url: str, name: str, address: str | None, out: str | None) -> Non
     check_out(out)
     with api.exit_on_error():
         write_token(_variables(url, answer := api.send(url, f"{_path(name)}/tokens", "POST"), address), out)
-        if address and "RequestURLs" in answer:
+        if address:
             api.send(url, _path(name), "PATCH", {"Address": address})
     output.echo(f"The old tokens of {name} have ended. The new ones are shown only once.", err=True)
     _show_next_steps(url, name, answer)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, Literal
 
 from raftchat.client.connection import Connection, names, only_given
 from raftchat.client.paths import segment
@@ -36,11 +36,13 @@ class Bot:
     reads_emails: bool = False
     request_urls: RequestUrls | None = None
     address: str | None = None
-    """The chat's base URL as the bot's program reaches it. Only a bot with `request_urls` has one."""
+    """The chat's base URL as the bot's program reaches it, if that is stored."""
     signing_secret: str | None = field(default=None, repr=False)
     """Returned once with its first `request_urls`, and from then on by `renew_bot_tokens`."""
     warning: str | None = None
-    """Why the request URLs of the manifest were not set."""
+    """What of the manifest was not set, and why."""
+    subscriptions: tuple[str, ...] | None = None
+    """The only events that it gets, such as "app_mention". None: all."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Bot:
@@ -49,7 +51,8 @@ class Bot:
         listed = value.get("RequestURLs")
         urls = RequestUrls(listed["Events"], listed["Interactivity"], listed["Commands"]) if listed else None
         http = urls, value.get("Address"), value.get("SigningSecret"), value.get("Warning")
-        later = (*state, *tokens, *options, *http)
+        events = tuple(value["Subscriptions"]) if "Subscriptions" in value else None
+        later = (*state, *tokens, *options, *http, events)
         return cls(value["ID"], value["Name"], tuple(value["Commands"]), *later)
 
 
@@ -82,6 +85,7 @@ class BotCalls(Connection):
         manifest: Mapping[str, Any] | None = None,
         request_urls: RequestUrls | None = None,
         address: str | None = None,
+        subscriptions: Sequence[str] | Literal["all"] | None = None,
     ) -> Bot:
         """`commands`: such as "/deploy". `manifest`: of a Slack app. `invited_only`: it begins in no room.
 
@@ -89,7 +93,7 @@ class BotCalls(Connection):
         """
         listed = names(commands) if commands or manifest is None else None
         body = only_given({"Name": name, "Commands": listed, "InvitedOnly": invited_only or None, "Manifest": manifest})
-        body |= _http_members(request_urls, address)
+        body |= _http_members(request_urls, address) | _subscriptions(subscriptions)
         return Bot.from_json((await self._request("POST", "/team/bots", json=body, idempotent=False)).json())
 
     async def set_bot(
@@ -103,6 +107,7 @@ class BotCalls(Connection):
         manifest: Mapping[str, Any] | None = None,
         request_urls: RequestUrls | None = None,
         address: str | None = None,
+        subscriptions: Sequence[str] | Literal["all"] | None = None,
     ) -> Bot:
         """Change a bot. What is None stays as it is. A disabled bot's tokens work again once it is enabled.
 
@@ -110,7 +115,7 @@ class BotCalls(Connection):
         """
         body = only_given({"Commands": None if commands is None else names(commands), "Disabled": disabled})
         body |= only_given({"InvitedOnly": invited_only, "ReadsEmails": reads_emails, "Manifest": manifest})
-        body |= _http_members(request_urls, address)
+        body |= _http_members(request_urls, address) | _subscriptions(subscriptions)
         # A repeat would succeed without the signing secret.
         may_set_urls = request_urls is not None or _lists_urls(manifest or {})
         answer = await self._request("PATCH", _bot_path(name), json=body, idempotent=not may_set_urls)
@@ -141,6 +146,10 @@ def _lists_urls(part: object) -> bool:
 def _http_members(urls: RequestUrls | None, address: str | None) -> dict[str, Any]:
     listed = urls and {"Events": urls.events, "Interactivity": urls.interactivity, "Commands": dict(urls.commands)}
     return only_given({"RequestURLs": listed, "Address": address})
+
+
+def _subscriptions(given: Sequence[str] | None) -> dict[str, Any]:
+    return {} if given is None else {"Subscriptions": None if given == "all" else names(given)}
 
 
 def _bot_path(name: str) -> str:

@@ -20,7 +20,7 @@ from tests.support.bots import MadeBot
 from tests.support.nodes.cluster import Cluster, Node, command, free_port
 from tests.support.nodes.disaster import lose_all_but
 from tests.support.server.oauth import Assistant
-from tests.support.stand_ins.http_bot import HttpBot
+from tests.support.stand_ins.http_bot import HttpBot, Reply, Request
 from tests.support.waiting import wait_for
 
 
@@ -104,14 +104,52 @@ def test_waiting_events_arrive_in_order_through_a_failover_and_beside_a_hanging_
             write(zoe, text)
         with HttpBot(before.server_port, before.secret) as after:
             assert after.texts_until(texts[-1]) == texts
-            assert after.got[0].headers["X-Slack-Retry-Reason"] == "connection_failed"
+            assert not any("X-Slack-Retry-Num" in each.headers for each in after.got)
             for name in ("/slow", "/quick"):
                 assert zoe.post("/rooms/hall/commands", json={"Command": name}).is_success
             wait_for("the command", lambda: after.got[-1].payload.get("command") == "/quick", 30)
             wait_for("the problem's end", lambda: "robot:" not in problems(zoe).get("bots_failing", ""), 30, 0.2)
-        assert set(slow.texts_until("up")) == {"up"}, "it still hangs at its first event"
+        assert texts[-1] not in slow.texts_until("up"), "each event hangs for 15 seconds"
         slow.answers.set()
         assert list(dict.fromkeys(slow.texts_until(texts[-1]))) == ["up", *texts]
+
+
+@pytest.mark.sampled(3, group="features in a failover")
+def test_refused_events_delay_no_mention_and_outlast_a_failover(three_nodes: Cluster) -> None:
+    def take(request: Request) -> Reply:
+        taken.append(request.text)
+        return Reply()
+
+    leader, texts, taken = three_nodes.leader(), list(map(str, range(20))), list[str | None]()
+    with team_of(three_nodes.followers()[0].url) as zoe, HttpBot() as program:
+        program.reply = lambda request: (
+            take(request) if request.payload["event"]["type"] == "app_mention" else Reply(400)
+        )
+        program.secret = create(zoe, "robot", program.url)[1]
+        for text in (*texts, "@robot"):
+            write(zoe, text)
+        wait_for("the mention", lambda: taken, 10)
+        wait_for("the report", lambda: zoe.get("/team/bots/robot/status").json()["Unacknowledged"] >= len(texts), 30)
+        leader.kill()
+        program.reply = take
+        wait_for("the retries", lambda: set(texts) <= set(taken), 60)
+
+
+@pytest.mark.deep
+@pytest.mark.parametrize("program", ["oauth_bot.py", "oauth_bot.mjs"])
+def test_events_wait_for_a_bolt_program_that_has_no_installation(node: Node, program: str) -> None:
+    def detail() -> str:
+        return zoe.get("/team/bots/robot/status").json()["HTTP"]["Detail"]
+
+    here = Path(__file__).with_name
+    with team_of(node.url) as zoe:
+        bot, secret = create(zoe, "robot", f"http://127.0.0.1:{(port := free_port())}")
+        write(zoe, "hello")
+        for given, words in ((secret, "has no installation"), ("wrong", "SLACK_SIGNING_SECRET")):
+            with bolt(here(program), node.url, bot, port, SLACK_SIGNING_SECRET=given):
+                wait_for(words, lambda words=words: words in detail(), 60, 0.2)
+        with bolt(here(program.replace("oauth", "http")), node.url, bot, port, SLACK_SIGNING_SECRET=secret):
+            wait_for("the greeting", lambda: "Welcome" in zoe.get("/rooms/hall").text, 60, 0.2)
 
 
 @pytest.mark.deep
@@ -154,6 +192,7 @@ def test_no_copy_has_the_secret_and_a_restored_chat_calls_nobody_unasked(
         program.secret = secret_in(cli("bot", "create", "robot", "--request-url", program.url))
         assert f"raft-chat hook outgoing --allow {program.url}" in cli("bot", "status", "robot")
         cli("hook", "outgoing", "--allow", program.url)
+        cli("bot", "events", "robot", "message.channels")
         cli("bot", "urls", "robot", "--command", "go", f"{program.url}/go")
         write(zoe, "before")
         program.texts_until("before")
@@ -177,6 +216,7 @@ def test_no_copy_has_the_secret_and_a_restored_chat_calls_nobody_unasked(
             cli("hook", "outgoing", "--on")
             assert program.texts_until("after") == ["before", "after"]
             bot = admin.set_bot("robot")
+            assert bot.subscriptions == ("message.channels",)
             assert bot.request_urls == RequestUrls(program.url, program.url, {"/go": f"{program.url}/go"})
             assert (bot.address, admin.set_bot("robot", request_urls=RequestUrls()).request_urls) == (node.url, None)
 

@@ -29,7 +29,7 @@ from raftchat.chat.addresses import target_of
 from raftchat.chat.attention import push, quiet, threads
 from raftchat.chat.attention.done_marks import MarkDone
 from raftchat.chat.attention.preferences import SetPreferences
-from raftchat.chat.bots import answers, bot_endpoints, bot_passes, bot_places, bots, request_urls
+from raftchat.chat.bots import answers, bot_endpoints, bot_passes, bot_places, bots, request_urls, subscriptions
 from raftchat.chat.bots.options import Options
 from raftchat.chat.commands import KIND_MEMBERSHIP, KIND_NOOP, KIND_POST, Command
 from raftchat.chat.conversation import polls
@@ -594,7 +594,10 @@ class FullStory(Story):
         http = request_urls.Http(pick((None, urls, urls)), pick(("", URL)), pick((None, self._digest())))
         last, error = bot_places.end_of(self.log.last_index), pick(("", "Refused."))
         tried = pick((None, bot_endpoints.Tried(pick((0, last)), state.applied_time_ms, 1, 500, error)))
+        events = pick((None, (), ("reaction_added",), ("app_mention", "message.channels")))
+        options = Options(subscriptions=events if state.level >= subscriptions.LEVEL else None)
         return [
+            bots.ChangeBot(bot, options=options, **by).command(),
             bots.create_bot("bot3", (), bots.Tokens(self._digest(), self._digest()), self.by, http=http),
             bots.ChangeBot(bot, http=http, **by).command(),
             bot_endpoints.EventsSent(

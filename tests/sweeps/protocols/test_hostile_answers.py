@@ -61,6 +61,7 @@ ARGUMENTS = {
     **{f"bot {name}": [HOSTILE] for name in ("create", "new-tokens", "disable", "enable", "delete", "status")},
     "bot options": [HOSTILE, "--emails"],
     "bot urls": [HOSTILE, HOSTILE],
+    "bot events": [HOSTILE, "app_mention"],
     "bot commands": [HOSTILE, HOSTILE],
     **{f"hook {name}": [HOSTILE] for name in ("create", "list")},
     **{f"hook {name}": [HOSTILE, "4"] for name in ("log", "retry", "remove")},

@@ -42,6 +42,7 @@ def test_a_bot_and_a_person_of_one_name_stay_two_accounts(tmp_path):
 
 def test_options_and_buttons_survive_and_what_is_invalid_is_named(tmp_path):
     options = {"Commands": [], "InvitedOnly": True, "Home": True, "Shortcuts": [{"Label": "Order", "Name": "order"}]}
+    options |= {"Subscriptions": ["app_mention", "message.im"]}
     layout = [{"Type": "controls", "Controls": [{"Type": "button", "Name": "go", "Label": "Go"}]}]
     parts = {"Layout": layout, "Fallback": True, "Source": '{"metadata":{"event_type":"x"}}'}
     posts = POST | parts, POST | {"Streaming": "open"}, POST | {"Layout": [{"Type": "script"}]}

@@ -5,14 +5,14 @@ Their events wait at the same place as those of Socket Mode (`bot_places.py`). K
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from msgspec import convert, to_builtins
 
 from raftchat.chat.bots.bot_places import Delivered, Subscribed
-from raftchat.chat.bots.request_urls import LEVEL, HttpSet, RequestUrls
+from raftchat.chat.bots.request_urls import ADDRESS_LEVEL, LEVEL, HttpSet, RequestUrls
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -102,17 +102,27 @@ class BotEndpoints(Part):
     def __init__(self, journal: Journal) -> None:
         super().__init__(journal)
         self.by_bot: dict[int, Endpoint] = {}
+        self._addresses: dict[int, str] = {}
+        """Where the bots without request URLs reach the chat, if that was given."""
 
     def __len__(self) -> int:
         return len(self.by_bot)
 
+    def address_of(self, bot: int) -> str:
+        """Return the chat's base URL as the bot's program reaches it, or an empty text if none is stored."""
+        return self.by_bot[bot].address if bot in self.by_bot else self._addresses.get(bot, "")
+
     @on(HttpSet)
     def _set(self, state: ChatState, given: HttpSet) -> None:
         bot, http = given.bot, given.http
+        address = http.address or self.address_of(bot)
+        self._addresses.pop(bot, None)
         old = self.by_bot.pop(bot, None) or Endpoint(bot, RequestUrls(), "", "", 0)
         urls, secret = http.urls or old.urls, http.secret or ("" if given.has_new_tokens else old.secret)
         if urls.all():
-            self.by_bot[bot] = Endpoint(bot, urls, http.address or old.address, secret, given.entry_index)
+            self.by_bot[bot] = Endpoint(bot, urls, address, secret, given.entry_index)
+        elif address and state.level >= ADDRESS_LEVEL:
+            self._addresses[bot] = address
         if urls.events and secret:
             state.tell(Subscribed(bot, given.entry_index))
 
@@ -139,16 +149,25 @@ class BotEndpoints(Part):
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
         self.by_bot.pop(deleted.account, None)
+        self._addresses.pop(deleted.account, None)
 
     @on(Restored)
     def _forget_secrets(self, state: ChatState, restored: Restored) -> None:
         """Clear each bot's signing secret, and the chat's address, which a restore often changes."""
         self.by_bot = {bot: Endpoint(bot, old.urls, "", "", 0) for bot, old in self.by_bot.items()}
+        self._addresses = {}
 
     @on(AccountExported)
     def _export(self, state: ChatState, exported: AccountExported) -> None:
         if exported.is_whole and (endpoint := self.by_bot.get(exported.account)):  # A path may be a password.
             exported.line["Bot"]["RequestURLs"] = to_builtins(endpoint.urls)
+
+    def members(self) -> dict[str, Any]:
+        return super().members() | ({"BotAddresses": list(self._addresses.items())} if self._addresses else {})
+
+    def load_members(self, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
+        super().load_members(document, rows, state)
+        self._addresses = dict(convert(document.get("BotAddresses", ()), list[tuple[int, str]]))
 
     def to_json(self) -> Iterable[Any]:
         return (to_builtins(endpoint) for endpoint in self.by_bot.values())

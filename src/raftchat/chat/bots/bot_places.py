@@ -22,6 +22,7 @@ from msgspec import convert
 
 from raftchat.chat.bots.bot_passes import TicketUsed
 from raftchat.chat.bots.bots import LEVEL
+from raftchat.chat.bots.subscriptions import MESSAGES, SubscriptionsAdded
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountCreated,
@@ -58,6 +59,15 @@ SLOTS = 1 << 16
 What = Literal["reacted", "unreacted", "joined", "deleted", "mentioned", "room created", "account created"]
 _NEWER_LEVEL = 4
 """Older versions cannot read a snapshot with the last three."""
+_SUBSCRIPTIONS: dict[What, tuple[str, ...]] = {
+    "reacted": ("reaction_added",),
+    "unreacted": ("reaction_removed",),
+    "joined": ("member_joined_channel",),
+    "deleted": tuple(MESSAGES.values()),
+    "mentioned": ("app_mention",),
+    "room created": ("channel_created",),
+    "account created": ("team_join",),
+}
 _NUMBER = attrgetter("number")
 
 
@@ -124,7 +134,7 @@ class Note(NamedTuple):
 
 
 class Place:
-    __slots__ = ("holder", "joined", "unacknowledged", "up_to")
+    __slots__ = ("holder", "joined", "subscribed", "unacknowledged", "up_to")
 
     def __init__(self, up_to: int) -> None:
         self.up_to = up_to
@@ -133,6 +143,8 @@ class Place:
         """The socket that gets the events, by the index of the entry that chose it. 0: it has closed."""
         self.joined: dict[str, int] = {}
         """By room: the number at which the bot joined it, if that is after `up_to`."""
+        self.subscribed: dict[str, int] = {}
+        """By an event's name: the number at which the bot subscribed to it, if that is after `up_to`."""
 
     def is_due(self, number: int) -> bool:
         return number > self.up_to or number in self.unacknowledged
@@ -192,6 +204,12 @@ class BotPlaces(Part):
     def _begin(self, state: ChatState, subscribed: Subscribed) -> None:
         self.by_bot.setdefault(subscribed.bot, Place(end_of(subscribed.entry_index)))
 
+    @on(SubscriptionsAdded)
+    def _note_subscriptions(self, state: ChatState, added: SubscriptionsAdded) -> None:
+        """A place rests while nothing is sent, so the bot would otherwise get up to a day of old events."""
+        if (place := self.by_bot.get(added.bot)) is not None:
+            place.subscribed |= dict.fromkeys(added.names, added.entry_index * SLOTS)
+
     @on(Delivered)
     def _settle(self, state: ChatState, delivered: Delivered) -> None:
         if (place := self.by_bot.get(delivered.bot)) is not None:
@@ -204,6 +222,7 @@ class BotPlaces(Part):
         left = open_before.union(number for number in given.unacknowledged if before < number <= place.up_to)
         place.unacknowledged = set(sorted(left.difference(given.settled))[-UNACKNOWLEDGED_MAX:])
         place.joined = {room: number for room, number in place.joined.items() if number > place.up_to}
+        place.subscribed = {name: number for name, number in place.subscribed.items() if number > place.up_to}
         if given.closed == place.holder:
             place.holder = 0
         settled = [note for number in open_before - place.unacknowledged for note in self.notes(number, number)]
@@ -246,15 +265,16 @@ class BotPlaces(Part):
         """For the bots in that room."""
         if self.by_bot:
             bots = tuple(bot for bot in self.by_bot if is_in_room(state, bot, key))
-            self._append(Note(index * SLOTS, time_ms, what, key.decode(), message, account, emoji, bots))
+            self._append(state, Note(index * SLOTS, time_ms, what, key.decode(), message, account, emoji, bots))
 
-    def _append(self, note: Note) -> None:
-        """It gets the first free slot from its own on."""
+    def _append(self, state: ChatState, note: Note) -> None:
+        """Keep a note for those of its bots that subscribe to it. It gets the first free slot from its own on."""
+        bots = tuple(bot for bot in note.bots if state.bots.options_of(bot).subscribes_to(*_SUBSCRIPTIONS[note.what]))
         notes, time_ms = self._notes, note.time_ms
         number = max(note.number, notes[-1].number + 1 if notes else 0)
-        if not note.bots or number > end_of(note.number // SLOTS):
+        if not bots or number > end_of(note.number // SLOTS):
             return
-        self._add(note._replace(number=number))
+        self._add(note._replace(number=number, bots=bots))
         # A deletion is no older than its time, and no newer than the next note's.
         while len(notes) > NOTES_MAX or (len(notes) > 1 and notes[1].time_ms < time_ms - KEPT_MS):
             self._drop(notes[0].number)
@@ -277,7 +297,7 @@ class BotPlaces(Part):
         entry, bots = edited.entry, tuple(bot for bot in self.by_bot if bot in edited.new_bots)
         # The edit itself has the first slot.
         self._append(
-            Note(entry.index * SLOTS + 1, entry.time_ms, "mentioned", entry.key.decode(), edited.id, 0, "", bots)
+            state, Note(entry.index * SLOTS + 1, entry.time_ms, "mentioned", entry.key.decode(), edited.id, 0, "", bots)
         )
 
     @on(RoomCreated)
@@ -292,7 +312,7 @@ class BotPlaces(Part):
     def _note_for_all(self, state: ChatState, entry: Entry, what: What, key: bytes, account: int) -> None:
         if state.level >= _NEWER_LEVEL:
             self._append(
-                Note(entry.index * SLOTS, entry.time_ms, what, key.decode(), 0, account, "", tuple(self.by_bot))
+                state, Note(entry.index * SLOTS, entry.time_ms, what, key.decode(), 0, account, "", tuple(self.by_bot))
             )
 
     @on(MessageDeleted)
@@ -335,12 +355,14 @@ class BotPlaces(Part):
         self.by_bot, self._notes, self._about = {}, [], {}
 
     def to_json(self) -> dict[str, Iterable[Any]]:
+        subscribed = [(bot, place.subscribed) for bot, place in self.by_bot.items() if place.subscribed]
         return {
             "Places": (
                 (bot, place.up_to, sorted(place.unacknowledged), place.holder, place.joined)
                 for bot, place in self.by_bot.items()
             ),
             "Notes": (tuple(note) for note in self._notes),
+            **({"Subscribed": subscribed} if subscribed else {}),
         }
 
     def load(self, value: Any, state: ChatState) -> None:
@@ -350,6 +372,8 @@ class BotPlaces(Part):
                 raise ValueError("not a chat state: a place has no bot")
             place = self.by_bot[bot] = Place(up_to)
             place.unacknowledged, place.holder, place.joined = unacknowledged, holder, joined
+        for bot, subscribed in convert(value.get("Subscribed", ()), list[tuple[int, dict[str, int]]]):
+            self.by_bot[bot].subscribed = subscribed
         for note in convert(value["Notes"], list[Note]):
             if self._notes and note.number <= self._notes[-1].number:
                 raise ValueError("not a chat state: the notes for bots are out of order")

@@ -37,6 +37,7 @@ from raftchat.chat.accounts.names import guards
 from raftchat.chat.audit.record import AuditRecord, Values
 from raftchat.chat.bots.options import Options, OptionsSet
 from raftchat.chat.bots.request_urls import Http, HttpSet
+from raftchat.chat.bots.subscriptions import EVENT_NAMES, SubscriptionsAdded
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
@@ -108,7 +109,7 @@ def create_bot(
     options: Options | None = None,
     http: Http | None = None,
 ) -> Command:
-    """Options other than the defaults need feature level 4, and `http` needs level 5."""
+    """Options other than the defaults need feature level 4, `http` needs level 5, and subscriptions need level 6."""
     given = None if options == Options() else options
     return CreateBot(name, tuple(guards(name)), tuple(commands), tokens, given, http, **requester(by)).command()
 
@@ -222,9 +223,11 @@ class Bots(Part):
             self._set_commands(bot, given.commands)
             done.append("set commands")
         if given.options is not None:
-            was_allowed = bot.options.reads_emails
-            self._set_options(state, bot, given.options)
-            done.append("allow e-mail addresses" if bot.options.reads_emails > was_allowed else "set options")
+            old, new = bot.options, given.options
+            self._set_options(state, bot, new)
+            if added := [name for name in EVENT_NAMES if new.subscribes_to(name) > old.subscribes_to(name)]:
+                state.tell(SubscriptionsAdded(bot.id, added, entry.index))
+            done.append("allow e-mail addresses" if new.reads_emails > old.reads_emails else "set options")
         if given.tokens is not None:
             accounts.end_sessions(bot.account)
             self._set_tokens(bot, given.tokens)

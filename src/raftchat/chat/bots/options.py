@@ -7,7 +7,8 @@ from typing import Annotated, NamedTuple
 from msgspec import Meta
 
 from raftchat.chat.audit.record import Values
-from raftchat.chat.values import Value
+from raftchat.chat.bots.subscriptions import EventName
+from raftchat.chat.values import Omittable, Value
 
 LEVEL = 4
 SHORTCUTS_MAX = 20
@@ -28,6 +29,12 @@ class Options(Value):
     shortcuts: Annotated[tuple[Shortcut, ...], Meta(max_length=SHORTCUTS_MAX)] = ()
     attachments_as_text: bool = False
     """Set only by an import, from level 5 on: see `Bots.reads_attachments_as_text`."""
+    subscriptions: Omittable[tuple[EventName, ...]] = None
+    """From level 6 on. None: it gets all events, also those that a later version adds."""
+
+    def subscribes_to(self, *names: str) -> bool:
+        """Whether it gets any of these events."""
+        return self.subscriptions is None or any(name in self.subscriptions for name in names)
 
     def audit_values(self) -> Values:
         return {
@@ -36,6 +43,7 @@ class Options(Value):
             "Assistant": self.assistant,
             "ReadsEmails": self.reads_emails,
             "Shortcuts": [shortcut.name for shortcut in self.shortcuts],
+            **({} if self.subscriptions is None else {"Subscriptions": list[str](self.subscriptions)}),
         }
 
 

@@ -12,6 +12,8 @@ from raftchat.chat.errors import Refused
 from raftchat.chat.values import Digest, Omittable, Value
 
 LEVEL = 5
+ADDRESS_LEVEL = 6
+"""From this level on, a bot without request URLs keeps its address too."""
 _SIZE_MAX = 16_000
 """Characters in all URLs and commands of one bot, which must fit into a record."""
 

@@ -26,6 +26,7 @@ DIFFERENCES = {
     "* KeepUnread: was true, is (nothing)": _MCP_REPLY,
     "* FeatureLevel: was 5, is 6": _LEVEL,
     'ada: raft-chat * → stdout line[0]: was "node 1 leads*level 5", is "node 1 leads*level 6"': _LEVEL,
+    "ada: GET /audit?format=csv → *create bot,pager,*Subscriptions*": "A manifest sets its bot's subscriptions.",
     "* Bytes: grew by 8 for some posts": _SIZE,
     'ada: raft-chat room list → *: was "* 5       736 B  *Z  alerts", is "* 5       752 B  *Z  alerts"': _SIZE,
     'ada: raft-chat room list → *: was "* 1       120 B  *Z  dm-*", is "* 1       128 B  *Z  dm-*"': _SIZE,

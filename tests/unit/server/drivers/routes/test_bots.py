@@ -17,6 +17,7 @@ from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.apply import apply_command
 from raftchat.chat.bots import bots
+from raftchat.chat.bots.subscriptions import EVENT_NAMES
 from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
@@ -224,3 +225,43 @@ def test_the_python_client_manages_bots(shop: Workshop) -> None:
         assert chat.set_bot("dice", disabled=True).commands == ("/roll",)
         chat.delete_bot("robot")
         assert [(bot.name, bot.disabled, bot.token) for bot in chat.bots()] == [("dice", True, None)]
+
+
+def bot_command(shop: Workshop, *arguments: str, code: int = 0) -> str:
+    words = ["bot", *arguments, "--url", f"http://127.0.0.1:{shop.worker.port}"]
+    result = CliRunner().invoke(main, words, env={"RAFTCHAT_TOKEN": shop.admin})
+    assert result.exit_code == code, result.output
+    return result.output
+
+
+@pytest.mark.slow
+def test_new_tokens_keep_the_address_of_a_bot_without_request_urls(shop: Workshop) -> None:
+    shop.commit(raise_level(6))
+    bot_command(shop, "create", "dice", "--address", "https://chat.example")
+    assert "SLACK_API_URL=https://chat.example/slack/api/" in bot_command(shop, "new-tokens", "dice")
+    bot_command(shop, "new-tokens", "dice", "--address", "https://new.example")
+    token = shop.manage("POST", "/me/tokens", Label="script").json()["Token"]
+    assert shop.ask("PATCH", "/team/bots/dice", token, {"Address": "https://other.example"}).is_success
+    for urls in ({"Events": "https://bot.example"}, {}):
+        assert shop.manage("PATCH", "/team/bots/dice", RequestURLs=urls).json()["Address"] == "https://new.example"
+    assert "SLACK_API_URL=https://new.example/slack/api/" in bot_command(shop, "new-tokens", "dice")
+    assert "SLACK_API_URL=http://127.0.0.1:" in bot_command(shop, "new-tokens", "robot")
+    copy = ChatState.decode(shop.worker.call(shop.state.encode))
+    assert copy.bot_endpoints.address_of(shop.account("dice")) == "https://new.example"
+
+
+@pytest.mark.slow
+def test_the_command_and_the_python_client_show_and_change_subscriptions(shop: Workshop) -> None:
+    def gets(*arguments: str) -> list[str]:
+        lines = bot_command(shop, "events", "robot", *arguments).splitlines()
+        return [line.split()[0] for line in lines if line.endswith(" yes")]
+
+    shop.commit(raise_level(6))
+    assert gets() == list(EVENT_NAMES)
+    assert gets("message.im", "app_mention") == gets() == ["app_mention", "message.im"]
+    assert "'app_mention'" in bot_command(shop, "events", "robot", "mention", code=2)
+    assert (gets("--none"), gets("--all")) == ([], list(EVENT_NAMES))
+    with SyncClient(f"http://127.0.0.1:{shop.worker.port}", token=shop.admin) as chat:
+        assert chat.create_bot("dice", subscriptions=["team_join"]).subscriptions == ("team_join",)
+        assert chat.set_bot("dice", invited_only=True).subscriptions == ("team_join",)
+        assert chat.set_bot("dice", subscriptions="all").subscriptions is None

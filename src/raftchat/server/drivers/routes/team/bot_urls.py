@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import Annotated, ClassVar, NamedTuple
 
 from msgspec import field
 from starlette.requests import Request
 
 from raftchat.chat.addresses import target_of
-from raftchat.chat.bots.bot_endpoints import Endpoint
-from raftchat.chat.bots.request_urls import LEVEL, Http, RequestUrls, checked_urls
+from raftchat.chat.bots.bots import Bot
+from raftchat.chat.bots.request_urls import ADDRESS_LEVEL, LEVEL, Http, RequestUrls, checked_urls
 from raftchat.chat.errors import Refused
 from raftchat.config import Config
 from raftchat.server.core.access.administration import administrator, require_password_login
@@ -49,40 +50,55 @@ def check_address(address: str, config: Config) -> str:
 async def http_change(
     services: Services,
     request: Request,
-    old: Endpoint | None,
+    bot: Bot | None,
     urls: BotUrls | None,
     listed: ListedUrls | None,
     address: str,
 ) -> HttpChange:
     """What a body changes. `listed`: the URLs of its manifest, which give way to `urls`. Raises Problem."""
     if urls is not None:
-        return await _change(services, request, old, (urls.events, urls.interactivity, urls.commands), address)
+        return await _change(services, request, bot, (urls.events, urls.interactivity, urls.commands), address)
     warning = ""
     if listed is not None:
         try:
-            return await _change(services, request, old, listed, address)
+            return await _change(services, request, bot, listed, address)
         except Problem as problem:
             # Releases take a manifest whatever its URLs are, and many have placeholders there.
             warning = f"The manifest's request URLs were not set. {problem.detail}"
-    change = await _change(services, request, old, None, address) if old and address else HttpChange()
+    change = await _change(services, request, bot, None, address) if address else HttpChange()
     return change._replace(warning=warning)
 
 
 async def _change(
-    services: Services, request: Request, old: Endpoint | None, given: ListedUrls | None, address: str
+    services: Services, request: Request, bot: Bot | None, given: ListedUrls | None, address: str
 ) -> HttpChange:
     try:
         urls = None if given is None else checked_urls(*given)
     except Refused as refused:
         raise refused_body(refused) from None
-    if urls is not None and not urls.all():
-        return HttpChange(Http(urls) if old else None)
+    endpoints = services.replica.state.bot_endpoints
+    had_urls, stored = (False, "") if bot is None else (bot.id in endpoints.by_bot, endpoints.address_of(bot.id))
+    if not (had_urls if urls is None else urls.all()):
+        address = address if _may_store_address(services, request) else ""
+        return HttpChange(Http(urls, address) if had_urls or address else None)
     # Whoever sets a URL reads the bot's rooms from then on, also after their own token has ended.
-    require_password_login(administrator(services, caller_of(request.scope)), caller_of(request.scope))
+    _require_login(services, request)
     await services.require_level(LEVEL)
-    if old is not None:
+    if had_urls:
         return HttpChange(Http(urls, address))
-    return await with_new_secret(services, request, urls, address)
+    return await with_new_secret(services, request, urls, address or stored)
+
+
+def _may_store_address(services: Services, request: Request) -> bool:
+    """For a bot without request URLs. Releases ignore its address, so one that cannot be stored is not refused."""
+    with suppress(Problem):
+        _require_login(services, request)  # The program would send its next tokens there.
+        return services.replica.state.level >= ADDRESS_LEVEL
+    return False
+
+
+def _require_login(services: Services, request: Request) -> None:
+    require_password_login(administrator(services, caller_of(request.scope)), caller_of(request.scope))
 
 
 async def with_new_secret(services: Services, request: Request, urls: RequestUrls | None, address: str) -> HttpChange:

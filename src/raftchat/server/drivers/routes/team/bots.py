@@ -17,6 +17,8 @@ from raftchat.chat.bots.bots import BOTS_MAX, COMMANDS_MAX, Bot, ChangeBot, Toke
 from raftchat.chat.bots.command_names import COMMAND_RULE, checked_commands
 from raftchat.chat.bots.options import LEVEL as OPTIONS_LEVEL
 from raftchat.chat.bots.options import SHORTCUTS_MAX, Options
+from raftchat.chat.bots.subscriptions import LEVEL as SUBSCRIPTIONS_LEVEL
+from raftchat.chat.bots.subscriptions import EventName, known_names
 from raftchat.server.core.access.administration import administrator, require_password_login, settled_administrator
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import TOKEN_SIZE_BYTES, caller_of, digest_of, session_of
@@ -56,19 +58,22 @@ _COMMANDS = Rule(
 
 _MANIFEST = Rule(
     "Of a Slack app, as an object. It sets `Commands`, `Home`, `Assistant` and `Shortcuts`, unless they are given."
-    " One that is not for Socket Mode sets `RequestURLs` too.",
+    " One that is not for Socket Mode sets `RequestURLs` too. Its events become `Subscriptions`, unless it is for"
+    " Socket Mode and the bot has no URL for events.",
     check=lambda manifest, config: read_manifest(manifest),
     schema={"required": ["display_information"], "properties": {"display_information": {"type": "object"}}},
     sent_as=dict[str, Any],
 )
 _INVITED_ONLY = Rule("It is only in the public rooms that it was added to, or has joined.", restricts=True)
 _READS_EMAILS = Rule("Slack's API shows it everybody's e-mail address, and finds people by it.")
+_SUBSCRIPTIONS = Rule("The only events that it gets, by HTTP and by Socket Mode. null: all, as at first.")
 _URLS = Rule(
     "Its program is called at these, as by Slack, once `PUT /hooks/outgoing` allows their origins. `{}` removes them."
     " An API token may not set them."
 )
 _ADDRESS = Rule(
-    "With `RequestURLs`: where its program reaches the chat, for `response_url`. At first, where this request went.",
+    "Where its program reaches the chat, for `SLACK_API_URL` and `response_url`. An API token cannot set it. With the"
+    " first `RequestURLs`, the default is where this request went.",
     check=check_address,
 )
 
@@ -80,6 +85,7 @@ class BotSettings(Shape, kw_only=True):
     home: Annotated[bool | UnsetType, Rule("It shows a home to each person who asks.")] = UNSET
     assistant: Annotated[bool | UnsetType, Rule("Each conversation in its direct rooms is a thread.")] = UNSET
     shortcuts: Annotated[list[BotShortcut], Meta(max_length=SHORTCUTS_MAX)] | UnsetType = UNSET
+    subscriptions: Annotated[list[EventName] | UnsetType | None, _SUBSCRIPTIONS] = UNSET
     manifest: Annotated[Any, _MANIFEST] = UNSET
     request_urls: Annotated[BotUrls | UnsetType, _URLS] = field(default=UNSET, name="RequestURLs")
     address: Annotated[str | UnsetType, _ADDRESS] = UNSET
@@ -105,17 +111,20 @@ class BotShape(Shape, kw_only=True):
     home: bool
     assistant: bool
     shortcuts: Sequence[BotShortcut]
+    subscriptions: Annotated[Sequence[EventName] | UnsetType, Rule("Missing if it gets all events.")] = UNSET
     request_urls: BotUrls | UnsetType = field(default=UNSET, name="RequestURLs")
-    address: Annotated[str | UnsetType, Rule("With `RequestURLs`: where its program reaches the chat.")] = UNSET
+    address: Annotated[str | UnsetType, Rule("Where its program reaches the chat, if that is stored.")] = UNSET
     signing_secret: Annotated[
         str | UnsetType, Rule("Shown only once: with its first `RequestURLs`, and from then on with new tokens.")
     ] = UNSET
-    warning: Annotated[str | UnsetType, Rule("Why the request URLs of the `Manifest` were not set.")] = UNSET
+    warning: Annotated[str | UnsetType, Rule("What of the `Manifest` was not set, and why.")] = UNSET
 
     @classmethod
     def of(cls, services: Services, bot: Bot, change: HttpChange | None = None, **more: Any) -> Self:
         if (endpoint := services.replica.state.bot_endpoints.by_bot.get(bot.id)) is not None:
             more |= {"request_urls": BotUrls(*astuple(endpoint.urls)), "address": endpoint.address}
+        elif address := services.replica.state.bot_endpoints.address_of(bot.id):
+            more |= {"address": address}
         if change is not None:
             more |= {"signing_secret": change.secret or UNSET, "warning": change.warning or UNSET}
         return cls(
@@ -130,6 +139,7 @@ class BotShape(Shape, kw_only=True):
             home=bot.options.home,
             assistant=bot.options.assistant,
             shortcuts=shortcuts_of(bot.options),
+            subscriptions=UNSET if bot.options.subscriptions is None else bot.options.subscriptions,
             **more,
         )
 
@@ -171,7 +181,7 @@ async def _create_bot(services: Services, request: Request) -> Response:
     require_password_login(by, caller_of(request.scope))
     new = await read_shape(request, services.config, NewBot)
     shown, tokens = _new_tokens(services)
-    commands, options = await _settings(services, new, Options())
+    commands, options = await _settings(services, new, None)
     called = await _http(services, request, new, None)
     command = create_bot(new.name, commands or (), tokens, by, options, called.http)
     bot = services.replica.state.bots.by_id.get(
@@ -186,7 +196,7 @@ async def _create_bot(services: Services, request: Request) -> Response:
 @api.Route(
     "PATCH /team/bots/{user}",
     "changeBot",
-    "Set a bot's slash commands, options and request URLs, or disable or enable it",
+    "Set a bot's slash commands, options, subscriptions and request URLs, or disable or enable it",
     answers=api.answer(BotShape),
     errors=(*_ERRORS, *_BODY_ERRORS),
     description=f"{api.ADMINISTRATORS} Fields that are left out keep their values.",
@@ -196,7 +206,7 @@ async def _change_bot(services: Services, request: Request) -> Response:
     administrator(services, caller_of(request.scope))
     change = await read_shape(request, services.config, BotChange)
     by, bot = await _admin_and_bot(services, request)
-    commands, options = await _settings(services, change, bot.options)
+    commands, options = await _settings(services, change, bot)
     called = await _http(services, request, change, bot)
     command = ChangeBot(bot.id, commands, given(change.disabled), None, options, called.http, **requester(by)).command()
     await commit_account_change(services, session_of(request.scope), command)
@@ -251,27 +261,50 @@ async def _get_status(services: Services, request: Request) -> Response:
 
 
 async def _http(services: Services, request: Request, new: BotSettings, bot: Bot | None) -> HttpChange:
+    listed = None if new.manifest is UNSET else new.manifest.urls
+    change = await http_change(services, request, bot, given(new.request_urls), listed, given(new.address) or "")
+    warnings = [change.warning, "" if new.manifest is UNSET else new.manifest.warning]
+    if _takes_manifests_events(services, new, bot) and services.replica.state.level < SUBSCRIPTIONS_LEVEL:
+        warnings.append("The manifest's subscriptions were not set, because not all nodes are upgraded yet.")
+    return change._replace(warning=" ".join(filter(None, warnings)))
+
+
+def _takes_manifests_events(services: Services, new: BotSettings, bot: Bot | None) -> bool:
+    """Whether the manifest sets the subscriptions.
+
+    Releases sent every event to a socket whatever its manifest said. Programs may rely on that, and an event that a
+    socket ignores delays no other. So they keep getting all, unless `Subscriptions` is given.
+    """
+    if new.manifest is UNSET or new.subscriptions is not UNSET or new.manifest.options.subscriptions is None:
+        return False
     old = None if bot is None else services.replica.state.bot_endpoints.by_bot.get(bot.id)
-    listed = None if new.manifest is UNSET else new.manifest[2]
-    return await http_change(services, request, old, given(new.request_urls), listed, given(new.address) or "")
+    urls = given(new.request_urls) or (old.urls if old else BotUrls())
+    return bool(urls.events) or not new.manifest.is_for_socket_mode
 
 
 async def _settings(
-    services: Services, new: BotSettings, old: Options
+    services: Services, new: BotSettings, bot: Bot | None
 ) -> tuple[tuple[str, ...] | None, Options | None]:
     """The commands and the options. None: they stay. Raises Problem."""
+    old = Options() if bot is None else bot.options
     commands, members = given(new.commands), to_builtins(old)
     if new.manifest is not UNSET:
-        listed, offers, _ = new.manifest
-        commands = listed if commands is None else commands
+        offers = new.manifest.options
+        commands = new.manifest.commands if commands is None else commands
         members |= {"Home": offers.home, "Assistant": offers.assistant, "Shortcuts": to_builtins(offers.shortcuts)}
-    chosen = to_builtins(replace(new, manifest=UNSET))
+    chosen = to_builtins(replace(new, manifest=UNSET, subscriptions=UNSET))
     try:
         options = convert(
             members | {name: chosen[name] for name in Options.__struct_encode_fields__ if name in chosen}, Options
         )
     except ValidationError as error:
         raise Problem("shortcuts_invalid", str(error), kind="invalid_body") from None
+    if new.subscriptions is not UNSET:
+        options.subscriptions = None if new.subscriptions is None else known_names(new.subscriptions)
+    elif _takes_manifests_events(services, new, bot) and services.replica.state.level >= SUBSCRIPTIONS_LEVEL:
+        options.subscriptions = new.manifest.options.subscriptions
+    if options.subscriptions is not None:
+        await services.require_level(SUBSCRIPTIONS_LEVEL)
     if options != old:
         await services.require_level(OPTIONS_LEVEL)
     return None if commands is None else tuple(commands), None if options == old else options

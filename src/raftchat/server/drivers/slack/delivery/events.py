@@ -12,6 +12,7 @@ import orjson
 
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.bots.bot_places import KEPT_MS, SLOTS, Note, end_of
+from raftchat.chat.bots.subscriptions import MESSAGES
 from raftchat.chat.commands import KIND_EDIT, KIND_POST
 from raftchat.chat.entries import Entry
 from raftchat.chat.messages.message import fields_of
@@ -110,7 +111,8 @@ class Events:
         last = end_of(entries[-1].index if entries else state.applied_index)
         found = {note.number for note in state.bot_places.notes(number + 1, last) if self._bot in note.bots}
         texts = [entry for entry in entries if entry.kind in (KIND_POST, KIND_EDIT)]
-        own = {key for key in {entry.key for entry in texts} if is_in_room(state, self._bot, key)}
+        reads_texts = state.bots.options_of(self._bot).subscribes_to(*MESSAGES.values(), "assistant_thread_started")
+        own = {key for key in {entry.key for entry in texts} if reads_texts and is_in_room(state, self._bot, key)}
         for entry in texts:
             if entry.key in own:
                 found.add(entry.index * SLOTS)
@@ -136,7 +138,7 @@ class Events:
             room, time_ms, event = entry.key, entry.time_ms, self._written(entry, slot)
         else:
             return None
-        if event is None or not self._is_for_bot(room, number, event["type"]):
+        if event is None or not self._is_subscribed(event, number) or not self._is_for_bot(room, number, event["type"]):
             return None
         event["event_ts"] = ts_of(index, time_ms, replica.state)
         if event["type"] == "message":
@@ -145,6 +147,12 @@ class Events:
 
     def _is_expired(self, time_ms: int) -> bool:
         return time_ms < self._replica.log_time_ms - KEPT_MS
+
+    def _is_subscribed(self, event: Json, number: int) -> bool:
+        state = self._replica.state
+        name = MESSAGES[event["channel_type"]] if event["type"] == "message" else event["type"]
+        since = state.bot_places.by_bot[self._bot].subscribed.get(name, 0)
+        return state.bots.options_of(self._bot).subscribes_to(name) and number >= since
 
     def _is_for_bot(self, room: bytes, number: int, kind: str) -> bool:
         """Most events come from the moment at which the bot joined their room."""

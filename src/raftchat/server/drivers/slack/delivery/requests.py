@@ -187,6 +187,11 @@ class Requests:
         payloads = Payloads(to.shapes, given)
         payload = payloads.payload()
         kind = "events_api" if payload["type"] == "event_callback" else "interactive"
+        options = services.replica.state.bots.options_of(session.account.id)
+        if kind == "events_api" and not options.subscribes_to(name := payload["event"]["type"]):
+            if given.operation == "home":  # The person would wait for a home that never comes.
+                raise NotTaken("offline", f"does not subscribe to {name}", f"A home needs a subscription to {name}.")
+            return Reaction("taken")
         answer = await to.ask(f"interaction-{given.asker}", kind, payload)
         if payload["type"] == "interactive_message" and answer:
             await respond(services, to.scope, given.secret, answer)
