@@ -2,9 +2,6 @@
 
 import contextlib
 import re
-import subprocess
-import sys
-from pathlib import Path
 from urllib.parse import urlencode
 
 import httpx2
@@ -12,19 +9,13 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.looks import PHONE, looks_right
-from tests.browser.round_robin import round_robin
 from tests.support.browser.page import open_page, visit_as
-from tests.support.nodejs import NODEJS
 from tests.support.nodes.people import PASSWORD, ask, register, token_of
+from tests.support.nodes.round_robin import round_robin
 from tests.support.server.oauth import CALLBACK, Assistant, parameters_of
+from tests.support.stand_ins.assistants import PROGRAMS, assistant, tell
 from tests.support.stand_ins.authenticator import app_code
 from tests.support.stand_ins.oidc_provider import SECRET, serving
-
-HERE = Path(__file__).parent
-PROGRAMS = {
-    "Python": [sys.executable, HERE / "oauth_assistant.py"],
-    "TypeScript": [NODEJS, HERE / "oauth_assistant.mjs"],
-}
 
 
 def submit_login(page, user):
@@ -40,12 +31,6 @@ def answer(page, button):
     return parameters_of(page.url)
 
 
-def tell(programs, line):
-    for program in programs:
-        print(line, file=program.stdin, flush=True)
-    return [program.stdout.readline().strip() for program in programs]
-
-
 @pytest.mark.sampled(group="long")
 @pytest.mark.parametrize("prefix", ["", pytest.param("/chat", marks=pytest.mark.deep)])
 def test_official_clients_connect_through_a_second_factor_and_refresh_in_a_failover(three_nodes, new_context, prefix):
@@ -55,10 +40,8 @@ def test_official_clients_connect_through_a_second_factor_and_refresh_in_a_failo
     ask(node, ada, "PUT", "/team/assistants", {"OAuth": True})
     ask(node, ada, "POST", "/rooms/general", {"Message": "hello"})
     with round_robin(three_nodes) as url, contextlib.ExitStack() as stack:
-        for name, command in PROGRAMS.items():
-            pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
-            programs.append(program := stack.enter_context(subprocess.Popen([*command, f"{url}{prefix}/mcp"], **pipes)))
-            stack.callback(program.kill)
+        for name in PROGRAMS:
+            programs.append(program := stack.enter_context(assistant(name, f"{url}{prefix}/mcp")))
             register(node, name, token=ada)
             secret = ask(node, login := token_of(node, name), "POST", "/me/totp", {"Password": PASSWORD})["Secret"]
             ask(node, login, "PUT", "/me/totp", {"Code": app_code(secret)})

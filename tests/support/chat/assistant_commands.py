@@ -15,7 +15,8 @@ def about_assistants(random, state, login, by):
     commands = [switch, consent, consent if state.assistants.is_on else switch]
     for session in state.assistants.sessions(state, 0):
         known = state.assistants.of(session)
-        for spent in (known.unspent, known.unspent, known.code):
+        earlier = [each.digest for tokens in known.live[1:] for each in tokens[:2]]
+        for spent in (known.unspent, known.unspent, known.code, *earlier):
             tokens = Tokens(digest(), digest(), digest())
             commands.append(IssueTokens(spent, tokens, session=(session.account.id, session.id)).command())
         commands.append(EndReplayed("::1", session=(session.account.id, session.id)).command())

@@ -15,6 +15,7 @@ import msgspec
 from raftchat.chat.accounts.account_commands import BeginSession, Requester, Revoke, SessionKind, requester
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.accounts.alerts import Alert, Alerting
+from raftchat.chat.accounts.live_tokens import ACCESS_AGE_MS, USED_AGE_MS, Expiring, LiveTokens, Unused
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -35,6 +36,8 @@ if TYPE_CHECKING:
 
 KIND_ASSISTANT = 83
 LEVEL = 5
+CHAINS_LEVEL = 6
+"""From this level on, a refresh adds to `LiveTokens`. Below it, a refresh replaces the only pair of tokens."""
 CODE_AGE_MS = 5 * 60_000
 
 
@@ -73,15 +76,15 @@ class GiveConsent(AssistantAct, tag="consent"):
 
 
 class IssueTokens(AssistantAct, tag="tokens"):
-    """Replace the code or the tokens of the session that the command is bound to. It is safe to repeat."""
+    """Give new tokens to the session that the command is bound to. It is safe to repeat."""
 
     spent: Digest
-    """The code or refresh token. The command has no effect if another has spent it first."""
+    """The code or refresh token. The command has no effect unless `Consent.accepts` it."""
     tokens: Tokens
 
 
 class EndReplayed(AssistantAct, tag="replayed"):
-    """End the session that the command is bound to, and alert its owner: a spent code or refresh token has come again.
+    """End the session that the command is bound to, and alert its owner: a spent code or an outdated token was used.
 
     Two parties may have had it, and either may be a thief (OAuth 2.1 sections 4.1.3 and 4.3.1).
     """
@@ -95,14 +98,33 @@ class Consent(NamedTuple):
     expires_ms: int
     """The log time at which the session expires, once the code is spent."""
     tokens: Tokens | None = None
+    """The newest."""
     spent: str = ""
     """The digest of the code or refresh token that `tokens` were issued for."""
     issued_ms: int = 0
+    chains: LiveTokens | None = None
+    """None until the first refresh at `CHAINS_LEVEL`."""
 
     @property
     def unspent(self) -> str:
-        """The digest of the code or refresh token that the next tokens are issued for."""
+        """The digest of the newest refresh token, or of the code if there is none yet."""
         return self.tokens.refresh if self.tokens else self.code
+
+    @property
+    def live(self) -> LiveTokens:
+        if self.chains is not None or self.tokens is None:
+            return self.chains or LiveTokens((), (), (), ())
+        access = Expiring(self.tokens.access, self.issued_ms + ACCESS_AGE_MS)
+        used = () if self.spent == self.code else (Expiring(self.spent, self.issued_ms + USED_AGE_MS),)
+        return LiveTokens((access,), (Unused(self.tokens.refresh, self.spent),), (), used)
+
+    def accepts(self, spent: str, time_ms: float, level: int) -> bool:
+        """Whether the code or refresh token with this digest gets new tokens."""
+        return spent == self.unspent or (level >= CHAINS_LEVEL and self.live.can_refresh(spent, time_ms))
+
+    def to_row(self) -> tuple[object, ...]:
+        """The fields for a snapshot. Version 0.5.0 does not know the last one."""
+        return tuple(self) if self.chains else self[:-1]
 
 
 class Assistants(Part):
@@ -143,12 +165,19 @@ class Assistants(Part):
             state.tell(Alerting(session.account.id, Alert.ASSISTANT_REPLAYED, entry, given.address, session.label))
             return state.accounts.apply(entry, Revoke(session.account.id, [session.id], **requester(None)))
         assert isinstance(given, IssueTokens)
-        if (consent := self.of(session)) is not None and consent.unspent == given.spent:
-            if consent.tokens is None:
-                state.accounts.set_expiry(session, consent.expires_ms)
-            issued = consent._replace(tokens=given.tokens, spent=given.spent, issued_ms=entry.time_ms)
-            self.by_account[session.account.id][session.id] = issued
+        if (consent := self.of(session)) is not None and consent.accepts(given.spent, entry.time_ms, state.level):
+            self.by_account[session.account.id][session.id] = self._issue(state, entry, given, session, consent)
         return None
+
+    def _issue(self, state: ChatState, entry: Entry, given: IssueTokens, session: Session, consent: Consent) -> Consent:
+        tokens, chains = given.tokens, None
+        if consent.tokens is None:
+            state.accounts.set_expiry(session, consent.expires_ms)
+        elif state.level >= CHAINS_LEVEL:
+            if consent.live.can_refresh(tokens.refresh, entry.time_ms):  # The command is a repetition.
+                return consent
+            chains = consent.live.refreshed(given.spent, tokens.access, tokens.refresh, entry.time_ms)
+        return consent._replace(tokens=tokens, spent=given.spent, issued_ms=entry.time_ms, chains=chains)
 
     def _switch(self, state: ChatState, entry: Entry, given: SetOAuth) -> str | None:
         if not state.accounts.may_administer(given.by):
@@ -182,7 +211,9 @@ class Assistants(Part):
         for consents in self.by_account.values():
             for id, each in consents.items():
                 consents[id] = each._replace(
-                    expires_ms=back.shifted(each.expires_ms), issued_ms=back.shifted(each.issued_ms)
+                    expires_ms=back.shifted(each.expires_ms),
+                    issued_ms=back.shifted(each.issued_ms),
+                    chains=each.chains and each.chains.shifted(back),
                 )
 
     @on(Restored)
@@ -194,7 +225,11 @@ class Assistants(Part):
         exported.line["AssistantsOAuth"] = self.is_on
 
     def to_json(self) -> Any:
-        return ((id, msgspec.to_builtins(self.by_account[id], str_keys=True)) for id in sorted(self.by_account))
+        for account in sorted(self.by_account):
+            yield (
+                account,
+                {str(id): msgspec.to_builtins(each.to_row()) for id, each in self.by_account[account].items()},
+            )
 
     def load(self, value: Any, state: ChatState) -> None:
         self.is_on = True  # Only then does a snapshot have the member.

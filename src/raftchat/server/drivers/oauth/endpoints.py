@@ -130,7 +130,14 @@ ENDPOINTS: dict[tuple[str, bytes], Endpoint] = {
 
 async def serve_if_on(services: Services, endpoint: Endpoint, scope: Scope, receive: Receive, send: Send) -> bool:
     """Answer the request if OAuth is on, and return whether it is. Raises Problem."""
-    await services.wait_started(to_change=scope["method"] == "POST" and not services.replica.state.assistants.is_on)
+    try:
+        await services.wait_started(to_change=scope["method"] == "POST" and not services.replica.state.assistants.is_on)
+    except Problem as problem:
+        # This node cannot know yet whether OAuth is on. A client whose refresh gets no OAuth error logs in again.
+        if endpoint is not _token:
+            raise
+        await _refusal(services, problem)(scope, receive, send)
+        return True
     if not services.replica.state.assistants.is_on:
         return False
     try:
@@ -141,12 +148,17 @@ async def serve_if_on(services: Services, endpoint: Endpoint, scope: Scope, rece
         services.counters.requests_refused += 1
         response = json_response(services, {"error": error.code, "error_description": error.description}, 400)
     except Problem as problem:
-        services.faults.note_if_unexpected("answering a request", problem)
-        code = "invalid_request" if problem.status < 500 else "temporarily_unavailable"
-        kept = [header for header in problem.headers() if header[0] in (b"retry-after", b"connection")]
-        response = json_response(services, {"error": code, "error_description": problem.detail}, problem.status, kept)
+        response = _refusal(services, problem)
     await response(scope, receive, send)
     return True
+
+
+def _refusal(services: Services, problem: Problem) -> Response:
+    """The problem as an OAuth error."""
+    services.faults.note_if_unexpected("answering a request", problem)
+    code = "invalid_request" if problem.status < 500 else "temporarily_unavailable"
+    kept = [header for header in problem.headers() if header[0] in (b"retry-after", b"connection")]
+    return json_response(services, {"error": code, "error_description": problem.detail}, problem.status, kept)
 
 
 async def assistant_credential(services: Services, scope: Scope) -> Credential | None:

@@ -2,7 +2,8 @@
 
 Each is `prefix.account.session.secret`, so that its consent is found without an index. A refresh token has its family's
 secret before its own. The digest of a code or a refresh token includes all that must be presented with it, so one with
-a wrong verifier, redirect URI or client is simply unknown.
+a wrong verifier, redirect URI or client is simply unknown. A refresh token of the right family that no longer works
+ends the consent. `chat/accounts/live_tokens.py` says how long each one works.
 """
 
 from __future__ import annotations
@@ -18,6 +19,7 @@ import orjson
 from raftchat.chat.accounts.account_commands import revoke
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.accounts.assistants import Consent, EndReplayed, GiveConsent, IssueTokens, Tokens
+from raftchat.chat.accounts.live_tokens import ACCESS_AGE_MS
 from raftchat.chat.commands import Command
 from raftchat.server.core.access.commits import commit_account_change, commit_change
 from raftchat.server.core.access.identity import TOKEN_SIZE_BYTES
@@ -29,9 +31,8 @@ from raftchat.server.core.services.web_sessions import end_of, is_alive
 from raftchat.server.drivers.oauth.authorization import Authorization
 from raftchat.server.drivers.oauth.protocol import OAuthError, Parameters, canonical
 
-ACCESS_AGE_MS = 3_600_000
 RACE_MS = 60_000
-"""A refresh token that comes again within this time ends nothing: clients with several windows refresh at once."""
+"""Below `CHAINS_LEVEL`, the previous refresh token gets nothing, but within this time it also ends nothing."""
 _RETRY_S = 0.2
 _TOKEN = re.compile(r"rc[acr]\.(\d{1,19})\.(\d{1,19})\.(?:([\w-]{43})\.)?([\w-]{43})", re.ASCII)
 
@@ -46,7 +47,12 @@ class _Presented(NamedTuple):
 
     @property
     def is_access_token(self) -> bool:
-        return self.consent.tokens is not None and self.consent.tokens.access == _digest(self.secret)
+        return self.expires_ms is not None
+
+    @property
+    def expires_ms(self) -> int | None:
+        """The log time at which it expires, if it is an access token."""
+        return self.consent.live.access_expires_ms(_digest(self.secret))
 
     def is_of_family(self, client_id: str) -> bool:
         return self.consent.tokens is not None and self.consent.tokens.family == _digest(self.family, client_id)
@@ -76,7 +82,7 @@ async def exchange(services: Services, form: Parameters, address: str) -> Json:
     spent = _digest(secret, client_id, *proof)
     if not (spent == consent.code if is_code else presented.is_of_family(client_id)):
         raise _invalid_grant()
-    if spent == consent.unspent:
+    if consent.accepts(spent, services.replica.log_time_ms, services.replica.state.level):
         _require_resource(form, consent)
         if answer := await _issue(services, session, spent, client_id, _secret(services) if is_code else family):
             return answer
@@ -94,7 +100,7 @@ def _require_resource(form: Parameters, consent: Consent) -> None:
 
 
 async def _issue(services: Services, session: Session, spent: str, client_id: str, family: str) -> Json | None:
-    """Commit new tokens, and return the answer. None: another request was first, or the session has ended."""
+    """Commit new tokens, and return the answer. None: the log did not accept `spent`, or the session has ended."""
     access, refresh = _secret(services), _secret(services)
     tokens = Tokens(_digest(access), _digest(refresh, client_id), _digest(family, client_id))
     await _commit(services, IssueTokens(spent, tokens, session=(session.account.id, session.id)).command())
@@ -119,14 +125,12 @@ async def revoke_token(services: Services, form: Parameters) -> None:
 
 
 async def session_by_access_token(services: Services, text: str) -> Session | None:
-    """Return None unless the text is an access token that has not expired or been replaced. Raises Problem."""
+    """Return None unless the text is an access token that still works. Raises Problem."""
     presented = _find(services, text)
     if not (presented and presented.is_access_token) and _TOKEN.fullmatch(text):
         await services.wait_current()  # Another node may just have issued it.
         presented = _find(services, text)
-    if presented is None or not presented.is_access_token:
-        return None
-    return presented.session if services.replica.log_time_ms < presented.consent.issued_ms + ACCESS_AGE_MS else None
+    return presented.session if presented and services.replica.log_time_ms < (presented.expires_ms or 0) else None
 
 
 def _find(services: Services, text: str) -> _Presented | None:
@@ -146,7 +150,7 @@ async def _commit(services: Services, command: Command) -> None:
 async def _through_election(services: Services, step: Callable[[], Awaitable[object]]) -> None:
     """Repeat a step while it fails with 503, for up to two request timeouts.
 
-    A client cannot do that itself: its token may be spent, and many discard their tokens after any error.
+    A client cannot do that itself: its code may be spent, and many discard their tokens after any error.
     """
     until_s = services.clock_s() + 2 * services.config.request_timeout_ms / 1000
     while True:

@@ -31,9 +31,9 @@ def alert_text(pending: Pending, words: Markdown) -> str:
     detail, address = as_text(pending.detail), as_text(pending.address)
     if pending.alert is Alert.ASSISTANT_REPLAYED:
         return "🔐 " + words.t(
-            "Your assistant “{name}” was disconnected, because one of its single-use tokens came again, from {address}."
-            " A lost connection can cause that, and so can a stolen token. If you trust the assistant, connect it"
-            " again.",
+            "Your assistant “{name}” was disconnected, because one of its outdated tokens was used, from {address}."
+            " An old copy of its login can cause that, and so can a stolen token. If you trust the assistant, connect"
+            " it again.",
             name=detail,
             address=address,
         )

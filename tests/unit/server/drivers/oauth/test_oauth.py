@@ -18,38 +18,23 @@ from raftchat.client import SyncClient
 from raftchat.import_export.left_out import left_out_of
 from raftchat.server.drivers.oauth.clients import Client
 from raftchat.server.drivers.oauth.endpoints import ENDPOINTS
-from tests.support.server.clock import time_passes
 from tests.support.server.oauth import CALLBACK, Assistant, parameters_of
 from tests.support.server.people import FAST
 from tests.support.server.team import ADMIN, NAME, TEXT
 from tests.support.waiting import wait_for
 from tests.unit.server.drivers.assistants import office_in
-
-DAY_S = 86_400
-
-
-def turn(office, is_on, token=None):
-    return office.ask("PUT", "/team/assistants", token or office.root, {"OAuth": is_on})
-
-
-def wait(office, seconds):
-    office.worker.raft.time_ms += seconds * 1000
-    time_passes(office.worker, seconds)
-
-
-def listed(office, login):
-    return [each for each in office.ask("GET", "/me/sessions", login).json() if each["Kind"] == "api"]
-
-
-def entries(office):
-    """How many entries about accounts and assistants the log has."""
-    return office.worker.call(lambda: sum(len(office.worker.raft.log.find_kind(kind, 1)) for kind in (20, 83)))
+from tests.unit.server.drivers.oauth.steps import DAY_S, entries, listed, turn, wait
 
 
 @pytest.fixture
-def office(tmp_path, request):
+def level():
+    return 6
+
+
+@pytest.fixture
+def office(tmp_path, request, level):
     with office_in(tmp_path, replace(FAST, **getattr(request, "param", {}))) as office:
-        office.commit(raise_level(5))
+        office.commit(raise_level(level))
         assert turn(office, True).json()["OAuth"]
         yield office
 
@@ -231,8 +216,9 @@ def test_a_code_that_is_used_twice_ends_its_tokens_and_the_person_is_told(office
     assert re.search("Helper.* was disconnected", item["Post"]["Message"])
 
 
+@pytest.mark.parametrize("level", [5])
 @pytest.mark.parametrize(("seconds", "rotations", "survives"), [(0, 1, True), (61, 1, False), (0, 2, False)])
-def test_a_replayed_refresh_token_gets_nothing_and_ends_the_consent_unless_it_raced(
+def test_during_an_upgrade_a_replayed_refresh_token_gets_nothing_and_ends_the_consent_unless_it_raced(
     office, helper, seconds, rotations, survives
 ):
     first = last = helper.connect(office.zoe)
@@ -243,8 +229,9 @@ def test_a_replayed_refresh_token_gets_nothing_and_ends_the_consent_unless_it_ra
     assert (helper.works(first), helper.works(last)) == (False, survives)
 
 
+@pytest.mark.parametrize("level", [5])
 @pytest.mark.parametrize("is_code", [True, False])
-def test_two_requests_at_once_get_one_pair_of_tokens_which_ends_if_they_spent_a_code(office, helper, is_code):
+def test_during_an_upgrade_two_requests_at_once_get_one_pair_which_ends_if_they_spent_a_code(office, helper, is_code):
     request = (helper.redeem, helper.code(office.zoe)) if is_code else (helper.refresh, helper.connect(office.zoe))
     raft, before = office.worker.raft, entries(office)
     raft.commit_at_once = False
@@ -275,6 +262,8 @@ def test_a_refresh_outlasts_an_election_and_a_commit_whose_outcome_was_unknown(o
         wait_for("it is proposed", lambda: entries(office) > before)
         raft.commit_at_once = True
     assert entries(office) == before + 2
+    (consent,) = office.state.assistants.by_account[office.account("zoe")].values()
+    assert len(consent.live.unused) == 1
     assert helper.works(helper.refresh(answer.result()))
 
 

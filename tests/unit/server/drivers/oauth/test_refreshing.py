@@ -1,0 +1,95 @@
+"""How long an assistant's tokens work after a refresh, from feature level 6 on."""
+
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from raftchat.chat.accounts import account_commands as accounts
+from raftchat.chat.feature_level import raise_level
+from raftchat.server.core.http.problems import Problem
+from tests.support.server.oauth import Assistant
+from tests.support.waiting import wait_for
+from tests.unit.server.drivers.assistants import office_in
+from tests.unit.server.drivers.oauth.steps import DAY_S, entries, listed, turn, wait
+
+
+@pytest.fixture
+def office(tmp_path):
+    with office_in(tmp_path) as office:
+        office.commit(raise_level(6))
+        assert turn(office, True).json()["OAuth"]
+        yield office
+
+
+@pytest.fixture
+def helper(office):
+    return Assistant(office.worker.client)
+
+
+def test_refreshes_at_once_all_get_tokens_that_work(office, helper):
+    first, raft, before = helper.connect(office.zoe), office.worker.raft, entries(office)
+    raft.commit_at_once = False
+    with ThreadPoolExecutor() as threads:
+        answers = [threads.submit(helper.refresh, first) for _ in range(3)]
+        wait_for("all are proposed", lambda: entries(office) == before + 3)
+        raft.commit_at_once = True
+        office.worker.call(raft.commit)
+    pairs = [each.result() for each in answers]
+    pairs += [helper.refresh(each) for each in pairs]
+    assert all(helper.works(each) for each in (first, *pairs))
+
+
+def test_a_replaced_refresh_token_works_for_a_day_after_its_first_use_and_is_then_a_theft(office, helper):
+    last = helper.refresh(first := helper.connect(office.zoe))
+    for seconds in (61, 3600, DAY_S - 3700):
+        wait(office, seconds)
+        assert helper.works(last := helper.refresh(last))
+        assert helper.works(helper.refresh(first))
+    wait(office, 60)
+    assert helper.refresh(first) == helper.refresh(last) == "invalid_grant"
+    assert not helper.works(last)
+    (item,) = wait_for("the alert", lambda: office.ask("GET", "/me/inbox", office.zoe).json())
+    assert "one of its outdated tokens was used" in item["Post"]["Message"]
+
+
+def test_an_access_token_expires_after_its_own_hour_whatever_was_refreshed_since(office, helper):
+    first = helper.connect(office.zoe)
+    wait(office, 3000)
+    second = helper.refresh(first)
+    wait(office, 601)
+    assert (helper.works(first), helper.works(second)) == (False, True)
+
+
+def test_ending_the_access_ends_all_chains(office, helper):
+    first = helper.connect(office.zoe)
+    pairs = [first, helper.refresh(first), helper.refresh(first)]
+    office.commit(accounts.revoke(office.account("zoe"), [listed(office, office.zoe)[0]["ID"]]))
+    assert {(helper.works(each), helper.refresh(each)) for each in pairs} == {(False, "invalid_grant")}
+
+
+def test_a_code_still_works_only_once(office, helper):
+    tokens = helper.refresh(helper.redeem(code := helper.code(office.zoe)))
+    assert (helper.redeem(code), helper.works(tokens)) == ("invalid_grant", False)
+
+
+def test_tokens_from_before_the_upgrade_get_the_new_rules_and_change_the_snapshot_only_then(tmp_path):
+    with office_in(tmp_path) as office:
+        office.commit(raise_level(5))
+        turn(office, True)
+        helper = Assistant(office.worker.client)
+        second = helper.refresh(first := helper.connect(office.zoe))
+        ((_, consents),) = office.state.assistants.to_json()
+        assert [len(row) for row in consents.values()] == [6]
+        office.commit(raise_level(6))
+        assert all(helper.works(each) for each in (helper.refresh(first), second, helper.refresh(second)))
+
+
+def test_a_starting_node_answers_a_refresh_with_an_error_after_which_clients_keep_their_tokens(
+    office, helper, monkeypatch
+):
+    async def starting(self, *, to_change):
+        raise Problem("no_leader")
+
+    tokens = helper.connect(office.zoe)
+    monkeypatch.setattr(type(office.worker.server._services), "wait_started", starting)
+    assert helper.refresh(tokens) == "temporarily_unavailable"
