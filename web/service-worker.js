@@ -111,6 +111,8 @@ async function assetFor(request) {
 worker.addEventListener("fetch", (/** @type {any} */ event) => {
   const { method, mode, url } = event.request;
   if (method !== "GET") return;
+  // The page for an assistant's popup has another opener policy, so neither page may stand in for the other.
+  if (url.split("#")[0] === `${HOME}?connect`) return;
   if (mode === "navigate" && url.split(/[?#]/)[0] === HOME) event.respondWith(pageFor(event));
   else if (url.startsWith(ASSETS)) event.respondWith(assetFor(event.request));
 });

@@ -31,6 +31,38 @@ def answer(page, button):
     return parameters_of(page.url)
 
 
+def popup_of(context, url):
+    """Open the URL as an assistant in a web page does."""
+    context.route("https://assistant.example/**", lambda route: route.fulfill(content_type="text/html", body="Helper"))
+    (page := context.pages[0]).goto("https://assistant.example/")
+    with page.expect_popup() as opened:
+        page.evaluate("(url) => void window.open(url, 'login', 'popup,width=500,height=700')", url)
+    return opened.value
+
+
+def has_opener(page):
+    return page.evaluate("window.opener !== null")
+
+
+def test_a_logins_popup_keeps_its_opener_but_loses_it_when_it_shows_the_chat(node, new_context):
+    register(node, "ada", Role="admin")
+    ask(node, token_of(node, "ada"), "PUT", "/team/assistants", {"OAuth": True})
+    with httpx2.Client(base_url=node.url, timeout=30) as http:
+        url, editor = f"{node.url}/login/oauth/authorize?", Assistant(http, callback="editor://maker.editor/back")
+        page = popup_of(new_context(service_workers="allow"), url + Assistant(http).query())
+    submit_login(page, "ada")
+    assert "code" in answer(page, "Allow")
+    assert has_opener(page)
+
+    page.evaluate("(url) => location.assign(url)", url + editor.query())
+    expect(page.locator("#connect-who")).to_contain_text("A program on this computer (editor://maker.editor)")
+    looks_right(page)
+    assert has_opener(page)
+    page.evaluate("location.hash = '#/general'")
+    page.wait_for_url(f"{node.url}/#/general")
+    assert not has_opener(page)
+
+
 @pytest.mark.sampled(group="long")
 @pytest.mark.parametrize("prefix", ["", pytest.param("/chat", marks=pytest.mark.deep)])
 def test_official_clients_connect_through_a_second_factor_and_refresh_in_a_failover(three_nodes, new_context, prefix):
@@ -128,7 +160,9 @@ def test_person_sets_up_a_second_factor_then_denies_allows_and_revokes_an_assist
 
 
 @pytest.mark.deep
-def test_single_sign_on_returns_to_a_long_request_also_after_a_cancelled_attempt(tmp_path, new_cluster, new_context):
+def test_single_sign_on_in_a_popup_returns_to_a_long_request_also_after_a_cancelled_attempt(
+    tmp_path, new_cluster, new_context
+):
     (tmp_path / "secret").write_text(SECRET)
     client = ("--oidc-client-id", "chat", "--oidc-client-secret-file", str(tmp_path / "secret"))
     with serving() as provider:
@@ -142,14 +176,15 @@ def test_single_sign_on_returns_to_a_long_request_also_after_a_cancelled_attempt
             returned = urlencode(provider.authorize(route.request.url, "1", preferred_username="ann"))
             route.fulfill(content_type="text/html", body=f'<a href="{node.url}/login/oidc/callback?{returned}">Go</a>')
 
-        page = new_context().pages[0]
-        page.route(f"{provider.issuer}/auth?*", sign_on)
-        page.route(f"{CALLBACK}?*", lambda route: route.fulfill(body="Done"))
-        page.goto(f"{node.url}/login/oauth/authorize?{query}")
+        context = new_context()
+        context.route(f"{provider.issuer}/auth?*", sign_on)
+        page = popup_of(context, f"{node.url}/login/oauth/authorize?{query}")
         page.get_by_role("button", name="Continue with single sign-on").click()
         page.wait_for_url(f"{provider.issuer}/auth?*")
-        page.goto(f"{node.url}/login/oidc/callback?error=access_denied&state={parameters_of(page.url)['state']}")
+        cancelled = f"{node.url}/login/oidc/callback?error=access_denied&state={parameters_of(page.url)['state']}"
+        page.evaluate("(url) => location.assign(url)", cancelled)
         page.click("#sign-on-again")
         page.get_by_role("link", name="Go", exact=True).click()
         expect(page.locator("#connect-who")).to_contain_text("as ann")
         assert answer(page, "Allow")["state"] == "s" * 4000
+        assert has_opener(page)

@@ -7,22 +7,40 @@ import { t } from "../text/i18n.js";
 /** The authorization request in the address. */
 const request = () => /^#\/\/connect\/(.+)/.exec(location.hash)?.[1] ?? "";
 
-/** Keeps a request in the tab until its person is in: single sign-on ends in a room. @param {import("../app.js").App} app */
+/** This page has no opener policy, so the site that opened its window keeps a handle on it. */
+const isPopup = () => location.search === "?connect";
+
+/**
+ * Keeps a request in the tab until its person is in, because single sign-on returns without it.
+ * @param {import("../app.js").App} app @returns {boolean} Whether it goes back to the request now.
+ */
 function resumeAfterLogin({ store }) {
   const key = storedAs("connect");
   try {
     const kept = sessionStorage.getItem(key);
-    if (!store.account && request()) sessionStorage.setItem(key, request());
-    else if (store.shown === "connect") sessionStorage.removeItem(key);
-    else if (kept && store.account && store.page === "room") location.replace(`#//connect/${kept}`);
+    const isBack = store.page === "room" || store.page === "connect" || (store.page === "account" && isPopup());
+    if (request()) {
+      if (!store.account) sessionStorage.setItem(key, request());
+      else if (store.shown === "connect") sessionStorage.removeItem(key);
+    } else if (kept && store.account && isBack) {
+      location.replace(`#//connect/${kept}`);
+      return true;
+    }
   } catch {
     // Without storage, the person begins again in the assistant.
   }
+  return false;
+}
+
+/** Loads the usual page, which cuts off the opener, for anything but login and consent. @param {import("../app.js").App} app */
+function leavePopup({ store }) {
+  const isOnTheWay = store.page === "connect" || store.page === "sign-on" || (store.page === "account" && !store.account);
+  if (isPopup() && !isOnTheWay && !request()) location.replace(`./${location.hash}`);
 }
 
 /** @param {import("../app.js").App} app */
 export function mountAssistants(app) {
-  app.store.on("page", () => resumeAfterLogin(app));
+  app.store.on("page", () => resumeAfterLogin(app) || leavePopup(app));
   slots.pages.add({
     name: "connect", title: t("Connect an assistant"), isLink: true, needsAccount: true,
     load: async (draw) => new (await import("./consent-page.js")).ConsentPage(app, draw, request),

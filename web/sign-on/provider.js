@@ -40,7 +40,9 @@ export class SignOn {
   /** Leaves the page. Throws Problem, and stays, if the provider is down. @param {Wish} [wish] */
   async begin({ purpose = "login", code, invite, password, factor } = {}) {
     const stays = this.#app.store.page === "room" || (purpose !== "login" && !code);
-    const hash = stays ? location.hash : permalink(read("room", "general"));
+    const usual = stays ? location.hash : permalink(read("room", "general"));
+    // By this fragment, the server returns to the page that keeps an assistant's popup connected to its opener.
+    const hash = location.search === "?connect" ? "#//connect/" : usual;
     const given = await factor?.();
     const proof = { Password: password, FactorCode: given?.code, Passkey: given?.passkey };
     const body = JSON.stringify({ Return: this.#base.href + hash, Purpose: purpose, Code: code, Invite: invite, ...proof });

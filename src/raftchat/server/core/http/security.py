@@ -51,3 +51,8 @@ PAGE_HEADERS: Headers = [
     (b"x-content-type-options", b"nosniff"),
     (b"x-frame-options", b"DENY"),
 ]
+
+POPUP_QUERY = "?connect"
+"""With this query, the page has no opener policy: an assistant that opens its login in a popup must keep its handle on
+that window. Such a page shows only the login and the consent, and loads the usual one for anything else
+(`web/assistants/index.js`)."""

@@ -1,7 +1,7 @@
 """Registers clients (RFC 7591) without storing them: a client's ID holds its name and hashes of its redirect URIs.
 
 The ID needs no signature. Anybody may register anything, so a forged ID is only another client. What protects people
-is that a code goes only to a URI of the ID, whose host the consent page shows.
+is that a code goes only to a URI of the ID, whose host or private scheme the consent page shows.
 """
 
 from __future__ import annotations
@@ -23,9 +23,24 @@ _URIS_MAX = 10
 _NAME_MAX_BYTES = 80
 _HASH_BYTES = 12
 _HOST = r"[a-z0-9.-]{1,150}|\[[0-9a-f:]{2,39}\]"
-_URI = re.compile(rf"(https?)://({_HOST})(:\d{{1,5}})?([/?][\w.~%!$&'()*+,;=:@/?-]{{0,2000}})?", re.I | re.ASCII)
+_REST = r"[/?][\w.~%!$&'()*+,;=:@/?-]{0,2000}"
+_URI = re.compile(rf"(https?)://({_HOST})(:\d{{1,5}})?({_REST})?", re.I | re.ASCII)
 """The form of a redirect URI. It is narrow, so that a browser cannot find another host in it than this does."""
 _LOOPBACK = ("localhost", "127.0.0.1", "[::1]")
+_PRIVATE_URI = re.compile(rf"(([a-z][a-z0-9.-]{{1,69}}):(?://[\w.-]{{0,70}}|(?=/[^/])))(?:{_REST})?", re.I | re.ASCII)
+"""A URI that opens a program on the person's computer (RFC 8252 section 7.1): `editor://name/path` or
+`org.example.app:/path`. Without the slash or with a `+`, a scheme often wraps another URL, or belongs to a website."""
+_PUBLIC_SCHEME = re.compile(
+    # The browser runs or shows these itself.
+    r"about|blob|content|data|file|filesystem|jar|javascript|livescript|resource|vbscript|view-source|.*-extension"
+    # These reach another machine.
+    r"|afp|dav|davs|feed|ftp|ftps|git|gopher|imap|ipfs|ipns|irc|ircs|ldap|ldaps|mailto|news|nfs|nntp|rtsp|sftp|sip|sips"
+    r"|smb|sms|ssh|tel|telnet|vnc|webcal|webcals|ws|wss|xmpp|.*http.*"
+    # These hand a URL to a browser or to the system.
+    r"|android-app|intent|search|search-ms|shell|(brave|chrome|edge|firefox|itms|microsoft-edge|ms|opera)(-.*)?"
+    r"|googlechromes?"
+)
+"""Schemes that are no program's own. No such list is complete, so the consent page also shows the scheme."""
 
 
 class Redirect(NamedTuple):
@@ -33,11 +48,16 @@ class Redirect(NamedTuple):
 
     uri: str
     host: str
+    """Of a URI with a private scheme, the scheme too: `editor://name`."""
     hash: bytes
+    is_local: bool
+    """It leads to a program on the person's computer."""
 
     @classmethod
     def parse(cls, uri: str) -> Self | None:
-        """Return None unless the URI is HTTPS or on loopback, and has no fragment or password."""
+        """Return None unless the URI is HTTPS, on loopback or of a private scheme, and has no fragment or password."""
+        if (found := _PRIVATE_URI.fullmatch(uri)) and not _PUBLIC_SCHEME.fullmatch(found[2].lower()):
+            return cls(uri, found[1].lower(), _hash(uri), is_local=True)
         if (found := _URI.fullmatch(uri)) is None:
             return None
         scheme, host, _, rest = found.groups("")
@@ -45,11 +65,11 @@ class Redirect(NamedTuple):
             return None
         # A local program listens on whichever port is free (RFC 8252 section 7.3).
         compared = f"{scheme}://{host}{rest or '/'}" if host in _LOOPBACK else uri
-        return cls(uri, host.lower(), sha256(compared.encode()).digest()[:_HASH_BYTES])
+        return cls(uri, host.lower(), _hash(compared), host.lower() in _LOOPBACK)
 
-    @property
-    def is_local(self) -> bool:
-        return self.host in _LOOPBACK
+
+def _hash(uri: str) -> bytes:
+    return sha256(uri.encode()).digest()[:_HASH_BYTES]
 
 
 class Client(NamedTuple):
@@ -82,10 +102,11 @@ def register(body: bytes) -> dict[str, Any]:
         metadata = msgspec.json.decode(body, type=_Metadata)
     except (ValueError, msgspec.DecodeError, RecursionError):
         raise OAuthError("invalid_client_metadata", "Send a JSON object with redirect_uris and client_name.") from None
-    # The others are left out and not refused, because editors list a scheme of their own beside loopback.
+    # The others are left out and not refused, because a client may list URIs that it will not use here.
     redirects = [*filter(None, map(Redirect.parse, metadata.redirect_uris))]
     if not 0 < len(redirects) <= _URIS_MAX:
-        raise OAuthError("invalid_redirect_uri", f"Give 1 to {_URIS_MAX} redirect_uris that are HTTPS or on loopback.")
+        wanted = f"Give 1 to {_URIS_MAX} redirect_uris that are HTTPS, on loopback, or of the program's own scheme."
+        raise OAuthError("invalid_redirect_uri", wanted)
     client = Client(_readable(metadata.client_name or ""), sorted({redirect.hash for redirect in redirects}))
     return {
         "client_id": client.id,

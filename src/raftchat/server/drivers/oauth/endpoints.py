@@ -20,6 +20,7 @@ from raftchat.server.core.http.body import ClientGone, read_body
 from raftchat.server.core.http.language import language_of
 from raftchat.server.core.http.paths import proxy_prefix
 from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.http.security import POPUP_QUERY
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.oauth import clients, tokens
 from raftchat.server.drivers.oauth.authorization import parse_authorization
@@ -97,7 +98,7 @@ async def _authorize(services: Services, request: Request) -> Response:
         refusal = words.t("This assistant cannot connect, and got no access.")
         text = f"{refusal}\n\n{error.description} ({error.code})\n"
         return PlainTextResponse(text, 400, text_headers(api_headers(services)))
-    page = f"/#//connect/{urlencode(given)}".encode()
+    page = f"/{POPUP_QUERY}#//connect/{urlencode(given)}".encode()
     return no_content(services, [(b"location", page), (b"cache-control", b"no-store")], 303)
 
 

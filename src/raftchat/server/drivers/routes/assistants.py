@@ -45,8 +45,8 @@ class ConsentQuestion(Shape):
 
 class AskingAssistant(Shape):
     name: Annotated[str, Rule("What the assistant calls itself. Nobody has verified it.")]
-    host: Annotated[str, Rule("Of the redirect URI, which would get the access.")]
-    local: Annotated[bool, Rule("That host is the person's own computer.")]
+    host: Annotated[str, Rule("Of the redirect URI, which would get the access. A private scheme is included.")]
+    local: Annotated[bool, Rule("The redirect URI leads to a program on the person's own computer.")]
     deny_url: Annotated[str, Rule("Where to send the browser if the person refuses.")]
 
 

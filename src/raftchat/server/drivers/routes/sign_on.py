@@ -35,7 +35,7 @@ from raftchat.server.core.http.host_and_tls import request_origin, uses_tls
 from raftchat.server.core.http.passwords import TypedPassword
 from raftchat.server.core.http.paths import proxy_prefix
 from raftchat.server.core.http.problems import Kind, Problem, declare
-from raftchat.server.core.http.security import Headers
+from raftchat.server.core.http.security import POPUP_QUERY, Headers
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.job_failures import JobFailures, Work
 from raftchat.server.core.services.services import Services
@@ -214,15 +214,15 @@ class SignOnRoutes:
         except Problem as problem:
             if attempt is None or attempt.purpose is not Purpose.RENEW:
                 self._report(request, problem)
-                return self._show_failure(request, problem, "../../", cookies)
+                return self._show_failure(request, problem, _web_client(attempt), cookies)
             # The login lasts until it expires. That the provider wants to see the person again is no fault.
             self._report(request, problem, logging.INFO if problem.code == "sign_on_refused" else logging.WARNING)
             entered = Entered("")
         if entered.token:
             check_proxy(services, request.scope)
             cookies += login_cookies(services, request.scope, entered.token, cookie_age_ms(services) // 1000)
-        # Relative, so that it is right behind any prefix, and can never lead to another host.
-        return _SeeOther("../../" + ("#//sign-on/name_taken" if entered.is_name_taken else attempt.fragment), cookies)
+        fragment = "#//sign-on/name_taken" if entered.is_name_taken else attempt.fragment
+        return _SeeOther(_web_client(attempt) + fragment, cookies)
 
     async def _finish(self, request: Request, attempt: Attempt) -> Entered:
         services = self._services
@@ -275,6 +275,12 @@ class _SeeOther(Response):
         headers = {"Location": url, "Cache-Control": "no-store", "Referrer-Policy": "no-referrer"}
         super().__init__(status_code=303, headers=headers)
         self.raw_headers += cookies
+
+
+def _web_client(attempt: Attempt | None) -> str:
+    """The page's URL from the callback. It is relative, so it fits any prefix, and leads to no other host."""
+    is_for_assistant = attempt is not None and attempt.fragment.startswith("#//connect/")
+    return f"../../{POPUP_QUERY if is_for_assistant else ''}"
 
 
 def _keeps_token(services: Services, purpose: Purpose) -> bool:

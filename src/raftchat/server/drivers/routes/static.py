@@ -31,7 +31,7 @@ from raftchat.server.core.access.respond import text_headers
 from raftchat.server.core.http import api
 from raftchat.server.core.http.language import language_of
 from raftchat.server.core.http.problems import Problem
-from raftchat.server.core.http.security import PAGE_HEADERS, content_security_policy
+from raftchat.server.core.http.security import PAGE_HEADERS, POPUP_QUERY, content_security_policy
 from raftchat.server.drivers.web_bundle import brotli_process
 from raftchat.server.drivers.web_bundle.bundle import ASSETS, PAGE, SERVICE_WORKER, bundle
 from raftchat.server.drivers.web_bundle.emoji_labels import labels_path, read_labels
@@ -148,7 +148,10 @@ class WebClient:
         # After a 304, Chrome takes the page to come from the address of its cached copy. If that was public and the
         # name now leads to a private one (split DNS), it blocks the page's WebSocket. Browsers ask for HTML by name.
         is_navigation = "text/html" in request.headers.get("accept", "")
-        return await self._serve_translated(request, PAGE, always_whole=is_navigation)
+        response = await self._serve_translated(request, PAGE, always_whole=is_navigation)
+        if b"?" + request.scope["query_string"] == POPUP_QUERY.encode():
+            response.headers["Cross-Origin-Opener-Policy"] = "unsafe-none"
+        return response
 
     @api.Route("GET /web/{path:path}", access=api.Access.STATELESS, extra_slashes=True)
     async def file(self, request: Request) -> Response:

@@ -84,7 +84,7 @@ def test_discovery_in_a_closed_team_names_the_address_that_the_proxy_reports(off
 def test_a_consent_gives_a_listed_token_with_the_chosen_limits(office, helper):
     office.say("hall", "hello")
     sent = office.ask("GET", f"/login/oauth/authorize?{helper.query()}")
-    assert (sent.status_code, sent.headers["location"]) == (303, f"/#//connect/{helper.query()}")
+    assert (sent.status_code, sent.headers["location"]) == (303, f"/?connect#//connect/{helper.query()}")
     answer = parameters_of(helper.consent(office.zoe, Rooms=[NAME], ReadOnly=True).json()["URL"])
     assert (answer["state"], answer["iss"]) == ("a b&ü", helper.issuer)
     token = helper.refresh(helper.redeem(answer["code"]))["access_token"]
@@ -182,12 +182,21 @@ def test_a_former_domain_is_a_resource_only_until_its_certificate_ends(office, h
         assert helper.consent(office.zoe, helper.query(resource="https://old.example/mcp")).status_code == status
 
 
-def test_only_https_and_loopback_are_registered_and_loopback_may_change_its_port(office):
+def test_unsafe_redirect_uris_are_not_registered_and_loopback_may_change_its_port(office):
     def register(*uris):
         return office.ask("POST", "/login/oauth/register", body={"redirect_uris": uris}).json()
 
-    refused = ["javascript:alert(1)", "editor://x/y", "http://a.example/", "http://localhost.example/", f"{CALLBACK}#x"]
+    refused = ["javascript:alert(1)", "http://a.example/", "http://localhost.example/", f"{CALLBACK}#x"]
     refused += ["https://good.example@a.example/", "https://a.example\\@good.example/", "https://gооd.example/"]
+    refused += [
+        "JavaScript://x/%0aalert(1)",
+        "data:/text/html,x",
+        "file:///etc/passwd",
+        "blob://x/y",
+        "ws://a.example/",
+    ]
+    refused += ["web+app://x/y", "microsoft-edge:https://a.example/", "x-safari-https://a.example/", "c:/x", "http:/x"]
+    refused += [" javascript://x/y", "java\tscript://x/y", "editor://good@x/y", "editor://x/y#z", "smb://a.example/x"]
     assert register(*refused)["error"] == register(*[CALLBACK] * 11)["error"] == "invalid_redirect_uri"
     assert register(*refused, CALLBACK)["redirect_uris"] == [CALLBACK]
     for body in (b"", b"[]", b'{"redirect_uris":["\xff"]}', b'{"x":' + b"[" * 15_000):
@@ -196,6 +205,22 @@ def test_only_https_and_loopback_are_registered_and_loopback_may_change_its_port
     local = Assistant(office.worker.client, callback="http://127.0.0.1:1/back?x=1")
     local.callback = "http://127.0.0.1:2/back?x=1"
     assert local.works(local.connect(office.zoe))
+
+
+@pytest.mark.parametrize(
+    ("callback", "shown"),
+    [
+        ("editor://maker.editor-mcp/oauth/back", "editor://maker.editor-mcp"),
+        ("org.example.app:/back", "org.example.app:"),
+    ],
+)
+def test_a_client_with_only_a_private_scheme_logs_in_and_the_person_sees_the_scheme(office, callback, shown):
+    editor = Assistant(office.worker.client, callback=callback)
+    asking = office.ask("POST", "/me/assistants/check", office.zoe, {"Request": editor.query()}).json()
+    assert (asking["Host"], asking["Local"]) == (shown, True)
+    assert editor.consent(office.zoe).json()["URL"].startswith(f"{callback}?code=")
+    assert editor.consent(office.zoe, editor.query(redirect_uri=f"other.{callback}")).status_code == 422
+    assert editor.works(editor.connect(office.zoe))
 
 
 def test_a_clients_name_becomes_one_short_visible_line(office):
