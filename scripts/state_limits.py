@@ -64,7 +64,10 @@ NEWEST = {
     "audit.audit.LISTED_MAX": "audit records of administrators, and as many of others, until all nodes run 0.5.0",
     "attention.read_before.THREADS_BACK_MAX": "threads that one account marked as unread after marking all as read",
     "attention.done_marks.OWN_MARKS_MAX": "unread rooms in which one account has marked its inbox's items as done",
-    "accounts.live_tokens.TOKENS_MAX": "access tokens of one assistant, and its unused, spare and used refresh tokens",
+    "accounts.live_tokens.TOKENS_MAX": (
+        "access tokens of one assistant, and as many each of its refresh tokens that are unused, used, or left over"
+        " from a race; a displaced refresh token counts as stolen"
+    ),
     "attention.push.OWN_DEVICES_MAX": "devices of one account that get pushes",
     "hooks.registry.DELIVERIES_MAX": "deliveries in the log of one outgoing hook",
     "domain_names.USES_MAX": "hooks, programs and browsers that are listed as users of former domains",

@@ -1198,6 +1198,8 @@ export type Message = {
   Assistant?: {
     Context: string;
   };
+  ByAssistant?: boolean;
+  Bot?: boolean;
   Guest?: boolean;
   Files?: File[];
   Pinned?: boolean;

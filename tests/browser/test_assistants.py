@@ -12,6 +12,7 @@ from tests.browser.looks import PHONE, looks_right
 from tests.support.browser.page import open_page, visit_as
 from tests.support.nodes.people import PASSWORD, ask, register, token_of
 from tests.support.nodes.round_robin import round_robin
+from tests.support.server.mcp import request
 from tests.support.server.oauth import CALLBACK, Assistant, parameters_of
 from tests.support.stand_ins.assistants import PROGRAMS, assistant, tell
 from tests.support.stand_ins.authenticator import app_code
@@ -61,6 +62,18 @@ def test_a_logins_popup_keeps_its_opener_but_loses_it_when_it_shows_the_chat(nod
     page.evaluate("location.hash = '#/general'")
     page.wait_for_url(f"{node.url}/#/general")
     assert not has_opener(page)
+
+
+def test_an_assistants_post_has_a_byline_of_its_own_with_a_tag(node, new_context):
+    register(node, "ada", Role="admin")
+    ask(node, ada := token_of(node, "ada"), "POST", "/rooms/general", {"Message": "I write this myself."})
+    arguments = {"RoomName": "general", "Message": "Here is the summary."}
+    ask(node, ada, "POST", "/mcp", request("tools/call", name="post", arguments=arguments))
+    page = visit_as(new_context().pages[0], node, "ada")
+    expect(page.locator(".byline")).to_have_text(
+        [re.compile(r"ada(?!.*via)", re.S), re.compile(r"ada\s*via assistant")]
+    )
+    looks_right(page)
 
 
 @pytest.mark.sampled(group="long")

@@ -72,7 +72,7 @@ export function messageOption({ store, chat }, result) {
     key: /* untranslated */ `message ${Post.ID}`,
     kind: "result",
     view: html`${authorAvatar(Post)}<div>
-      <small>${guestTag(Post)}<strong>${authorView(Post)}</strong>${isByProgram(Post) && ` ${t("(bot)")}`} ·
+      <small>${guestTag(Post)}<strong>${authorView(Post)}</strong>${isByProgram(Post) ? ` ${t("(bot)")}` : Post.ByAssistant && ` ${t("(via assistant)")}`} ·
         ${isToMe ? /* Translators: A direct message that was sent to you. */ t("to you") : place} ·
         <time datetime=${Post.PostedAt} title=${fullText(posted)}>${briefText(posted)}</time></small>
       <p dir=${directionOf(Post.Message)}>${snippetView(result.parts)}</p>

@@ -7,7 +7,7 @@ import { t } from "../text/i18n.js";
 import { hrefsIn } from "../text/links.js";
 import { blocks } from "../text/markdown.js";
 import { authorAvatar } from "../ui/avatar.js";
-import { botTag } from "../ui/bot-tag.js";
+import { assistantTag, botTag } from "../ui/bot-tag.js";
 import { briefText, permalink } from "../ui/element.js";
 import { guestTag } from "../ui/guest-tag.js";
 import { authorView } from "../ui/person-name.js";
@@ -60,7 +60,7 @@ export function linkedView({ room, id, message, where }, tabIndex) {
     <a class="linked" href=${permalink(room, id)} tabindex=${tabIndex} data-act="linked" @click=${followAgain}>
       <span class="linked-by">
         ${!Hook && authorAvatar(message)}
-        <b>${authorView(message)}</b>${botTag(message)}${guestTag(message)}
+        <b>${authorView(message)}</b>${botTag(message)}${assistantTag(message)}${guestTag(message)}
         <small>${/* Translators: after an author's name */ t("in {room}", { room: where })} · ${briefText(new Date(PostedAt))}</small>
       </span>
       <span class="linked-text" dir="auto">${memo([message], () => excerpt(message, TEXT_MAX))}</span>

@@ -1,7 +1,7 @@
 // Templates for the days and rows that layout.js produces. A row keeps its elements when its message changes.
 
 import { sentences, t } from "../text/i18n.js";
-import { botTag, isByProgram } from "../ui/bot-tag.js";
+import { assistantTag, botTag, isByProgram } from "../ui/bot-tag.js";
 import { filesView } from "../files/list.js";
 import { slots } from "../slots.js";
 import { authorName, people, shownName } from "../state/people.js";
@@ -51,7 +51,7 @@ export function messageContent(message, time, grouped, { me, rooms, actions }, q
     <p class=${grouped ? "gutter" : "byline"}>
       <strong class=${grouped ? "hidden" : null} dir="auto">${authorView(message)}</strong>
       ${!grouped && statusView(people.authorOf(message))}
-      ${botTag(message, grouped ? "hidden" : undefined)}
+      ${botTag(message, grouped ? "hidden" : undefined)}${assistantTag(message, grouped ? "hidden" : undefined)}
       ${guestTag(message, grouped ? "hidden" : undefined)}${time}
     </p>
     ${quote}

@@ -8,7 +8,7 @@ import { t } from "../text/i18n.js";
 import { byName, initials, lookalikeKey } from "../text/names.js";
 
 /** @typedef {import("../protocol.js").Profile} Person */
-/** @typedef {{ User: string, ID?: number, Hook?: object, Guest?: boolean }} Signed A message, perhaps an unsent one. */
+/** @typedef {{ User: string, ID?: number, Hook?: object, Guest?: boolean, Bot?: boolean, ByAssistant?: boolean }} Signed A message, perhaps an unsent one. */
 /** @typedef {{ person: Person, keys: string[], initials: string, hue: number }} Row */
 
 export const HUES = 12;

@@ -24,7 +24,9 @@ from raftchat.chat.state import COMMANDS, OWNERS, ChatState
 _FREQUENT_KINDS = frozenset((KIND_REACTION, KIND_MARKS, KIND_THREAD))
 _REPLIES_MAX = 256
 """The most replies in one `Replied` event, which holds their texts in memory."""
-_OF_PLAIN_REPLY = frozenset(("ReplyTo", "Thread", "ThreadOnly", "KeepUnread", "Mentions", "Guest", "User", "Message"))
+_OF_PLAIN_REPLY = frozenset(
+    ("ReplyTo", "Thread", "ThreadOnly", "KeepUnread", "Mentions", "Bot", "Guest", "User", "Message")
+)
 
 
 class Source(Protocol):

@@ -154,6 +154,7 @@ def _frame(event: Event) -> dict[str, Any] | None:
 def _lines(room: str, message: Message) -> str:
     """Only the head starts at the margin and is bold, so a text cannot pass for another message."""
     tags = {"(edited) ": message.edited_at, "(guest) ": message.guest, "(hook) ": message.hook}
+    tags["(via assistant) "] = message.by_assistant
     author = "".join(tag for tag, applies in tags.items() if applies) + message.user
     head = terminal.as_text(f"{message.id}  {message.posted_at.astimezone():%Y-%m-%d %H:%M}  #{room}  {author}:")
     text = " ".join(filter(None, [message.text, *(f"[{file.name}]" for file in message.files)]))

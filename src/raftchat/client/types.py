@@ -102,6 +102,10 @@ class Message:
     """`URL`, `Host` and `Title` of a link in the text, and perhaps `Description` and `Picture`."""
     poll: Mapping[str, Any] | None = field(default=None, hash=False)
     """A poll's `Question`, `Options` and `Multiple`. Each option has its `Text`, and the `Emoji` that votes for it."""
+    bot: bool = False
+    """A bot's account posted it. To avoid loops, a bot should not answer a message with `bot` or `hook`."""
+    by_assistant: bool = False
+    """An AI assistant posted it, in the name of `user`."""
 
     @property
     def votes(self) -> dict[str, tuple[str, ...]]:
@@ -123,6 +127,8 @@ class Message:
             mentions=tuple(value.get("Mentions", ())),
             files=tuple(map(File.from_json, value.get("Files", ()))),
             hook=value.get("Hook"),
+            by_assistant=value.get("ByAssistant", False),
+            bot=value.get("Bot", False),
             guest=value.get("Guest", False),
             thread_only=value.get("ThreadOnly", False),
             keep_unread=value.get("KeepUnread", False),
@@ -164,6 +170,8 @@ class Message:
             "Source": self.source,
             "Streaming": self.streaming,
             "Assistant": self.assistant,
+            "ByAssistant": self.by_assistant,
+            "Bot": self.bot,
             "Guest": self.guest,
             "Gone": self.gone,
             "Pinned": self.pinned,

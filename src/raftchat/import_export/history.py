@@ -151,6 +151,7 @@ class History:
         members: dict[str, Any] = {**self._thread(key, copies), "Hook": message.hook}
         id = self._log.last_index + 1
         members["Guest"], members["Call"] = message.guest, message.call
+        members["Bot"], members["ByAssistant"] = message.bot, message.by_assistant
         members["LinkPreview"] = if_linked(message.link_preview, text, self._log.config.message_size_max_bytes)
         if poll := self._poll(key, message):
             members["Poll"] = poll.to_member()

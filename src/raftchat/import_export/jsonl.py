@@ -49,7 +49,7 @@ _READ_HERE = frozenset(
     (
         *("RoomName", "Room", "ID", "PostedAt", "EditedAt", "User", "Message", "ReplyTo", "Thread", "Pinned", "Guest"),
         *("Hook", "Mentions", "Reactions", "Files", "ThreadOnly", "Namesakes", "Call", "Reminder", "FirstMessage"),
-        *("LinkPreview", "Poll"),
+        *("LinkPreview", "Poll", "ByAssistant", "Bot"),
         *bot_members.NAMES,
     )
 )
@@ -216,6 +216,7 @@ def _message(room: str, post: dict[str, Any], number: int) -> Message:
     message.edited_ms = _ms(post["EditedAt"]) if post.get("EditedAt") else 0
     message.pinned = bool(post.get("Pinned"))
     message.guest = bool(post.get("Guest"))
+    message.bot, message.by_assistant = bool(post.get("Bot")), bool(post.get("ByAssistant"))
     namesakes = {text(name) for name in post.get("Namesakes") or ()}
     message.by_namesake = message.user in namesakes
     message.thread_only = bool(post.get("ThreadOnly"))

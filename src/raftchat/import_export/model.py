@@ -189,6 +189,9 @@ class Message:
     hook: dict[str, Any] | None = None
     """Set if a program wrote it."""
     guest: bool = False
+    bot: bool = False
+    """A bot's account wrote it."""
+    by_assistant: bool = False
     call: str = ""
     poll: Any = None
     """The member `Poll` as it is served. It is not checked yet."""

@@ -40,7 +40,7 @@ from raftchat.chat.files.attachments import THUMBNAIL_LEVEL, attachment
 from raftchat.chat.hooks import commands as hooks
 from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.chat.messages import orphans, saved
-from raftchat.chat.messages.message import GUEST_LEVEL, MEMBERS_LEVEL, encode_post
+from raftchat.chat.messages.message import AUTHOR_MARKS_LEVEL, GUEST_LEVEL, MEMBERS_LEVEL, encode_post
 from raftchat.chat.offsite import NoteOffsite
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands as access
@@ -197,6 +197,7 @@ class FullStory(Story):
         options = [reply, {"Mentions": [self._name(self.other)]}, {"Files": [file]}, hook] * (level >= MEMBERS_LEVEL)
         options += [reply | {"ThreadOnly": bool(message)}, {"Guest": True}] * (level >= GUEST_LEVEL)
         options += [{"LinkPreview": self._link_preview()}] * (level >= 5)
+        options += [{"Bot": True}, {"ByAssistant": True}] * (level >= AUTHOR_MARKS_LEVEL)
         return {name: value for each in options if self.random.random() < 0.25 for name, value in each.items()}
 
     def _votes(self):

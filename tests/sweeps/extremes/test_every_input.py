@@ -94,7 +94,8 @@ class Team:
         self.must("PUT", "/team/profile", {"Closed": True})
         self.must("PUT", "/me/settings", {"TimeZone": "Pacific/Kiritimati"})
         self.bot = bot["Token"]
-        self.message = self.must("POST", "/rooms/hall", {"Message": "hello @bob"})["ID"]
+        file = self.client.post("/files?name=a.txt", content=b"text", headers=bearer(self.ada)).json()["File"]
+        self.message = self.must("POST", "/rooms/hall", {"Message": "hello @bob", "Files": [file]})["ID"]
         self.must("PUT", "/rooms/hall/people/robot")
         self.hook = self.must("POST", "/rooms/hall/hooks", {"Label": "hook"})
         answer = self.must("POST", "/rooms/hall/answers", {"Text": "so"}, self.bot)["ID"]

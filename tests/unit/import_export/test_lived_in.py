@@ -90,6 +90,13 @@ def test_keywords_and_other_choices_of_notifications_stay(team):
     assert choices(state) == choices(team.state)
 
 
+def test_the_marks_of_assistants_and_bots_stay(team):
+    team.post("ada", ByAssistant=True)
+    team.post("bob", Bot=True)
+    out = team.moved()[0]
+    assert (out.column("ByAssistant"), out.column("Bot")) == ([True, None], [None, True])
+
+
 def test_a_pause_of_notifications_stays(team):
     team.post("ada")
     team.do(SetQuiet(team.ids["ada"], paused_until_ms=team.time_ms + 10**9).command())

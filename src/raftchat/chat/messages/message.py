@@ -34,6 +34,8 @@ MEMBERS: dict[str, type] = {
     "Source": str,
     "Streaming": str,
     "Assistant": dict,
+    "ByAssistant": bool,
+    "Bot": bool,
     "Guest": bool,
     "EditedAt": str,
 }
@@ -41,7 +43,12 @@ MEMBERS: dict[str, type] = {
 that it does not know, so a new one needs a feature level. Only imported posts store `EditedAt`."""
 MEMBERS_LEVEL = 2
 GUEST_LEVEL = 3
-_FROM_STATE = ("ReplyTo", "Thread", "ThreadOnly", "KeepUnread", "Mentions", "LinkPreview", "Guest", "NewBots")
+AUTHOR_MARKS_LEVEL = 6
+"""For `ByAssistant` and `Bot`."""
+_FROM_STATE = (
+    *("ReplyTo", "Thread", "ThreadOnly", "KeepUnread", "Mentions", "LinkPreview"),
+    *("ByAssistant", "Bot", "Guest", "NewBots"),
+)
 """These may resolve differently when a client repeats its request."""
 
 _RECORD_EXTRA_BYTES = 48 + 24 + 8

@@ -102,6 +102,9 @@ class _Comparison:
         if isinstance(was, dict) and isinstance(now, dict) and was:
             for name, value in was.items():
                 yield from self.values(f"{place} {name}", value, now.get(name, _MISSING))
+        elif isinstance(was, list) and isinstance(now, list) and place.endswith(" result tools"):
+            # MCP's tools are found by name, so a new one hides no change of those after it.
+            yield from self.values(place, *({tool["name"]: tool for tool in tools} for tools in (was, now)))
         elif isinstance(was, list) and isinstance(now, list):
             yield from self.lists(place, was, now)
         elif isinstance(was, str) and isinstance(now, str) and was != now:

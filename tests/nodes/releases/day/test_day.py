@@ -20,6 +20,7 @@ from tests.support.waiting import later
 _MCP_REPLY = "Corrected: a reply by MCP marks its thread as read again, as in 0.4.0."
 _LEVEL = "The data format is new."
 _SIZE = "A post's entry names the right by which it was written, so that it is refused once that has ended."
+_MARKS = "A post stores `Bot` or `ByAssistant`."
 DIFFERENCES = {
     "assistant: GET /me/threads/hall?ids=… → body[0] ReadID: was *, is 2*": _MCP_REPLY,
     "assistant: GET /me/threads/hall?ids=… → body[0] Unread: was 1, is 0": _MCP_REPLY,
@@ -28,6 +29,11 @@ DIFFERENCES = {
     'ada: raft-chat * → stdout line[0]: was "node 1 leads*level 5", is "node 1 leads*level 6"': _LEVEL,
     "ada: GET /audit?format=csv → *create bot,pager,*Subscriptions*": "A manifest sets its bot's subscriptions.",
     "* Bytes: grew by 8 for some posts": _SIZE,
+    "* Bytes: grew by the marks too": _MARKS,
+    'ada: raft-chat room list → *: was "* 28     5.4 KiB  *Z  hall  *", is "* 28     5.5 KiB  *Z  hall  *"': _MARKS,
+    '* /login/oauth/authorize → headers location: was "/#//connect/*, is "/?connect#//connect/*': "A page for popups.",
+    "*: MCP tools/list → * RoomName description: *@name*": "The tools take `@name`.",
+    "*: MCP tools/list → body result tools post description: *": "It begins direct messages, and marks its posts.",
     'ada: raft-chat room list → *: was "* 5       736 B  *Z  alerts", is "* 5       752 B  *Z  alerts"': _SIZE,
     'ada: raft-chat room list → *: was "* 1       120 B  *Z  dm-*", is "* 1       128 B  *Z  dm-*"': _SIZE,
     "guest: raft-chat restore * line[6] of 11, now of 14: *--ids-above*": "Corrected: a restore avoids lost IDs.",
@@ -82,9 +88,12 @@ def play(day):
 def normalise_intended_growth(line):
     """Replace a difference in `Bytes` by a fixed text if the size grew by 8, 16, 24, 32 or 40. Keep any other line.
 
-    Some posts are 8 bytes longer than in the release. A `*` in `DIFFERENCES` would allow any change of size.
+    Some posts are 8 bytes longer than in the release. A `*` in `DIFFERENCES` would allow any change of size. Two
+    rooms also have posts of bots and assistants, and grow by exactly the sizes below.
     """
     sizes = re.fullmatch(r"(.* Bytes): was (\d+), is (\d+)", line)
+    if sizes and int(sizes[3]) - int(sizes[2]) in (64, 72, 160, 168):
+        return f"{sizes[1]}: grew by the marks too"
     is_intended = sizes and int(sizes[3]) - int(sizes[2]) in range(8, 41, 8)
     return f"{sizes[1]}: grew by 8 for some posts" if is_intended else line
 

@@ -25,7 +25,7 @@ from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.errors import Refused
 from raftchat.chat.messages.keys import key_after
-from raftchat.chat.messages.message import MEMBERS_LEVEL, Members, post_value
+from raftchat.chat.messages.message import AUTHOR_MARKS_LEVEL, MEMBERS_LEVEL, Members, post_value
 from raftchat.ipc.outcome import Failure, Outcome, Posted
 from raftchat.server.core.access.commits import outcome_of
 from raftchat.server.core.access.identity import require_current
@@ -131,8 +131,11 @@ def _checked_value(
     if session is None:
         if services.watches_guests:
             members = {**(members or {}), "Guest": True}
-    elif type(body) is dict and "User" not in body:
-        body["User"] = session.account.name
+    else:
+        if session.account.is_bot and services.replica.state.level >= AUTHOR_MARKS_LEVEL:
+            members = {**(members or {}), "Bot": True}
+        if type(body) is dict and "User" not in body:
+            body["User"] = session.account.name
     try:
         value = post_value(body, services.config, members)
     except Refused as refused:

@@ -34,7 +34,7 @@ from raftchat.server.drivers.fast_path._fast_posts import FastPosts, Permit
 
 _TEXT_END = b'x"'
 """Ends the value of a skeleton's record."""
-_AFTER_MENTIONS = (b'"Guest"', b'"User"')
+_AFTER_MENTIONS = (b'"Bot"', b'"Guest"', b'"User"')
 """Members that follow `Mentions` in a record."""
 _RECORD = re.compile(rb'(?:"ReplyTo":\d+,"Thread":\d+,((?:"ThreadOnly":true,|"KeepUnread":true,)*))?(.*"Message":")x"')
 """The value of a skeleton's record. The groups are a permit's `reply_flags` and `value_start`."""

@@ -37,15 +37,17 @@ _UNCHANGED = {
     "Replies": described(NUMBER, "Of a thread's first message. read_thread has them."),
     "Pinned": FLAG,
     "Guest": described(FLAG, "It was posted without a login, so User proves nothing."),
+    "Bot": described(FLAG, "A bot posted it."),
+    "ByAssistant": described(FLAG, "An AI assistant posted it in the name of User."),
 }
-_FILE = {"Name": TEXT, "Type": TEXT, "Size": NUMBER}
+FILE = {"Name": TEXT, "Type": TEXT, "Size": NUMBER}
 MESSAGE = api.shape(
     _ALWAYS,
     **_UNCHANGED,
     Hook=described(FLAG, "A program posted it through a webhook, so User proves nothing."),
     Poll=described(TEXT, "Of a poll: single or multiple choice. A vote is a reaction with an option's number emoji."),
     Shortened=described(FLAG, "read_room with Around=ID and Limit=1 has the whole text."),
-    Files=array(api.shape(_FILE)),
+    Files=array(api.shape(FILE)),
     Reactions=array(
         api.shape({"Emoji": TEXT, "Count": NUMBER, "Users": described(array(TEXT), f"The first {REACTORS_MAX}.")})
     ),
@@ -60,7 +62,7 @@ def brief(post: Json, *, whole_text: bool = False) -> Json:
     if "Hook" in post:
         shown["Hook"] = True
     if files := post.get("Files"):
-        shown["Files"] = [{name: file[name] for name in _FILE} for file in files]
+        shown["Files"] = [{name: file[name] for name in FILE} for file in files]
     if poll := poll_in(post):
         shown["Poll"] = "multiple choice" if poll.multiple else "single choice"
     options = option_emoji(poll)

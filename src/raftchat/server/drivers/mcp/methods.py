@@ -7,11 +7,11 @@ import orjson
 from raftchat import __version__
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.problems import Problem
-from raftchat.server.drivers.mcp import reading, writing
+from raftchat.server.drivers.mcp import files, reading, writing
 from raftchat.server.drivers.mcp.protocol import LEGACY, META, VERSIONS, Call, Code, RpcError, object_in, quoted
-from raftchat.server.drivers.mcp.tool import Context
+from raftchat.server.drivers.mcp.tool import Context, WithPicture
 
-TOOLS = {tool.name: tool for tool in (*reading.TOOLS, *writing.TOOLS)}
+TOOLS = {tool.name: tool for tool in (*reading.TOOLS, *files.TOOLS, *writing.TOOLS)}
 _SERVER = {"name": "raft-chat", "version": __version__}
 _CAPABILITIES: Json = {"tools": {}}
 _CACHED = {"ttlMs": 3_600_000, "cacheScope": "private"}
@@ -78,5 +78,7 @@ async def _call_tool(context: Context, params: Json) -> Json:
         advice = " You can repeat this call in a few seconds." if problem.retryable else ""
         return {"content": [{"type": "text", "text": f"{problem.code}: {problem.detail}{advice}"}], "isError": True}
     # Clients of revision 2025-03-26 know only the text.
-    text = orjson.dumps(value).decode()
-    return {"content": [{"type": "text", "text": text}], "structuredContent": value, "isError": False}
+    content = [{"type": "text", "text": orjson.dumps(value).decode()}]
+    if isinstance(value, WithPicture):
+        content.append(value.content)
+    return {"content": content, "structuredContent": value, "isError": False}

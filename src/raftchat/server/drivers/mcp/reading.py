@@ -18,6 +18,7 @@ from raftchat.server.core.views.pages import PageRequest, Pages
 from raftchat.server.core.views.rooms import my_rooms_page
 from raftchat.server.core.views.search import parse_search, search_page
 from raftchat.server.drivers.mcp.bounds import FLAG, MESSAGE, NUMBER, TEXT, TEXT_MAX, array, brief, described, fitting
+from raftchat.server.drivers.mcp.room_names import room_named
 from raftchat.server.drivers.mcp.tool import ID_MAX, Context, Id, RoomKey, Tool
 
 LIMIT_MAX = 100
@@ -99,9 +100,9 @@ async def _read_thread(context: Context, wish: _ReadThread) -> Json:
     return page
 
 
-async def _page(context: Context, key: bytes, how: str, cursor: int, limit: int, thread: int | None = None) -> Json:
+async def _page(context: Context, name: bytes, how: str, cursor: int, limit: int, thread: int | None = None) -> Json:
     services, pages = context.services, Pages.of(context.services)
-    await reach_room(services, context.caller, key)
+    await reach_room(services, context.caller, key := await room_named(context, name))
     try:
         page = pages.select(PageRequest(key, min(limit, LIMIT_MAX), how, cursor, False, 0, thread), context.session)
         # What does not fit is what lies farthest from the cursor.

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from base64 import b64encode
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import Annotated, Any, NamedTuple
@@ -24,9 +25,9 @@ from raftchat.server.drivers.mcp.protocol import quoted
 ID_MAX = 2**53 - 1
 """Clients in JavaScript could not hold `INDEX_MAX`."""
 Id = Annotated[int, msgspec.Meta(ge=1, le=ID_MAX)]
-RoomKey = Annotated[
-    bytes, Rule("A room's exact Name from list_rooms, or a RoomName of a result. No #.", sent_as=str, check=room_key)
-]
+_ABOUT_ROOM = "A room's Name from list_rooms, a RoomName of a result, or @name for your direct messages with a person."
+RoomKey = Annotated[bytes, Rule(_ABOUT_ROOM, sent_as=str, check=room_key)]
+"""As it was given. `room_names.py` finds the room that it means."""
 
 
 class Context(NamedTuple):
@@ -37,6 +38,14 @@ class Context(NamedTuple):
     session: Session
     client: Requester
     """For a `ReadQueue`."""
+
+
+class WithPicture(dict[str, Any]):
+    """A tool's result, and a picture that the model is shown beside it."""
+
+    def __init__(self, result: Json, media_type: str, data: bytes) -> None:
+        super().__init__(result)
+        self.content = {"type": "image", "mimeType": media_type, "data": b64encode(data).decode()}
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -11,7 +11,9 @@ from typing import Annotated
 
 from msgspec import UNSET, Meta, UnsetType, field
 
-from raftchat.server.core.actions.posting import post
+from raftchat.chat.messages.message import AUTHOR_MARKS_LEVEL
+from raftchat.server.core.actions.message_fields import Draft
+from raftchat.server.core.actions.posting import post_draft
 from raftchat.server.core.actions.reacting import react
 from raftchat.server.core.actions.read_access import message_not_found, reach_room, thread_of
 from raftchat.server.core.actions.writing import Writer
@@ -19,6 +21,7 @@ from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.drivers.mcp.bounds import FLAG, NUMBER, TEXT, described
+from raftchat.server.drivers.mcp.room_names import room_named, room_to_post_in
 from raftchat.server.drivers.mcp.tool import Context, Id, RoomKey, Tool
 from raftchat.slack_text.emoji_names import emoji_of
 
@@ -53,15 +56,23 @@ class _React(Shape):
 
 async def _post(context: Context, wish: _Post, writer: Writer) -> Json:
     services = context.services
-    body: Json = {"Message": wish.message}
-    await reach_room(services, writer, wish.room)
-    if wish.reply_to is not UNSET:
-        if not thread_of(services, wish.room, wish.reply_to):
-            raise message_not_found(wish.room, wish.reply_to)
+    body: Json = {}
+    if wish.reply_to is UNSET:
+        await reach_room(services, writer, room := await room_to_post_in(context, writer, wish.room, wish.message))
+    else:
+        await reach_room(services, writer, room := await room_named(context, wish.room))
+        if not thread_of(services, room, wish.reply_to):
+            raise message_not_found(room, wish.reply_to)
         body |= {"ReplyTo": wish.reply_to, "ThreadOnly": wish.thread_only, "KeepUnread": wish.keep_unread}
     key = None if wish.key is UNSET else _own_key(context.session.account.id, wish.key)
-    posted = await post(services, writer, wish.room, body, key)
-    return {"ID": posted.id, "PostedAt": posted.posted_at.decode(), "Repeated": bool(posted.before)}
+    draft = Draft(wish.message, members={"ByAssistant": services.replica.state.level >= AUTHOR_MARKS_LEVEL})
+    posted = await post_draft(services, writer, room, draft, body, key)
+    return {
+        "ID": posted.id,
+        "PostedAt": posted.posted_at.decode(),
+        "Repeated": bool(posted.before),
+        "RoomName": room.decode(),
+    }
 
 
 def _own_key(account: int, key: str) -> bytes:
@@ -71,7 +82,7 @@ def _own_key(account: int, key: str) -> bytes:
 
 async def _react(context: Context, wish: _React, writer: Writer) -> Json:
     emoji = emoji_of(wish.emoji) or wish.emoji
-    await react(context.services, writer, wish.room, wish.id, emoji, on=wish.on)
+    await react(context.services, writer, await room_named(context, wish.room), wish.id, emoji, on=wish.on)
     return {"ID": wish.id, "Emoji": emoji, "On": wish.on}
 
 
@@ -80,13 +91,20 @@ TOOLS = (
         name="post",
         title="Post a message",
         description=(
-            "Post a message under your account's name, in a room that list_rooms shows, or reply in a thread. All who"
-            " can read the room see it at once, and you cannot edit or delete it. @all and @here notify everybody."
-            " Always give a Key. If a call fails or its outcome is unknown, repeat it with the same arguments."
+            "Post a message under your account's name, in a room that list_rooms shows, or reply in a thread. The"
+            " RoomName @name sends a direct message to that person, also a first one. All who can read the room see"
+            " the message at once, marked as an assistant's, and you cannot edit or delete it. @all and @here notify"
+            " everybody. Always give a Key. If a call fails or its outcome is unknown, repeat it with the same"
+            " arguments."
         ),
         arguments=_Post,
         result=api.shape(
-            {"ID": NUMBER, "PostedAt": TEXT, "Repeated": described(FLAG, "An earlier call with this Key posted it.")}
+            {
+                "ID": NUMBER,
+                "PostedAt": TEXT,
+                "Repeated": described(FLAG, "An earlier call with this Key posted it."),
+            },
+            RoomName=TEXT,  # Optional, because a client checks the results of older nodes against this schema too.
         ),
         run=_post,
         writes=True,

@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.conversation.escaping import as_text
-from raftchat.chat.messages.message import encode_post
-from raftchat.server.core.actions.system_account import post_once, sender_account
+from raftchat.server.core.actions.system_account import encode_notice, post_once, sender_account
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.translation import Markdown, load_catalog_for
 
@@ -28,4 +27,4 @@ async def tell_of_leaver(services: Services, account_id: int, revision: int) -> 
             " disable the account.",
             name=as_text(account.name),
         )
-        await post_once(services, {sender.id, admin}, encode_post(sender.name, text), f"leaver {revision}")
+        await post_once(services, {sender.id, admin}, encode_notice(services, sender, text), f"leaver {revision}")

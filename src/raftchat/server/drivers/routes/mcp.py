@@ -6,9 +6,11 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.server.core.http import api
-from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.rooms import find_by_short_url
+
+declare("file_not_shown", Kind(422, False, "An assistant can read only texts, and pictures that are not too large."))
 
 _RPC = {"type": "object", "required": ["jsonrpc", "id"]}
 
@@ -28,8 +30,8 @@ _RPC = {"type": "object", "required": ["jsonrpc", "id"]}
     description=(
         "The body is a JSON-RPC message of MCP's transport Streamable HTTP, in the revisions 2025-03-26 to 2026-07-28."
         " It needs a token, whatever `--auth` says. There are no sessions, so any node answers any request. The tools"
-        " are `list_rooms`, `read_room`, `read_thread`, `search`, `inbox`, `post` and `react`. The server lists them"
-        " with their schemas. A read-only token is offered the first five."
+        " are `list_rooms`, `read_room`, `read_thread`, `search`, `inbox`, `read_file`, `post` and `react`. The server"
+        " lists them with their schemas. A read-only token is offered the first six."
     ),
     also_reads=True,
 )

@@ -87,6 +87,15 @@ def served_schemas() -> dict[str, Json]:
         },
         "Assistant": api.shape({"Context": {"type": "string"}})
         | {"description": "It begins a conversation with an assistant. `Context` is the room that was open, or empty."},
+        "ByAssistant": {
+            "type": "boolean",
+            "description": "An AI assistant posted it through `/mcp`, in the name of `User`. An edit keeps this.",
+        },
+        "Bot": {
+            "type": "boolean",
+            "description": "A bot's account posted it. To avoid loops, a bot should not answer a message with `Bot` or"
+            " `Hook`. Messages from before version 0.6.0 lack it.",
+        },
         "Guest": {
             "type": "boolean",
             "description": "It was posted without a login, in a team that had an administrator. `User` proves nothing.",

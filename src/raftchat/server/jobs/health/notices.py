@@ -8,7 +8,7 @@ from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.conversation.escaping import as_sentence
 from raftchat.chat.health import OpenProblem
 from raftchat.chat.messages.message import encode_post
-from raftchat.server.core.actions.system_account import SENDER, post_once, sender_account
+from raftchat.server.core.actions.system_account import SENDER, encode_notice, post_once, sender_account
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.translation import Markdown, load_catalog_for
 from raftchat.server.jobs.health import templates
@@ -45,7 +45,7 @@ async def deliver(services: Services, text: str, label: str) -> None:
     sender = await sender_account(services)
     for admin in _administrators(services):
         translated = templates.translate(Markdown(await load_catalog_for(services.replica.state, admin.id)), text)
-        await post_once(services, {sender.id, admin.id}, encode_post(sender.name, translated), label)
+        await post_once(services, {sender.id, admin.id}, encode_notice(services, sender, translated), label)
 
 
 async def deliver_without_sender(services: Services, text: str, label: str) -> None:

@@ -10,11 +10,10 @@ from functools import partial
 from raftchat.chat.accounts.alerts import Alert, AlertPosted, Pending
 from raftchat.chat.accounts.externals import EndAccess
 from raftchat.chat.conversation.escaping import as_text
-from raftchat.chat.messages.message import encode_post
 from raftchat.common.units import rfc3339
 from raftchat.languages.catalog import sentences
 from raftchat.server.core.access.commits import commit_change
-from raftchat.server.core.actions.system_account import post_once, sender_account
+from raftchat.server.core.actions.system_account import encode_notice, post_once, sender_account
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.faults import Postponed
 from raftchat.server.core.services.services import Services
@@ -136,7 +135,7 @@ class AccountDuties:
             if reader not in services.replica.state.accounts.by_id:
                 continue  # The account was deleted while the other readers were notified.
             text = write(Markdown(await load_catalog_for(services.replica.state, reader)))
-            await post_once(services, {sender.id, reader}, encode_post(sender.name, text), f"alert {id}")
+            await post_once(services, {sender.id, reader}, encode_notice(services, sender, text), f"alert {id}")
         await commit_change(services, AlertPosted(id).command())
 
     def _message(self, pending: Pending) -> tuple[list[int], Callable[[Markdown], str]]:

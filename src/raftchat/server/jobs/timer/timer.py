@@ -15,14 +15,13 @@ from itertools import islice
 from raftchat._log import LogError
 from raftchat.chat import principals
 from raftchat.chat.commands import KIND_POST, Command
-from raftchat.chat.messages.message import encode_post
 from raftchat.chat.schedule.clock import LIMIT_LEVEL, Tick
 from raftchat.chat.schedule.commands import Fail, Plan
 from raftchat.chat.schedule.rows import Item
 from raftchat.ipc.outcome import Failure
 from raftchat.server.core.access.commits import commit_change, outcome_of
 from raftchat.server.core.actions.scheduling import post_value_of
-from raftchat.server.core.actions.system_account import direct_room, sender_account
+from raftchat.server.core.actions.system_account import direct_room, encode_notice, sender_account
 from raftchat.server.core.actions.writing import propose
 from raftchat.server.core.http.problems import Problem, failed_post
 from raftchat.server.core.services.faults import Postponed
@@ -182,7 +181,7 @@ class Timer:
         sender = await sender_account(self._services)
         room = await direct_room(self._services, {sender.id, item.account})
         if self._waits(item):
-            await self._post(item, room, encode_post(sender.name, *notice_of(self._services, item)))
+            await self._post(item, room, encode_notice(self._services, sender, *notice_of(self._services, item)))
 
     async def _post(self, item: Item, room: bytes, value: bytes, principal: bytes = b"") -> None:
         """On return it is applied here. Raises Problem."""

@@ -50,6 +50,7 @@ def test_a_replaced_refresh_token_works_for_a_day_after_its_first_use_and_is_the
     assert not helper.works(last)
     (item,) = wait_for("the alert", lambda: office.ask("GET", "/me/inbox", office.zoe).json())
     assert "one of its outdated tokens was used" in item["Post"]["Message"]
+    assert item["Post"]["Bot"]
 
 
 def test_an_access_token_expires_after_its_own_hour_whatever_was_refreshed_since(office, helper):

@@ -1,0 +1,46 @@
+"""What `@name` and `#name` mean as a tool's `RoomName`. A room of exactly that name always comes first."""
+
+from __future__ import annotations
+
+from raftchat.server.core.actions.message_fields import require_text
+from raftchat.server.core.actions.rooms import open_direct, require_direct_rooms
+from raftchat.server.core.actions.writing import Writer
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.drivers.mcp.tool import Context
+
+
+async def room_named(context: Context, name: bytes) -> bytes:
+    """Return the room's key. The caller must still check the right to it. Raises Problem."""
+    if (room := await _find(context, name)) is None:
+        raise Problem("room_not_found", f"You have no direct messages with {name[1:].decode()!r} yet.")
+    return room
+
+
+async def room_to_post_in(context: Context, writer: Writer, name: bytes, text: str) -> bytes:
+    """Like `room_named`, but opens the direct room for a first message, unless its text would be refused."""
+    if (room := await _find(context, name)) is not None:
+        return room
+    require_text(context.services, text)
+    return await open_direct(context.services, writer, lambda: [name[1:].decode()])
+
+
+async def _find(context: Context, name: bytes) -> bytes | None:
+    """Return None for a person with whom the account has no direct room yet."""
+    services, session = context.services, context.session
+    if len(name) == 1 or not name.startswith((b"@", b"#")):
+        return name
+    await services.wait_current()
+    state = services.replica.state
+    # An external person must not learn which rooms exist.
+    if state.is_listed(name) and not (session.account.is_external and services.visibility.is_hidden(session, name)):
+        return name
+    if name.startswith(b"#"):
+        return name[1:]
+    person = services.visibility.person(session, state.accounts.resolve(name[1:].decode()))
+    room = person and state.directs.key_of((session.account.id, person.id))
+    if room and not state.access.is_vacant(room):
+        return room
+    require_direct_rooms(services, session)
+    if person is None:
+        raise Problem("account_not_found", f"There is no account {name[1:].decode()!r}.")
+    return None
