@@ -330,7 +330,10 @@ class FullStory(Story):
         return [
             *[reset_links.create_link(self.other, code, state.applied_time_ms + DAY_MS, self.by)] * 3,
             reset_links.use_link(code, "hash", person.login, "::1"),
-            sign_on.LinkByCode(person, team.code_digest(code)).command(),
+            *(
+                sign_on.LinkByCode(person, each).command()
+                for each in (team.code_digest(code), *state.reset_links.links)
+            ),
             sign_on.Import(self.account, URL, pick("1234")).command(),
             *[reset_links.RevokeLink(linked, *self.by).command()] * (state.level >= accounts.GRANTORS_LEVEL),
         ]

@@ -75,7 +75,7 @@ def bustle(company, round):
     assert client.put("/me/avatar", content=PNG + round.encode(), headers=bearer(zoe)).is_success
     must("PUT", "/team/groups/xqgroup", ada, {"Users": ["xqzoe", *["bob"] * (round == "1")]})
     direct = must("POST", "/direct", zoe, {"Users": ["bob"]})["Name"]
-    file = client.post("/files?name=secretfile", content=b"secretbytes", headers=bearer(zoe)).json()
+    file = client.post("/files?name=secretfile", content=b"secretbytes", headers=bearer(zoe)).json()["File"]
     for room in (direct, "xqprivate", f"secretnew{round}", "xqpublic"):
         body = {"Message": "hello secrettext @eve @all", "Files": [file]}
         id = must("POST", f"/rooms/{room}", zoe, body)["ID"]
@@ -259,7 +259,7 @@ def test_assistants_tools(company):
             assert not found, (name, room, result)
     as_member = list(walk_tools(company, company.bob, "xqpublic"))
     assert not [(name, result) for name, _, result in as_member if result.get("isError")]
-    assert set().union(*(found for _, found, _ in as_member)) >= {"secretedit", "secrettopic1"}
+    assert set().union(*(found for _, found, _ in as_member)) >= {"secretedit", "secrettopic1", "secretbytes"}
 
 
 def test_frames(company):

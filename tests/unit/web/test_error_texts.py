@@ -18,6 +18,7 @@ UNREACHABLE = {
     "the page sends no such request": "invalid_form body_encoded json_required upgrade_required transfer_invalid",
     "only for API tokens": "token_read_only room_forbidden",
     "only if two random tokens are equal": "token_in_use",
+    "only for assistants": "file_not_shown",
     "only for bots": "bots_only answer_open answer_ended too_many_answers",
     "only for new nodes": "join_token_unknown join_token_used join_token_expired join_token_revoked join_unreachable",
     "only for restarting nodes": "turn_unavailable version_failed",
