@@ -147,6 +147,7 @@ def bots(root: Root) -> None:
     assert "/deploy" in root("bot list")
     assert "SLACK_SIGNING_SECRET=" in root("bot urls robot https://bot.example/events")
     root("bot urls robot --none")
+    assert "only some events" in root("bot events robot app_mention")
     for action in ("options --emails", "status", "disable", "enable", "delete"):
         root(f"bot {action} robot")
     assert root.status_of_post(new) == 401
