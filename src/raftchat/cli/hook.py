@@ -106,7 +106,7 @@ def list_hooks(url: str, room: str, as_json: bool) -> None:
 @room_argument
 @id_argument
 def log(url: str, room: str, number: int) -> None:
-    """Show the last requests to an incoming hook, or the last deliveries of an outgoing one."""
+    """Show a hook's last requests or deliveries."""
     with api.exit_on_error():
         found = next((each for each in _hooks(url, room) if each["ID"] == number), None)
         if found is None:
