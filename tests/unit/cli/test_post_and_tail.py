@@ -81,6 +81,16 @@ def test_a_first_post_says_that_it_created_its_room_and_no_create_refuses(operat
     assert (again.exit_code, again.stderr) == (0, "")
 
 
+@pytest.mark.slow
+def test_a_first_post_names_the_person_or_the_private_room_that_it_may_have_missed(operator: Operator) -> None:
+    operator.login("bob")
+    operator.done("room", "private", "board")
+    for room, hint in (("Bob", "write @Bob"), ("#Board", "not the private room board"), ("board ", "$'board ', which")):
+        posted = operator.run("post", room, "hello")
+        assert (posted.exit_code, hint in posted.stderr) == (0, True), posted.stderr
+    assert operator.run("post", "boards", "hello").stderr == "Created the room boards, which is public.\n"
+
+
 def test_files_are_posted_and_leave_standard_input_alone_unless_asked(operator: Operator, tmp_path: Path) -> None:
     member(operator.worker, "kim")
     operator.login("kim")
