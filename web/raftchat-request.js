@@ -35,8 +35,12 @@ export function backoffMs(failures, random, min = DELAY_MIN_MS, max = DELAY_MAX_
 
 // The base URL of a node, whichever way it is written. `raft-chat bot create` prints it with the path of Slack's API.
 export function nodeURL(node) {
-  if (!/^\s*https?:/i.test(node)) throw new TypeError(`"${node}" is not the URL of a node: http://host:port`);
-  return new URL(String(node).trim().replace(/(\/slack\/api)?\/?$/, "/"));
+  try {
+    if (/^\s*https?:/i.test(node)) return new URL(String(node).trim().replace(/(\/slack\/api)?\/?$/, "/"));
+  } catch {
+    // Its "Invalid URL" does not say what is expected.
+  }
+  throw new TypeError(`"${node}" is not the URL of a node: http://host:port`);
 }
 
 // Throws Problem for the segments . and .., which URLs resolve even when percent-encoded. No room or account has such a

@@ -27,21 +27,30 @@ class _Silence:
         self.counted_to_s = now_s
 
 
+def _base_url(url: str) -> str:
+    """Return a node's URL without what people copy along with it. Raises ValueError.
+
+    That is the line end of a file, the room in the page's address, or the path that `raft-chat bot create` prints.
+    """
+    refusal = f"{url!r} is not the URL of a node: http://host:port"
+    try:
+        parts = urlsplit(url)
+        if parts.scheme in ("http", "https") and parts.hostname and parts.port != 0:
+            return parts._replace(fragment="").geturl().rstrip("/").removesuffix("/slack/api")
+    except ValueError as error:
+        raise ValueError(f"{refusal} ({error})") from None
+    raise ValueError(refusal)
+
+
 class Nodes:
     """Stays with a node while it works, then moves to the next one in round-robin order."""
 
     def __init__(self, urls: Sequence[str]) -> None:
-        # Lower-case the scheme, and drop the line end of a URL that was read from a file. `raft-chat bot create` prints
-        # the URL of a node with the path of Slack's API.
-        self._given = tuple(urlsplit(url).geturl().rstrip("/").removesuffix("/slack/api") for url in urls)
+        self._given = tuple(map(_base_url, urls))
         self.learned: list[str] = []
         """The nodes' own names under `--domain`. All copies share this list."""
         if not self.urls:
             raise ValueError("a client needs the URL of at least one node")
-        for url in self.urls:
-            parts = urlsplit(url)
-            if parts.scheme not in ("http", "https") or not parts.hostname or parts.port == 0:
-                raise ValueError(f"{url!r} is not the URL of a node: http://host:port")
         self._current = 0
         self._silences: dict[str, _Silence] = {}
 

@@ -135,10 +135,14 @@
   - {who: bot, nodes: ["${url}/slack/api/"], call: post, with: {room: printed, text: hello}}
   - {who: bot, nodes: ["${url}/slack/api/"], call: next, gives: {room: printed, text: hello}}
 
+"the URL of a room in the page works":
+  - {who: ada, nodes: ["${url}/#/general"], call: post, with: {room: copied, text: hello}}
+
 "a call that cannot work says why":
   - {who: limited, call: send, with: {room: other, text: x}, fails: {code: room_forbidden}}
   - {who: ada, call: send, with: {room: null, text: x}, fails: {says: name}}
   - {who: ada, call: send, with: {room: empty, text: ""}, fails: {code: message_empty}}
+  - {who: ada, nodes: ["${url},${url}"], call: rooms, with: {prefix: ""}, fails: {says: is not the URL of a node}}
   - {who: ada, nodes: ["localhost:12380"], call: rooms, with: {prefix: ""}, fails: {says: is not the URL of a node}}
   - {who: bot, call: listen, with: {position_file: report.txt}, fails: {says: report.txt holds no position}}
   - {who: bot, call: listen, with: {position_file: missing/bot.position}, fails: {says: missing/bot.position}}
