@@ -75,6 +75,7 @@ def _post(
     if props.get("from_webhook") in ("true", True):  # `user` is who made the hook.
         message.user, message.hook = text(props.get("override_username")) or "webhook", _hook(props)
     else:
+        message.bot = props.get("from_bot") in ("true", True)
         yield from (unused_field(f"post.props.{name}", where) for name in props if name.startswith("override_"))
     message.edited_ms = int(post.get("edit_at") or 0)
     message.pinned = bool(post.get("is_pinned"))

@@ -113,6 +113,7 @@ MATTERMOST = {
         line("direct_channel", members=["zoe", "yan"], header="Us", favorited_by=["zoe"], shown_by=["zoe"]),
         line("post", team="a", channel="harvest", **post(1, "@yan", replies=[post(2, "Ripe", user="yan")], **_FIRST)),
         line("post", team="a", channel="harvest", **post(3, "Green", props=_HOOK)),
+        line("post", team="a", channel="harvest", **post(3, "Built", user="ci", props={"from_bot": "true"})),
         line("post", team="a", channel="harvest", **post(4, "Pears or plums?", type="custom_matterpoll")),
         line("post", team="a", channel="harvest", **post(5, "A call", type="custom_calls")),
     ],
