@@ -40,7 +40,7 @@ export function nodeURL(node) {
   } catch {
     // Its "Invalid URL" does not say what is expected.
   }
-  throw new TypeError(`"${node}" is not the URL of a node: http://host:port`);
+  throw new TypeError(`"${node}" is not the URL of a node, which begins with http: or https:`);
 }
 
 // Throws Problem for the segments . and .., which URLs resolve even when percent-encoded. No room or account has such a

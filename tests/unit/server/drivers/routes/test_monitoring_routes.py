@@ -591,5 +591,6 @@ def test_the_clients_modules_import_only_each_other_and_never_parse_markup() -> 
         assert not re.search(r"innerHTML|outerHTML|insertAdjacentHTML|document\.write|eval\(|new Function", text), path
         text = re.sub(r'"(?:https)?://"|https://…', "", text)  # A scheme alone is no address.
         text = text.replace('address: "http://10.0.0.1:12379"', "")  # An example address is shown, not loaded.
+        text = text.replace('DEFAULT_PAGE = new URL("http://127.0.0.1:9121")', "")  # Links are only compared with it.
         text = re.sub(r'https://[a-z]+\.example\.org|xmlns="http://www\.w3\.org/2000/svg"', "", text)
         assert "//" not in re.sub(r"^\s*//.*$|[^:]//.*$", "", text, flags=re.M).replace("https?:\\/\\/", ""), path

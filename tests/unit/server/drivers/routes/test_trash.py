@@ -1,6 +1,7 @@
 """A room in the trash is gone for everybody, and comes back as it was."""
 
 import json
+import re
 from dataclasses import replace
 
 import pytest
@@ -91,7 +92,11 @@ def test_it_is_gone_for_everybody_and_comes_back_as_it_was(team, room):
         assert answer.json()["code"] == "room_in_trash"
     assert team.let_in("ada", "owner", team.ada, room).is_error
     assert team.restore(room).status_code == team.restore(room).status_code == 204
-    assert [team.seen(room, token) for token in people] == before
+    after = [team.seen(room, token) for token in people]
+    assert "room_in_trash" in after[2][f"/rooms/{room}/hooks"], "the hook's log tells its owner"
+    for seen in after:
+        seen[path] = re.sub(r'"Requests":\[.*?\]', '"Requests":[]', seen[path := f"/rooms/{room}/hooks"])
+    assert after == before
     assert team.ask("POST", team.hooks[room], body={"text": "m"}).is_success
 
 
