@@ -7,11 +7,9 @@ import os
 import shlex
 import sys
 import uuid
-from contextlib import suppress
 
 import click
 
-from raftchat.chat.accounts import names
 from raftchat.cli import api, chat_client, lookalikes, output
 from raftchat.cli.param_types import GivenPath, Number
 from raftchat.client import File, Refused, SyncClient, Unknown
@@ -90,7 +88,7 @@ def post(
         if (is_new := chat_client.is_unseen(chat, room)) and must_exist:
             raise api.RequestFailed(f"you see no room {room}, so nothing was posted", "room_not_found")
         is_namesake = room.startswith("@") and _has_account(chat, room[1:])
-        doubts = _doubts(chat, room) if is_new and api.token() is not None else []
+        is_account = is_new and api.token() is not None and _has_account(chat, room)
         user = _login_name() if user is None and api.token() is None else user
         files = [_upload(chat, path) for path in paths]
         try:
@@ -100,8 +98,9 @@ def post(
             remedy = f"To post it at most once, repeat the command with --key {shlex.quote(key)}"
             raise api.RequestFailed(f"{why}. The message may have been posted. {remedy}") from None
     if is_new:
-        for line in (f"Created the room {lookalikes.as_shown(room)}, which is public.", *doubts):
-            output.echo(line, err=True)
+        output.echo(f"Created the room {lookalikes.as_shown(room)}, which is public.", err=True)
+        if is_account:
+            output.echo(f"This is no direct message: for that, write @{room}.", err=True)
     elif is_namesake:
         output.echo(f"This is no direct message: it went to the room that is named {room}.", err=True)
     if as_json:
@@ -109,16 +108,6 @@ def post(
         click.echo(terminal.as_json({"ID": posted.id, "PostedAt": at, "Key": key, "Replayed": posted.before}))
     else:
         output.echo(str(posted.id))
-
-
-def _doubts(chat: SyncClient, room: str) -> list[str]:
-    """Return a line for each person or private room that the name of a new room may have been meant for."""
-    lines = [f"This is no direct message: for that, write @{room}."] if _has_account(chat, room) else []
-    wanted = names.looks(room)
-    with suppress(Refused):  # A token that is limited to rooms may not list them.
-        alike = (each.name for each in chat.all_rooms() if each.private and names.looks(each.name) == wanted)
-        lines += [f"This is not the private room {lookalikes.as_shown(name)}." for name in alike]
-    return lines
 
 
 def _has_account(chat: SyncClient, name: str) -> bool:

@@ -82,12 +82,12 @@ def test_a_first_post_says_that_it_created_its_room_and_no_create_refuses(operat
 
 
 @pytest.mark.slow
-def test_a_first_post_names_the_person_or_the_private_room_that_it_may_have_missed(operator: Operator) -> None:
+def test_a_post_names_the_person_or_the_private_room_that_it_may_have_missed(operator: Operator) -> None:
     operator.login("bob")
     operator.done("room", "private", "board")
-    for room, hint in (("Bob", "write @Bob"), ("#Board", "not the private room board"), ("board ", "$'board ', which")):
+    for room, code, hint in (("Bob", 0, "write @Bob"), ("#Board", 1, "spelt 'board'"), ("hall ", 0, "$'hall ', which")):
         posted = operator.run("post", room, "hello")
-        assert (posted.exit_code, hint in posted.stderr) == (0, True), posted.stderr
+        assert (posted.exit_code, hint in posted.stderr) == (code, True), posted.stderr
     assert operator.run("post", "boards", "hello").stderr == "Created the room boards, which is public.\n"
 
 

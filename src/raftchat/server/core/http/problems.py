@@ -264,6 +264,9 @@ KINDS = {
     "room_is_person": Kind(
         422, False, "The name begins with `@`, and no room has it. `POST /direct` gives the room for a direct message."
     ),
+    "room_lookalike": Kind(
+        422, False, "The post would create a public room whose name differs from your private room's only in form."
+    ),
     "invalid_name": Kind(
         422,
         False,

@@ -10,6 +10,7 @@ import re
 
 import orjson
 
+from raftchat.chat.accounts import names
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.state import ChatState
 from raftchat.server.core.http.problems import Problem
@@ -52,6 +53,21 @@ def refuse_account(state: ChatState, key: bytes) -> None:
     """Raise Problem `room_is_person` for a new room `@name` of an account: it would get that account's messages."""
     if (name := _person_in(state, key)) is not None and state.accounts.resolve(name) is not None:
         raise Problem("room_is_person", f"{key.decode()!r} is the address of a person. Choose another room name.")
+
+
+def refuse_lookalike(state: ChatState, session: Session | None, key: bytes) -> None:
+    """Raise Problem `room_lookalike` if a post would create a public `Board` beside its writer's private `board`."""
+    if session is None or state.is_listed(key):
+        return
+    wanted = names.looks(key.decode().lstrip("# "))
+    for private in state.access.of(session.account.id):
+        is_named = private not in state.directs.people and (session.rooms is None or private in session.rooms)
+        if is_named and names.looks(private.decode().lstrip("# ")) == wanted:
+            raise Problem(
+                "room_lookalike",
+                f"There is no room {key.decode()!r}, and this post would create it as a public one. Your private room"
+                f" is spelt {private.decode()!r}. If you want both, create the new room first.",
+            )
 
 
 def _person_in(state: ChatState, key: bytes) -> str | None:

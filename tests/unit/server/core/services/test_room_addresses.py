@@ -109,6 +109,19 @@ def test_a_pin_is_listed_under_the_address_that_pinned_it(team):
     assert [each["ID"] for each in team.ask("GET", f"/rooms/%23{NAME}/pins", team.zoe).json()] == [id]
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("room", [NAME.title(), f"#{NAME.upper()}", f"{NAME} "])
+def test_a_misspelt_private_room_becomes_public_only_if_it_is_created_first(team, room):
+    assert codes(team, team.yan, room) == {"room_lookalike"}
+    assert rooms(team) == [NAME]
+    assert team.create(quote(room), team.yan).status_code == 201
+    assert codes(team, team.yan, room) == {POSTED}
+
+
+def test_a_stranger_to_a_private_room_does_not_learn_its_spelling(team):
+    assert team.post(team.bob, room=NAME.title()).status_code == 201
+
+
 def test_a_message_is_found_under_the_address_that_posted_it(team):
     posted = team.post(team.zoe, "new", f"%23{NAME}")
     path = f"/rooms/%23{NAME}/messages/{posted.json()['ID']}"
