@@ -282,7 +282,7 @@ class KeyRun(NamedTuple):
     rich: tuple[int, ...]
     """Those of `indexes` that are posts whose value begins with another member than `User`."""
     referring: tuple[int, ...]
-    """Those of `rich` with a member other than `Mentions` and `Guest`."""
+    """Those of `rich` with a member other than `Mentions`, `Bot` and `Guest`."""
     principals: list[int]
     """Those that its posts have (`chat/principals.py`), in order. One that repeats the one before is left out."""
 

@@ -25,7 +25,7 @@ class Run(Protocol):
 
     @property
     def referring(self) -> Sequence[int]:
-        """Those of `rich` with a member other than `Mentions` and `Guest`. Only they can change the state."""
+        """Those of `rich` with a member other than `Mentions`, `Bot` and `Guest`. Only they can change the state."""
 
     @property
     def principals(self) -> Sequence[int]:

@@ -100,7 +100,7 @@ cdef const char *skip_names(const char *at, const char *end) noexcept nogil:
 
 
 cdef inline uint32_t marks_of(const Record *record) noexcept nogil:
-    """RICH for a post with a member before `User`. Also REFERRING unless those are only `Mentions` and `Guest`."""
+    """RICH for a post with a member before `User`. Also REFERRING unless those are `Mentions`, `Bot` or `Guest`."""
     cdef const char *at = <const char *>record + HEADER_BYTES + record.key_size + record.meta_size
     cdef const char *end = <const char *>record + HEADER_BYTES + record.body_size
     if record.kind != KIND_POST_ or end - at < 6 or at[0] != c'"' or begins(at, end, b'"User"', 6):
@@ -108,6 +108,8 @@ cdef inline uint32_t marks_of(const Record *record) noexcept nogil:
     if begins(at, end, b'"Mentions":[', 12):
         at = skip_names(at + 12, end)
         at += begins(at, end, b",", 1)
+    if begins(at, end, b'"Bot":true,', 11):
+        at += 11
     if begins(at, end, b'"Guest":true,', 13):
         at += 13
     return RICH if begins(at, end, b'"User"', 6) else RICH | REFERRING

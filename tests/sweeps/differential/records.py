@@ -117,6 +117,7 @@ def fuzz_values(seed: int) -> Counter[str]:
     values, expected = [], {}
     for index in range(1, 501):
         members = {"Mentions": random.sample(names, random.randrange(3)), "Guest": random.random() < 0.5}
+        members["Bot"] = random.random() < 0.3
         members |= random.choice(({}, {}, {"ReplyTo": 1, "Thread": 1}, {"Files": [{}]}, {"Hook": {"ID": 1}}))
         value = encode_post(random.choice(names), orjson.dumps(members).decode(), members)
         if random.random() < 0.5:
@@ -134,5 +135,5 @@ def fuzz_values(seed: int) -> Counter[str]:
     assert run.principals == [each for each, _ in itertools.groupby(filter(None, map(in_meta, metas)))]
     for index, names_in_it in expected.items():
         assert (index in run.rich) == bool(names_in_it), values[index - 1]
-        assert (index in run.referring) == bool(names_in_it - {"Mentions", "Guest"}), values[index - 1]
+        assert (index in run.referring) == bool(names_in_it - {"Mentions", "Bot", "Guest"}), values[index - 1]
     return Counter({"rich": len(run.rich), "plain": len(values) - len(run.rich)})

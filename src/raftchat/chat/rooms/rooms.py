@@ -33,7 +33,7 @@ class RoomAppeared(NamedTuple):
 
 
 class RichPost(NamedTuple):
-    """An event for each post with `MEMBERS` (`message.py`) other than `Mentions` and `Guest`, in order.
+    """An event for each post with `MEMBERS` (`message.py`) other than `Mentions`, `Bot` and `Guest`, in order.
 
     A reply causes this event only if it has a field outside `_OF_PLAIN_REPLY` (`chat/apply.py`). The room's counters
     may already include later posts.
