@@ -19,9 +19,15 @@ from raftchat.server.core.services.services import Services
 _PERSON = re.compile(r"[\s#]*[@\N{FULLWIDTH COMMERCIAL AT}]\s*(\S.*)")
 
 
+def person_named(key: bytes) -> str | None:
+    """Return `bob` for `@bob` and its other spellings, or None. Such an account or room need not exist."""
+    found = _PERSON.match(key.decode())
+    return found[1].rstrip() if found else None
+
+
 def is_unknown_address(state: ChatState, key: bytes) -> bool:
     """Return whether the name begins like `#general` or `@bob`, and this worker knows no room of that name."""
-    return not state.is_listed(key) and (key.startswith(b"#") or _PERSON.match(key.decode()) is not None)
+    return not state.is_listed(key) and (key.startswith(b"#") or person_named(key) is not None)
 
 
 def room_meant(state: ChatState, session: Session | None, key: bytes) -> bytes:
@@ -71,5 +77,4 @@ def refuse_lookalike(state: ChatState, session: Session | None, key: bytes) -> N
 
 
 def _person_in(state: ChatState, key: bytes) -> str | None:
-    found = None if state.is_listed(key) else _PERSON.match(key.decode())
-    return found[1].rstrip() if found else None
+    return None if state.is_listed(key) else person_named(key)

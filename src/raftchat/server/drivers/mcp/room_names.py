@@ -6,13 +6,14 @@ from raftchat.server.core.actions.message_fields import require_text
 from raftchat.server.core.actions.rooms import open_direct, require_direct_rooms
 from raftchat.server.core.actions.writing import Writer
 from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.services.room_addresses import person_named
 from raftchat.server.drivers.mcp.tool import Context
 
 
 async def room_named(context: Context, name: bytes) -> bytes:
     """Return the room's key. The caller must still check the right to it. Raises Problem."""
     if (room := await _find(context, name)) is None:
-        raise Problem("room_not_found", f"You have no direct messages with {name[1:].decode()!r} yet.")
+        raise Problem("room_not_found", f"You have no direct messages with {person_named(name)!r} yet.")
     return room
 
 
@@ -21,26 +22,33 @@ async def room_to_post_in(context: Context, writer: Writer, name: bytes, text: s
     if (room := await _find(context, name)) is not None:
         return room
     require_text(context.services, text)
-    return await open_direct(context.services, writer, lambda: [name[1:].decode()])
+    return await open_direct(context.services, writer, lambda: [person_named(name) or ""])
 
 
 async def _find(context: Context, name: bytes) -> bytes | None:
     """Return None for a person with whom the account has no direct room yet."""
     services, session = context.services, context.session
-    if len(name) == 1 or not name.startswith((b"@", b"#")):
+    user, has_hash = person_named(name), len(name) > 1 and name.startswith(b"#")
+    if user is None and not has_hash:
         return name
     await services.wait_current()
     state = services.replica.state
-    # An external person must not learn which rooms exist.
-    if state.is_listed(name) and not (session.account.is_external and services.visibility.is_hidden(session, name)):
+    if _exists(context, name):
         return name
-    if name.startswith(b"#"):
+    if user is None or (has_hash and _exists(context, name[1:])):
         return name[1:]
-    person = services.visibility.person(session, state.accounts.resolve(name[1:].decode()))
+    person = services.visibility.person(session, state.accounts.resolve(user))
     room = person and state.directs.key_of((session.account.id, person.id))
     if room and not state.access.is_vacant(room):
         return room
     require_direct_rooms(services, session)
     if person is None:
-        raise Problem("account_not_found", f"There is no account {name[1:].decode()!r}.")
+        raise Problem("account_not_found", f"There is no account {user!r}.")
     return None
+
+
+def _exists(context: Context, key: bytes) -> bool:
+    """False also for a room that is hidden from an external person, who must not learn which rooms exist."""
+    services, session = context.services, context.session
+    is_secret = session.account.is_external and services.visibility.is_hidden(session, key)
+    return services.replica.state.is_listed(key) and not is_secret

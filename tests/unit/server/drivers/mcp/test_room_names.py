@@ -50,3 +50,9 @@ def test_a_hash_names_the_room_without_it_and_a_room_of_exactly_the_name_comes_f
     for name in (f"#{NAME}", "@bob"):
         office.say(name, "literal")
         assert office.found(office.zoe, "read_room", RoomName=name) == ["literal"]
+
+
+def test_a_tool_takes_the_same_spellings_for_a_person_as_the_other_apis(office):
+    room = office.ask("POST", "/direct", office.bob, {"Users": ["zoe"]}).json()["Name"]
+    for name in ("\N{FULLWIDTH COMMERCIAL AT}bob", "@ bob", "#@bob"):
+        assert office.call(office.zoe, "post", RoomName=name, Message="hi")["RoomName"] == room
