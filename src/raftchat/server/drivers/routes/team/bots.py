@@ -17,8 +17,8 @@ from raftchat.chat.bots.bots import BOTS_MAX, COMMANDS_MAX, Bot, ChangeBot, Toke
 from raftchat.chat.bots.command_names import COMMAND_RULE, checked_commands
 from raftchat.chat.bots.options import LEVEL as OPTIONS_LEVEL
 from raftchat.chat.bots.options import SHORTCUTS_MAX, Options
+from raftchat.chat.bots.subscriptions import EVENT_NAMES, EventName, known_names
 from raftchat.chat.bots.subscriptions import LEVEL as SUBSCRIPTIONS_LEVEL
-from raftchat.chat.bots.subscriptions import EventName, known_names
 from raftchat.server.core.access.administration import administrator, require_password_login, settled_administrator
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import TOKEN_SIZE_BYTES, caller_of, digest_of, session_of
@@ -117,7 +117,7 @@ class BotShape(Shape, kw_only=True):
     signing_secret: Annotated[
         str | UnsetType, Rule("Shown only once: with its first `RequestURLs`, and from then on with new tokens.")
     ] = UNSET
-    warning: Annotated[str | UnsetType, Rule("What of the `Manifest` was not set, and why.")] = UNSET
+    warning: Annotated[str | UnsetType, Rule("What of the `Manifest` was not set, and which events it ended.")] = UNSET
 
     @classmethod
     def of(cls, services: Services, bot: Bot, change: HttpChange | None = None, **more: Any) -> Self:
@@ -264,9 +264,21 @@ async def _http(services: Services, request: Request, new: BotSettings, bot: Bot
     listed = None if new.manifest is UNSET else new.manifest.urls
     change = await http_change(services, request, bot, given(new.request_urls), listed, given(new.address) or "")
     warnings = [change.warning, "" if new.manifest is UNSET else new.manifest.warning]
-    if _takes_manifests_events(services, new, bot) and services.replica.state.level < SUBSCRIPTIONS_LEVEL:
-        warnings.append("The manifest's subscriptions were not set, because not all nodes are upgraded yet.")
+    if _takes_manifests_events(services, new, bot):
+        if services.replica.state.level < SUBSCRIPTIONS_LEVEL:
+            warnings.append("The manifest's subscriptions were not set, because not all nodes are upgraded yet.")
+        elif bot is not None:
+            warnings.append(_ended_events_warning(bot.options, new.manifest.options))
     return change._replace(warning=" ".join(filter(None, warnings)))
+
+
+def _ended_events_warning(old: Options, new: Options) -> str:
+    """Name the events that a manifest takes from a bot, if any. Its program may rely on more than it lists."""
+    ended = ", ".join(name for name in EVENT_NAMES if old.subscribes_to(name) and not new.subscribes_to(name))
+    return ended and (
+        f"The bot no longer gets these events: {ended}. If it needs them, add them to the manifest, or use"
+        " `raft-chat bot events`."
+    )
 
 
 def _takes_manifests_events(services: Services, new: BotSettings, bot: Bot | None) -> bool:

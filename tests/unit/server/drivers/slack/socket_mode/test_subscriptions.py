@@ -27,7 +27,7 @@ def test_a_manifest_sets_the_subscriptions_and_unknown_events_are_named(office: 
     assert "Subscriptions" not in patch(office, Manifest={"display_information": {}})
     found = patch(office, Manifest=manifest(["message.im", "link_shared", "app_mention", "message.im"]))
     assert found["Subscriptions"] == ["app_mention", "message.im"]
-    assert found["Warning"] == "This chat never sends these events: link_shared."
+    assert found["Warning"].startswith("This chat never sends these events: link_shared.")
     malformed = patch(office, Manifest=manifest("app_mention"))
     assert (malformed["Subscriptions"], "not a list" in malformed["Warning"]) == (found["Subscriptions"], True)
     assert patch(office, Manifest=manifest(["team_join"]), Subscriptions=[])["Subscriptions"] == []
@@ -35,6 +35,14 @@ def test_a_manifest_sets_the_subscriptions_and_unknown_events_are_named(office: 
     copy = ChatState.decode(office.worker.call(office.state.encode))
     assert copy.bots.options_of(office.bot.id).subscriptions == ()
     assert "Subscriptions" not in patch(office, Subscriptions=None)
+
+
+def test_a_warning_names_the_events_that_a_manifest_takes_from_an_existing_bot(office: Office) -> None:
+    both, one = manifest(["app_mention", "team_join"]), manifest(["app_mention"])
+    assert "no longer gets these events: message.channels, " in patch(office, Manifest=both)["Warning"]
+    assert "Warning" not in patch(office, Manifest=both)
+    assert "no longer gets these events: team_join. " in patch(office, Manifest=one)["Warning"]
+    assert "Warning" not in office.ask("POST", "/team/bots", office.admin, {"Name": "new", "Manifest": one}).json()
 
 
 def test_a_manifest_for_socket_mode_sets_subscriptions_only_for_a_bot_with_a_url_for_events(office: Office) -> None:
