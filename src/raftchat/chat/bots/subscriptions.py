@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from typing import Literal, NamedTuple, get_args
+from collections.abc import Iterable, Mapping
+from typing import Any, Literal, NamedTuple, get_args
 
 LEVEL = 6
 
@@ -38,6 +38,11 @@ class SubscriptionsAdded(NamedTuple):
     bot: int
     names: list[EventName]
     entry_index: int
+
+
+def subscription_for(event: Mapping[str, Any]) -> str:
+    """Return the name by which a bot subscribes to this event of Slack's API."""
+    return MESSAGES[event["channel_type"]] if event["type"] == "message" else event["type"]
 
 
 def known_names(names: Iterable[str]) -> tuple[EventName, ...]:

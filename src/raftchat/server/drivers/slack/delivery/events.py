@@ -12,7 +12,7 @@ import orjson
 
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.bots.bot_places import KEPT_MS, SLOTS, Note, end_of
-from raftchat.chat.bots.subscriptions import MESSAGES
+from raftchat.chat.bots.subscriptions import MESSAGES, subscription_for
 from raftchat.chat.commands import KIND_EDIT, KIND_POST
 from raftchat.chat.entries import Entry
 from raftchat.chat.messages.message import fields_of
@@ -150,7 +150,7 @@ class Events:
 
     def _is_subscribed(self, event: Json, number: int) -> bool:
         state = self._replica.state
-        name = MESSAGES[event["channel_type"]] if event["type"] == "message" else event["type"]
+        name = subscription_for(event)
         since = state.bot_places.by_bot[self._bot].subscribed.get(name, 0)
         return state.bots.options_of(self._bot).subscribes_to(name) and number >= since
 

@@ -56,6 +56,11 @@ class Retries:
             self._next = min(((each.due_s, number) for number, each in self._waiting.items()), default=(math.inf, 0))
         return self._next[1] if self._next[0] <= now_s else None
 
+    def has_early_retries(self) -> bool:
+        """Whether an event waits for any retry but its last one, which comes after the longest pause."""
+        self._follow_log()
+        return any(each.refusals < len(RETRY_AFTER_S) for each in self._waiting.values())
+
     def headers(self, number: int) -> list[tuple[str, str]]:
         """Return Slack's retry headers if the program may have handled the event. Most programs drop such requests."""
         if (waiting := self._waiting.get(number)) is None or not waiting.handled:

@@ -22,6 +22,7 @@ from raftchat._log import LogError
 from raftchat.chat.bots.bot_endpoints import Endpoint, EventsSent, Sent, Tried
 from raftchat.chat.bots.bot_places import SLOTS, UNACKNOWLEDGED_MAX, Place, Progress, end_of
 from raftchat.chat.bots.bots import BOTS_MAX
+from raftchat.chat.bots.subscriptions import subscription_for
 from raftchat.chat.commands import Command
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.bot_endpoints.status import is_called
@@ -50,7 +51,7 @@ _SEARCHED_MAX = 50
 _NOT_ABOUT_THE_EVENT = (HTTPStatus.UNAUTHORIZED, HTTPStatus.TOO_MANY_REQUESTS)
 _NO_PROGRAM = (0, 404, 502, 503, 521, 522, 523, 530)
 """No answer, or that of a proxy whose program is stopped. The last four are Cloudflare's."""
-_UNSUBSCRIBE = "If it does not want such events, remove them from its subscriptions."
+_UNSUBSCRIBE = "If it does not want {}, remove that from its subscriptions."
 _CHECK_LASTS_S = 1.0
 """For so long after a passed URL check, the same refusal needs no other. That halves the requests of a burst."""
 
@@ -177,9 +178,11 @@ class HttpBots(Kind[_Program]):
     def _needs_check(self, program: _Program) -> bool:
         """Whether a URL check is due.
 
-        A bot that has failed is checked once no retry is left, so that its status is true without further events.
+        A bot that has failed is checked once only last retries are left, so that its status is true without further
+        events. Otherwise one refused event would keep it failing for long enough to alarm the administrators.
         """
-        return not program.is_verified or program.is_away or (program.is_failing and not program.retries)
+        may_have_recovered = program.is_failing and not program.retries.has_early_retries()
+        return not program.is_verified or program.is_away or may_have_recovered
 
     def search(self, program: _Program, cursor: int) -> tuple[int, int | None]:
         if not self.may_send(program):
@@ -243,7 +246,7 @@ class HttpBots(Kind[_Program]):
             program.is_verified, program.was_down = program.is_verified or not answer.error, False
             verdict = self.verdict(answer)
         else:
-            answer, verdict = await self._judge(program, number, post, await post(headers, body))
+            answer, verdict = await self._judge(program, number, post, body, await post(headers, body))
             program.is_back = False
         program.is_failing = bool(answer.error)
         if verdict is Verdict.NEXT:
@@ -253,7 +256,9 @@ class HttpBots(Kind[_Program]):
     def verdict(self, answer: Answer) -> Verdict:
         return Verdict.REPEAT if answer.error else Verdict.NEXT
 
-    async def _judge(self, program: _Program, number: int, post: Post, answer: Answer) -> tuple[Answer, Verdict]:
+    async def _judge(
+        self, program: _Program, number: int, post: Post, body: bytes, answer: Answer
+    ) -> tuple[Answer, Verdict]:
         """Decide whether an event is taken, is given up, is set aside, or waits together with all later ones."""
         was_down, program.was_down = program.was_down, False
         if wire.lacks_installation(answer):
@@ -274,7 +279,8 @@ class HttpBots(Kind[_Program]):
         elif is_refused or has_crashed or _is_late(answer):
             self._set_aside(program, number, answer)
             if answer.status // 100 == 4:
-                answer = answer._replace(error=f"{answer.error} {_UNSUBSCRIBE}")
+                advice = _UNSUBSCRIBE.format(subscription_for(orjson.loads(body)["event"]))
+                answer = answer._replace(error=f"{answer.error} {advice}")
         else:
             return answer, Verdict.REPEAT
         return answer, Verdict.NEXT

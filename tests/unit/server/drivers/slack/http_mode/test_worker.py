@@ -176,7 +176,7 @@ def test_an_event_that_a_running_program_keeps_refusing_is_given_up(
 def test_refused_events_hold_up_no_mention_and_the_log_keeps_them_for_the_next_sender(
     office: HttpOffice, program: HttpBot, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(retries, "RETRY_AFTER_S", (3600,))
+    monkeypatch.setattr(retries, "RETRY_AFTER_S", (3600, 3600))
     program.reply = lambda request: Reply(200 if request.payload["event"]["type"] == "app_mention" else 400)
     office.change("PUT", f"{office.write('first')}/reactions/👍")
     deleted = office.write("deleted")
@@ -185,12 +185,27 @@ def test_refused_events_hold_up_no_mention_and_the_log_keeps_them_for_the_next_s
     assert [each.payload["event"]["type"] for each in program.got][3:] == ["message", "app_mention"]
     office.change("DELETE", str(deleted))
     wait_for("the deletion", lambda: len(program.got) == 6 and not office.status()["Waiting"])
+    office.wait_state("failing", "400")
+    assert "If it does not want message.channels, remove" in office.failing()["robot"]
     program.reply, program.got = lambda request: Reply(), []
     office.patch(RequestURLs={"Events": program.url})  # The sender begins again from the log, as a new leader does.
     wait_for("the retries", lambda: not office.place.unacknowledged)
     types = [each.payload["event"].get("subtype") or each.payload["event"]["type"] for each in program.got]
     assert types == ["message", "reaction_added", "message", "message_deleted"]
     assert not any("X-Slack-Retry-Num" in each.headers for each in program.got)
+
+
+@pytest.mark.slow
+def test_a_running_program_is_not_failing_while_an_event_waits_for_its_last_retry(
+    office: HttpOffice, program: HttpBot, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """That pause is long enough for a notice to all administrators."""
+    monkeypatch.setattr(retries, "RETRY_AFTER_S", (0, 3600))
+    program.reply = lambda request: Reply(400)
+    office.write("unwanted")
+    wait_for("the retry", lambda: len(program.got) == 2 and office.status()["Unacknowledged"])
+    office.wait_state("active")
+    assert (office.failing(), office.status()["Unacknowledged"]) == ({}, 1)
 
 
 @pytest.mark.slow
