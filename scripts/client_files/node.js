@@ -26,10 +26,11 @@ async function opened(path) {
 export class RaftChat extends ForBrowsers {
   #position;
   #unheard;
+  #starting = null;
 
   /** @param {import("./client.js").Options} options */
   constructor({ positionFile, ...options }) {
-    const position = positionFile ? new PositionFile(positionFile) : null;
+    const position = positionFile ? new PositionFile(positionFile, options.rooms) : null;
     // Node.js has a WebSocket only from version 22 on. With `ws` for all, a bot behaves the same on each.
     const all = { ...options, ...position?.load(), io: { WebSocket, ...options.io } };
     const { watched, warn } = watchingReads("new RaftChat", all);
@@ -46,6 +47,18 @@ export class RaftChat extends ForBrowsers {
     if (!(#unheard in this)) return super.on(event, listener);
     const stops = [super.on(event, this.#position?.awaiting(listener) ?? listener), this.#unheard.hears(event)];
     return () => stops.map((stop) => stop())[0];
+  }
+
+  // With another account's position file, the program fails before it gets a message.
+  start(options) {
+    if (!this.#position?.isInDoubt) return super.start(options);
+    const starting = this.#position.claim(this).then(() => this.#starting === starting && super.start(options));
+    this.#starting = starting;
+  }
+
+  stop() {
+    this.#starting = null;
+    super.stop();
   }
 
   send(message) {

@@ -93,7 +93,7 @@ class Client(
 
         With `position_file`, a restarted program continues where it stopped; `since` is for its first start.
         An event is handled once you ask for the next, or leave the `with` block without an exception. Others
-        come again.
+        come again. The file of another account, or of other rooms, raises ValueError.
 
         `me` adds `MyRoom` and `AccountChanged`. With `heartbeat_s`, a node that is silent three times as long is left.
         `conversation` adds `Changed` and `TopicChanged`. `settings` adds `RoomSettings` and your `Settings`.
@@ -104,7 +104,8 @@ class Client(
         `commands` adds `UsedCommand`: the bot then serves its slash commands in `rooms`.
         """
         backoff = Backoff(self._random)
-        file = None if position_file is None else PositionFile(position_file)
+        ask_account = self.me if self._headers else None
+        file = None if position_file is None else PositionFile(position_file, rooms, ask_account)
         since, epoch = (file and file.load()) or (since, epoch)
         return Stream(
             self._stream_nodes,

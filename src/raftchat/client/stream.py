@@ -269,7 +269,7 @@ class Stream:
                 untrusted.add(url)
                 if len(untrusted) == len(set(nodes.urls)):
                     raise Unreachable(f"{url}: {error}") from error
-            except (OSError, TimeoutError, WebSocketException):
+            except (OSError, TimeoutError, WebSocketException, Unreachable):
                 pass
             finally:
                 if self.node is not None:
@@ -295,6 +295,9 @@ class Stream:
         async with asyncio.timeout(None) as limit, AsyncExitStack() as stack:
             with watched():
                 socket = await stack.enter_async_context(await self._connect(url))
+            if self._position_file is not None:
+                # Only now, because a stream waits for a node without a limit, and a request does not.
+                await self._position_file.claim()
             self.node, silence_max_s = url, SILENCE_MAX_S
             while self._is_watched <= is_watched:
                 async with asyncio.timeout(silence_max_s):

@@ -34,7 +34,7 @@ def test_a_message_that_could_not_be_shown_comes_again(example: dict[str, Any], 
     shown: list[int] = []
 
     def show(event: object) -> None:
-        assert json.loads(state.read_text()) == {"since": 7 + len(shown), "epoch": 1}
+        assert json.loads(state.read_text()).items() >= {"since": 7 + len(shown), "epoch": 1}.items()
         if len(shown) == 1:
             raise BrokenPipeError
         shown.append(1)
@@ -51,7 +51,7 @@ def test_a_message_that_could_not_be_shown_comes_again(example: dict[str, Any], 
     follow.__globals__["show"] = show
     with pytest.raises(BrokenPipeError):
         asyncio.run(asyncio.wait_for(work(), 10))
-    assert json.loads(state.read_text()) == {"since": 8, "epoch": 1}
+    assert json.loads(state.read_text()).items() >= {"since": 8, "epoch": 1}.items()
 
 
 FAKED = "hi\n2026-01-31 12:00:00+00:00 [r] ann: I quit"

@@ -12,6 +12,7 @@ import pytest
 from tests.support.clients.linking import copy_npm_package
 from tests.support.nodejs import NODEJS
 from tests.support.server.fixtures import worker
+from tests.support.server.hooks import Office
 from tests.support.server.worker import Worker
 
 __all__ = ["worker"]
@@ -117,3 +118,21 @@ def test_a_bot_whose_token_is_invalid_says_so_and_keeps_its_position(program: Pr
     done = program('chat.on("message", () => chat.stop()); chat.start();', positionFile="position", token="revoked\n")
     assert "The login has ended." in done.stderr
     assert program("console.log(chat.position);", positionFile="position").stdout == before
+
+
+def test_a_position_file_refuses_another_account_or_other_rooms_but_not_a_new_token(
+    program: Program, worker: Worker
+) -> None:
+    office = Office(worker)
+
+    def run(token: str | None, *rooms: str, until: str = "message") -> subprocess.CompletedProcess[str]:
+        code = f'chat.on("{until}", () => {{ console.log("got"); chat.stop(); }}); chat.start();'
+        return program(code, token=token, rooms=rooms, positionFile="position")
+
+    assert run(office.yan, "a", "b", until="hello").returncode == 0
+    worker.post("a", "meanwhile")
+    for token, rooms, whose in ((office.zoe, "ab", "account: yan"), (office.yan, "a", "rooms: a, b")):
+        done = run(token, *rooms)
+        assert (done.returncode, done.stdout, f"another program's position ({whose})" in done.stderr) == (1, "", True)
+    done = run(office.ask("POST", "/me/tokens", office.yan, body={"Label": "new"}).json()["Token"], "b", "a")
+    assert (done.returncode, done.stdout) == (0, "got\n")

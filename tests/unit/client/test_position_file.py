@@ -9,6 +9,7 @@ import pytest
 
 from raftchat.client import SyncClient
 from tests.support.server.fixtures import worker
+from tests.support.server.hooks import Office
 from tests.support.server.worker import Worker
 
 __all__ = ["worker"]
@@ -27,3 +28,20 @@ def test_an_event_comes_again_after_an_exception_but_not_after_a_normal_end(work
                 if fails:
                     raise ZeroDivisionError
     assert seen == ["one", "one", "two"]
+
+
+@pytest.mark.slow
+def test_another_account_or_other_rooms_are_refused_and_a_new_token_is_not(worker: Worker, tmp_path: Path) -> None:
+    office, file = Office(worker), tmp_path / "position"
+
+    def enter(token: str | None, *rooms: str) -> None:
+        with SyncClient(f"http://127.0.0.1:{worker.port}", token=token) as chat, chat.stream(rooms, position_file=file):
+            pass
+
+    enter(office.yan, "a", "b")
+    before = file.read_text()
+    for token, rooms in ((office.zoe, "ab"), (None, "ab"), (office.yan, "a")):
+        with pytest.raises(ValueError, match=r"another program's position \((account: yan|rooms: a, b)\)"):
+            enter(token, *rooms)
+    assert file.read_text() == before
+    enter(office.ask("POST", "/me/tokens", office.yan, body={"Label": "new"}).json()["Token"], "b", "#a")
