@@ -35,6 +35,9 @@ export class Unheard {
     on("hello", () => (this.#failures = Infinity));
     on("login", (problem) => (this.#barredBy = problem));
     on("account", (_, problem) => problem && !this.#has("account") && warn(`The login has ended. ${problem.message}`));
+    on("reset", ({ Reason }) => {
+      if (!this.#has("reset")) warn(`The stream has a gap (${Reason}): messages may be missed. Read the rooms' history for them.`);
+    });
     on("outbox", ({ state, room, problem }) => {
       if (state === "failed" && this.#isStarted && !this.#has("outbox")) warn(`A message to ${room} was not posted. ${problem?.message}`);
     });

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import logging
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import AbstractContextManager, AsyncExitStack, nullcontext
 from ssl import SSLCertVerificationError, SSLContext
@@ -49,6 +50,8 @@ from raftchat.client.types import (
     UsedCommand,
 )
 from raftchat.net import dialling
+
+log = logging.getLogger(__name__)
 
 SILENCE_MAX_S = 60.0
 """A node sends a heartbeat every 25 s. After this much silence, the connection counts as dead."""
@@ -444,7 +447,11 @@ class Stream:
         # The position may go back: IDs in a new epoch can be lower.
         self.position = said.get("Since", self.position)
         self.epoch = said.get("Epoch", self.epoch)
-        return Reset(said.get("Reason", ""), self.position or 0, self.epoch, said)
+        reason = said.get("Reason", "")
+        if self._position_file is not None:
+            # Such a program counts on every message, and most bots look only at `Arrival`.
+            log.warning("The stream has a gap (%s): messages may be missed. Read the rooms' history for them.", reason)
+        return Reset(reason, self.position or 0, self.epoch, said)
 
 
 async def _happy_eyeballs(url: str) -> dict[str, Any]:

@@ -136,3 +136,9 @@ def test_a_position_file_refuses_another_account_or_other_rooms_but_not_a_new_to
         assert (done.returncode, done.stdout, f"another program's position ({whose})" in done.stderr) == (1, "", True)
     done = run(office.ask("POST", "/me/tokens", office.yan, body={"Label": "new"}).json()["Token"], "b", "a")
     assert (done.returncode, done.stdout) == (0, "got\n")
+
+
+def test_a_gap_without_a_listener_is_printed(program: Program) -> None:
+    code = 'chat.on("frame", (frame) => frame.Reset && setImmediate(() => chat.stop())); chat.start();'
+    assert "The stream has a gap (epoch)" in program(code, since=1, epoch=987654).stderr
+    assert program(f'chat.on("reset", () => {{}}); {code}', since=1, epoch=987654).stderr == ""

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.client import SyncClient
+from raftchat.client import Reset, SyncClient
 from tests.support.server.fixtures import worker
 from tests.support.server.hooks import Office
 from tests.support.server.worker import Worker
@@ -45,3 +45,13 @@ def test_another_account_or_other_rooms_are_refused_and_a_new_token_is_not(worke
             enter(token, *rooms)
     assert file.read_text() == before
     enter(office.ask("POST", "/me/tokens", office.yan, body={"Label": "new"}).json()["Token"], "b", "#a")
+
+
+@pytest.mark.slow
+def test_a_position_from_before_a_restore_is_logged_as_a_gap(
+    worker: Worker, tmp_path: Path, caplog: pytest.LogCaptureFixture
+) -> None:
+    (file := tmp_path / "position").write_text('{"since": 1, "epoch": 987654}')
+    with SyncClient(f"http://127.0.0.1:{worker.port}") as chat, chat.stream(position_file=file) as stream:
+        assert isinstance(stream.next(20), Reset)
+    assert "The stream has a gap (epoch)" in caplog.text
