@@ -426,7 +426,7 @@ def _problem(error: HTTPError) -> tuple[str, str]:
 
 def with_remedy(detail: str, code: str, *, retryable: bool = False) -> str:
     """A problem's detail, with advice for the command line in place of that for programs."""
-    if code in ("login_required", "token_invalid"):
+    if code in ("login_required", "token_invalid") and "bot new-tokens" not in detail:
         return f"{detail.partition(':')[0].rstrip('.')}: {_LOG_IN}"
     if code == "code_required":
         return "This account has a second factor: give --code. With only a passkey, get a code in the web client."

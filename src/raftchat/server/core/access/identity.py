@@ -56,6 +56,8 @@ class Credential(NamedTuple):
     """The request's next token. It counts if this one is invalid, for example another cluster's cookie."""
     own_name: bytes = b""
     """The name of this cluster's cookie, if the token came only in cookies that all clusters on the host share."""
+    is_bots: bool = False
+    """Whether it came in a header and looks like a bot's token. Only for advice."""
 
     @property
     def marks_guest(self) -> bool:
@@ -81,7 +83,8 @@ def credential_of(headers: Iterable[tuple[bytes, bytes]], *, https: bool, cluste
     """The token of `Authorization: Bearer`, else those of our cookies (`tokens_of`); None if there is neither."""
     for name, value in headers:
         if name == b"authorization" and value[: len(_BEARER)].lower() == _BEARER:
-            return Credential(digest_of(value[len(_BEARER) :].strip()))
+            token = value[len(_BEARER) :].strip()
+            return Credential(digest_of(token), is_bots=token.startswith(b"xoxb-"))
     credential = None
     tokens = tokens_of(headers, https=https, cluster_id=cluster_id)
     if list(tokens) == [GUEST]:
@@ -203,6 +206,11 @@ def refusal_of(services: Services, session: Session | None, credential: Credenti
 def token_invalid(credential: Credential | None = None, ended: Session | None = None) -> Problem:
     # Delete the invalid cookie, so that the browser's next request is a guest's.
     detail = "This token is unknown here, has expired or was revoked. Log in."
+    if credential is not None and credential.is_bots:
+        detail = (
+            "This bot's token is unknown here or was revoked, or the bot is disabled."
+            " `raft-chat bot new-tokens NAME` replaces its tokens."
+        )
     return Problem("token_invalid", detail, headers=forget_cookies(credential, ended))
 
 

@@ -22,6 +22,7 @@ from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.cli import main
+from raftchat.cli.api import with_remedy
 from raftchat.client import SyncClient
 from raftchat.server.core.access.identity import digest_of
 from tests.support.bots import MadeBot, make_bot
@@ -265,3 +266,10 @@ def test_the_command_and_the_python_client_show_and_change_subscriptions(shop: W
         assert chat.create_bot("dice", subscriptions=["team_join"]).subscriptions == ("team_join",)
         assert chat.set_bot("dice", invited_only=True).subscriptions == ("team_join",)
         assert chat.set_bot("dice", subscriptions="all").subscriptions is None
+
+
+def test_a_dead_token_of_a_bot_is_told_to_get_new_tokens_and_not_to_log_in(shop: Workshop) -> None:
+    said = {prefix: shop.ask("GET", "/me", prefix + "0" * 64).json() for prefix in ("xoxb-", "rct_")}
+    assert said["rct_"]["detail"].endswith("Log in.")
+    advice = with_remedy(said["xoxb-"]["detail"], said["xoxb-"]["code"])
+    assert (said["xoxb-"]["code"], "bot new-tokens" in advice, "login" in advice) == ("token_invalid", True, False)
