@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from typing import Any
 from urllib.parse import quote
 
@@ -65,6 +66,19 @@ def _direction(hook: dict[str, Any]) -> str:
     return ", ".join(["incoming", *(f"{count} {result}" for result, count in counts.items() if count)])
 
 
+def _is_terminal() -> bool:
+    return sys.stdout.isatty()
+
+
+def _echo_row(columns: str, last: object, *, may_wrap: bool) -> None:
+    """A last column that is too wide goes below its row. Scripts rely on one line a row in the older tables."""
+    if may_wrap and len(f"{columns}{last}") >= 80:
+        output.echo(columns.rstrip())
+        output.say(f"    {last}")
+    else:
+        output.echo(f"{columns}{last}")
+
+
 @hook.command(epilog=example("raft-chat hook create ops --label Grafana"))
 @api.url_option
 @room_argument
@@ -98,7 +112,8 @@ def list_hooks(url: str, room: str, as_json: bool) -> None:
     row = "{!s:>12}  {!s:<11}  {!s:<16}  {!s:<20}  {}".format
     output.echo(row("ID", "STATUS", "CREATED BY", "LABEL", "DIRECTION"))
     for each in hooks:
-        output.echo(row(each["ID"], _status(each), each["CreatedBy"] or "-", each["Label"], _direction(each)))
+        columns = row(each["ID"], _status(each), each["CreatedBy"] or "-", each["Label"], "")
+        _echo_row(columns, _direction(each), may_wrap=_is_terminal())
 
 
 @hook.command(epilog=example("raft-chat hook log ops 4711"))
@@ -119,7 +134,8 @@ def log(url: str, room: str, number: int) -> None:
     row = "{!s:>12}  {!s:<24}  {!s:>8}  {}".format
     output.echo(row("MESSAGE", "LAST TRIED", "ATTEMPTS", "RESULT"))
     for each in found["Deliveries"]:
-        output.echo(row(each["MessageID"], each["TriedAt"], each["Attempts"], each["Error"] or "Delivered."))
+        columns = row(each["MessageID"], each["TriedAt"], each["Attempts"], "")
+        _echo_row(columns, each["Error"] or "Delivered.", may_wrap=_is_terminal())
     if "WaitsFor" in found:
         output.echo(f"It waits for the end of message {found['WaitsFor']}, a bot's streamed answer.")
 
@@ -128,7 +144,7 @@ def _show_requests(requests: list[dict[str, Any]]) -> None:
     row = "{!s:<24}  {!s:>6}  {!s:<8}  {}".format
     output.echo(row("LAST REQUEST", "COUNT", "RESULT", "DETAIL"))
     for each in requests:
-        output.echo(row(each["LastAt"], each["Count"], each["Result"], each["Detail"]))
+        _echo_row(row(each["LastAt"], each["Count"], each["Result"], ""), each["Detail"], may_wrap=True)
     if not requests:
         output.echo("No request has had this hook's URL since this node started.", err=True)
 

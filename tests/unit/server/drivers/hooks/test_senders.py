@@ -168,7 +168,9 @@ def test_the_hook_that_was_silent_longest_loses_its_log(office: Office, monkeypa
 
 
 @pytest.mark.slow
-def test_the_command_and_the_client_show_the_log(office: Office, tmp_path: Path) -> None:
+def test_the_command_and_the_client_show_the_log(
+    office: Office, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     operator, hook = Operator(office.worker, tmp_path), office.hook()
     operator.login("yan")
     send(office, hook["URL"], github("star", "created"))
@@ -176,8 +178,11 @@ def test_the_command_and_the_client_show_the_log(office: Office, tmp_path: Path)
     log_of(office, 2)
     assert " failing " in (listed := operator.done("hook", "list", "ops"))
     assert listed.endswith(" incoming, 1 refused, 1 skipped\n")
-    _, refused, skipped = operator.done("hook", "log", "ops", str(hook["ID"])).splitlines()
-    assert refused.split()[1:5] == ["1", "refused", "422", "message_empty:"]
+    _, *refused, skipped = operator.done("hook", "log", "ops", str(hook["ID"])).splitlines()
+    assert " ".join(refused).split()[1:5] == ["1", "refused", "422", "message_empty:"]
+    monkeypatch.setattr("raftchat.cli.hook._is_terminal", lambda: True)
+    narrow = operator.done("hook", "list", "ops")
+    assert (narrow.split(), max(map(len, [*narrow.splitlines(), *refused])) < 80) == (listed.split(), True)
     assert skipped.split()[1:] == ["1", "skipped", "GitHub", "star.created"]
     office.send(hook, text="mended")
     log_of(office, 3)
