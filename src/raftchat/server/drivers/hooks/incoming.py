@@ -109,7 +109,7 @@ async def _post_to_hook(services: Services, request: Request) -> Response:
     except Problem as problem:
         # Not without the secret, or strangers could fill the log.
         if (hook := _hook_of(services, request)) is not None:
-            RequestLogs.of(services).note(hook.id, "refused", _reason(problem))
+            RequestLogs.of(services).note(hook.id, "refused", _reason(problem, request.path_params.get("format")))
         raise
 
 
@@ -181,10 +181,13 @@ def _text(services: Services, text: str, status: int = 200) -> Response:
     return Response(text, status, media_type="text/plain", headers=text_headers(api_headers(services)))
 
 
-def _reason(problem: Problem) -> str:
+def _reason(problem: Problem, format: str | None) -> str:
     """Why a request was refused, for the hook's log. The problem's own detail may quote the request."""
     meaning = KINDS[problem.code if problem.code in KINDS else "invalid_body"].meaning.partition("\n")[0]
-    return f"{problem.status} {problem.code}: {_REASONS.get(problem.code, meaning)}"
+    reason = _REASONS.get(problem.code, meaning)
+    if problem.code == "message_empty" and format in (_SLACK, *FORMATS):
+        reason = f"The payload has nothing to show in the format /{format}. Check the end of the hook's URL."
+    return f"{problem.status} {problem.code}: {reason}"
 
 
 def _hook_of(services: Services, request: Request) -> Hook | None:

@@ -189,3 +189,9 @@ def test_the_command_and_the_client_show_the_log(
     assert " active " in operator.done("hook", "list", "ops")
     with SyncClient(f"http://127.0.0.1:{office.worker.port}", token=office.yan) as chat:
         assert [each.result for each in chat.list_hooks("ops")[0].requests] == ["posted", "refused", "skipped"]
+
+
+def test_the_log_names_the_format_of_the_url_that_a_payload_does_not_have(office: Office) -> None:
+    office.ask("POST", office.hook()["URL"] + "/github", body={"text": "hello"})
+    reason = "The payload has nothing to show in the format /github. Check the end of the hook's URL."
+    assert log_of(office, 1) == [("refused", f"422 message_empty: {reason}", 1)]
