@@ -139,6 +139,9 @@ async def _post(services: Services, request: Request) -> Response:
         # One event goes to several hooks under one ID, and GitLab gives it to the events that it causes too.
         key = digest_of(orjson.dumps([hook.secret, delivery, body])).hex().encode()
     posted = await post_as_hook(services, hook.key, body, message.mentions, _hook_member(hook, format, payload), key)
+    if format is None and string_of(payload.get("channel")).startswith("@"):
+        # The sender takes it for a direct message.
+        what += ". A `channel` that begins with @ was ignored: the message went to this room."
     logs.note(hook.id, "repeated" if posted.before else "posted", what)
     if format is not DISCORD:
         return _text(services, "ok")  # Senders compare the body with exactly these two bytes.
