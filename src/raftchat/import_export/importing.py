@@ -148,7 +148,7 @@ def _import(plan: Plan, step: Step, on_found: Callable[[Counts], None], stack: E
     inputs = [plan.download, [kind for kind, _ in plan.sources], [archive.fingerprint() for archive in archives]]
     database = work / f"{xxhash.xxh3_64_hexdigest(ascii(inputs).encode())}-{LAYOUT}.sqlite"
     if database.exists():
-        log.info("Going on with the import that was interrupted")
+        log.info("Going on with the earlier import into this directory")
     else:
         shutil.rmtree(work, ignore_errors=True)
         make_directory_durably(str(work))

@@ -46,7 +46,8 @@ def test_strict_import_passes_if_only_settings_notices_and_deleted_files_are_lef
 
 
 @pytest.mark.slow
-def test_strict_import_exits_with_4_and_leaves_no_chat_until_it_is_run_without_strict(tmp_path, run):
+def test_strict_import_exits_with_4_and_leaves_no_chat_until_it_is_run_without_strict(tmp_path, run, caplog):
+    caplog.set_level("INFO", importing.log.name)
     source = slack(tmp_path, said(1, "kept"), more=BROKEN)
     for _ in range(2):
         code, lines = run(*source, "--strict")
@@ -56,6 +57,7 @@ def test_strict_import_exits_with_4_and_leaves_no_chat_until_it_is_run_without_s
             identity.load(str(tmp_path / "data"))
     code, lines = run(*source)
     assert (code, "imported: 3 people, 1 rooms, 1 messages, 0 files" in lines) == (0, True)
+    assert ("Going on" in caplog.text, "interrupted" in caplog.text) == (True, False)
 
 
 def test_strict_import_finds_a_file_that_was_put_beside_the_export_since(tmp_path):
