@@ -5,10 +5,13 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
+import sysconfig
+from importlib.metadata import distribution, distributions
 from pathlib import Path
 from typing import NamedTuple
 
 import pytest
+from packaging.requirements import Requirement
 
 from tests.support.fresh import FRESH
 from tests.support.repository import ROOT, listed
@@ -49,6 +52,26 @@ def install(directory: Path, *what: object, **environment: str) -> Path:
     pip = (sys.executable, "-m", "pip", "--python", directory / "bin/python")
     run(*pip, "install", "-q", "--no-compile", *PINS, *what, cwd=directory, **environment)
     return directory / "bin/raft-chat"
+
+
+def link_requirements(directory: Path) -> None:
+    """Link the packages that the environment's raft-chat requires, directly or not, from the tests' own environment.
+
+    That takes no download, and a package that raft-chat imports without requiring it is still missing.
+    """
+    site = Path(sysconfig.get_path("purelib", "venv", {"base": str(directory)}))
+    waiting = [(installed, "") for installed in distributions(name="raft-chat", path=[str(site)])]
+    seen = set()
+    for dependent, extra in waiting:
+        for required in map(Requirement, dependent.requires or ()):
+            if str(required) in seen or (required.marker and not required.marker.evaluate({"extra": extra})):
+                continue
+            seen.add(str(required))
+            found = distribution(required.name)
+            assert required.specifier.contains(found.version), f"{required} is not met by {found.version}"
+            waiting += [(found, name) for name in ("", *required.extras)]
+            for name in {file.parts[0] for file in found.files or ()} - {"..", "__pycache__", *os.listdir(site)}:
+                (site / name).symlink_to(str(found.locate_file(name)))
 
 
 def released_wheel(abi: str, machine: str) -> Path:

@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 
 from raftchat import __version__
-from tests.packaging.installing import Packages, install, run, unpack
+from tests.packaging.installing import Packages, install, link_requirements, run, unpack
 from tests.support.nodes.cluster import Cluster
 from tests.support.repository import ROOT, listed
 
@@ -35,7 +35,9 @@ def check_node(command: Path) -> None:
 
 
 def test_from_the_wheel(packages: Packages, tmp_path: Path) -> None:
-    check_node(install(tmp_path / "environment", packages.wheel))
+    command = install(tmp_path / "environment", "--no-deps", packages.wheel)
+    link_requirements(tmp_path / "environment")
+    check_node(command)
 
 
 @pytest.mark.deep
