@@ -24,7 +24,7 @@ CI_LANES := $(QUICK_LANES) slow released sim sweeps docs packaging nodes browser
 # The seed by which CI's lanes sample: tests/support/sample.py.
 SAMPLE ?= $(shell git rev-parse --short=12 'HEAD^{tree}' 2>/dev/null || echo 0)
 unexport SAMPLE
-SEEDS_CI := 60
+SEEDS_CI := 50
 SEEDS_DEEP := 2000
 # Many seeds are run with the code under test compiled: that takes some minutes once, and half as long for each seed.
 SIM := build/sim

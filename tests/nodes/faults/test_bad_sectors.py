@@ -69,7 +69,7 @@ def wait_until_whole(node: Node) -> None:
     wait_for("the failure is noted", (node.data_dir / "failing-disk").exists)
 
 
-@pytest.mark.sampled(3, group="repairs")
+@pytest.mark.sampled(2, group="repairs")
 def test_leader_repairs_an_old_segment_and_warns_until_its_disk_is_replaced(disk, new_cluster):
     cluster = new_cluster(3, *SMALL, within=disk.directory)
     admin = start_filled(cluster)
@@ -216,7 +216,7 @@ def test_node_repairs_a_file_that_it_cannot_run_without(disk, new_cluster, what,
     assert_healthy(cluster)
 
 
-@pytest.mark.sampled(3, group="repairs")
+@pytest.mark.sampled(2, group="repairs")
 def test_unreadable_log_tail_is_dropped_only_once_enough_voters_run(disk, new_cluster):
     cluster = new_cluster(3, *SMALL, within=disk.directory).start()
     node, away = cluster.followers()
@@ -241,7 +241,7 @@ def test_unreadable_log_tail_is_dropped_only_once_enough_voters_run(disk, new_cl
     assert_healthy(cluster)
 
 
-@pytest.mark.sampled(3, group="repairs")
+@pytest.mark.sampled(2, group="repairs")
 def test_append_into_a_bad_sector_loses_no_acknowledged_post(disk, new_cluster):
     cluster = new_cluster(3, *SMALL, within=disk.directory).start()
     node = cluster.leader()
@@ -259,7 +259,7 @@ def test_append_into_a_bad_sector_loses_no_acknowledged_post(disk, new_cluster):
     assert_healthy(cluster)
 
 
-@pytest.mark.sampled(3, group="repairs")
+@pytest.mark.sampled(2, group="repairs")
 def test_single_node_serves_the_rest_and_keeps_a_file_whose_error_passes(disk, new_cluster, tmp_path):
     cluster = new_cluster(1, *SMALL, within=disk.directory)
     admin, node = start_filled(cluster, unreadable_retry_ms=1000), cluster[1]

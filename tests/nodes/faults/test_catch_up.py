@@ -82,7 +82,7 @@ def test_a_node_that_missed_what_was_compacted_gets_a_snapshot_while_posts_go_on
     wait_for("the two go on", lambda: away.post("meanwhile", "two are enough").status_code == 201, 60)
 
 
-@pytest.mark.sampled(2, group="catching up")
+@pytest.mark.sampled(1, group="catching up")
 @pytest.mark.parametrize("how", ["plain", "TLS and key"])
 def test_a_new_member_of_a_cluster_with_a_long_history_gets_files_and_not_entries(
     new_cluster: Callable[..., Cluster], figure: Callable[[str], None], tmp_path: Path, how: str
@@ -123,7 +123,7 @@ def test_a_new_member_of_a_cluster_with_a_long_history_gets_files_and_not_entrie
     figure(f"{status(newcomer)['Log']['Segments']} segments came as files, {len(ids)} posts acknowledged meanwhile")
 
 
-@pytest.mark.sampled(2, group="catching up")
+@pytest.mark.sampled(1, group="catching up")
 @pytest.mark.timeout(300)
 def test_a_node_without_room_for_a_second_copy_waits_for_it_and_leaves_the_disk_alone(
     new_cluster: Callable[..., Cluster], tmp_path: Path
@@ -149,7 +149,7 @@ def test_a_node_without_room_for_a_second_copy_waits_for_it_and_leaves_the_disk_
         away.kill()
 
 
-@pytest.mark.sampled(2, group="catching up")
+@pytest.mark.sampled(1, group="catching up")
 @pytest.mark.timeout(300)
 def test_a_node_that_dies_again_and_again_while_it_catches_up_needs_no_hand(
     new_cluster: Callable[..., Cluster],

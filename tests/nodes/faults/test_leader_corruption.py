@@ -34,7 +34,7 @@ def test_a_bad_entry_that_a_member_lacks_is_named_and_repaired(
     assert away.history("general") == leader.history("general") == other.history("general")
 
 
-@pytest.mark.sampled(3, group="repairs")
+@pytest.mark.sampled(2, group="repairs")
 @pytest.mark.timeout(280)
 def test_a_damaged_file_does_not_keep_a_new_member_out(new_cluster: Callable[..., Cluster]) -> None:
     cluster = new_cluster(3, "--segment-size", "1MiB")

@@ -41,7 +41,7 @@ def second_chats(node):
     return [each["Detail"] for each in node.get("/team/health").json()["Problems"] if each["Code"] == "second_chat"]
 
 
-@pytest.mark.sampled(4, group="lost directories")
+@pytest.mark.sampled(3, group="lost directories")
 def test_used_second_chat_goes_on_and_both_sides_name_it_until_its_directory_is_emptied(grown):
     begin_second_chat(grown, "by mistake")
     assert "still has node 1 as its member" in wait_for("its own problem", lambda: second_chats(grown[1]), 60)[0]
@@ -53,7 +53,7 @@ def test_used_second_chat_goes_on_and_both_sides_name_it_until_its_directory_is_
     wait_for("the problem's end", lambda: not second_chats(grown[1]) + second_chats(grown[2]), 60)
 
 
-@pytest.mark.sampled(4, group="lost directories")
+@pytest.mark.sampled(3, group="lost directories")
 def test_unused_second_chat_is_given_up_when_the_others_return(grown):
     begin_second_chat(grown)
     command("status", "--wait", "--url", grown[2].url)

@@ -181,7 +181,7 @@ def test_a_moved_directory_just_works(new_cluster: Callable[..., Cluster]) -> No
     assert texts(copied, "general") == kept
 
 
-@pytest.mark.sampled(4, group="lost directories")
+@pytest.mark.sampled(3, group="lost directories")
 def test_a_cluster_that_was_copied_as_a_whole_goes_on_once_it_is_trusted(new_cluster: Callable[..., Cluster]) -> None:
     """All disks are replaced at the same time, while no node runs."""
     cluster = new_cluster(3).start()
@@ -228,7 +228,7 @@ def copy_by_and_by(node: Node, copy: Path, parts: Sequence[str], random: Random)
         shutil.copy2(node.data_dir / name, copy)
 
 
-@pytest.mark.sampled(4, group="lost directories")
+@pytest.mark.sampled(3, group="lost directories")
 def test_copies_of_a_running_node_are_put_back_as_members(new_cluster: Callable[..., Cluster]) -> None:
     """Their files were copied at different times."""
     cluster = new_cluster(3, "--segment-size", "260KiB", "--max-messages", "400", "--delete-grace", "60s").start()

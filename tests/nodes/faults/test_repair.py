@@ -48,7 +48,7 @@ def test_an_old_message_on_the_leader_is_repaired_in_place_when_it_is_read(new_c
     assert_healthy(cluster)
 
 
-@pytest.mark.sampled(3, group="repairs")
+@pytest.mark.sampled(2, group="repairs")
 def test_a_compacted_segment_is_rewritten_and_removed_text_does_not_return(new_cluster):
     """Only the damaged node has compacted, so the others send it the text that it has erased."""
     cluster = new_cluster(3, *SMALL)
@@ -79,7 +79,7 @@ def test_a_compacted_segment_is_rewritten_and_removed_text_does_not_return(new_c
     assert not files_with(node.data_dir, [b"<secret>"])
 
 
-@pytest.mark.sampled(3, group="repairs")
+@pytest.mark.sampled(2, group="repairs")
 def test_a_plain_segment_whose_entries_the_others_have_compacted_is_rewritten(new_cluster):
     cluster = new_cluster(3, *SMALL)
     node, *others = cluster
@@ -157,7 +157,7 @@ def test_after_a_repair_that_found_nothing_only_the_same_table_file_ends_the_nod
     assert node.process.returncode == 4
 
 
-@pytest.mark.sampled(3, group="repairs")
+@pytest.mark.sampled(2, group="repairs")
 def test_two_damaged_tables_and_a_deleted_account(new_cluster):
     cluster = new_cluster(3, *SMALL)
     with_tables(cluster)
@@ -172,7 +172,7 @@ def test_two_damaged_tables_and_a_deleted_account(new_cluster):
     assert_healthy(cluster)
 
 
-@pytest.mark.sampled(3, group="repairs")
+@pytest.mark.sampled(2, group="repairs")
 def test_a_new_disk_recovers_although_both_other_nodes_have_a_damaged_segment(new_cluster):
     cluster = new_cluster(3, "--segment-size", "1MiB")
     ends_ms = int(time.time() * 1000)
@@ -202,7 +202,7 @@ def test_a_new_disk_recovers_although_both_other_nodes_have_a_damaged_segment(ne
     assert_healthy(cluster)
 
 
-@pytest.mark.sampled(3, group="repairs")
+@pytest.mark.sampled(2, group="repairs")
 @pytest.mark.parametrize("security", ["key", pytest.param("TLS", marks=pytest.mark.deep)])
 def test_members_that_all_cannot_start_repair_each_other(new_cluster, tmp_path, security):
     """Each has another entry of its active segment damaged, and they come up one by one, as after a power cut."""
@@ -228,7 +228,7 @@ def test_members_that_all_cannot_start_repair_each_other(new_cluster, tmp_path, 
     assert_healthy(cluster)
 
 
-@pytest.mark.sampled(3, group="repairs")
+@pytest.mark.sampled(2, group="repairs")
 @pytest.mark.parametrize(
     "lost",
     [
@@ -267,7 +267,7 @@ def test_a_log_that_cannot_be_filled_is_replaced_by_a_snapshot(new_cluster, lost
     assert_healthy(cluster)
 
 
-@pytest.mark.sampled(3, group="repairs")
+@pytest.mark.sampled(2, group="repairs")
 def test_a_node_that_still_serves_is_not_restarted_while_the_cluster_needs_it(new_cluster):
     cluster = new_cluster(3, *SMALL)
     with_tables(cluster, scrub_period_ms=2000)
@@ -312,7 +312,7 @@ def test_what_a_backup_or_verify_finds_is_repaired(new_cluster, tmp_path):
         command(*arguments)
 
 
-@pytest.mark.sampled(3, group="repairs")
+@pytest.mark.sampled(2, group="repairs")
 def test_the_scrub_finds_what_nobody_reads(new_cluster):
     cluster = new_cluster(3, *SMALL)
     node = cluster[3]

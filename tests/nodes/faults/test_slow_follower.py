@@ -27,7 +27,7 @@ def own_memory_bytes(node: Node) -> int:
     raise AssertionError("the system does not tell")
 
 
-@pytest.mark.sampled(2, group="catching up")
+@pytest.mark.sampled(1, group="catching up")
 def test_a_follower_that_stands_still_costs_bounded_memory_and_catches_up(
     three_nodes: Cluster, figure: Callable[[str], None]
 ) -> None:

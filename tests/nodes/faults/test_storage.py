@@ -48,7 +48,7 @@ def fill(cluster: Cluster, count: int) -> None:
         cluster[1 + number % 3].must_post(f"room-{number % 5}", f"{number} {TEXT}")
 
 
-@pytest.mark.sampled(2, group="catching up")
+@pytest.mark.sampled(1, group="catching up")
 def test_three_nodes_that_are_killed_at_different_times_hold_the_same_and_little_else() -> None:
     with Cluster(3, *FLAGS).start() as cluster:
         cluster[1].must_post("early", "gone with its room")

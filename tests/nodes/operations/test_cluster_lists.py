@@ -33,7 +33,7 @@ def voters(node: Node) -> list[int]:
     return [member["ID"] for member in members if member["Role"] == "voter" and not member.get("Recovering")]
 
 
-@pytest.mark.sampled(4, group="lost directories")
+@pytest.mark.sampled(3, group="lost directories")
 def test_the_current_list_does_for_all_whatever_became_of_them(new_cluster: Callable[..., Cluster]) -> None:
     """Three, a fourth that was started before it was added, one that is removed; two lose their disks."""
     cluster = new_cluster(3).start()
@@ -77,7 +77,7 @@ def test_one_wrong_list_of_three_is_named_and_corrected(new_cluster: Callable[..
     cluster[1].must_post("general", "begun")
 
 
-@pytest.mark.sampled(4, group="lost directories")
+@pytest.mark.sampled(3, group="lost directories")
 @pytest.mark.parametrize("restarted", [0, 1, 2], ids=["no snapshot", "follower from snapshot", "both from snapshots"])
 def test_wiped_founder_recovers_with_join(new_cluster: Callable[..., Cluster], restarted: int) -> None:
     """The members have never changed, so no entry names them. A node that starts from a snapshot dates them to that."""

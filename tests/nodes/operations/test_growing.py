@@ -21,7 +21,7 @@ def imported(new_cluster: Callable[..., Cluster]) -> Cluster:
     return cluster.start()
 
 
-@pytest.mark.sampled(4, group="lost directories")
+@pytest.mark.sampled(3, group="lost directories")
 def test_imported_node_grows_and_its_disk_is_replaced(imported: Cluster) -> None:
     """The snapshot that node 1 then installs has it as the only voter. It must not go on alone."""
     imported.add(imported.new_node(), imported.new_node())
@@ -31,7 +31,7 @@ def test_imported_node_grows_and_its_disk_is_replaced(imported: Cluster) -> None
     assert [node.texts("general") for node in imported] == [["old", "as three", "recovered"]] * 3
 
 
-@pytest.mark.sampled(4, group="lost directories")
+@pytest.mark.sampled(3, group="lost directories")
 def test_lagging_learner_follows_a_moved_leader_and_its_other_auth_is_named(imported: Cluster) -> None:
     leader, learner = imported[1], imported.new_node("--auth", "open")
     command("member", "add", 2, imported.peers[1], "--learner", "--url", leader.url)

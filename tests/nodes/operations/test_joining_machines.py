@@ -112,7 +112,7 @@ def copy_key_as_told(machine, source):
     machine.start()
 
 
-@pytest.mark.sampled(4, group="lost directories")
+@pytest.mark.sampled(3, group="lost directories")
 def test_first_node_without_directory_and_key_begins_no_chat_and_recovers_with_the_key(grown):
     first, second, _ = grown.machines
     lose_directory(first)
@@ -172,7 +172,7 @@ def test_joined_node_without_its_directory_is_told_to_use_a_replacing_token(grow
     assert (texts(third), len(urls(third))) == (["before", "grown"], 3)
 
 
-@pytest.mark.sampled(4, group="lost directories")
+@pytest.mark.sampled(3, group="lost directories")
 def test_dead_server_is_replaced_as_its_notice_says_and_stops_when_it_returns(grown):
     first, _, dead, new = *grown.machines, another_machine(grown)
     with first.entered():

@@ -64,7 +64,7 @@ def test_a_removed_node_stays_away_and_comes_back_with_an_empty_directory(three_
     assert others[0].get("/raft").json()["Term"] == term
 
 
-@pytest.mark.sampled(2, group="catching up")
+@pytest.mark.sampled(1, group="catching up")
 def test_learners_count_for_nothing_until_they_are_promoted(new_cluster: Callable[..., Cluster]) -> None:
     """One of three voters and two learners: nothing is committed. Promoted, they vote and can lead (row 18)."""
     cluster = new_cluster(3).start()
@@ -206,7 +206,7 @@ def test_the_command_line_shows_and_changes_members(new_cluster: Callable[..., C
     assert "no node answers" in run("status").stderr
 
 
-@pytest.mark.sampled(2, group="catching up")
+@pytest.mark.sampled(1, group="catching up")
 def test_a_node_joins_by_snapshot_where_the_log_begins_later(new_cluster: Callable[..., Cluster]) -> None:
     """What was removed by retention is in nobody's log any more: a newcomer gets state and files, and is promoted."""
     flags = ("--segment-size", "512KiB", "--max-messages", "500", "--delete-grace", "0s")

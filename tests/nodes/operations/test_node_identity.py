@@ -93,7 +93,7 @@ def test_a_member_that_was_away_while_it_was_removed_and_added(new_cluster: Call
     assert gone.history("general") == leader.history("general")
 
 
-@pytest.mark.sampled(4, group="lost directories")
+@pytest.mark.sampled(3, group="lost directories")
 def test_nodes_of_two_clusters_refuse_each_other(new_cluster: Callable[..., Cluster]) -> None:
     """A node of the one is started at the address of the other's: it counts for nothing there, and both say why."""
     one = new_cluster(3).start()
@@ -125,7 +125,7 @@ def test_nodes_of_two_clusters_refuse_each_other(new_cluster: Callable[..., Clus
     assert strangers[gone.id].texts("general") == ["of the strangers"]
 
 
-@pytest.mark.sampled(4, group="lost directories")
+@pytest.mark.sampled(3, group="lost directories")
 def test_nodes_of_two_epochs_refuse_each_other(new_cluster: Callable[..., Cluster]) -> None:
     """The only voter goes on from a copy: its learner belongs to the life before, is told so, and joins anew."""
     cluster = new_cluster(1).start()
@@ -181,7 +181,7 @@ def test_one_directory_is_not_started_twice(new_cluster: Callable[..., Cluster])
     assert node.must_post("general", "it goes on")
 
 
-@pytest.mark.sampled(4, group="lost directories")
+@pytest.mark.sampled(3, group="lost directories")
 @pytest.mark.parametrize("terms", [1, 2])
 def test_a_directory_of_an_earlier_cluster_ends_nobody_and_deceives_nobody(
     new_cluster: Callable[..., Cluster], terms: int
