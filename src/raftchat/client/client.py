@@ -107,6 +107,21 @@ class Client(
         ask_account = self.me if self._headers else None
         file = None if position_file is None else PositionFile(position_file, rooms, ask_account)
         since, epoch = (file and file.load()) or (since, epoch)
+        flags = {
+            "me": me,
+            "conversation": conversation,
+            "presence": presence,
+            "saved": saved,
+            "compact": compact,
+            "settings": settings,
+            "people": people,
+            "threads": threads,
+            "inbox": inbox,
+            "ephemeral": ephemeral,
+            "answers": answers,
+            "interactions": clicks,
+            "commands": commands,
+        }
         return Stream(
             self._stream_nodes,
             rooms,
@@ -120,19 +135,7 @@ class Client(
             probe=self._is_ready,
             on_silent=self._nodes.leave,
             headers=self._headers,
-            me=me,
-            conversation=conversation,
-            presence=presence,
-            saved=saved,
-            compact=compact,
-            settings=settings,
-            people=people,
-            threads=threads,
-            inbox=inbox,
-            ephemeral=ephemeral,
-            answers=answers,
-            clicks=clicks,
-            commands=commands,
+            flags=flags,
             heartbeat_s=heartbeat_s,
         )
 

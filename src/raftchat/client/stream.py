@@ -97,23 +97,11 @@ class Stream:
         probe: Probe | None = None,
         on_silent: Callable[[str, str], None] = lambda left, ready: None,
         headers: Mapping[str, str] | None = None,
-        me: bool = False,
+        flags: Mapping[str, bool],
         heartbeat_s: int | None = None,
-        conversation: bool = False,
-        presence: bool = False,
-        saved: bool = False,
-        compact: bool = False,
-        settings: bool = False,
-        people: bool = False,
-        threads: bool = False,
-        inbox: bool = False,
-        ephemeral: bool = False,
-        answers: bool = False,
-        clicks: bool = False,
-        commands: bool = False,
     ) -> None:
         """`nodes` gives the first node to try; each stream then fails over by itself. `ssl` is for `https://`.
-        `resolve` gives the name of the room that an address means.
+        `resolve` gives the name of the room that an address means. `flags` are those of `/ws`.
         `on_silent(left, ready)`: the stream has left a silent node for another that `probe` found ready."""
         self.position = since
         """All of this stream's events up to and including this ID were delivered. None: it was never entered."""
@@ -136,21 +124,7 @@ class Stream:
         """Connections in a row that were left for another node before their first frame."""
         self._is_heard = False
         """The present connection has delivered a frame."""
-        self._flags = {
-            "me": me,
-            "conversation": conversation,
-            "presence": presence,
-            "saved": saved,
-            "compact": compact,
-            "settings": settings,
-            "people": people,
-            "threads": threads,
-            "inbox": inbox,
-            "ephemeral": ephemeral,
-            "answers": answers,
-            "interactions": clicks,
-            "commands": commands,
-        }
+        self._flags = flags
         self._heartbeat_s = heartbeat_s
         self._frames = _Frames(_AHEAD_MAX)
         self._reader: asyncio.Task[None] | None = None
