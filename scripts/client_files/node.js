@@ -38,6 +38,7 @@ export class RaftChat extends ForBrowsers {
     warn();
     const on = (event, listener) => super.on(event, listener);
     position?.follow(this, on);
+    if (position) this.setFlag("catch_up", true);
     this.#position = position;
     this.#unheard = new Unheard(this, on, options);
   }

@@ -61,6 +61,7 @@ from raftchat.chat.offsite import OffsiteCopies
 from raftchat.chat.part import Handle, Part, TablePart
 from raftchat.chat.principals import ValidPrincipals
 from raftchat.chat.restart_turns import RestartTurns
+from raftchat.chat.restores import Restores
 from raftchat.chat.retention.policies import Policies
 from raftchat.chat.rooms.access import Access
 from raftchat.chat.rooms.direct import Directs
@@ -153,6 +154,7 @@ class ChatState:
     writing: Writing
     assistants: Assistants
     takeovers: Takeovers
+    restores: Restores
     offsite_copies: OffsiteCopies
     dismissals: Dismissals
     restart_turns: RestartTurns

@@ -121,6 +121,7 @@ class Client(
             "answers": answers,
             "interactions": clicks,
             "commands": commands,
+            "catch_up": file is not None,
         }
         return Stream(
             self._stream_nodes,

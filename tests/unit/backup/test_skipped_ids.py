@@ -92,3 +92,14 @@ def test_restore_of_an_older_backup_says_that_it_cannot_skip_the_used_ids(tmp_pa
     node = Node(tmp_path / "original")
     said = invoke("restore", str(node.path), "--data-dir", str(tmp_path / "new"), "--ids-above", "5000").output
     assert "IDs up to 5000 may be given again" in said
+
+
+@pytest.mark.parametrize("level", [5, 6])
+def test_each_restore_records_where_the_epoch_of_its_backup_ended(tmp_path, level):
+    ends = []
+    node = Node(tmp_path / "original", lambda node: ends.append(node.say(raise_level(level))))
+    once, _ = restored(node.path, tmp_path / "once", "--epoch", 7)
+    restored(tmp_path / "once", tmp_path / "twice")
+    opened = open_directory(Config(), str(tmp_path / "twice"))
+    with closing(opened.log):
+        assert opened.start.state.restores.kept == ({1: ends[0], 7: once} if level == 6 else {})

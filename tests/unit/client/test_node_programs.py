@@ -142,3 +142,11 @@ def test_a_gap_without_a_listener_is_printed(program: Program) -> None:
     code = 'chat.on("frame", (frame) => frame.Reset && setImmediate(() => chat.stop())); chat.start();'
     assert "The stream has a gap (epoch)" in program(code, since=1, epoch=987654).stderr
     assert program(f'chat.on("reset", () => {{}}); {code}', since=1, epoch=987654).stderr == ""
+
+
+def test_a_position_from_before_a_restore_catches_up(program: Program, worker: Worker, tmp_path: Path) -> None:
+    (file := tmp_path / "position").write_text('{"since": 99, "epoch": 987654}')
+    worker.server._replica.state.restores.kept[987654] = 1
+    worker.post("r", "after the restore")
+    code = 'chat.on("message", (_, { Message }) => { console.log(Message); chat.stop(); }); chat.start();'
+    assert program(code, positionFile=str(file)).stdout == "after the restore\n"

@@ -48,10 +48,13 @@ def test_another_account_or_other_rooms_are_refused_and_a_new_token_is_not(worke
 
 
 @pytest.mark.slow
-def test_a_position_from_before_a_restore_is_logged_as_a_gap(
+def test_a_position_from_before_a_restore_is_logged_as_a_gap_and_catches_up(
     worker: Worker, tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
     (file := tmp_path / "position").write_text('{"since": 1, "epoch": 987654}')
+    worker.server._replica.state.restores.kept[987654] = 1
+    worker.post("r", "after the restore")
     with SyncClient(f"http://127.0.0.1:{worker.port}") as chat, chat.stream(position_file=file) as stream:
         assert isinstance(stream.next(20), Reset)
+        assert stream.next(20).message.text == "after the restore"
     assert "The stream has a gap (epoch)" in caplog.text

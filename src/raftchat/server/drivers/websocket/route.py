@@ -64,6 +64,12 @@ def _parameters(config: Config) -> list[Json]:
             " and then new messages.",
         ),
         api.flag(
+            "catch_up",
+            "`true`: if a restore has ended `epoch`, the stream goes on after its `Reset` with the backup's messages"
+            " after `since`, and all that were posted after the restore. The backup must be of feature level 6, and"
+            " not older than `epoch`.",
+        ),
+        api.flag(
             "login",
             "`true`: the first frame is a token, and nothing is sent before it. So a resumed stream misses nothing"
             " private.",

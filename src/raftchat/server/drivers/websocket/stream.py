@@ -63,6 +63,8 @@ class _StreamOptions(NamedTuple):
     """None: from now on."""
     epoch: int | None
     """The epoch that `since` belongs to. 0: the client does not know it. None: not given."""
+    catch_up: bool
+    """Also resume from an epoch that a restore has ended."""
     login: bool
     """The first frame must be a token."""
     heartbeat_s: int | None
@@ -141,7 +143,8 @@ class Stream:
         services = self._services
         socket: SocketProtocol = scope["extensions"][EXTENSION]
         since = options.since if options.since is not None and reset is None else services.replica.applied_index
-        kept_index = services.replica.state.takeovers.kept.get(options.epoch or 0)
+        state, epoch = services.replica.state, options.epoch or 0
+        kept_index = state.takeovers.kept.get(epoch, state.restores.kept.get(epoch) if options.catch_up else None)
         if options.since is not None and kept_index is not None:
             since = min(options.since, kept_index)  # The new epoch has nothing of the ended one beyond that.
         posts = SocketPosts(services, socket, login, scope.get("client"), self._waiting_bytes)
@@ -309,8 +312,8 @@ class Stream:
         feeds = [feed for feed in self._feeds if query.flag(feed.flag)]
         if len(shown := shown_keys(query.all("show"), self._services.config)) > ROOMS_MAX:
             raise Problem("invalid_query", f"At most {ROOMS_MAX} rooms can be shown.")
-        login, compact = query.flag("login"), query.flag("compact")
-        return _StreamOptions(rooms, since, epoch, login, heartbeat_s, compact, feeds, shown)
+        catch_up, login, compact = map(query.flag, ("catch_up", "login", "compact"))
+        return _StreamOptions(rooms, since, epoch, catch_up, login, heartbeat_s, compact, feeds, shown)
 
     def _rooms(self, query: Query) -> Rooms:
         names = query.all("room")

@@ -129,6 +129,25 @@ def test_an_id_of_another_life_is_told(worker: Worker, query: str, reason: str) 
         assert ids(frames(resumed, 1)) == [5]
 
 
+@pytest.mark.parametrize(
+    ("query", "since"),
+    [
+        ("since=99&epoch=7&catch_up=true", 3),
+        ("since=2&epoch=7&catch_up=true", 2),
+        ("since=2&epoch=8&catch_up=true", 4),
+        ("since=2&epoch=7", 4),
+    ],
+)
+def test_catch_up_resumes_only_an_epoch_that_the_restored_backup_had(worker: Worker, query: str, since: int) -> None:
+    posts(worker, "a", 3)
+    worker.server._replica.state.restores.kept[7] = 3
+    with stream(worker, query) as resumed:
+        greeted(resumed, since)
+        assert frames(resumed, 1) == [{"Reset": {"Reason": "epoch", "Since": since, "Epoch": 1}}]
+        posts(worker, "a", 1)
+        assert ids(frames(resumed, 5 - since)) == list(range(since + 1, 6))
+
+
 def test_a_client_learns_where_it_stands_before_anything_is_posted(worker: Worker) -> None:
     posts(worker, "a", 3)
     with stream(worker, "epoch=0") as first:
