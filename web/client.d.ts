@@ -65,6 +65,11 @@ export type Options = {
   heartbeat?: number;
   /** "@bob" and "#general" are names like any other: see `resolveRoom`. */
   literalRooms?: boolean;
+  /**
+   * Asked when a node refuses the token. True: calls go on failing, and the stream waits for a login. False: the client
+   * becomes a guest. The default is true on Node.js unless you listen for "account", and false elsewhere.
+   */
+  keepsRefusedToken?(): boolean;
   /** Replaces the network, the clock or randomness. */
   io?: {
     fetch?(url: URL, options: RequestInit): Promise<Response>;

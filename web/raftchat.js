@@ -64,6 +64,7 @@ export class RaftChat extends Calls {
   #isForeign = false; // logged in at another node, so the home node has no cookie
   #account = null;
   #literalRooms;
+  #keepsRefusedToken;
 
   // nodes: a base URL, or several with the preferred one first.
   // rooms: stream only these. since, epoch: where the stream resumes.
@@ -84,6 +85,7 @@ export class RaftChat extends Calls {
   // compact: for large teams. Most reactions come as "reacted"; with `me`, read marks go over the socket.
   // heartbeat: seconds between heartbeats; the connection counts as dead when two are missed.
   // literalRooms: "@bob" and "#general" are names like any other, as in a page that shows the list of rooms.
+  // keepsRefusedToken(): if true, calls go on failing and the stream waits for a login. Otherwise the client becomes a guest.
   // io: replaces fetch, WebSocket, setTimeout, clearTimeout, now, random, newKey.
   constructor({
     nodes,
@@ -111,6 +113,7 @@ export class RaftChat extends Calls {
     compact = false,
     heartbeat = 0,
     literalRooms = false,
+    keepsRefusedToken = () => false,
     io = {},
   }) {
     super();
@@ -118,6 +121,7 @@ export class RaftChat extends Calls {
     this.#nodes = new Nodes([nodes].flat(), home);
     this.#token = token && token.trim(); // one that was read from a file has a line end
     this.#literalRooms = literalRooms;
+    this.#keepsRefusedToken = keepsRefusedToken;
     rooms = typeof rooms === "string" ? [rooms] : [...rooms];
     rooms.forEach(requireRoom);
     this.#io = {
@@ -478,7 +482,7 @@ export class RaftChat extends Calls {
     try {
       return await (isRead ? this.#busy.run(`${logins} ${url}`, attempt) : attempt());
     } catch (problem) {
-      if (problem.code === "token_invalid" && logins === this.#logins) this.#become(null, { problem });
+      if (problem.code === "token_invalid" && logins === this.#logins) this.#tokenRefused(problem);
       // Only the home node gets the cookie.
       const elsewhere = !this.#nodes.isHome(url) && this.#nodes.isElsewhere && !this.#token;
       if (problem.code === "login_required" && elsewhere && this.#stream.started) this.#wayHome.seek();
@@ -657,6 +661,8 @@ export class RaftChat extends Calls {
       if (problem.code !== "login_required" && problem.code !== "token_invalid") throw problem;
       const isGuest = problem.code === "login_required" && logins === this.#logins;
       if (isGuest) this.#become(null, { problem: this.#account && problem });
+      // A program that asks before `start` learns from the answer that it is a guest.
+      else if (logins === this.#logins && !this.#stream.started) this.#token = null;
     }
     return this.#account;
   }
@@ -780,6 +786,14 @@ export class RaftChat extends Calls {
     // Reconnect as this account, so that the node closes the stream when the login ends.
     if (changed) this.#stream.hangUp();
     this.wake();
+  }
+
+  #tokenRefused(problem) {
+    const token = this.#token;
+    this.#become(null, { problem });
+    if (!token || !this.#keepsRefusedToken()) return;
+    this.#token = token;
+    if (this.#stream.started) this.#bar(problem);
   }
 
   // A login is required: stop reconnecting until there is one.

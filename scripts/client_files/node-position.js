@@ -67,9 +67,10 @@ export class PositionFile {
   }
 
   follow(chat, on) {
-    const stop = on("frame", () => this.#isSaving || this.#keepUp(chat));
-    // The stream goes on as a guest's, past messages that only the account would get.
-    on("account", (account, problem) => !account && problem && stop());
+    let hasLoginEnded = false;
+    on("account", (account, problem) => (hasLoginEnded = !account && Boolean(problem)));
+    // A guest's stream goes past messages that only the account would get.
+    const stop = on("frame", () => (hasLoginEnded && !chat.token ? stop() : this.#isSaving || this.#keepUp(chat)));
     on("outbox", () => this.#outboxChanged());
   }
 

@@ -20,6 +20,7 @@ export class Unheard {
   #isStarted = false;
   #failures = 0;
   #barredBy = null;
+  #isLoggedOut = false; // each further call repeats the event
 
   // on: listens without counting as the program's listener.
   constructor(chat, on, { rooms = [], outbox }) {
@@ -30,16 +31,19 @@ export class Unheard {
       this.#isStarted = name !== "stopped";
       if (name === "login") atEnd.add(this.#failForLogin);
       else atEnd.delete(this.#failForLogin);
-      if (name === "waiting" && ++this.#failures === ATTEMPTS_UNTOLD && !this.#has("state")) this.#explainWait(node, rooms);
+      if (name === "waiting" && ++this.#failures === ATTEMPTS_UNTOLD && !this.has("state")) this.#explainWait(node, rooms);
     });
     on("hello", () => (this.#failures = Infinity));
     on("login", (problem) => (this.#barredBy = problem));
-    on("account", (_, problem) => problem && !this.#has("account") && warn(`The login has ended. ${problem.message}`));
+    on("account", (_, problem) => {
+      if (problem && !this.#isLoggedOut && !this.has("account")) warn(`The login has ended. ${problem.message}`);
+      this.#isLoggedOut = Boolean(problem);
+    });
     on("reset", ({ Reason }) => {
-      if (!this.#has("reset")) warn(`The stream has a gap (${Reason}): messages may be missed. Read the rooms' history for them.`);
+      if (!this.has("reset")) warn(`The stream has a gap (${Reason}): messages may be missed. Read the rooms' history for them.`);
     });
     on("outbox", ({ state, room, problem }) => {
-      if (state === "failed" && this.#isStarted && !this.#has("outbox")) warn(`A message to ${room} was not posted. ${problem?.message}`);
+      if (state === "failed" && this.#isStarted && !this.has("outbox")) warn(`A message to ${room} was not posted. ${problem?.message}`);
     });
   }
 
@@ -59,12 +63,13 @@ export class Unheard {
   #postRest = () => this.#postsAtEnd && Promise.all(this.#chat.entries);
 
   #failForLogin = () => {
-    if (this.#has("login") || this.#has("state")) return;
+    if (this.has("login") || this.has("state")) return;
     console.error(`raft-chat-client: The stream needs a login. ${this.#barredBy?.message ?? ""}`);
     process.exitCode ??= 1;
   };
 
-  #has(name) {
+  // Whether the program listens for this event.
+  has(name) {
     return [...this.#listeners].some(({ event }) => event === name);
   }
 

@@ -31,8 +31,10 @@ export class RaftChat extends ForBrowsers {
   /** @param {import("./client.js").Options} options */
   constructor({ positionFile, ...options }) {
     const position = positionFile ? new PositionFile(positionFile, options.rooms) : null;
+    // As a guest, a bot would seem to work, but miss private rooms and fail to answer.
+    const keepsRefusedToken = () => !this.#unheard.has("account");
     // Node.js has a WebSocket only from version 22 on. With `ws` for all, a bot behaves the same on each.
-    const all = { ...options, ...position?.load(), io: { WebSocket, ...options.io } };
+    const all = { keepsRefusedToken, ...options, ...position?.load(), io: { WebSocket, ...options.io } };
     const { watched, warn } = watchingReads("new RaftChat", all);
     super(watched);
     warn();

@@ -34,7 +34,7 @@ def make_team(url: str) -> dict[str, str | None]:
     def post(path: str, body: object, token: str | None = None) -> Any:
         return httpx2.post(url + path, json=body, headers=bearer(token or ""), timeout=60).raise_for_status().json()
 
-    tokens: dict[str, str | None] = {"guest": None}
+    tokens: dict[str, str | None] = {"guest": None, "revoked": "no-such-token"}
     for name in ("bob", "eve", "ada"):
         credentials = {"User": name, "Password": "correct horse battery"}
         post("/users", credentials | ({"Role": "admin"} if name == "ada" else {}))

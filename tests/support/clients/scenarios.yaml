@@ -146,3 +146,7 @@
   - {who: ada, nodes: ["localhost:12380"], call: rooms, with: {prefix: ""}, fails: {says: is not the URL of a node}}
   - {who: bot, call: listen, with: {position_file: report.txt}, fails: {says: report.txt holds no position}}
   - {who: bot, call: listen, with: {position_file: missing/bot.position}, fails: {says: missing/bot.position}}
+
+"a client whose token is refused does not become a guest":
+  - {who: revoked, call: messages, with: {room: general}, fails: {code: token_invalid}}
+  - {who: revoked, call: messages, with: {room: general}, fails: {code: token_invalid}}

@@ -13,6 +13,7 @@ from tests.support.clients.linking import copy_npm_package
 from tests.support.nodejs import NODEJS
 from tests.support.server.fixtures import worker
 from tests.support.server.hooks import Office
+from tests.support.server.people import PASSWORD
 from tests.support.server.worker import Worker
 
 __all__ = ["worker"]
@@ -111,13 +112,30 @@ def test_a_message_comes_again_until_its_listener_has_succeeded_and_its_answer_i
     )
 
 
-def test_a_bot_whose_token_is_invalid_says_so_and_keeps_its_position(program: Program, worker: Worker) -> None:
-    assert program('chat.on("hello", () => chat.stop()); chat.start();', positionFile="position").returncode == 0
-    before = program("console.log(chat.position);", positionFile="position").stdout
-    worker.post("r", "as a guest, it still gets this")
-    done = program('chat.on("message", () => chat.stop()); chat.start();', positionFile="position", token="revoked\n")
-    assert "The login has ended." in done.stderr
-    assert program("console.log(chat.position);", positionFile="position").stdout == before
+@pytest.mark.parametrize("listens", [False, True])
+def test_an_invalid_token_fails_a_bot_unless_it_listens_for_that_and_keeps_its_position(
+    program: Program, worker: Worker, tmp_path: Path, listens: bool
+) -> None:
+    (file := tmp_path / "position").write_text(before := '{"since": 1, "epoch": 1}')
+    worker.post("r", "only a guest gets this")
+    code = 'chat.on("account", () => {});' * listens
+    code += 'chat.on("message", () => { console.log("got"); chat.stop(); }); chat.start();'
+    done = program(code, positionFile=str(file), token="revoked\n")
+    assert (done.returncode, done.stdout) == ((0, "got\n") if listens else (1, ""))
+    assert ("The stream needs a login." in done.stderr, file.read_text()) == (not listens, before)
+
+
+def test_a_program_with_an_invalid_token_can_still_log_in_or_ask_to_be_a_guest(
+    program: Program, worker: Worker
+) -> None:
+    Office(worker)
+    code = f"""const guest = new RaftChat({{ nodes: chat.node.href, token: "revoked" }});
+        console.log(await guest.identify(), (await guest.messages("r")).messages.length);
+        chat.on("login", () => chat.login({{ user: "yan", password: "{PASSWORD}" }}));
+        chat.on("hello", () => {{ console.log(chat.account.User); chat.stop(); }});
+        chat.start();"""
+    done = program(code, token="revoked")
+    assert (done.returncode, done.stdout) == (0, "null 0\nyan\n")
 
 
 def test_a_position_file_refuses_another_account_or_other_rooms_but_not_a_new_token(
