@@ -39,6 +39,11 @@ async function roomPage(response) {
   return { rooms: await response.json(), more: response.headers.has("Link"), index: indexOf(response) };
 }
 
+function warnOfDroppedLayout(response) {
+  if (response.headers?.has("X-Layout")) console.warn("raft-chat-client: The message is shown without its layout: only a bot's token can post one.");
+  return response;
+}
+
 const messagePath = (room, id) => `rooms/${encodeURIComponent(room)}/messages/${id}`;
 
 export class RaftChat extends Calls {
@@ -766,7 +771,7 @@ export class RaftChat extends Calls {
 
   async #call(method, path, body, headers = {}) {
     const response = await this.request(path, {}, { method, headers, ...(body && { body: JSON.stringify(body) }) });
-    return response.status === 204 ? null : response.json();
+    return response.status === 204 ? null : warnOfDroppedLayout(response).json();
   }
 
   // problem: why the login ended, unless the user logged out here.
@@ -865,7 +870,7 @@ export class RaftChat extends Calls {
     const KeepUnread = keepUnread || (replyTo && this.#io.now() - at >= keepUnreadAfter) || undefined;
     const body = JSON.stringify({ Message: text, User: user, ReplyTo: replyTo, ThreadOnly, KeepUnread, Files: files, Layout: layout, LinkPreview: linkPreview });
     const options = { method: "POST", body, headers: { "Idempotency-Key": key } };
-    return (await this.#open(`rooms/${encodeURIComponent(room)}`, {}, options)).json();
+    return warnOfDroppedLayout(await this.#open(`rooms/${encodeURIComponent(room)}`, {}, options)).json();
   }
 }
 

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import functools
 import json
+import logging
 import re
-from collections.abc import AsyncIterator, Callable, Sequence
+from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from datetime import datetime
 from typing import Any, TypeVar, cast, overload
 from urllib.parse import quote
@@ -14,6 +15,8 @@ from raftchat.client.addresses import AddressCalls
 from raftchat.client.connection import only_given, read_params
 from raftchat.client.errors import Refused
 from raftchat.client.types import File, Layout, Message, Page, Posted
+
+log = logging.getLogger(__name__)
 
 _PAGE_LIMIT = 1000
 _F = TypeVar("_F", bound=Callable[..., Any])
@@ -30,6 +33,11 @@ def _user_may_come_first(post: _F) -> _F:
         return await post(self, *given, **named)
 
     return cast("_F", either)
+
+
+def _warn_of_dropped_layout(headers: Mapping[str, str]) -> None:
+    if "x-layout" in headers:
+        log.warning("The message is shown without its layout: only a bot's token can post one.")
 
 
 _NO_EMOJI = "a reaction is an emoji, not its name, unless the team has an emoji of that name"
@@ -109,6 +117,7 @@ class MessageCalls(AddressCalls):
         headers = {"Content-Type": "application/json"}
         path = await self._room_path(room, create=create)
         response = await self._request("POST", path, content=body, headers=headers, key=key)
+        _warn_of_dropped_layout(response.headers)
         answer = response.json()
         before, dropped_preview = "idempotent-replayed" in response.headers, "x-link-preview" in response.headers
         return Posted(answer["ID"], datetime.fromisoformat(answer["PostedAt"]), key, before, dropped_preview)
@@ -143,6 +152,7 @@ class MessageCalls(AddressCalls):
         response = await self._request(
             "PATCH", await self._message_path(room, message_id), json=body, key=self._key(key)
         )
+        _warn_of_dropped_layout(response.headers)
         return datetime.fromisoformat(response.json()["EditedAt"])
 
     async def delete(self, room: str, message_id: int) -> None:

@@ -9,11 +9,13 @@ from pathlib import Path
 
 import pytest
 
+from raftchat.chat.feature_level import KNOWN, raise_level
+from raftchat.client import SyncClient
 from tests.support.clients.linking import copy_npm_package
 from tests.support.nodejs import NODEJS
 from tests.support.server.fixtures import worker
 from tests.support.server.hooks import Office
-from tests.support.server.people import PASSWORD
+from tests.support.server.people import PASSWORD, member
 from tests.support.server.worker import Worker
 
 __all__ = ["worker"]
@@ -168,3 +170,24 @@ def test_a_position_from_before_a_restore_catches_up(program: Program, worker: W
     worker.post("r", "after the restore")
     code = 'chat.on("message", (_, { Message }) => { console.log(Message); chat.stop(); }); chat.start();'
     assert program(code, positionFile=str(file)).stdout == "after the restore\n"
+
+
+def test_both_clients_warn_of_a_layout_unless_a_bot_gives_it(
+    program: Program, worker: Worker, caplog: pytest.LogCaptureFixture
+) -> None:
+    url, layout = (
+        f"http://127.0.0.1:{worker.port}",
+        [{"Type": "controls", "Controls": [{"Type": "button", "Name": "go", "Label": "Go"}]}],
+    )
+    root = member(worker, "root", Role="admin")
+    Office(worker).commit(raise_level(KNOWN))
+    code = f"""const message = {{ room: "r", text: "t", layout: {json.dumps(layout)} }};
+        await chat.edit({{ ...message, id: (await chat.post(message)).ID }});"""
+    with SyncClient(url, token=root) as chat:
+        bot = chat.create_bot("helper").token
+    for token, warnings in ((bot, 0), (root, 2)):
+        with SyncClient(url, token=token) as chat:
+            chat.edit("r", chat.post("r", "t", layout=layout).id, "t", layout=layout)
+        done = program(code, token=token)
+        assert [said.count("without its layout") for said in (caplog.text, done.stderr)] == [warnings] * 2
+        assert done.returncode == 0

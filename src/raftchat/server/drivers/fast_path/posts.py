@@ -17,7 +17,7 @@ from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.identity import Credential
 from raftchat.server.core.access.origins import Cors, login_is_on
-from raftchat.server.core.actions.link_previews import DROPPED, has_lost_preview
+from raftchat.server.core.actions.message_fields import post_warnings
 from raftchat.server.core.actions.posting import (
     check,
     check_caught_up,
@@ -118,8 +118,7 @@ class PostCycle(FastCycle):
 
     async def _prepare(self, writer: Writer, room: bytes, body: Any) -> None:
         value = await prepare_caught_up(self._services, writer, room, body)
-        if has_lost_preview(body, value):
-            self._warning_lines = lines(DROPPED)
+        self._warning_lines = lines(post_warnings(writer.session, body, value))
         self._propose(writer.session, room, value)
 
     def _propose(self, session: Session | None, room: bytes, value: bytes) -> None:

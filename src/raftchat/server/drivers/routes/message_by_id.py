@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from starlette.requests import Request
 from starlette.responses import Response
 
@@ -9,7 +11,7 @@ from raftchat.config import Config
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.actions.editing import delete, edit
-from raftchat.server.core.actions.message_fields import Draft, layout_members
+from raftchat.server.core.actions.message_fields import Draft, layout_members, layout_warning
 from raftchat.server.core.actions.read_access import reach_message
 from raftchat.server.core.actions.writing import admit
 from raftchat.server.core.http import api
@@ -71,7 +73,10 @@ async def _get_message(services: Services, request: Request) -> Response:
     extra_slashes=True,
 )
 async def _edit_message(services: Services, request: Request) -> Response:
+    body: dict[str, Any] = {}
+
     async def read_draft() -> Draft:
+        nonlocal body
         body = await read_object(request, services.config)
         return Draft(body.get("Message"), members=await layout_members(services, writer.session, body))
 
@@ -79,7 +84,9 @@ async def _edit_message(services: Services, request: Request) -> Response:
     key = idempotency_key(request.scope["headers"], services.config.key_size_max_bytes)
     room, message_id = message_in_path(services, request)
     posted = await edit(services, writer, room, message_id, read_draft, key)
-    return json_response(services, Edited(message_id, posted.posted_at.decode()))
+    return json_response(
+        services, Edited(message_id, posted.posted_at.decode()), headers=layout_warning(writer.session, body)
+    )
 
 
 @api.Route(

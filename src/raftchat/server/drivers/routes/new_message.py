@@ -16,7 +16,7 @@ from raftchat.config import Config
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.identity import session_of
 from raftchat.server.core.actions import posting
-from raftchat.server.core.actions.link_previews import DROPPED, has_lost_preview
+from raftchat.server.core.actions.message_fields import post_warnings
 from raftchat.server.core.actions.writing import admit
 from raftchat.server.core.files.forms import form_boundary, read_form
 from raftchat.server.core.files.receiving import IncomingFile, receiving
@@ -27,6 +27,7 @@ from raftchat.server.core.http.body import read_body
 from raftchat.server.core.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.query import whole_number
+from raftchat.server.core.http.security import Headers
 from raftchat.server.core.services.room_addresses import find_room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.posted import CREATED, REPLAYED, created
@@ -80,6 +81,10 @@ async def _form(
                 "schema": {"const": "dropped"},
                 "description": "Only if this request posted the message without its `LinkPreview`.",
             },
+            "X-Layout": {
+                "schema": {"const": "dropped"},
+                "description": "Only if this request posted the message without its `Layout`, which is for bots.",
+            },
             "Idempotent-Replayed": {
                 "schema": {"const": "true"},
                 "description": "Only if it was posted before, under its Idempotency-Key.",
@@ -105,7 +110,7 @@ async def _post_message(services: Services, scope: Scope, receive: Receive, send
     # Not `caller_of`: a post has no use for the caller's place, which takes time to find.
     writer = admit(services, Caller(session_of(scope), scope.get("client")))
     key = idempotency_key(scope["headers"], services.config.key_size_max_bytes)
-    lost_preview = False
+    warnings: Headers = []
     if (boundary := form_boundary(scope)) is not None:
         room = await find_room_meant(services, writer.session, services.room_of_segment(segment))
         value = await posting.prepare_upload(services, writer, room, _form(services, scope, receive, boundary))
@@ -115,7 +120,7 @@ async def _post_message(services: Services, scope: Scope, receive: Receive, send
         room, given = services.room_of_segment(segment), json_of(body)
         room = await find_room_meant(services, writer.session, room)
         value = await posting.prepare(services, writer, room, given)
-        lost_preview = has_lost_preview(given, value)
+        warnings = post_warnings(writer.session, given, value)
     outcome = await posting.commit(services, writer.session, room, value, key)
     services.counters.observe_post(services.clock_s() - began_s)
     answer, location = created(segment, outcome)
@@ -124,7 +129,7 @@ async def _post_message(services: Services, scope: Scope, receive: Receive, send
         (b"content-length", b"%d" % len(answer)),
         (b"location", location),
         (b"x-raft-index", b"%d" % services.replica.applied_index),
-        *(REPLAYED if outcome.before else DROPPED if lost_preview else ()),
+        *(REPLAYED if outcome.before else warnings),
     ]
     await send({"type": "http.response.start", "status": 201, "headers": headers})
     await send({"type": "http.response.body", "body": answer})

@@ -23,6 +23,7 @@ from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.actions import scheduling
 from raftchat.server.core.actions.link_previews import DROPPED, names_preview
+from raftchat.server.core.actions.message_fields import layout_warning
 from raftchat.server.core.actions.writing import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
@@ -105,7 +106,8 @@ async def _schedule(services: Services, request: Request) -> Response:
     id = await scheduling.schedule_message(services, writer, room, body, at_ms, key)
     rows = services.replica.state.schedule.rows
     lost_preview = names_preview(body) and rows.get(id) and not rows.content(id).link_preview
-    return json_response(services, {"ID": id}, status=201, headers=DROPPED if lost_preview else [])
+    warnings = [*(DROPPED if lost_preview else ()), *layout_warning(session, body)]
+    return json_response(services, {"ID": id}, status=201, headers=warnings)
 
 
 @api.Route(
