@@ -69,7 +69,7 @@ export type Options = {
    * Asked when a node refuses the token. True: calls go on failing, and the stream waits for a login. False: the client
    * becomes a guest. The default is true on Node.js unless you listen for "account", and false elsewhere.
    */
-  keepsRefusedToken?(): boolean;
+  keepsRefusedToken?: () => boolean;
   /** Replaces the network, the clock or randomness. */
   io?: {
     fetch?(url: URL, options: RequestInit): Promise<Response>;

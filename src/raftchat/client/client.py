@@ -107,22 +107,6 @@ class Client(
         ask_account = self.me if self._headers else None
         file = None if position_file is None else PositionFile(position_file, rooms, ask_account)
         since, epoch = (file and file.load()) or (since, epoch)
-        flags = {
-            "me": me,
-            "conversation": conversation,
-            "presence": presence,
-            "saved": saved,
-            "compact": compact,
-            "settings": settings,
-            "people": people,
-            "threads": threads,
-            "inbox": inbox,
-            "ephemeral": ephemeral,
-            "answers": answers,
-            "interactions": clicks,
-            "commands": commands,
-            "catch_up": file is not None,
-        }
         return Stream(
             self._stream_nodes,
             rooms,
@@ -136,7 +120,20 @@ class Client(
             probe=self._is_ready,
             on_silent=self._nodes.leave,
             headers=self._headers,
-            flags=flags,
+            me=me,
+            conversation=conversation,
+            presence=presence,
+            saved=saved,
+            compact=compact,
+            settings=settings,
+            people=people,
+            threads=threads,
+            inbox=inbox,
+            ephemeral=ephemeral,
+            answers=answers,
+            clicks=clicks,
+            commands=commands,
+            catch_up=file is not None,
             heartbeat_s=heartbeat_s,
         )
 

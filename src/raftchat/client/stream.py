@@ -97,11 +97,12 @@ class Stream:
         probe: Probe | None = None,
         on_silent: Callable[[str, str], None] = lambda left, ready: None,
         headers: Mapping[str, str] | None = None,
-        flags: Mapping[str, bool],
         heartbeat_s: int | None = None,
+        **flags: bool,
     ) -> None:
         """`nodes` gives the first node to try; each stream then fails over by itself. `ssl` is for `https://`.
-        `resolve` gives the name of the room that an address means. `flags` are those of `/ws`.
+        `resolve` gives the name of the room that an address means.
+        `flags` are those of `/ws`, but `clicks` stands for `interactions`.
         `on_silent(left, ready)`: the stream has left a silent node for another that `probe` found ready."""
         self.position = since
         """All of this stream's events up to and including this ID were delivered. None: it was never entered."""
@@ -124,7 +125,7 @@ class Stream:
         """Connections in a row that were left for another node before their first frame."""
         self._is_heard = False
         """The present connection has delivered a frame."""
-        self._flags = flags
+        self._flags = {"interactions" if name == "clicks" else name: is_on for name, is_on in flags.items()}
         self._heartbeat_s = heartbeat_s
         self._frames = _Frames(_AHEAD_MAX)
         self._reader: asyncio.Task[None] | None = None
