@@ -19,7 +19,8 @@ const LITERAL = `createRoom deleteRoom trashRoom restoreRoom setPrivate topic se
 // What a node takes for a person: src/raftchat/server/core/services/room_addresses.py.
 const PERSON = /^[\s#]*[@\uff20]/;
 
-export const isAddress = (/** @type {string} */ room) => /^#./s.test(room) || PERSON.test(room);
+export const isPerson = (/** @type {string} */ room) => PERSON.test(room);
+export const isAddress = (/** @type {string} */ room) => /^#./s.test(room) || isPerson(room);
 
 /** Throws a TypeError for a forgotten room, which a path would turn into the room "undefined". @param {unknown} room */
 export function requireRoom(room) {

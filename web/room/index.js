@@ -1,6 +1,8 @@
 // The page of the open room: its messages, the composer, and the view beside them (`app.beside`).
 
 import { t } from "../text/i18n.js";
+import { errorText } from "../text/words.js";
+import { isPerson } from "../raftchat-addresses.js";
 import { isExternal, isForeign } from "../ui/external.js";
 import { acceptDrops } from "../files/drop.js";
 import { titleOf } from "../frame/rooms.js";
@@ -52,6 +54,12 @@ function welcome(app) {
       <span class="emblem">${icon("lock")}</span>
       <h2>${rooms.size ? t("This is not one of your rooms") : t("You are not in any room yet")}</h2>
       <p>${t("You see only the rooms to which you were added. Ask whoever invited you.")}</p>`;
+  }
+  if (!rooms.has(room) && isPerson(room)) {
+    return html`
+      <span class="emblem">${icon("users")}</span>
+      <h2><bdi>${room}</bdi></h2>
+      <p>${errorText({ code: "room_is_person" })}</p>`;
   }
   const isFirst = !rooms.size || (rooms.size === 1 && room === "general" && rooms.has(room));
   const mayAdd = !isFirst && rooms.has(room) && app.store.account && people.size > 1;
