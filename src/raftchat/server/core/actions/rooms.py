@@ -52,6 +52,21 @@ async def open_direct(services: Services, writer: Writer, read_names: Callable[[
     return room
 
 
+async def find_direct(services: Services, session: Session, read_names: Callable[[], list[str]]) -> bytes:
+    """`open_direct` for a read-only token, which only finds a room that is open already. Raises Problem."""
+    require_direct_rooms(services, session)
+    await services.wait_current()
+    require_current(services, session)
+    state = services.replica.state
+    room = state.directs.key_of(_people(services, session, read_names()))
+    if room is None or state.access.is_vacant(room):
+        raise Problem(
+            "token_read_only",
+            "You have no direct messages with these people yet, and a read-only token cannot begin any.",
+        )
+    return room
+
+
 def _people(services: Services, session: Session, names: list[str]) -> dict[int, Account]:
     """By ID. Raises Problem `users_invalid`, `account_not_found`."""
     people = {session.account.id: session.account}

@@ -79,7 +79,7 @@ class Route:
     body: Json | None = None
     access: Access = Access.USUAL
     also_reads: bool = False
-    """A POST that carries both reads and writes, as the calls of another protocol do. Only such a route is open to a
+    """A POST that may read or write, as the calls of another protocol do. Only such a route is open to a
     read-only token, and its handler must begin each write with `admit`."""
     before_factor: bool = False
     """It is open to a login that has yet to set up the second factor which the team requires."""

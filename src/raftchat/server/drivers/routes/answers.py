@@ -20,7 +20,7 @@ from raftchat.server.core.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.message_by_id import MESSAGE_ID, message_in_path
-from raftchat.server.drivers.routes.request import destination_of, room_of
+from raftchat.server.drivers.routes.request import addressed_room_of, destination_of
 
 _ERRORS = (400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507)
 _Piece = Annotated[str, Rule("Markdown. It may be empty. All pieces together have the limits of a message.")]
@@ -101,7 +101,7 @@ async def _add(services: Services, request: Request) -> Response:
 )
 async def _hint(services: Services, request: Request) -> Response:
     session = logged_in_bot(writer := admit(services, caller_of(request.scope)))
-    room, new = room_of(services, request), await read_shape(request, services.config, NewHint)
+    room, new = addressed_room_of(services, request), await read_shape(request, services.config, NewHint)
     await give_hint(services, writer, room, Hint(room.decode(), session.account.name, **structs.asdict(new)))
     return no_content(services, status=202)
 

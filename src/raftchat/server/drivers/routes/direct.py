@@ -11,7 +11,7 @@ from starlette.responses import Response
 from raftchat.chat.rooms.direct import OPENED_MAX, PEOPLE_MAX, PEOPLE_MIN
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response
-from raftchat.server.core.actions.rooms import open_direct, require_direct_rooms
+from raftchat.server.core.actions.rooms import find_direct, open_direct, require_direct_rooms
 from raftchat.server.core.actions.writing import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_object
@@ -43,14 +43,21 @@ class DirectRoom(Shape):
         f"For {PEOPLE_MIN} to {PEOPLE_MAX} people, you included. It is a private room without an owner. Nobody"
         " joins or leaves it, and it never becomes public (403 `room_direct`). Administrators can list it, remove"
         f" it and set its retention, but not read it. One account can open {OPENED_MAX:,} (409"
-        " `too_many_private_rooms`)."
+        " `too_many_private_rooms`). A read-only token finds only a room that is open already."
     ),
     body=api.json_body(DirectPeople),
+    also_reads=True,
 )
 async def _open_direct(services: Services, request: Request) -> Response:
-    require_direct_rooms(services, own_session(request))
-    writer = admit(services, caller_of(request.scope))
+    require_direct_rooms(services, session := own_session(request))
+    writer = None if session.read_only else admit(services, caller_of(request.scope))
     body = await read_object(request, services.config)
-    key = await open_direct(services, writer, lambda: parse(DirectPeople, body, services.config).users)
+
+    def read_names() -> list[str]:
+        return parse(DirectPeople, body, services.config).users
+
+    key = await (
+        find_direct(services, session, read_names) if writer is None else open_direct(services, writer, read_names)
+    )
     state = services.replica.state
     return json_response(services, DirectRoom(key.decode(), state.directs.names(key, state.accounts) or []))

@@ -28,7 +28,7 @@ from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.inbox import COUNT_MAX, inbox_page, unread_count
 from raftchat.server.core.views.unread import UNREAD_MAX
-from raftchat.server.drivers.routes.request import client_of, own_session, query_of, room_of, settle_read
+from raftchat.server.drivers.routes.request import addressed_room_of, client_of, own_session, query_of, settle_read
 
 
 class InboxCount(Shape):
@@ -116,7 +116,7 @@ async def _get_count(services: Services, request: Request) -> Response:
     body=api.json_body(DoneMark),
 )
 async def _mark_done(services: Services, request: Request) -> Response:
-    session, key = own_session(request), room_of(services, request)
+    session, key = own_session(request), addressed_room_of(services, request)
     require_room(session, key)
     admit(services, caller_of(request.scope))
     mark = await read_shape(request, services.config, DoneMark)

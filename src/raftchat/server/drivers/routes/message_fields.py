@@ -38,7 +38,8 @@ def layout_schemas() -> dict[str, Json]:
     """Of a post or an edit. Their types are open, since other values are ignored."""
     return {
         "Layout": {
-            "description": "Of a bot: a `Layout` with controls, shown below the text. Otherwise ignored, and the answer to a request has `X-Layout: dropped`."
+            "description": "Of a bot: a `Layout` with controls, shown below the text. Otherwise ignored, and the"
+            " HTTP response has `X-Layout: dropped`."
         },
         "Fallback": {"description": "`true`, with `Layout`: the text is only for clients that cannot show that."},
     }

@@ -30,7 +30,7 @@ from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.time_slices import TimeSlices
 from raftchat.server.core.views.rooms import my_room_json, my_rooms_page
 from raftchat.server.core.views.unread import EXAMINED_MAX, UNREAD_MAX
-from raftchat.server.drivers.routes.request import client_of, own_session, query_of, room_of
+from raftchat.server.drivers.routes.request import addressed_room_of, client_of, own_session, query_of, room_of
 from raftchat.server.drivers.routes.rooms import details_shape, page_parameters
 from raftchat.server.drivers.routes.sections import move_room
 
@@ -119,7 +119,9 @@ async def _get_my_rooms(services: Services, request: Request) -> Response:
 )
 async def _put_my_room(services: Services, request: Request) -> Response:
     session = own_session(request)
-    key = room_of(services, request)
+    key = addressed_room_of(services, request)
+    if services.visibility.is_hidden(session, key):
+        key = room_of(services, request)  # The refusal names the room, and must not tell that it exists.
     require_room(session, key)
     back = query_of(services, request).flag("back", strict=True)
     change = await read_shape(request, services.config, MyRoomChange)

@@ -29,7 +29,7 @@ from raftchat.server.core.services.search import reading
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.time_slices import TimeSlices
 from raftchat.server.drivers.routes.message_by_id import MESSAGE_ID, message_in_path
-from raftchat.server.drivers.routes.request import own_session, query_of, room_of
+from raftchat.server.drivers.routes.request import addressed_room_of, own_session, query_of
 
 IDS_MAX = 100
 UNREAD_MAX = 100
@@ -90,7 +90,7 @@ def _my_thread(services: Services, account: Account, key: bytes, root: int) -> M
     ],
 )
 async def _get_my_threads(services: Services, request: Request) -> Response:
-    session, key, query = own_session(request), room_of(services, request), query_of(services, request)
+    session, key, query = own_session(request), addressed_room_of(services, request), query_of(services, request)
     texts = (query.text("ids") or "").split(",", IDS_MAX)
     roots = [root for text in texts if (root := whole_number(text)) and root < 1 << 47]
     if len(roots) != len(texts) or len(roots) > IDS_MAX:

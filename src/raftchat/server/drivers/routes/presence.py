@@ -21,7 +21,7 @@ from raftchat.server.core.http.problems import Problem, no_leader
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.claims import REMEMBERED_MAX, Claims
 from raftchat.server.core.services.services import Services
-from raftchat.server.drivers.routes.request import own_session, room_of
+from raftchat.server.drivers.routes.request import addressed_room_of, own_session
 
 
 class NotificationClaim(Shape):
@@ -68,7 +68,7 @@ async def _get_presence(services: Services, request: Request) -> Response:
 )
 async def _post_typing(services: Services, request: Request) -> Response:
     session = own_session(request)
-    key = room_of(services, request)
+    key = addressed_room_of(services, request)
     require_room(session, key)
     await services.require_level(SIGNAL_LEVEL)
     await settle_if_refused(services, session, key)

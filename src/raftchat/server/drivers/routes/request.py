@@ -25,7 +25,7 @@ def room_of(services: Services, request: Request) -> bytes:
 
 
 def addressed_room_of(services: Services, request: Request) -> bytes:
-    """Return the room of a message, pin, hook or reminder: like `destination_of`, but without catching up first."""
+    """Like `room_of`, but `#general` may mean `general`. Unlike `destination_of`, it does not catch up first."""
     return room_meant(services.replica.state, session_of(request.scope), room_of(services, request))
 
 

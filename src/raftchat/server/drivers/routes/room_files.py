@@ -15,7 +15,7 @@ from raftchat.server.core.http import api
 from raftchat.server.core.http.query import INDEX_MAX
 from raftchat.server.core.services.search import reading
 from raftchat.server.core.services.services import Services
-from raftchat.server.drivers.routes.request import query_of, room_of
+from raftchat.server.drivers.routes.request import addressed_room_of, query_of
 
 
 @api.Route(
@@ -34,7 +34,7 @@ from raftchat.server.drivers.routes.request import query_of, room_of
     ],
 )
 async def _get_room_files(services: Services, request: Request) -> Response:
-    query, room, replica = query_of(services, request), room_of(services, request), services.replica
+    query, room, replica = query_of(services, request), addressed_room_of(services, request), services.replica
     limit = query.limit(services.config.search_limit_default, services.config.search_limit_max)
     before = query.position("before")
     ids: list[int] = []

@@ -31,7 +31,7 @@ from raftchat.server.core.http.times import FUTURE
 from raftchat.server.core.services.search import reading
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.message_by_id import MESSAGE_ID, message_in_path
-from raftchat.server.drivers.routes.request import own_session, own_time_ms, query_of, room_of
+from raftchat.server.drivers.routes.request import addressed_room_of, own_session, own_time_ms, query_of
 
 _ERRORS = (400, 401, 403, 409, 422, 429, 503, 507)
 
@@ -146,7 +146,7 @@ async def _get_saved(services: Services, request: Request) -> Response:
     parameters=api.CONSISTENCY,
 )
 async def _get_saved_in(services: Services, request: Request) -> Response:
-    session, room = own_session(request), room_of(services, request)
+    session, room = own_session(request), addressed_room_of(services, request)
     found = await find_room(services, caller_of(request.scope), room, query_of(services, request))
     ids = [] if found is None else services.replica.state.saved.in_room(session.account.id, room)
     return json_response(services, orjson.dumps(ids))

@@ -29,7 +29,7 @@ from raftchat.server.core.http.security import Headers
 from raftchat.server.core.services.search import reading
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.search import parse_search, search_page
-from raftchat.server.drivers.routes.request import client_of, own_session, query_of, room_of
+from raftchat.server.drivers.routes.request import addressed_room_of, client_of, own_session, query_of
 from raftchat.server.drivers.routes.rooms import redirect_to_room
 
 _UTC_OFFSET_MAX_MINUTES = 24 * 60
@@ -146,7 +146,7 @@ async def _results(services: Services, request: Request, given: Query, wanted: l
 )
 async def _get_message_at(services: Services, request: Request) -> Response:
     session = session_of(request.scope)
-    key = room_of(services, request)
+    key = addressed_room_of(services, request)
     require_room(session, key)
     given = query_of(services, request)
     time_ms = _time_ms(given)

@@ -20,7 +20,7 @@ from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.interactions import Trigger
-from raftchat.server.drivers.routes.request import own_session, query_of, room_of
+from raftchat.server.drivers.routes.request import addressed_room_of, own_session, query_of
 
 
 class SlashCommand(Shape):
@@ -51,7 +51,7 @@ class EphemeralPost(Shape):
     parameters=api.CONSISTENCY,
 )
 async def _get_commands(services: Services, request: Request) -> Response:
-    session, room = own_session(request), room_of(services, request)
+    session, room = own_session(request), addressed_room_of(services, request)
     found = await find_room(services, caller_of(request.scope), room, query_of(services, request))
     bots = [] if found is None else bots_in(services, session, room)
     commands = sorted((name, bot.account.name) for bot in bots for name in bot.commands)
@@ -72,7 +72,7 @@ async def _get_commands(services: Services, request: Request) -> Response:
 )
 async def _run_command(services: Services, request: Request) -> Response:
     own_session(request)
-    writer, room = admit(services, caller_of(request.scope)), room_of(services, request)
+    writer, room = admit(services, caller_of(request.scope)), addressed_room_of(services, request)
     use = await read_shape(request, services.config, CommandUse)
     await run_command(services, writer, room, use.command, use.text, use.thread or 0, use.trigger)
     return no_content(services, status=202)
@@ -89,7 +89,7 @@ async def _run_command(services: Services, request: Request) -> Response:
 )
 async def _post_ephemeral(services: Services, request: Request) -> Response:
     own_session(request)
-    writer, room = admit(services, caller_of(request.scope)), room_of(services, request)
+    writer, room = admit(services, caller_of(request.scope)), addressed_room_of(services, request)
     logged_in_bot(writer)
     given = await read_shape(request, services.config, EphemeralPost)
     await reach_room(services, writer, room, level=LEVEL)

@@ -88,6 +88,14 @@ def test_every_route_that_changes_refuses_a_read_only_token_and_no_route_writes_
     assert team.texts(token) == [TEXT]
 
 
+def test_a_read_only_token_finds_a_direct_room_but_opens_none(team: Team) -> None:
+    opened = team.ask("POST", "/direct", team.zoe, {"Users": ["yan"]}).json()
+    token, before = read_only(team, team.yan), team.worker.raft.log.last_index
+    assert team.ask("POST", "/direct", token, {"Users": ["zoe"]}).json() == opened
+    problem(team.ask("POST", "/direct", token, {"Users": ["bob"]}), 403, "token_read_only", retryable=False)
+    assert team.worker.raft.log.last_index == before
+
+
 def test_no_driver_posts_for_a_read_only_token(team: Team) -> None:
     token = read_only(team, team.yan)
     with ExitStack() as stack:

@@ -109,6 +109,19 @@ def test_a_pin_is_listed_under_the_address_that_pinned_it(team):
     assert [each["ID"] for each in team.ask("GET", f"/rooms/%23{NAME}/pins", team.zoe).json()] == [id]
 
 
+def test_routes_that_read_or_mark_messages_answer_alike_with_a_hash_sign(team):
+    team.ask("PUT", f"/me/saved/{NAME}/{team.message}", team.yan)
+    for method, path, body in (
+        ("GET", "/rooms/{}/at?time=2020-01-01T00:00:00Z", None),
+        ("GET", "/me/saved/{}", None),
+        ("PUT", "/me/rooms/{}", {"Starred": True}),
+    ):
+        # To bob, the private room must look like one that does not exist.
+        for token, other in ((team.yan, NAME), (team.bob, "%23missing")):
+            marked, alike = (team.ask(method, path.format(room), token, body) for room in (f"%23{NAME}", other))
+            assert (marked.status_code, marked.text) == (alike.status_code, alike.text.replace("missing", NAME)), path
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("room", [NAME.title(), f"#{NAME.upper()}", f"{NAME} "])
 def test_a_misspelt_private_room_becomes_public_only_if_it_is_created_first(team, room):
