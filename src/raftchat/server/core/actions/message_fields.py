@@ -21,12 +21,11 @@ from raftchat.chat.messages.message import MEMBERS_LEVEL, Members
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.groups import Group
 from raftchat.chat.text import check_text
-from raftchat.server.core.actions.link_previews import DROPPED, has_lost_preview, named_preview, names_preview
+from raftchat.server.core.actions.link_previews import named_preview, names_preview
 from raftchat.server.core.actions.read_access import thread_of
 from raftchat.server.core.actions.thread_followers import Following
 from raftchat.server.core.files.storing import named_files, names_files
 from raftchat.server.core.http.problems import Problem, refused_body, upgrade_pending
-from raftchat.server.core.http.security import Headers
 from raftchat.server.core.services.search import reading
 from raftchat.server.core.services.services import Services
 
@@ -53,16 +52,6 @@ def require_text(services: Services, text: str) -> None:
 
 def has_layout(body: dict[str, Any]) -> bool:
     return type(body.get("Layout")) is list and bool(body["Layout"])
-
-
-def layout_warning(session: Session | None, body: dict[str, Any]) -> Headers:
-    """Return the header that tells anybody but a bot that the body's `Layout` was ignored."""
-    return [(b"x-layout", b"dropped")] if has_layout(body) and not (session and session.account.is_bot) else []
-
-
-def post_warnings(session: Session | None, body: dict[str, Any], value: bytes) -> Headers:
-    """Return the headers that tell what of a post's body its record's `value` lacks."""
-    return [*(DROPPED if has_lost_preview(body, value) else ()), *layout_warning(session, body)]
 
 
 async def layout_members(services: Services, session: Session | None, body: dict[str, Any]) -> dict[str, Any]:

@@ -17,7 +17,6 @@ from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.identity import Credential
 from raftchat.server.core.access.origins import Cors, login_is_on
-from raftchat.server.core.actions.message_fields import post_warnings
 from raftchat.server.core.actions.posting import (
     check,
     check_caught_up,
@@ -38,6 +37,7 @@ from raftchat.server.drivers.fast_path import permits
 from raftchat.server.drivers.fast_path._fast_posts import FastPosts, PostHead
 from raftchat.server.drivers.fast_path.cycle import NO_EVENT, Connection, FastCycle, lines
 from raftchat.server.drivers.fast_path.request_head_cache import RequestHeadCache
+from raftchat.server.drivers.post_warnings import post_warnings
 
 _ANSWER = b"HTTP/1.1 201 Created\r\n%b%blocation: %b\r\nx-raft-index: %d\r\ncontent-length: %d\r\n%b\r\n%b"
 _CREATED = lines(CREATED)

@@ -11,7 +11,7 @@ from raftchat.config import Config
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.actions.editing import delete, edit
-from raftchat.server.core.actions.message_fields import Draft, layout_members, layout_warning
+from raftchat.server.core.actions.message_fields import Draft, layout_members
 from raftchat.server.core.actions.read_access import reach_message
 from raftchat.server.core.actions.writing import admit
 from raftchat.server.core.http import api
@@ -22,6 +22,7 @@ from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.query import INDEX_MAX, whole_number
 from raftchat.server.core.http.shape import Shape
 from raftchat.server.core.services.services import Services
+from raftchat.server.drivers.post_warnings import layout_warning
 from raftchat.server.drivers.routes.message_fields import layout_schemas
 from raftchat.server.drivers.routes.new_message import text_shape
 from raftchat.server.drivers.routes.request import addressed_room_of, query_of

@@ -16,7 +16,6 @@ from raftchat.config import Config
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.identity import session_of
 from raftchat.server.core.actions import posting
-from raftchat.server.core.actions.message_fields import post_warnings
 from raftchat.server.core.actions.writing import admit
 from raftchat.server.core.files.forms import form_boundary, read_form
 from raftchat.server.core.files.receiving import IncomingFile, receiving
@@ -31,6 +30,7 @@ from raftchat.server.core.http.security import Headers
 from raftchat.server.core.services.room_addresses import find_room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.posted import CREATED, REPLAYED, created
+from raftchat.server.drivers.post_warnings import post_warnings
 from raftchat.server.drivers.routes.message_fields import (
     posted_schemas,
 )

@@ -23,7 +23,6 @@ from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.actions import scheduling
 from raftchat.server.core.actions.link_previews import DROPPED, names_preview
-from raftchat.server.core.actions.message_fields import layout_warning
 from raftchat.server.core.actions.writing import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
@@ -36,6 +35,7 @@ from raftchat.server.core.http.times import FUTURE, FutureTime
 from raftchat.server.core.services.room_addresses import find_room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.scheduled import LATE_MAX_HOURS, reason_of
+from raftchat.server.drivers.post_warnings import layout_warning
 from raftchat.server.drivers.routes.message_fields import posted_schemas, served_schemas
 from raftchat.server.drivers.routes.new_message import text_shape
 from raftchat.server.drivers.routes.reminder_times import REPEAT, NewReminder, RepeatShape, read_reminder, read_when

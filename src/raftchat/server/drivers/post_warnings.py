@@ -1,0 +1,20 @@
+"""The headers that tell a program which parts of its post were left out."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from raftchat.chat.accounts.accounts import Session
+from raftchat.server.core.actions.link_previews import DROPPED, has_lost_preview
+from raftchat.server.core.actions.message_fields import has_layout
+from raftchat.server.core.http.security import Headers
+
+
+def layout_warning(session: Session | None, body: dict[str, Any]) -> Headers:
+    """Return the header that tells anybody but a bot that the body's `Layout` was ignored."""
+    return [(b"x-layout", b"dropped")] if has_layout(body) and not (session and session.account.is_bot) else []
+
+
+def post_warnings(session: Session | None, body: dict[str, Any], value: bytes) -> Headers:
+    """Return the headers that tell what of a post's body its record's `value` lacks."""
+    return [*(DROPPED if has_lost_preview(body, value) else ()), *layout_warning(session, body)]
