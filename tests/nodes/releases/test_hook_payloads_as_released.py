@@ -1,15 +1,15 @@
-"""A payload that the last release's incoming hooks took gives the same message, whatever other format it resembles."""
+"""A payload that a hook of the last release took gives the same message after the upgrade, whatever it resembles."""
 
 from __future__ import annotations
 
 import json
-from collections.abc import Callable
 from typing import Any
 
 import httpx2
 
+from raftchat.config import FEATURE_LEVEL
 from tests.support import released
-from tests.support.nodes.cluster import Cluster
+from tests.support.nodes.cluster import Cluster, Node, change_version, raft_chat
 from tests.support.nodes.people import asked
 from tests.support.stand_ins.hook_senders import Sent, alertmanager, github, gitlab
 from tests.support.stand_ins.slack_senders import SAMPLES
@@ -29,6 +29,7 @@ SLACKS = [
     {"attachments": [{"fallback": "only this", "filename": "a.txt"}]},
     {"markdown_text": "# Up"},
     {"fallback": 0},
+    {"text": "Your build", "channel": "@bob"},
 ]
 
 
@@ -45,21 +46,27 @@ def requests() -> list[dict[str, Any]]:
     ]
 
 
-def results(cluster: Cluster) -> list[Any]:
-    node = cluster[1]
-    url = wait_for("a hook", lambda: asked(node, "POST", "/rooms/ops/hooks", body={}).json().get("URL"), 30)
-    with httpx2.Client(timeout=30, params={"wait": "true", "thread_id": node.must_post("ops", "first")}) as client:
+def results(node: Node, url: str) -> list[Any]:
+    first = node.must_post("ops", "first")
+    with httpx2.Client(timeout=30, params={"wait": "true", "thread_id": first}) as client:
         answers = [client.post(url, **request) for request in requests()]
     assert {(answer.status_code, answer.text) for answer in answers} == {(200, "ok")}
-    posts = asked(node, "GET", "/rooms/ops?limit=100").json()[1:]
+    posts = [post for post in asked(node, "GET", "/rooms/ops?limit=100").json() if post["ID"] > first]
     return [
         (post["User"], post["Message"], post.get("Mentions"), post.get("ReplyTo"), post["Hook"] | {"ID": 0})
         for post in posts
     ]
 
 
-def test_payloads_with_slacks_members_give_the_same_messages(new_cluster: Callable[..., Cluster]) -> None:
-    with Cluster(1, command=released.LATEST.command()) as old:
-        before = results(old.start())
-    assert len(before) == len(requests())
-    assert results(new_cluster(1).start()) == before
+def test_payloads_with_slacks_members_give_the_same_messages() -> None:
+    with Cluster(1, command=released.LATEST.command()) as cluster:
+        node = cluster.start()[1]
+        url = wait_for("a hook", lambda: asked(node, "POST", "/rooms/ops/hooks", body={}).json().get("URL"), 30)
+        before = results(node, url)
+        assert len(before) == len(requests())
+        assert node.stop() == 0
+        change_version(node, raft_chat())
+        node.start()
+        node.wait_ready()
+        wait_for("the new level", lambda: node.get("/raft").json()["FeatureLevel"] == FEATURE_LEVEL, 30)
+        assert results(node, url) == before

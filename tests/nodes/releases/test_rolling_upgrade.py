@@ -15,18 +15,13 @@ from tests.nodes.lagging import fill, leave_behind
 from tests.nodes.releases.editors import Editor
 from tests.nodes.retention_kit import put
 from tests.support import released
-from tests.support.nodes.cluster import Cluster, Node, raft_chat, tell_the_same, with_limits
+from tests.support.nodes.cluster import Cluster, Node, change_version, raft_chat, tell_the_same, with_limits
 from tests.support.nodes.files import Person
 from tests.support.nodes.load import Load
 from tests.support.nodes.people import account, asked
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.timeout(600)
-
-
-def change_version(node: Node, command: list[str]) -> None:
-    """Its `--id` begins what both versions are told."""
-    node.command = [*command, *node.command[list(node.command).index("--id") :]]
 
 
 def level(node: Node) -> int | None:

@@ -415,6 +415,11 @@ def tell_the_same(nodes: Sequence[Node]) -> None:
     wait_for("all tell the same", same, 60, interval_s=0.5)
 
 
+def change_version(node: Node, command: list[str]) -> None:
+    """Let the node start with another version's command. Its options, from `--id` on, stay."""
+    node.command = [*command, *node.command[list(node.command).index("--id") :]]
+
+
 def with_limits(node: Node, **limits: int) -> None:
     """From its next start on, the node has these values for fields of `Config` that no option sets."""
     has_limits = starts.WITH_LIMITS[-1] in node.command

@@ -20,6 +20,7 @@ UNREACHABLE = {
     "only if two random tokens are equal": "token_in_use",
     "only for assistants": "file_not_shown",
     "only for bots": "bots_only answer_open answer_ended too_many_answers",
+    "only for the senders of hooks": "channel_is_person",
     "only for new nodes": "join_token_unknown join_token_used join_token_expired join_token_revoked join_unreachable",
     "only for restarting nodes": "turn_unavailable version_failed",
 }

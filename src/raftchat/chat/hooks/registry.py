@@ -28,11 +28,13 @@ from raftchat.chat.events import (
     TakenOver,
     TurnedOn,
 )
+from raftchat.chat.feature_level import LevelRaised
 from raftchat.chat.hooks.commands import (
     KIND_DELIVERIES,
     KIND_HOOK,
     LEVEL,
     OFF,
+    STRICT_LEVEL,
     AllowTargets,
     CreateHook,
     Delivery,
@@ -110,17 +112,23 @@ class Hooks(Part):
         """See `chat/addresses.py`."""
         self.epoch: int | None = None
         """Outgoing hooks send only in this epoch, so a restored copy is silent. None: never turned on or off."""
+        self.last_legacy_id = 0
+        """The highest ID that an incoming hook had when the cluster reached STRICT_LEVEL."""
         self._by_room: dict[bytes, list[Hook]] = {}
 
     def __bool__(self) -> bool:
         """Whether there is anything to put into a snapshot."""
-        return bool(self.by_id or self.allowed) or self.epoch is not None
+        return bool(self.by_id or self.allowed or self.last_legacy_id) or self.epoch is not None
 
     def of_room(self, key: bytes) -> list[Hook]:
         return list(self._by_room.get(key, ()))
 
     def of_account(self, account: int) -> list[Hook]:
         return [hook for hook in self.by_id.values() if hook.by == account]
+
+    def is_legacy(self, state: ChatState, hook: Hook) -> bool:
+        """Return whether the incoming hook was created below STRICT_LEVEL, and so posts all that 0.5.0 posted."""
+        return state.level < STRICT_LEVEL or hook.id <= self.last_legacy_id
 
     @command(KIND_HOOK, since_level=LEVEL, may_change_rights=False)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
@@ -203,6 +211,11 @@ class Hooks(Part):
                 hook.stopped |= report.stopped and report.started_at == hook.started_at
                 hook.deliveries = with_deliveries(hook.deliveries, report.deliveries)
 
+    @on(LevelRaised)
+    def _mark_legacy(self, state: ChatState, raised: LevelRaised) -> None:
+        if raised.before < STRICT_LEVEL <= state.level:
+            self.last_legacy_id = max((hook.id for hook in self._incoming()), default=0)
+
     @on(TakenOver)
     def _keep_sending(self, state: ChatState, taken: TakenOver) -> None:
         if self.epoch == taken.ended_epoch:
@@ -257,10 +270,12 @@ class Hooks(Part):
             ([getattr(hook, name) for name in names], [list(row) for row in hook.deliveries])
             for hook in self.by_id.values()
         )
-        return {"Allowed": self.allowed, "Epoch": self.epoch, "Hooks": rows}
+        legacy = {"LastLegacyID": self.last_legacy_id} if self.last_legacy_id else {}
+        return {"Allowed": self.allowed, "Epoch": self.epoch, "Hooks": rows} | legacy
 
     def load(self, value: Any, state: ChatState) -> None:
         self.allowed, self.epoch = convert([value["Allowed"], value["Epoch"]], tuple[list[str], int | None])
+        self.last_legacy_id = convert(value.get("LastLegacyID", 0), int)
         for row, deliveries in value["Hooks"]:
             hook = Hook(*convert(row, tuple[int, str, int, int, str, str, str, str, int, int, bool]))
             if hook.id in self.by_id or (hook.by != LOOPBACK and hook.by not in state.accounts.by_id):

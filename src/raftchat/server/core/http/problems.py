@@ -264,6 +264,12 @@ KINDS = {
     "room_is_person": Kind(
         422, False, "The name begins with `@`, and no room has it. `POST /direct` gives the room for a direct message."
     ),
+    "channel_is_person": Kind(
+        422,
+        False,
+        "The payload's `channel` names a person, but others can read the hook's room. For a direct message, run"
+        " `raft-chat post @NAME`, or create a hook in the room that `POST /direct` gives.",
+    ),
     "room_lookalike": Kind(
         422, False, "The post would create a public room whose name differs from your private room's only in form."
     ),

@@ -31,9 +31,11 @@ from raftchat.server.core.http.problems import KINDS, Problem, refused_body
 from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.slack_ts import parent_of
+from raftchat.server.drivers.hooks.direct_messages import is_misdirected, warn_owner
 from raftchat.server.drivers.hooks.formats.cards import Rendered
 from raftchat.server.drivers.hooks.formats.choice import DISCORD, FORMATS, Format, delivery_of, format_of, sender_of
 from raftchat.server.drivers.hooks.formats.discord import message_object
+from raftchat.server.drivers.hooks.formats.gitlab import is_tag_event
 from raftchat.server.drivers.hooks.payload import payload_of
 from raftchat.server.drivers.hooks.request_log import RequestLogs
 from raftchat.server.drivers.slack.conversion import to_message
@@ -134,14 +136,18 @@ async def _post(services: Services, request: Request) -> Response:
         logs.note(hook.id, "skipped", what)
         # Forges turn a hook off that keeps failing.
         return _text(services, f"Skipped: the chat does not show {what}.", 202)
+    state = services.replica.state
+    is_for_person = format is None and is_misdirected(state, hook, string_of(payload.get("channel")))
+    if is_for_person and not state.hooks.is_legacy(state, hook):
+        raise Problem("channel_is_person")
     body = _body(services, request, hook, format, payload) | {"Message": message.markdown}
     if key is None and format and (delivery := delivery_of(request.headers)):
         # One event goes to several hooks under one ID, and GitLab gives it to the events that it causes too.
         key = digest_of(orjson.dumps([hook.secret, delivery, body])).hex().encode()
     posted = await post_as_hook(services, hook.key, body, message.mentions, _hook_member(hook, format, payload), key)
-    if format is None and string_of(payload.get("channel")).startswith("@"):
-        # The sender takes it for a direct message.
-        what += ". A `channel` that begins with @ was ignored: the message went to this room."
+    if is_for_person:
+        what += ". Its `channel` names a person, but the message went to this room."
+        await warn_owner(services, hook)
     logs.note(hook.id, "repeated" if posted.before else "posted", what)
     if format is not DISCORD:
         return _text(services, "ok")  # Senders compare the body with exactly these two bytes.
@@ -153,10 +159,12 @@ async def _post(services: Services, request: Request) -> Response:
 async def _read(
     services: Services, request: Request, hook: Hook, payload: dict[str, Any], *, is_large: bool
 ) -> tuple[Format | None, Rendered]:
-    """The payload's format, which is None for Slack's, and its message. Raises Problem."""
-    named, headers = request.path_params.get("format"), request.headers
+    """Return the payload's format, which is None for Slack's, and its message. Raises Problem."""
+    named, headers, state = request.path_params.get("format"), request.headers, services.replica.state
+    if named is None and is_tag_event(headers, payload) and not state.hooks.is_legacy(state, hook):
+        named = "gitlab"
     if named in (None, _SLACK):
-        # Slack's comes first: Grafana's alerts and GitLab's tags have a `message`, which hooks have always posted.
+        # Slack's comes first: Grafana's alerts resemble Alertmanager's, but hooks have always posted their `message`.
         slack = await to_message(services, None, hook.key, payload)
         if slack.markdown or named or (format := format_of(headers, payload)) is None:
             return None, Rendered(slack.markdown, mentions=slack.mentions)
@@ -265,7 +273,10 @@ def _schemas(config: Config) -> Json:
         "icon_emoji": "Becomes `Hook.Icon`.",
         "icon_url": "Becomes `Hook.IconURL`. The web client does not load it.",
         "thread_ts": "The message to reply to: its ID, or its `ts` from Slack's API.",
-        "channel": "Ignored: a hook posts only to its room.",
+        "channel": (
+            "A hook posts only to its room, so another room is ignored. A person gets 422 `channel_is_person`, unless"
+            " the hook is in the direct room with that person, or was created before 0.6.0."
+        ),
     }
     properties = {name: {"description": text} for name, text in members.items()}
     return {"SlackMessage": {"type": "object", "properties": properties}}

@@ -195,13 +195,3 @@ def test_the_log_names_the_format_of_the_url_that_a_payload_does_not_have(office
     office.ask("POST", office.hook()["URL"] + "/github", body={"text": "hello"})
     reason = "The payload has nothing to show in the format /github. Check the end of the hook's URL."
     assert log_of(office, 1) == [("refused", f"422 message_empty: {reason}", 1)]
-
-
-def test_the_log_tells_that_a_message_for_a_person_went_to_the_room(office: Office) -> None:
-    hook = office.hook()
-    for channel in ("#ops", "@hunter2"):
-        assert office.send(hook, channel=channel, text="hello")["Message"] == "hello"
-    assert log_of(office, 2) == [
-        ("posted", "Slack. A `channel` that begins with @ was ignored: the message went to this room.", 1),
-        ("posted", "Slack", 1),
-    ]

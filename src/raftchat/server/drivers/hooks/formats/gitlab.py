@@ -64,6 +64,11 @@ def matches(headers: Mapping[str, str], payload: Part) -> bool:
     return "x-gitlab-event" in headers
 
 
+def is_tag_event(headers: Mapping[str, str], payload: Part) -> bool:
+    """Return whether GitLab reports a tag. An annotated one has a `message`, which Slack's format would show."""
+    return matches(headers, payload) and payload.get("object_kind") == "tag_push"
+
+
 def render(headers: Mapping[str, str], payload: Part) -> Rendered:
     name = event_name(at(payload, "object_kind|event_name"), at(payload, _ACTION))
     if name in ("push", "tag_push"):
