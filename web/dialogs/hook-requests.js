@@ -25,7 +25,7 @@ const rowView = ({ Result, Detail, Count, LastAt }) => html`<small>
 /** @param {Requests[]} log Newest first. */
 export function requestsView(log) {
   const [last] = log;
-  if (!last) return null;
+  if (!last) return html`<small>${t("No requests since the last restart.")}</small>`;
   const refusal = last.Result === "refused" && tx("The last request was refused: {reason}", { reason: english(last.Detail) });
   return html`
     ${refusal && html`<small><span class="form-error">${refusal}</span></small>`}

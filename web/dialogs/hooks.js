@@ -147,7 +147,7 @@ export class RoomHooks {
     `;
   }
 
-  #row({ ID, Label, CreatedBy, CreatedAt, Status, Target, Word, WaitsFor, Deliveries = [], Requests = [] }) {
+  #row({ ID, Label, CreatedBy, CreatedAt, Status, Target, Word, WaitsFor, Deliveries = [], Requests }) {
     const name = Label || tc("webhooks", "Unnamed");
     const hook = { room: this.#room, id: ID };
     const mayChange = Boolean(this.#isOwner || this.#policy || CreatedBy === this.#app.store.account?.User);
@@ -171,7 +171,7 @@ export class RoomHooks {
           <summary>${t("Last deliveries")}</summary>
           ${keyed(Deliveries, ({ MessageID }) => MessageID, deliveryView)}
         </details>`}
-        ${requestsView(Requests)}
+        ${Requests && requestsView(Requests)}
       </div>
       ${mayChange && html`<div class="buttons">
         ${error && button(t("Retry"), t("Retry {webhook}", { webhook: name }), retry)}${button(t("Remove"), t("Remove {name}", { name }), remove)}

@@ -28,6 +28,7 @@ from `raft-chat token login`.
 Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.
 """
 _POLICY = "/hooks/outgoing"
+_LOG_GAPS = "Requests from before a restart, and those to a node that is cut off or older than 0.6.0, may be missing."
 
 room_argument = click.argument("room")
 id_argument = click.argument("number", metavar="ID", type=Number(1))
@@ -71,7 +72,7 @@ def _is_terminal() -> bool:
 
 
 def _echo_row(columns: str, last: object, *, may_wrap: bool) -> None:
-    """A last column that is too wide goes below its row. Scripts rely on one line a row in the older tables."""
+    """Print a row. With `may_wrap`, a last column that is too wide gets its own lines, which would break scripts."""
     if may_wrap and len(f"{columns}{last}") >= 80:
         output.echo(columns.rstrip())
         output.say(f"    {last}")
@@ -114,6 +115,8 @@ def list_hooks(url: str, room: str, as_json: bool) -> None:
     for each in hooks:
         columns = row(each["ID"], _status(each), each["CreatedBy"] or "-", each["Label"], "")
         _echo_row(columns, _direction(each), may_wrap=_is_terminal())
+    if _is_terminal() and any(each.get("Requests") == [] for each in hooks):
+        output.say(f"An incoming hook has an empty log. {_LOG_GAPS}", err=True)
 
 
 @hook.command(epilog=example("raft-chat hook log ops 4711"))
@@ -146,7 +149,7 @@ def _show_requests(requests: list[dict[str, Any]]) -> None:
     for each in requests:
         _echo_row(row(each["LastAt"], each["Count"], each["Result"], ""), each["Detail"], may_wrap=True)
     if not requests:
-        output.echo("No request has had this hook's URL since this node started.", err=True)
+        output.say(f"The log is empty. {_LOG_GAPS}", err=True)
 
 
 @hook.command(epilog=example("raft-chat hook retry ops 4711"))

@@ -31,7 +31,7 @@ class Delivery:
 
 @dataclass(frozen=True, slots=True)
 class HookRequests:
-    """Requests to an incoming hook that ended alike."""
+    """The requests to an incoming hook that had the same result and detail."""
 
     result: str
     """`posted`, `repeated`, `skipped` or `refused`."""

@@ -117,7 +117,9 @@ class App:
             if endpoint and await oauth.serve_if_on(self._services, endpoint, scope, receive, send):
                 return
             if access is not Access.STATELESS:
-                await self._services.wait_started(to_change=to_change)
+                # An incoming hook waits for a leader itself, so that its log tells if there was none.
+                is_hook = access is Access.SECRET_URL and path.startswith(b"/hooks/")
+                await self._services.wait_started(to_change=to_change and not is_hook)
                 credential = await self._authenticate(scope, access, to_change=to_change)
         except Exception as error:
             await self._answer(send, self._problem_of(scope, error))

@@ -57,7 +57,7 @@ _REASONS = {
     "not_found": f"After its secret, a hook's URL may have only /{', /'.join([_SLACK, *FORMATS])}.",
     "account_disabled": "The account that created this hook is disabled or external, or cannot see its room.",
 }
-"""By code, where its general meaning would tell a hook's owner too little."""
+"""The log's texts for those error codes whose general meaning would tell a hook's owner too little."""
 _ANSWERS = {
     **api.answer({"const": "ok"}, "Committed, unless `wait` asks for Discord's JSON", media_type="text/plain"),
     **api.answer({"type": "string"}, "A forge's event that is not shown", status=202, media_type="text/plain"),

@@ -78,7 +78,7 @@ class DeliveryShape(Shape):
 
 
 class HookRequests(Shape):
-    """Requests to an incoming hook that ended alike."""
+    """The requests to an incoming hook that had the same result and detail."""
 
     result: Annotated[Result, Rule("`repeated`: it was posted before. `skipped`: a forge's event that is not shown.")]
     detail: Annotated[str, Rule("The format and the event, or why they were refused. It quotes no payload.")]
@@ -106,7 +106,10 @@ class HookShape(Shape):
         Annotated[
             list[HookRequests],
             Meta(max_length=ROWS_MAX),
-            Rule("Incoming: the last requests to any node since this one started, newest first."),
+            Rule(
+                "Incoming: the last requests to any node, newest first. They are lost when all nodes stop at once. A"
+                " node that was restarted or cut off gets them from the others."
+            ),
         ]
         | UnsetType
     ) = UNSET
@@ -275,7 +278,7 @@ def _shown(services: Services, hook: Hook, reader: int) -> HookShape:
             for one in reversed(hook.deliveries)
         ]
     else:
-        rows = reversed(RequestLogs.of(services).by_hook.get(hook.id, []))
+        rows = reversed(RequestLogs.of(services).rows(hook.id))
         shown.requests = [
             HookRequests(row.result, row.detail, row.times, rfc3339(row.time_ms).decode()) for row in rows
         ]

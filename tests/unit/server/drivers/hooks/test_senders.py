@@ -12,7 +12,7 @@ import pytest
 from raftchat.chat.feature_level import raise_level
 from raftchat.client import SyncClient
 from raftchat.server.drivers.hooks import request_log
-from raftchat.server.drivers.hooks.request_log import ROWS_MAX, RequestLogs
+from raftchat.server.drivers.hooks.request_log import REPEAT_S, ROWS_MAX, RequestLogs
 from tests.support.server.hooks import Office
 from tests.support.server.operator import Operator
 from tests.support.server.worker import Worker
@@ -75,7 +75,7 @@ def test_a_redelivery_is_posted_once(office: Office, sent: Sent, header: str) ->
     assert [(result, count) for result, _, count in log_of(office, 3)] == [("repeated", 1), ("posted", 2)]
 
 
-def test_a_delivery_id_is_no_repeat_at_another_hook_or_with_another_event(office: Office) -> None:
+def test_a_delivery_id_is_posted_again_for_another_hook_or_event(office: Office) -> None:
     first, second = office.hook()["URL"], office.hook()["URL"]
     for url, sent in ((first, gitlab("push")), (second, gitlab("push")), (first, gitlab("issue", "close"))):
         assert send(office, url, sent, **{"X-Gitlab-Event-UUID": "a"}).text == "ok"
@@ -157,11 +157,51 @@ def test_a_flood_costs_no_entries_and_few_signals_and_keeps_the_refusal(
     wait_for("the last event", lambda: office.hooks()[0]["Requests"][0]["Detail"] == "event 999")
     rows = office.hooks()[0]["Requests"]
     assert (len(rows), rows[-1]["Result"], office.state.applied_index) == (ROWS_MAX, "refused", index)
-    assert len([each for each in signals if each[0] == "hook requests"]) <= 2
+    assert len([each for each in signals if each[0] == "hook requests"]) <= 3  # One may be a repetition.
+
+
+def test_the_log_has_an_alert_that_was_refused_for_lack_of_a_leader(office: Office) -> None:
+    url, worker = office.hook()["URL"], office.worker
+    worker.raft.leaderless_reads = True
+    worker.call(lambda: worker.raft.lead(0, ready=False))
+    wait_for("the lost leader", lambda: not worker.server._services.replica.caught_up)
+    assert office.ask("POST", url, body={"text": "Disk full"}).json()["code"] == "no_leader"
+    worker.raft.leaderless_reads = False
+    worker.call(worker.raft.lead)
+    assert [(row["Result"], row["Detail"][:13]) for row in office.hooks()[0]["Requests"]] == [
+        ("refused", "503 no_leader")
+    ]
+
+
+def test_a_worker_that_missed_requests_gets_them_later_and_counts_them_once(
+    office: Office, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    hook, services = office.hook()["ID"], office.worker.server._services
+    signals = services.signals
+
+    def play() -> list[tuple[str, int]]:
+        sent: list[Any] = []
+        monkeypatch.setattr(signals, "send", lambda name, logs: sent.append(json.loads(json.dumps(logs))))
+        first, witness, restarted = (RequestLogs(services) for _ in range(3))
+        for _ in range(2):
+            first.note(hook, "refused", "why")
+            first.tick()
+        for logs in reversed(sent):  # The older copy comes late.
+            witness._on_signal(logs)
+        sent.clear()
+        for _ in range(2 * REPEAT_S):
+            witness.tick()
+        monkeypatch.setattr(signals, "worker", "another")
+        restarted.note(hook, "refused", "why")
+        for logs in sent:
+            restarted._on_signal(logs)
+        return [(row.result, row.times) for row in restarted.rows(hook)]
+
+    assert office.worker.call(play) == [("refused", 3)]
 
 
 def test_the_hook_that_was_silent_longest_loses_its_log(office: Office, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(request_log, "HOOKS_MAX", 2)
+    monkeypatch.setattr(request_log, "LOGS_MAX", 2)
     for _ in range(3):
         office.ask("POST", office.hook()["URL"], body={})
     wait_for("the logs", lambda: [len(hook["Requests"]) for hook in office.hooks()] == [0, 1, 1])
@@ -173,6 +213,7 @@ def test_the_command_and_the_client_show_the_log(
 ) -> None:
     operator, hook = Operator(office.worker, tmp_path), office.hook()
     operator.login("yan")
+    assert "before a restart" in operator.run("hook", "log", "ops", str(hook["ID"])).stderr
     send(office, hook["URL"], github("star", "created"))
     office.ask("POST", hook["URL"], body={})
     log_of(office, 2)
@@ -191,7 +232,7 @@ def test_the_command_and_the_client_show_the_log(
         assert [each.result for each in chat.list_hooks("ops")[0].requests] == ["posted", "refused", "skipped"]
 
 
-def test_the_log_names_the_format_of_the_url_that_a_payload_does_not_have(office: Office) -> None:
+def test_the_log_names_a_wrong_format_in_the_url(office: Office) -> None:
     office.ask("POST", office.hook()["URL"] + "/github", body={"text": "hello"})
     reason = "The payload has nothing to show in the format /github. Check the end of the hook's URL."
     assert log_of(office, 1) == [("refused", f"422 message_empty: {reason}", 1)]

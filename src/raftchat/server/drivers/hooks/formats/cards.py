@@ -29,7 +29,7 @@ class Rendered(NamedTuple):
     markdown: str
     """Empty: the event is not shown."""
     event: str = ""
-    """For the hook's log, so without anybody's text."""
+    """The event's name for the hook's log. It must quote nothing that people wrote."""
     mentions: str = ""
     """Markdown with those who are to be notified."""
 
@@ -70,7 +70,7 @@ def card(dot: str, title: str, lines: Iterable[str], fields: Iterable[tuple[str,
 
 
 def at(payload: Any, path: str) -> Any:
-    """The value at a path such as `issue.title`, or None. Of `name|tag`, the first that has a value."""
+    """Return the value at a path such as `issue.title`, or None. `name|tag` takes the first that is not empty."""
     for alternative in path.split("|"):
         value = payload
         for name in alternative.split("."):
@@ -81,7 +81,7 @@ def at(payload: Any, path: str) -> Any:
 
 
 def text(value: Any) -> str:
-    """Markdown that shows the beginning of a value as it is, and mentions nobody. It must not begin a line."""
+    """Return a value's beginning as escaped Markdown, which mentions nobody. It must not begin a line."""
     words = " ".join(string_of(value[: 4 * _TEXT_MAX] if isinstance(value, str) else value).split())
     if len(words) > _TEXT_MAX:
         words = words[:_TEXT_MAX] + "…"
@@ -90,7 +90,7 @@ def text(value: Any) -> str:
 
 
 def linked(url: Any, label: str) -> str:
-    """A link, or only the label if `url` is no address on the web."""
+    """Return a Markdown link, or only the label if `url` is not an HTTP URL."""
     is_web = isinstance(url, str) and len(url) <= URL_SIZE_MAX and url.startswith(("https://", "http://"))
     return link(string_of(url), label) if is_web and label else label
 

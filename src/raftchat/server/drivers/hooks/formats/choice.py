@@ -35,7 +35,7 @@ def format_of(headers: Mapping[str, str], payload: Part) -> Format | None:
 
 
 def sender_of(headers: Mapping[str, str], format: Format) -> str:
-    """The author of a card, if its hook has no label."""
+    """Return the sending program's name, which is a card's author if its hook has no label."""
     return next((name for header, name in _FORKS.items() if header in headers), format.name)
 
 

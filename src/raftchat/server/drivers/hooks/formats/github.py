@@ -20,7 +20,7 @@ from raftchat.server.drivers.hooks.formats.cards import (
     at,
     event_name,
 )
-from raftchat.server.drivers.hooks.formats.pushes import is_nothing, push_card
+from raftchat.server.drivers.hooks.formats.pushes import is_zero_hash, push_card
 from raftchat.slack_text.mrkdwn import Part
 
 _WHERE = {"Repository": "{repository.full_name}", "By": "{sender.login}"}
@@ -81,7 +81,7 @@ def render(headers: Mapping[str, str], payload: Part) -> Rendered:
     name = event_name(headers.get("x-github-event"), payload.get("action"), at(payload, _OUTCOME))
     if name == "push":
         # The comparison of a new branch or tag may begin at a commit that does not exist.
-        url = at(payload, "head_commit.url" if is_nothing(payload.get("before")) else "compare|compare_url")
+        url = at(payload, "head_commit.url" if is_zero_hash(payload.get("before")) else "compare|compare_url")
         return Rendered(push_card(payload, url, _WHERE), name)
     if name == "delete" and "x-gitea-event" in headers and payload.get("ref_type") == "branch":
         # GitHub tells of it with a push too, and Gitea does not.

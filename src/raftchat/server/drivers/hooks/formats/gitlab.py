@@ -19,7 +19,7 @@ from raftchat.server.drivers.hooks.formats.cards import (
     at,
     event_name,
 )
-from raftchat.server.drivers.hooks.formats.pushes import is_nothing, push_card
+from raftchat.server.drivers.hooks.formats.pushes import is_zero_hash, push_card
 from raftchat.slack_text.mrkdwn import Part, string_of
 
 _WHERE = {"Project": "{project.path_with_namespace}", "By": "{user.username|user_username|user_name}"}
@@ -80,4 +80,4 @@ def render(headers: Mapping[str, str], payload: Part) -> Rendered:
 
 def _changes_url(push: Part) -> str:
     project, before, after = (string_of(at(push, path)) for path in ("project.web_url", "before", "checkout_sha|after"))
-    return f"{project}/-/commits/{after}" if is_nothing(before) else f"{project}/-/compare/{before}...{after}"
+    return f"{project}/-/commits/{after}" if is_zero_hash(before) else f"{project}/-/compare/{before}...{after}"

@@ -22,11 +22,11 @@ def push_card(payload: Part, url: Any, fields: Mapping[str, str]) -> str:
         commits.reverse()  # Gitea lists the newest first.
     total = at(payload, "total_commits_count|total_commits")
     total = max(total, len(commits)) if type(total) is int else len(commits)
-    if is_nothing(payload.get("after")):
+    if is_zero_hash(payload.get("after")):
         dot, headline, url = NO_DOT, "Tag deleted" if is_tag else "Branch deleted", None
     elif is_tag:
         dot, headline, commits = BLUE, "Tag pushed", []
-    elif is_nothing(payload.get("before")):
+    elif is_zero_hash(payload.get("before")):
         dot, headline = BLUE, "Branch created"
     elif payload.get("forced") is True:
         dot, headline = ORANGE, "Force-pushed"
@@ -40,8 +40,8 @@ def push_card(payload: Part, url: Any, fields: Mapping[str, str]) -> str:
     return Event(dot, headline, subject).card({**payload, "ref": name, "url": url}, lines)
 
 
-def is_nothing(commit: Any) -> bool:
-    """Whether a hash is the one before a new branch, or after a deleted one."""
+def is_zero_hash(commit: Any) -> bool:
+    """Return whether a commit's hash is all zeros, as before a new branch and after a deleted one."""
     return _NO_COMMIT.fullmatch(string_of(commit)) is not None
 
 
