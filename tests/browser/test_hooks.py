@@ -38,6 +38,7 @@ def test_hooks_from_adding_to_removing(new_context: NewContext, node: Node) -> N
     url = page.input_value("#hook-value")
     check(page)
     page.keyboard.press("Escape")
+    expect(page.locator("#hooks-dialog")).to_contain_text("No requests since the last restart.")
     for sender, sample in SAMPLES.items():
         assert httpx2.post(url, json={"username": sender} | sample.payload, timeout=15).text == "ok"
 
