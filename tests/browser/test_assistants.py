@@ -37,7 +37,7 @@ def popup_of(context, url):
     context.route("https://assistant.example/**", lambda route: route.fulfill(content_type="text/html", body="Helper"))
     (page := context.pages[0]).goto("https://assistant.example/")
     with page.expect_popup() as opened:
-        page.evaluate("(url) => void window.open(url, 'login', 'popup,width=500,height=700')", url)
+        page.evaluate("(url) => void (window.popup = open(url, 'login', 'popup,width=500,height=700'))", url)
     return opened.value
 
 
@@ -62,6 +62,29 @@ def test_a_logins_popup_keeps_its_opener_but_loses_it_when_it_shows_the_chat(nod
     page.evaluate("location.hash = '#/general'")
     page.wait_for_url(f"{node.url}/#/general")
     assert not has_opener(page)
+
+
+PRESS_ALLOW = """async (name) => {
+  while (document.querySelector("#connect-name")?.textContent !== name) await new Promise(requestAnimationFrame);
+  document.querySelector("#connect [type=submit]").click();
+}"""
+"""Presses it as soon as the page names this assistant. Playwright's own click would wait until it is enabled."""
+
+
+def test_allow_ignores_a_click_just_after_the_request_was_swapped_or_the_window_got_the_focus(node, new_context):
+    register(node, "ada", Role="admin")
+    ask(node, ada := token_of(node, "ada"), "PUT", "/team/assistants", {"OAuth": True})
+    with httpx2.Client(base_url=node.url, timeout=30) as http:
+        first, second = (f"{node.url}/?connect#//connect/{Assistant(http, name).query()}" for name in ("One", "Two"))
+    page = popup_of(context := new_context(), first)
+    submit_login(page, "ada")
+    expect(allow := page.get_by_role("button", name="Allow")).to_be_enabled()
+    context.pages[0].evaluate("(url) => void (window.popup.location = url)", second)
+    page.evaluate(PRESS_ALLOW, "Two")
+    expect(allow).to_be_enabled()
+    page.evaluate(f"dispatchEvent(new Event('focus')), ({PRESS_ALLOW})('Two')")
+    assert "code" in answer(page, "Allow")
+    assert ask(node, ada, "GET", "/team/assistants")["Connected"] == 1
 
 
 def test_an_assistants_post_has_a_byline_of_its_own_with_a_tag(node, new_context):

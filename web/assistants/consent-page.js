@@ -6,12 +6,14 @@ import { isolated, sentences, t, tx } from "../text/i18n.js";
 import { Form } from "../ui/form.js";
 import { lifetimeField } from "../ui/lifetime-field.js";
 import { html } from "../ui/render.js";
+import { ClickDelay } from "./click-delay.js";
 import { RoomChoice } from "./room-choice.js";
 
 const TIMEOUT_MS = 20_000;
 
 export class ConsentPage {
   #app;
+  #delay;
   #form;
   #rooms;
   #request;
@@ -24,6 +26,7 @@ export class ConsentPage {
   constructor(app, draw, request) {
     this.#app = app;
     this.#request = request;
+    this.#delay = new ClickDelay(draw);
     this.#form = new Form("connect", draw);
     this.#rooms = new RoomChoice(app, draw);
     app.store.on("team", draw);
@@ -42,7 +45,9 @@ export class ConsentPage {
     this.#shown = this.#request();
     this.#form.run(async (/** @type {() => boolean} */ isCurrent) => {
       const assistant = await this.#post("me/assistants/check");
-      if (isCurrent()) this.#assistant = assistant;
+      if (!isCurrent()) return;
+      this.#assistant = assistant;
+      this.#delay.restart();
     });
   }
 
@@ -54,6 +59,8 @@ export class ConsentPage {
 
   /** @param {{ writes?: string, expires: string }} values */
   async #allow({ writes, expires }) {
+    // An early click begins the delay anew, so that a series of clicks that was meant for another page never gets through.
+    if (!this.#delay.isOver) return this.#delay.restart();
     const rooms = this.#rooms.chosen;
     if (rooms?.length === 0) return this.#form.setStatus(t("Choose at least one room."), true);
     await this.#form.run(async () => {
@@ -91,7 +98,7 @@ export class ConsentPage {
         <label class="form-check"><input name="writes" type="checkbox" />${/* Translators: "It" is an AI assistant. */ t("It may also post and react as me")}</label>
         ${lifetimeField(form)}
         ${form.status()}
-        ${form.submitButton(t("Allow"))}
+        <button class="yes" type="submit" aria-disabled=${form.busy || !this.#delay.isOver}>${t("Allow")}</button>
         <button type="button" @click=${() => location.replace(DenyURL)}>${t("Deny")}</button>`)}
       <p class="help">${t("You can revoke the assistant's access under Settings › Account.")}</p>
       <button type="button" @click=${() => form.run(() => logOut(this.#app))}>${t("Log out to use another account")}</button>`;

@@ -7,11 +7,11 @@ import { t } from "../text/i18n.js";
 /** The authorization request in the address. */
 const request = () => /^#\/\/connect\/(.+)/.exec(location.hash)?.[1] ?? "";
 
-/** This page has no opener policy, so the site that opened its window keeps a handle on it. */
+/** Whether this is the page without an opener policy, on whose window the site that opened it keeps a handle. */
 const isPopup = () => location.search === "?connect";
 
 /**
- * Keeps a request in the tab until its person is in, because single sign-on returns without it.
+ * Keeps an authorization request in the tab until the person has logged in, because single sign-on returns without it.
  * @param {import("../app.js").App} app @returns {boolean} Whether it goes back to the request now.
  */
 function resumeAfterLogin({ store }) {
@@ -32,7 +32,7 @@ function resumeAfterLogin({ store }) {
   return false;
 }
 
-/** Loads the usual page, which cuts off the opener, for anything but login and consent. @param {import("../app.js").App} app */
+/** Loads the usual page when a popup would show anything but login and consent. That cuts off its opener. @param {import("../app.js").App} app */
 function leavePopup({ store }) {
   const isOnTheWay = store.page === "connect" || store.page === "sign-on" || (store.page === "account" && !store.account);
   if (isPopup() && !isOnTheWay && !request()) location.replace(`./${location.hash}`);

@@ -59,7 +59,7 @@ class App:
         self._services = services
         self._stream = Stream(services)
         self._former = FormerRequests.of(services)
-        self._router = Router(services, WebClient(web, services.config), PageStart(services, self._serve), health)
+        self._router = Router(services, WebClient(web, services), PageStart(services, self._serve), health)
         self._starlette = self._application(self._router.others)
         # Starlette tries its routes one by one, and those of reactions and edits would come after a hundred others.
         in_rooms = [each for each in self._router.others if each.path.startswith(("/rooms/", "/{"))]

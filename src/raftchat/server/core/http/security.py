@@ -53,6 +53,6 @@ PAGE_HEADERS: Headers = [
 ]
 
 POPUP_QUERY = "?connect"
-"""With this query, the page has no opener policy: an assistant that opens its login in a popup must keep its handle on
-that window. Such a page shows only the login and the consent, and loads the usual one for anything else
-(`web/assistants/index.js`)."""
+"""While OAuth is on, the page with this query has no opener policy: an assistant that opens its login in a popup must
+keep its handle on that window. Such a page shows only the login and the consent, and loads the usual one for anything
+else (`web/assistants/index.js`)."""

@@ -24,7 +24,6 @@ import orjson
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.config import Config
 from raftchat.languages.choice import closest, offered
 from raftchat.languages.po_file import load
 from raftchat.server.core.access.respond import text_headers
@@ -32,6 +31,7 @@ from raftchat.server.core.http import api
 from raftchat.server.core.http.language import language_of
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.security import PAGE_HEADERS, POPUP_QUERY, content_security_policy
+from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.web_bundle import brotli_process
 from raftchat.server.drivers.web_bundle.bundle import ASSETS, PAGE, SERVICE_WORKER, bundle
 from raftchat.server.drivers.web_bundle.emoji_labels import labels_path, read_labels
@@ -119,7 +119,8 @@ def accepts_gzip(request: Request) -> bool:
 
 
 class WebClient:
-    def __init__(self, directory: Traversable, config: Config) -> None:
+    def __init__(self, directory: Traversable, services: Services) -> None:
+        self._replica, config = services.replica, services.config
         # Read at start: an upgrade may replace the directory while this process runs.
         self._sources = dict(_read(str(directory)))
         settings: dict[str, object] = {"Nodes": list(config.public_urls), "Auth": config.auth}
@@ -149,7 +150,7 @@ class WebClient:
         # name now leads to a private one (split DNS), it blocks the page's WebSocket. Browsers ask for HTML by name.
         is_navigation = "text/html" in request.headers.get("accept", "")
         response = await self._serve_translated(request, PAGE, always_whole=is_navigation)
-        if b"?" + request.scope["query_string"] == POPUP_QUERY.encode():
+        if b"?" + request.scope["query_string"] == POPUP_QUERY.encode() and self._replica.state.assistants.is_on:
             response.headers["Cross-Origin-Opener-Policy"] = "unsafe-none"
         return response
 

@@ -62,6 +62,16 @@ def test_while_off_the_endpoints_answer_like_unknown_paths(office, is_closed):
     assert office.ask("POST", "/me/assistants", office.zoe, {"Request": ""}).json()["code"] == "oauth_off"
 
 
+@pytest.mark.slow
+def test_only_the_page_for_popups_lacks_an_opener_policy_and_only_while_oauth_is_on(office):
+    def policies():
+        return [office.ask("GET", path).headers["cross-origin-opener-policy"] for path in ("/", "/?connect")]
+
+    assert policies() == ["same-origin", "unsafe-none"]
+    turn(office, False)
+    assert policies() == ["same-origin", "same-origin"]
+
+
 def test_the_switch_is_off_at_first_and_needs_an_administrator_and_upgraded_nodes(tmp_path):
     with office_in(tmp_path, replace(FAST, leader_wait_max_ms=50)) as office:
         assert turn(office, True, office.zoe).json()["code"] == "admin_only"
