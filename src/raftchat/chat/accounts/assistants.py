@@ -98,12 +98,12 @@ class Consent(NamedTuple):
     expires_ms: int
     """The log time at which the session expires, once the code is spent."""
     tokens: Tokens | None = None
-    """The newest."""
+    """The tokens that were issued last. None until the code is spent."""
     spent: str = ""
     """The digest of the code or refresh token that `tokens` were issued for."""
     issued_ms: int = 0
     chains: LiveTokens | None = None
-    """None until the first refresh at `CHAINS_LEVEL`."""
+    """All tokens that still work. None until the first refresh at `CHAINS_LEVEL`, so read `live` instead."""
 
     @property
     def unspent(self) -> str:
@@ -112,6 +112,7 @@ class Consent(NamedTuple):
 
     @property
     def live(self) -> LiveTokens:
+        """The tokens that still work. Without `chains`, they follow from the last pair."""
         if self.chains is not None or self.tokens is None:
             return self.chains or LiveTokens((), (), (), ())
         access = Expiring(self.tokens.access, self.issued_ms + ACCESS_AGE_MS)

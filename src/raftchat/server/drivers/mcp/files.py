@@ -1,4 +1,4 @@
-"""The tool that reads a message's file: a text piece by piece, or a picture. A model can use nothing else."""
+"""The tool `read_file`. It returns a text piece by piece, or a picture, and refuses other files."""
 
 from __future__ import annotations
 
@@ -25,9 +25,9 @@ PICTURE_MAX_BYTES = 1024 * 1024
 
 class _ReadFile(Shape):
     room: RoomKey = field(name="RoomName")
-    id: Annotated[Id, Rule("Of the message.")]
+    id: Annotated[Id, Rule("The ID of the message that has the file.")]
     position: Annotated[int, Meta(ge=1, le=ATTACHMENTS_MAX), Rule("Which of its Files. 1 is the first.")] = 1
-    offset: Annotated[int, Meta(ge=0, le=ID_MAX), Rule("Of a text: the byte at which to begin.")] = 0
+    offset: Annotated[int, Meta(ge=0, le=ID_MAX), Rule("The byte at which to begin reading a text.")] = 0
 
 
 async def _read_file(context: Context, wish: _ReadFile) -> Json:
@@ -63,7 +63,7 @@ async def _picture(context: Context, file: Attachment, shown: Json) -> Json:
 
 
 async def _read(context: Context, reader: FileReader, file: Attachment, wanted: range) -> bytes:
-    """Checks the right before and after reading, since it may end while another node is asked."""
+    """Return these bytes of the file. The right to it is checked after each piece too, since it may end meanwhile."""
     data = b""
     while readable_file(context.services, context.session, file["Hash"]) is not None:
         if len(data) == len(wanted):

@@ -26,7 +26,7 @@ async def room_to_post_in(context: Context, writer: Writer, name: bytes, text: s
 
 
 async def _find(context: Context, name: bytes) -> bytes | None:
-    """Return None for a person with whom the account has no direct room yet."""
+    """Return the room's key, or None if the name is a person with whom the account has no direct room yet."""
     services, session = context.services, context.session
     user, has_hash = person_named(name), len(name) > 1 and name.startswith(b"#")
     if user is None and not has_hash:
@@ -48,7 +48,7 @@ async def _find(context: Context, name: bytes) -> bytes | None:
 
 
 def _exists(context: Context, key: bytes) -> bool:
-    """False also for a room that is hidden from an external person, who must not learn which rooms exist."""
+    """Whether the room exists. For an external person a hidden room does not, so that its name stays secret."""
     services, session = context.services, context.session
     is_secret = session.account.is_external and services.visibility.is_hidden(session, key)
     return services.replica.state.is_listed(key) and not is_secret

@@ -27,7 +27,7 @@ ID_MAX = 2**53 - 1
 Id = Annotated[int, msgspec.Meta(ge=1, le=ID_MAX)]
 _ABOUT_ROOM = "A room's Name from list_rooms, a RoomName of a result, or @name for your direct messages with a person."
 RoomKey = Annotated[bytes, Rule(_ABOUT_ROOM, sent_as=str, check=room_key)]
-"""As it was given. `room_names.py` finds the room that it means."""
+"""A tool's `RoomName`, not yet resolved. `room_names.py` finds the room that it means."""
 
 
 class Context(NamedTuple):

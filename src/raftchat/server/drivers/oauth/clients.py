@@ -40,7 +40,7 @@ _PUBLIC_SCHEME = re.compile(
     r"|android-app|intent|search|search-ms|shell|(brave|chrome|edge|firefox|itms|microsoft-edge|ms|opera)(-.*)?"
     r"|googlechromes?"
 )
-"""Schemes that are no program's own. No such list is complete, so the consent page also shows the scheme."""
+"""Schemes that are refused as private schemes. The list cannot be complete, so the consent page shows the scheme."""
 
 
 class Redirect(NamedTuple):
@@ -48,10 +48,10 @@ class Redirect(NamedTuple):
 
     uri: str
     host: str
-    """Of a URI with a private scheme, the scheme too: `editor://name`."""
+    """The host, as the consent page shows it. It includes a private scheme: `editor://name`."""
     hash: bytes
     is_local: bool
-    """It leads to a program on the person's computer."""
+    """Whether the URI leads to a program on the person's computer."""
 
     @classmethod
     def parse(cls, uri: str) -> Self | None:

@@ -32,7 +32,7 @@ from raftchat.server.drivers.oauth.authorization import Authorization
 from raftchat.server.drivers.oauth.protocol import OAuthError, Parameters, canonical
 
 RACE_MS = 60_000
-"""Below `CHAINS_LEVEL`, the previous refresh token gets nothing, but within this time it also ends nothing."""
+"""Below `CHAINS_LEVEL`, a replaced refresh token is refused. For this long, using it does not count as a theft."""
 _RETRY_S = 0.2
 _TOKEN = re.compile(r"rc[acr]\.(\d{1,19})\.(\d{1,19})\.(?:([\w-]{43})\.)?([\w-]{43})", re.ASCII)
 
@@ -47,11 +47,11 @@ class _Presented(NamedTuple):
 
     @property
     def is_access_token(self) -> bool:
-        return self.expires_ms is not None
+        return self.access_expires_ms is not None
 
     @property
-    def expires_ms(self) -> int | None:
-        """The log time at which it expires, if it is an access token."""
+    def access_expires_ms(self) -> int | None:
+        """The log time at which this access token expires. None if the consent has no such access token."""
         return self.consent.live.access_expires_ms(_digest(self.secret))
 
     def is_of_family(self, client_id: str) -> bool:
@@ -130,7 +130,9 @@ async def session_by_access_token(services: Services, text: str) -> Session | No
     if not (presented and presented.is_access_token) and _TOKEN.fullmatch(text):
         await services.wait_current()  # Another node may just have issued it.
         presented = _find(services, text)
-    return presented.session if presented and services.replica.log_time_ms < (presented.expires_ms or 0) else None
+    if presented is None or services.replica.log_time_ms >= (presented.access_expires_ms or 0):
+        return None
+    return presented.session
 
 
 def _find(services: Services, text: str) -> _Presented | None:

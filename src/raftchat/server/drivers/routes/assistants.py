@@ -45,7 +45,7 @@ class ConsentQuestion(Shape):
 
 class AskingAssistant(Shape):
     name: Annotated[str, Rule("What the assistant calls itself. Nobody has verified it.")]
-    host: Annotated[str, Rule("Of the redirect URI, which would get the access. A private scheme is included.")]
+    host: Annotated[str, Rule("The redirect URI's host, which would get the access. It includes a private scheme.")]
     local: Annotated[bool, Rule("The redirect URI leads to a program on the person's own computer.")]
     deny_url: Annotated[str, Rule("Where to send the browser if the person refuses.")]
 

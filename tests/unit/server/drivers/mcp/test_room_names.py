@@ -43,7 +43,7 @@ def test_a_token_for_certain_rooms_reaches_a_direct_room_only_if_it_is_among_the
     assert office.refusal(other, "read_room", RoomName="@bob").startswith("room_forbidden")
 
 
-def test_a_hash_names_the_room_without_it_and_a_room_of_exactly_the_name_comes_first(office):
+def test_a_leading_hash_is_dropped_unless_a_room_has_exactly_that_name(office):
     assert office.call(office.zoe, "post", RoomName=f"#{NAME}", Message="hi")["RoomName"] == NAME
     assert office.found(office.yan, "read_room", RoomName=f"#{NAME}") == [TEXT, "hi"]
     assert office.refusal(office.bob, "read_room", RoomName=f"#{NAME}").startswith("room_not_found")

@@ -253,7 +253,7 @@ def test_a_code_that_is_used_twice_ends_its_tokens_and_the_person_is_told(office
 
 @pytest.mark.parametrize("level", [5])
 @pytest.mark.parametrize(("seconds", "rotations", "survives"), [(0, 1, True), (61, 1, False), (0, 2, False)])
-def test_during_an_upgrade_a_replayed_refresh_token_gets_nothing_and_ends_the_consent_unless_it_raced(
+def test_below_level_6_a_replayed_refresh_token_is_refused_and_ends_the_consent_unless_it_raced(
     office, helper, seconds, rotations, survives
 ):
     first = last = helper.connect(office.zoe)
@@ -266,7 +266,7 @@ def test_during_an_upgrade_a_replayed_refresh_token_gets_nothing_and_ends_the_co
 
 @pytest.mark.parametrize("level", [5])
 @pytest.mark.parametrize("is_code", [True, False])
-def test_during_an_upgrade_two_requests_at_once_get_one_pair_which_ends_if_they_spent_a_code(office, helper, is_code):
+def test_below_level_6_only_one_of_two_requests_gets_tokens_and_a_shared_code_revokes_them(office, helper, is_code):
     request = (helper.redeem, helper.code(office.zoe)) if is_code else (helper.refresh, helper.connect(office.zoe))
     raft, before = office.worker.raft, entries(office)
     raft.commit_at_once = False

@@ -73,7 +73,7 @@ def test_a_code_still_works_only_once(office, helper):
     assert (helper.redeem(code), helper.works(tokens)) == ("invalid_grant", False)
 
 
-def test_tokens_from_before_the_upgrade_get_the_new_rules_and_change_the_snapshot_only_then(tmp_path):
+def test_level_5_keeps_the_old_snapshot_format_and_its_tokens_get_the_new_rules_at_level_6(tmp_path):
     with office_in(tmp_path) as office:
         office.commit(raise_level(5))
         turn(office, True)
@@ -85,9 +85,7 @@ def test_tokens_from_before_the_upgrade_get_the_new_rules_and_change_the_snapsho
         assert all(helper.works(each) for each in (helper.refresh(first), second, helper.refresh(second)))
 
 
-def test_a_starting_node_answers_a_refresh_with_an_error_after_which_clients_keep_their_tokens(
-    office, helper, monkeypatch
-):
+def test_a_starting_node_answers_a_refresh_with_temporarily_unavailable(office, helper, monkeypatch):
     async def starting(self, *, to_change):
         raise Problem("no_leader")
 
