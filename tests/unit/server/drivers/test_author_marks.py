@@ -59,10 +59,11 @@ def test_a_bots_post_is_marked_in_frames_and_on_the_fast_path(office, monkeypatc
     assert {each["takes_mentions"] for each in given} == {True}
 
 
-def test_during_an_upgrade_nothing_is_marked(office):
+def test_during_an_upgrade_nothing_is_marked_and_no_tool_promises_it(office):
     office.call(office.zoe, "post", RoomName="hall", Message="hi")
     office.post(office.bot, room="hall").raise_for_status()
     assert marks(office) == [[], []]
+    assert "marked as" not in office.rpc(office.zoe, "tools/list").text
 
 
 def test_a_post_that_is_repeated_after_the_upgrade_is_the_same_request():

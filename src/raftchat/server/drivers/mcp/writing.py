@@ -93,9 +93,9 @@ TOOLS = (
         description=(
             "Post a message under your account's name, in a room that list_rooms shows, or reply in a thread. The"
             " RoomName @name sends a direct message to that person, also a first one, unless a room has exactly that"
-            " name: then it posts there. All who can read the room see the message at once, marked as an assistant's,"
-            " and you cannot edit or delete it. @all and @here notify everybody. Always give a Key. If a call fails or"
-            " its outcome is unknown, repeat it with the same arguments."
+            " name: then it posts there. All who can read the room see the message at once, and you cannot edit or"
+            " delete it. @all and @here notify everybody. Always give a Key. If a call fails or its outcome is unknown,"
+            " repeat it with the same arguments."
         ),
         arguments=_Post,
         result=api.shape(
