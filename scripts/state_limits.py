@@ -68,6 +68,7 @@ NEWEST = {
         "access tokens of one assistant, and as many each of its refresh tokens that are unused, used, or left over"
         " from a race; a displaced refresh token counts as stolen"
     ),
+    "accounts.assistants.NETWORKS_MAX": "listed networks of one assistant; a further one displaces the oldest",
     "attention.push.OWN_DEVICES_MAX": "devices of one account that get pushes",
     "hooks.registry.DELIVERIES_MAX": "deliveries in the log of one outgoing hook",
     "domain_names.USES_MAX": "hooks, programs and browsers that are listed as users of former domains",

@@ -425,6 +425,11 @@ export type AskingAssistant = {
   DenyURL: string;
 };
 
+export type AssistantNetwork = {
+  Network: string;
+  LastAt: string;
+};
+
 export type AssistantSettings = {
   OAuth: boolean;
   URL: string;
@@ -991,6 +996,7 @@ export type ListedSession = {
   Current: boolean;
   ReadOnly: boolean;
   CreatedBy?: string;
+  Networks?: AssistantNetwork[];
 };
 
 export type Login = {

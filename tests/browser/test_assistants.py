@@ -180,6 +180,7 @@ def test_person_sets_up_a_second_factor_then_denies_allows_and_revokes_an_assist
         page.goto(f"{node.url}/#//account")
         row = page.locator("#own-sessions li", has_text=f"{name} (assistant.example)")
         expect(row).to_contain_text(re.compile(r"Read-only API token for direct messages \(.*raft-chat.*\), plans"))
+        expect(row).to_contain_text("Last seen in the network 127.0.0.0/24")
         row.get_by_role("button").click()
         page.locator("dialog[open]").get_by_role("button", name="Revoke").click()
         expect(row).to_have_count(0)

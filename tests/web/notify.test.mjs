@@ -50,6 +50,13 @@ test("a hidden tab notifies once notifications are turned on", async () => {
   assert.deepEqual([told, state()], [["Ada in ops: hello"], "on"]);
 });
 
+test("the notification of an assistant's post says so beside the author", async () => {
+  const { store, toggle } = shown({ works: true });
+  await toggle();
+  store.changed("arrived", { room: "ops", message: { ...MESSAGE, ByAssistant: true }, own: false, mentioned: true });
+  assert.deepEqual(told, ["Ada (via assistant) in ops: hello"]);
+});
+
 for (const [why, answer, readID, count] of [
   ["it is the first to ask", async () => true, 0, 1],
   ["no node answers", () => Promise.reject(new Error("down")), 0, 1],

@@ -66,7 +66,8 @@ export function mountNotify({ store, chat, threads, notice }) {
   const show = ({ room: name, message, mentioned }, mayRing = true) => {
     const { direct } = roomOf(store, name);
     const sender = authorName(message);
-    const author = isByProgram(message) ? t("{name} (bot)", { name: sender }) : message.Guest ? t("(guest) {name}", { name: sender }) : sender;
+    const person = message.ByAssistant ? t("{name} (via assistant)", { name: sender }) : sender;
+    const author = isByProgram(message) ? t("{name} (bot)", { name: sender }) : message.Guest ? t("(guest) {name}", { name: sender }) : person;
     // Translators: a notification's title
     const title = direct?.length <= 2 ? author : t("{author} in {room}", { author, room: titleOf(store, name) });
     const fragment = permalink(name, message.ID);

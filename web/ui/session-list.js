@@ -59,7 +59,7 @@ export class SessionList {
     this.#revoked();
   }
 
-  #row({ ID, Kind, Label, Rooms, ReadOnly, CreatedAt, CreatedBy, ExpiresAt, Current }) {
+  #row({ ID, Kind, Label, Rooms, ReadOnly, CreatedAt, CreatedBy, ExpiresAt, Current, Networks = [] }) {
     const { user } = this;
     const isLogin = Kind === "login";
     const name = (isLogin ? deviceText(Label ?? "") : Label) || t("Unnamed");
@@ -77,6 +77,7 @@ export class SessionList {
         <bdi class="label" title=${Label}>${name}</bdi>
         <small>${kind} · ${t("expires {time}", { time: momentText(new Date(ExpiresAt)) })}</small>
         ${CreatedBy !== undefined && html`<small>${CreatedBy ? t("Created by {name}", { name: CreatedBy }) : t("Created by an administrator")}</small>`}
+        ${Networks.map(({ Network, LastAt }) => html`<small>${/* Translators: Where and when an AI assistant was active. {network} is a range of IP addresses. */ t("Last seen in the network {network}: {time}", { network: Network, time: momentText(new Date(LastAt)) })}</small>`)}
       </div>
       ${Current
         ? html`<span class="tag">${t("This browser")}</span>`

@@ -39,6 +39,7 @@ LEVEL = 5
 CHAINS_LEVEL = 6
 """From this level on, a refresh adds to `LiveTokens`. Below it, a refresh replaces the only pair of tokens."""
 CODE_AGE_MS = 5 * 60_000
+NETWORKS_MAX = 5
 
 
 class Tokens(NamedTuple):
@@ -81,6 +82,8 @@ class IssueTokens(AssistantAct, tag="tokens"):
     spent: Digest
     """The code or refresh token. The command has no effect unless `Consent.accepts` it."""
     tokens: Tokens
+    network: str = ""
+    """The client's network, such as `192.0.2.0/24`. It needs `CHAINS_LEVEL`."""
 
 
 class EndReplayed(AssistantAct, tag="replayed"):
@@ -90,6 +93,12 @@ class EndReplayed(AssistantAct, tag="replayed"):
     """
 
     address: str
+
+
+class SeenNetwork(NamedTuple):
+    network: str
+    last_ms: int
+    """The log time at which a client in this network last got tokens."""
 
 
 class Consent(NamedTuple):
@@ -104,6 +113,8 @@ class Consent(NamedTuple):
     issued_ms: int = 0
     chains: LiveTokens | None = None
     """All tokens that still work. None until the first refresh at `CHAINS_LEVEL`, so read `live` instead."""
+    networks: tuple[SeenNetwork, ...] = ()
+    """The networks that got tokens, the latest first. A stolen token's user must refresh hourly, and so shows here."""
 
     @property
     def unspent(self) -> str:
@@ -124,8 +135,8 @@ class Consent(NamedTuple):
         return spent == self.unspent or (level >= CHAINS_LEVEL and self.live.can_refresh(spent, time_ms))
 
     def to_row(self) -> tuple[object, ...]:
-        """The fields for a snapshot. Version 0.5.0 does not know the last one."""
-        return tuple(self) if self.chains else self[:-1]
+        """The fields for a snapshot. Version 0.5.0 does not know the last two."""
+        return tuple(self) if self.chains or self.networks else self[:-2]
 
 
 class Assistants(Part):
@@ -178,6 +189,9 @@ class Assistants(Part):
             if consent.live.can_refresh(tokens.refresh, entry.time_ms):  # The command is a repetition.
                 return consent
             chains = consent.live.refreshed(given.spent, tokens.access, tokens.refresh, entry.time_ms)
+        if given.network:
+            others = [each for each in consent.networks if each.network != given.network]
+            consent = consent._replace(networks=(SeenNetwork(given.network, entry.time_ms), *others)[:NETWORKS_MAX])
         return consent._replace(tokens=tokens, spent=given.spent, issued_ms=entry.time_ms, chains=chains)
 
     def _switch(self, state: ChatState, entry: Entry, given: SetOAuth) -> str | None:
@@ -215,6 +229,7 @@ class Assistants(Part):
                     expires_ms=back.shifted(each.expires_ms),
                     issued_ms=back.shifted(each.issued_ms),
                     chains=each.chains and each.chains.shifted(back),
+                    networks=tuple(SeenNetwork(network, back.shifted(ms)) for network, ms in each.networks),
                 )
 
     @on(Restored)

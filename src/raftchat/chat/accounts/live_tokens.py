@@ -25,8 +25,8 @@ ACCESS_AGE_MS = 3_600_000
 USED_AGE_MS = 86_400_000
 SPARE_AGE_MS = 14 * 86_400_000
 TOKENS_MAX = 500
-"""The most tokens in each list of `LiveTokens`. A further one displaces the oldest. Each list has its own limit, so that
-a process that refreshes often cannot displace the token of an idle one."""
+"""The most tokens in each list of `LiveTokens`. A further one displaces the oldest. Each list has its own limit, so
+that a process that refreshes often cannot displace the token of an idle one."""
 
 T = TypeVar("T")
 

@@ -74,16 +74,28 @@ class SessionShape(Shape):
         )
 
 
+class AssistantNetwork(Shape):
+    network: Annotated[str, Rule("A range of IP addresses, such as 192.0.2.0/24.")]
+    last_at: Annotated[api.Time, Rule("When the assistant last got tokens from there.")]
+
+
 class ListedSession(SessionShape):
     created_by: Annotated[
         str | UnsetType, Rule("Only for a token that somebody else made. Empty: a deleted account, or a local client.")
+    ] = UNSET
+    networks: Annotated[
+        list[AssistantNetwork] | UnsetType,
+        Rule("Where an assistant got its OAuth tokens, the latest first. Only a login of the same account sees this."),
     ] = UNSET
 
 
 def sessions_of(state: ChatState, account: Account, own: Session | None, now_ms: float) -> list[ListedSession]:
     grantors, by_id = state.grantors.known(state), state.accounts.by_id
     sessions = [ListedSession.of(session, own) for session in listed(account) if session.expires_ms > now_ms]
+    is_owner = own is not None and own.account is account and own.kind is SessionKind.LOGIN
     for session in sessions:
+        if is_owner and (consent := state.assistants.of(account.sessions[session.id])) and consent.networks:
+            session.networks = [AssistantNetwork(name, rfc3339(ms).decode()) for name, ms in consent.networks]
         if (by := grantors.of_token(account.id, session.id)) not in (None, UNKNOWN):
             session.created_by = by_id[by].name if by in by_id else ""
     return sessions

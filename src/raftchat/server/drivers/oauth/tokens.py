@@ -12,19 +12,21 @@ import asyncio
 import re
 from collections.abc import Awaitable, Callable
 from hashlib import sha256
+from ipaddress import ip_network
 from typing import NamedTuple
 
 import orjson
 
 from raftchat.chat.accounts.account_commands import revoke
 from raftchat.chat.accounts.accounts import Session
-from raftchat.chat.accounts.assistants import Consent, EndReplayed, GiveConsent, IssueTokens, Tokens
+from raftchat.chat.accounts.assistants import CHAINS_LEVEL, Consent, EndReplayed, GiveConsent, IssueTokens, Tokens
 from raftchat.chat.accounts.live_tokens import ACCESS_AGE_MS
 from raftchat.chat.commands import Command
 from raftchat.server.core.access.commits import commit_account_change, commit_change
 from raftchat.server.core.access.identity import TOKEN_SIZE_BYTES
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.http.rate_limits import address_key
 from raftchat.server.core.services.sealing import base64url
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.web_sessions import end_of, is_alive
@@ -84,7 +86,8 @@ async def exchange(services: Services, form: Parameters, address: str) -> Json:
         raise _invalid_grant()
     if consent.accepts(spent, services.replica.log_time_ms, services.replica.state.level):
         _require_resource(form, consent)
-        if answer := await _issue(services, session, spent, client_id, _secret(services) if is_code else family):
+        family = _secret(services) if is_code else family
+        if answer := await _issue(services, session, spent, client_id, family, address):
             return answer
         has_raced = True
     else:
@@ -99,11 +102,14 @@ def _require_resource(form: Parameters, consent: Consent) -> None:
         raise OAuthError("invalid_target", "The resource is not the one that the person has consented to.")
 
 
-async def _issue(services: Services, session: Session, spent: str, client_id: str, family: str) -> Json | None:
+async def _issue(
+    services: Services, session: Session, spent: str, client_id: str, family: str, address: str
+) -> Json | None:
     """Commit new tokens, and return the answer. None: the log did not accept `spent`, or the session has ended."""
     access, refresh = _secret(services), _secret(services)
     tokens = Tokens(_digest(access), _digest(refresh, client_id), _digest(family, client_id))
-    await _commit(services, IssueTokens(spent, tokens, session=(session.account.id, session.id)).command())
+    network = _network_of(address) if services.replica.state.level >= CHAINS_LEVEL else ""
+    await _commit(services, IssueTokens(spent, tokens, network, session=(session.account.id, session.id)).command())
     ids = f"{session.account.id}.{session.id}"
     issued = _find(services, f"rca.{ids}.{access}")
     if issued is None or not issued.is_access_token:
@@ -114,6 +120,15 @@ async def _issue(services: Services, session: Session, spent: str, client_id: st
         "expires_in": min(ACCESS_AGE_MS, end_of(issued.session) - issued.consent.issued_ms) // 1000,
         "refresh_token": f"rcr.{ids}.{family}.{refresh}",
     }
+
+
+def _network_of(address: str) -> str:
+    """Return the address's /24 or /48, or "" if it is no IP address. The log should not hold people's exact places."""
+    try:
+        network = ip_network(address_key(address))
+    except ValueError:
+        return ""
+    return str(network.supernet(new_prefix=24 if network.version == 4 else 48))
 
 
 async def revoke_token(services: Services, form: Parameters) -> None:

@@ -109,7 +109,7 @@ def _declared(
 
 
 def _author(services: Services, words: Catalog, message_id: int, fields: Fields) -> str:
-    """As the page shows it: nobody can pass for somebody else."""
+    """Return the author's name as the page shows it, so that nobody can pass for somebody else."""
     user: str = fields["User"]
     if "Hook" in fields:
         return words.t("{name} (bot)", name=user)
@@ -118,7 +118,8 @@ def _author(services: Services, words: Catalog, message_id: int, fields: Fields)
         return words.t("{name} (guest)", name=user)
     (row,) = Directory.of(services).rows([account])
     shown = row.get("DisplayName", user)
-    return f"{words.isolated(shown)} ({words.isolated('@' + user)})" if row.get("Ambiguous") else shown
+    name = f"{words.isolated(shown)} ({words.isolated('@' + user)})" if row.get("Ambiguous") else shown
+    return words.t("{name} (via assistant)", name=name) if "ByAssistant" in fields and not account.is_bot else name
 
 
 def _room(state: ChatState, key: bytes) -> str:

@@ -1,6 +1,7 @@
 """How long an assistant's tokens work after a refresh, from feature level 6 on."""
 
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 
 import pytest
 
@@ -8,6 +9,7 @@ from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.feature_level import raise_level
 from raftchat.server.core.http.problems import Problem
 from tests.support.server.oauth import Assistant
+from tests.support.server.people import FAST
 from tests.support.waiting import wait_for
 from tests.unit.server.drivers.assistants import office_in
 from tests.unit.server.drivers.oauth.steps import DAY_S, entries, listed, turn, wait
@@ -15,7 +17,7 @@ from tests.unit.server.drivers.oauth.steps import DAY_S, entries, listed, turn, 
 
 @pytest.fixture
 def office(tmp_path):
-    with office_in(tmp_path) as office:
+    with office_in(tmp_path, replace(FAST, trusted_proxies=["127.0.0.1"])) as office:
         office.commit(raise_level(6))
         assert turn(office, True).json()["OAuth"]
         yield office
@@ -66,6 +68,22 @@ def test_ending_the_access_ends_all_chains(office, helper):
     pairs = [first, helper.refresh(first), helper.refresh(first)]
     office.commit(accounts.revoke(office.account("zoe"), [listed(office, office.zoe)[0]["ID"]]))
     assert {(helper.works(each), helper.refresh(each)) for each in pairs} == {(False, "invalid_grant")}
+
+
+def test_only_the_owners_login_sees_the_last_five_networks_that_got_tokens(office, helper):
+    def networks_after(*addresses):
+        for address in addresses:
+            helper.http.headers["X-Forwarded-For"] = address
+            assert helper.works(helper.refresh(tokens))
+        return [each["Network"] for each in listed(office, office.zoe)[0]["Networks"]]
+
+    tokens = helper.connect(office.zoe)
+    assert networks_after() == ["10.1.1.0/24"]
+    seen = networks_after("192.0.2.7", "2001:db8:1:2::3", "::ffff:192.0.2.9")
+    assert seen == ["192.0.2.0/24", "2001:db8:1::/48", "10.1.1.0/24"]
+    assert networks_after("10.0.1.1", "10.0.2.1", "10.0.3.1")[3:] == seen[:2]
+    assert "Networks" not in office.ask("GET", "/users/zoe/sessions", office.root).raise_for_status().text
+    assert "Networks" not in listed(office, office.token(office.zoe))[0]
 
 
 def test_a_code_still_works_only_once(office, helper):

@@ -27,6 +27,7 @@ from tests.support.rest import problem
 from tests.support.server import changes
 from tests.support.server.faults import plant
 from tests.support.server.manual_maintenance import compact_all
+from tests.support.server.mcp import request
 from tests.support.server.people import FAST
 from tests.support.server.pushes import BACKLOGS, DAY_S, Away, away
 from tests.support.server.team import NAME
@@ -68,6 +69,15 @@ def test_a_direct_call_stays_on_the_screen_and_keeps_its_link_out_of_the_push(aw
     (push,) = wait_for("a push", lambda: away.phone.pushes)
     assert (push["notification"]["title"], push["notification"]["requireInteraction"]) == ("zoe is calling", True)
     assert link not in str(push)
+
+
+def test_the_push_of_an_assistants_post_says_so_beside_the_author(away: Away) -> None:
+    away.commit(raise_level(6))
+    away.write(away.zoe, "for nobody")
+    call = request("tools/call", name="post", arguments={"RoomName": "a", "Message": "@yan a summary"})
+    away.ask("POST", "/mcp", away.zoe, call).raise_for_status()
+    (push,) = wait_for("a push", lambda: away.phone.pushes)
+    assert push["notification"]["title"] == "zoe (via assistant) in #a"
 
 
 def test_a_streamed_answer_is_pushed_once_with_its_whole_text(away: Away) -> None:
