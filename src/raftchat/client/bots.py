@@ -40,7 +40,7 @@ class Bot:
     signing_secret: str | None = field(default=None, repr=False)
     """Returned once with its first `request_urls`, and from then on by `renew_bot_tokens`."""
     warning: str | None = None
-    """What of the manifest was not set, and which events it ended."""
+    """Which parts of the manifest were not set, and which subscriptions it removed."""
     subscriptions: tuple[str, ...] | None = None
     """The only events that it gets, such as "app_mention". None: all."""
 

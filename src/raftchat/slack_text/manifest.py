@@ -25,7 +25,7 @@ class Manifest(NamedTuple):
     urls: ListedUrls | None
     is_for_socket_mode: bool
     warning: str
-    """About its subscriptions."""
+    """Names listed events that this chat never sends, or says that their list is malformed."""
 
 
 class _Command(Struct):
@@ -58,7 +58,7 @@ class _Manifest(Struct):
 
 
 def read_manifest(manifest: Any) -> Manifest:
-    """Raises Refused."""
+    """Return what a Slack app's manifest sets here. Raises Refused."""
     try:
         features = (parsed := msgspec.convert(manifest, _Manifest)).features
         offers = {
@@ -95,7 +95,7 @@ def _subscriptions(settings: Any) -> tuple[tuple[EventName, ...] | None, str]:
 
 
 def _urls(manifest: _Manifest) -> ListedUrls | None:
-    """The URLs that Slack would call. An app keeps one that a switch has put out of use."""
+    """Return the request URLs that Slack would call. A manifest can list one whose feature is turned off."""
     events, clicks = (_member(manifest.settings, name) for name in ("event_subscriptions", "interactivity"))
     urls = (
         str(_member(events, "request_url") or ""),

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Sequence
-from typing import Annotated, Any, Self
+from typing import Annotated, Any, Self, TypeGuard
 from urllib.parse import quote
 
 from msgspec import UNSET, Meta, UnsetType, ValidationError, convert, field, to_builtins
@@ -58,8 +59,8 @@ _COMMANDS = Rule(
 
 _MANIFEST = Rule(
     "Of a Slack app, as an object. It sets `Commands`, `Home`, `Assistant` and `Shortcuts`, unless they are given."
-    " One that is not for Socket Mode sets `RequestURLs` too. Its events become `Subscriptions`, unless it is for"
-    " Socket Mode and the bot has no URL for events.",
+    " One that is not for Socket Mode sets `RequestURLs` too. Its events become the `Subscriptions` of a new bot"
+    " or of one that has some, unless it is for Socket Mode and the bot has no URL for events.",
     check=lambda manifest, config: read_manifest(manifest),
     schema={"required": ["display_information"], "properties": {"display_information": {"type": "object"}}},
     sent_as=dict[str, Any],
@@ -117,7 +118,7 @@ class BotShape(Shape, kw_only=True):
     signing_secret: Annotated[
         str | UnsetType, Rule("Shown only once: with its first `RequestURLs`, and from then on with new tokens.")
     ] = UNSET
-    warning: Annotated[str | UnsetType, Rule("What of the `Manifest` was not set, and which events it ended.")] = UNSET
+    warning: Annotated[str | UnsetType, Rule("What the `Manifest` did not set, or has removed.")] = UNSET
 
     @classmethod
     def of(cls, services: Services, bot: Bot, change: HttpChange | None = None, **more: Any) -> Self:
@@ -264,28 +265,45 @@ async def _http(services: Services, request: Request, new: BotSettings, bot: Bot
     listed = None if new.manifest is UNSET else new.manifest.urls
     change = await http_change(services, request, bot, given(new.request_urls), listed, given(new.address) or "")
     warnings = [change.warning, "" if new.manifest is UNSET else new.manifest.warning]
-    if _takes_manifests_events(services, new, bot):
-        if services.replica.state.level < SUBSCRIPTIONS_LEVEL:
+    if _manifest_lists_http_events(services, new, bot):
+        if _keeps_all_events(bot):
+            warnings.append(_all_events_warning(bot, new.manifest.options))
+        elif services.replica.state.level < SUBSCRIPTIONS_LEVEL:
             warnings.append("The manifest's subscriptions were not set, because not all nodes are upgraded yet.")
         elif bot is not None:
-            warnings.append(_ended_events_warning(bot.options, new.manifest.options))
+            warnings.append(_removed_events_warning(bot.options, new.manifest.options))
     return change._replace(warning=" ".join(filter(None, warnings)))
 
 
-def _ended_events_warning(old: Options, new: Options) -> str:
-    """Name the events that a manifest takes from a bot, if any. Its program may rely on more than it lists."""
-    ended = ", ".join(name for name in EVENT_NAMES if old.subscribes_to(name) and not new.subscribes_to(name))
-    return ended and (
-        f"The bot no longer gets these events: {ended}. If it needs them, add them to the manifest, or use"
+def _keeps_all_events(bot: Bot | None) -> TypeGuard[Bot]:
+    """Whether the bot exists and has no subscriptions, so that a manifest must not set any.
+
+    Before 0.6.0, every bot got all events. Its program may rely on that, and a deploy script resends the manifest.
+    """
+    return bot is not None and bot.options.subscriptions is None
+
+
+def _all_events_warning(bot: Bot, listed: Options) -> str:
+    events = " ".join(listed.subscriptions or ["--none"])
+    return (
+        "The bot still gets all events. To get only those of this and later manifests, run"
+        f" `raft-chat bot events {shlex.quote(bot.account.name)} {events}`."
+    )
+
+
+def _removed_events_warning(old: Options, new: Options) -> str:
+    """Return a warning that names the subscriptions which a manifest removes, or an empty text."""
+    removed = ", ".join(name for name in EVENT_NAMES if old.subscribes_to(name) and not new.subscribes_to(name))
+    return removed and (
+        f"The bot no longer gets these events: {removed}. If it needs them, add them to the manifest, or use"
         " `raft-chat bot events`."
     )
 
 
-def _takes_manifests_events(services: Services, new: BotSettings, bot: Bot | None) -> bool:
-    """Whether the manifest sets the subscriptions.
+def _manifest_lists_http_events(services: Services, new: BotSettings, bot: Bot | None) -> bool:
+    """Whether the body's manifest lists events for a bot by HTTP, and the body has no `Subscriptions` of its own.
 
-    Releases sent every event to a socket whatever its manifest said. Programs may rely on that, and an event that a
-    socket ignores delays no other. So they keep getting all, unless `Subscriptions` is given.
+    The list of a Socket Mode bot is ignored: its program may rely on all events, and unwanted ones cost it nothing.
     """
     if new.manifest is UNSET or new.subscriptions is not UNSET or new.manifest.options.subscriptions is None:
         return False
@@ -313,8 +331,9 @@ async def _settings(
         raise Problem("shortcuts_invalid", str(error), kind="invalid_body") from None
     if new.subscriptions is not UNSET:
         options.subscriptions = None if new.subscriptions is None else known_names(new.subscriptions)
-    elif _takes_manifests_events(services, new, bot) and services.replica.state.level >= SUBSCRIPTIONS_LEVEL:
-        options.subscriptions = new.manifest.options.subscriptions
+    elif _manifest_lists_http_events(services, new, bot) and not _keeps_all_events(bot):
+        is_upgraded = services.replica.state.level >= SUBSCRIPTIONS_LEVEL
+        options.subscriptions = new.manifest.options.subscriptions if is_upgraded else None
     if options.subscriptions is not None:
         await services.require_level(SUBSCRIPTIONS_LEVEL)
     if options != old:

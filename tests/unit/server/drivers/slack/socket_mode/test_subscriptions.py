@@ -24,7 +24,8 @@ def manifest(events: Any, **settings: Any) -> Json:
 
 
 def test_a_manifest_sets_the_subscriptions_and_unknown_events_are_named(office: Office) -> None:
-    assert "Subscriptions" not in patch(office, Manifest={"display_information": {}})
+    patch(office, Subscriptions=["team_join"])
+    assert patch(office, Manifest={"display_information": {}})["Subscriptions"] == ["team_join"]
     found = patch(office, Manifest=manifest(["message.im", "link_shared", "app_mention", "message.im"]))
     assert found["Subscriptions"] == ["app_mention", "message.im"]
     assert found["Warning"].startswith("This chat never sends these events: link_shared.")
@@ -37,17 +38,27 @@ def test_a_manifest_sets_the_subscriptions_and_unknown_events_are_named(office: 
     assert "Subscriptions" not in patch(office, Subscriptions=None)
 
 
-def test_a_warning_names_the_events_that_a_manifest_takes_from_an_existing_bot(office: Office) -> None:
-    both, one = manifest(["app_mention", "team_join"]), manifest(["app_mention"])
-    assert "no longer gets these events: message.channels, " in patch(office, Manifest=both)["Warning"]
-    assert "Warning" not in patch(office, Manifest=both)
-    assert "no longer gets these events: team_join. " in patch(office, Manifest=one)["Warning"]
-    assert "Warning" not in office.ask("POST", "/team/bots", office.admin, {"Name": "new", "Manifest": one}).json()
+def test_a_bot_that_gets_all_events_keeps_them_when_its_manifest_is_sent_again(office: Office) -> None:
+    found = patch(office, Manifest=manifest(["app_mention", "team_join"]), RequestURLs={"Events": "https://a.example"})
+    assert "Subscriptions" not in found
+    assert "`raft-chat bot events robot app_mention team_join`" in found["Warning"]
+    assert "`raft-chat bot events robot --none`" in patch(office, Manifest=manifest([]))["Warning"]
+
+
+def test_a_new_bot_follows_its_manifest_and_a_warning_names_the_events_that_a_later_one_removes(office: Office) -> None:
+    def send(method: str, path: str, *events: str, **body: Any) -> Json:
+        return office.ask(method, path, office.admin, {"Manifest": manifest(events), **body}).json()
+
+    made = send("POST", "/team/bots", "app_mention", "team_join", Name="new")
+    assert (made["Subscriptions"], "Warning" in made) == (["app_mention", "team_join"], False)
+    assert "Warning" not in send("PATCH", "/team/bots/new", "app_mention", "team_join")
+    assert "no longer gets these events: team_join. " in send("PATCH", "/team/bots/new", "app_mention")["Warning"]
 
 
 def test_a_manifest_for_socket_mode_sets_subscriptions_only_for_a_bot_with_a_url_for_events(office: Office) -> None:
     given = manifest(["app_mention"], socket_mode_enabled=True)
     assert not {"Subscriptions", "Warning"} & patch(office, Manifest=given).keys()
+    assert patch(office, Subscriptions=[])["Subscriptions"] == patch(office, Manifest=given)["Subscriptions"] == []
     assert patch(office, Manifest=given, RequestURLs={"Events": "https://a.example"})["Subscriptions"] == [
         "app_mention"
     ]
@@ -55,7 +66,8 @@ def test_a_manifest_for_socket_mode_sets_subscriptions_only_for_a_bot_with_a_url
 
 @pytest.mark.parametrize("level", [5])
 def test_during_an_upgrade_a_manifest_is_taken_without_its_subscriptions(office: Office) -> None:
-    found = patch(office, Manifest=manifest(["app_mention"]), Address="https://chat.example")
+    body = {"Name": "new", "Manifest": manifest(["app_mention"]), "Address": "https://chat.example"}
+    found = office.ask("POST", "/team/bots", office.admin, body).json()
     assert ({"Subscriptions", "Address"} & found.keys(), "upgraded" in found["Warning"]) == (set(), True)
 
 
