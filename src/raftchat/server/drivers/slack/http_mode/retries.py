@@ -1,7 +1,7 @@
 """The events that one bot has refused, while they wait for a retry. Holds numbers, never an event. Does no I/O.
 
-The log has them as the unacknowledged events of the bot's place, so a new leader or a socket sends them again. It does
-not have their attempts: there they begin anew, without the retry header.
+The log stores them in `Place.unacknowledged`, so a new leader or a socket sends them again. It does not store their
+attempts, so a new leader counts from zero and sends no retry header.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ from raftchat.chat.bots.bot_places import UNACKNOWLEDGED_MAX, Place, Progress
 
 RETRY_AFTER_S = (1, 10, 60, 300)
 """The pauses before each retry. As at Slack, the last one comes after about six minutes."""
+TIMED_OUT = "http_timeout"
 _RETRY_NUM_MAX = 3
 """Slack sends no higher number."""
 
@@ -22,7 +23,7 @@ class _Waiting:
     due_s: float = 0
     refusals: int = 0
     handled: int = 0
-    """The refusals after which the program may have acted on the event."""
+    """How many of the refused requests the program may have acted on."""
     reason: str = ""
 
 
@@ -31,17 +32,21 @@ class Retries:
         self._place = place
         self._waiting: dict[int, _Waiting] = {}
         self._settled: set[int] = set()
-        """Events that wait no longer, for as long as the log may still list them."""
+        """Events whose retries have ended, but which the log may still list as unacknowledged."""
         self._adopted: set[int] | None = None
+        """The value of `Place.unacknowledged` that `_follow_log` last read."""
         self._next: tuple[float, int] | None = None
-        """The time and number of the next retry. None: it must be computed."""
+        """Caches the time and the event number of the earliest retry. A change of the waiting events resets it."""
 
     def __len__(self) -> int:
         self._follow_log()
         return len(self._waiting)
 
+    def __contains__(self, number: int) -> bool:
+        return number in self._waiting
+
     def _follow_log(self) -> None:
-        """Take on what a socket or a former leader has left. Its last report can arrive after this leader began."""
+        """Add the events that the log lists as unacknowledged. A socket or a former leader can report them late."""
         place = self._place
         if self._adopted is not place.unacknowledged:  # Each report replaces the set.
             self._adopted, self._next = place.unacknowledged, None
@@ -57,9 +62,13 @@ class Retries:
         return self._next[1] if self._next[0] <= now_s else None
 
     def has_early_retries(self) -> bool:
-        """Whether an event waits for any retry but its last one, which comes after the longest pause."""
+        """Whether any event has more than one retry left. The last retry comes after the longest pause."""
         self._follow_log()
         return any(each.refusals < len(RETRY_AFTER_S) for each in self._waiting.values())
+
+    def has_timed_out(self, number: int) -> bool:
+        """Whether the last request that the program may have handled for this event got no answer in time."""
+        return number in self._waiting and self._waiting[number].reason == TIMED_OUT
 
     def headers(self, number: int) -> list[tuple[str, str]]:
         """Return Slack's retry headers if the program may have handled the event. Most programs drop such requests."""
@@ -93,7 +102,7 @@ class Retries:
             self._next = None
 
     def progress(self, bot: int, up_to: int) -> Progress | None:
-        """Return the report that the log needs to pass `up_to` and keep these events, or None if there are none."""
+        """Return the command that moves the bot's position to `up_to` and keeps these events, or None without any."""
         if not len(self) and not self._settled:
             return None
         new = sorted(number for number in self._waiting if number > self._place.up_to)

@@ -3,6 +3,8 @@
 A failed request does not tell whether the program is down, or fails at this one event. The URL check does. So events
 wait, in order, for as long as the check fails too. An event that a running program refuses is set aside for its retries
 (`retries.py`), and later events go ahead of these.
+
+The URL check cannot tell whether a 401 or a 429 is about one event or all. Later events do, so each is tried once.
 """
 
 from __future__ import annotations
@@ -10,9 +12,9 @@ from __future__ import annotations
 import asyncio
 import logging
 from bisect import bisect_right
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from http import HTTPStatus
 from typing import TYPE_CHECKING
 
@@ -31,7 +33,7 @@ from raftchat.server.core.services.bot_calls import BotCalls, Call
 from raftchat.server.core.services.bot_refusals import BotRefusals
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.slack.http_mode import wire
-from raftchat.server.drivers.slack.http_mode.retries import Retries
+from raftchat.server.drivers.slack.http_mode.retries import TIMED_OUT, Retries
 from raftchat.server.jobs.outgoing.kind import Attempt, Kind, Post, Report, Verdict
 from raftchat.server.jobs.outgoing.request import Answer, Headers
 from raftchat.server.jobs.outgoing.sender import PAUSE_MAX_S
@@ -48,17 +50,21 @@ _CHECK = 0
 _QUICK_ATTEMPTS, _QUICK_PAUSE_S, _SLOW_PAUSE_S = 120, 5, 60
 _SEARCHED_MAX = 50
 """Events that are rendered in one step."""
-_NOT_ABOUT_THE_EVENT = (HTTPStatus.UNAUTHORIZED, HTTPStatus.TOO_MANY_REQUESTS)
+_PROBES_MAX = {401: 20, 429: 1}
+"""By the statuses that may be about all events: how many later events are tried after one refusal."""
+_PROBE_STEPS_MAX = 40
+_GIVE_WAY_S = 3.0
+"""How long a new event may wait for the retry of one that has timed out. It is Slack's own timeout."""
 _NO_PROGRAM = (0, 404, 502, 503, 521, 522, 523, 530)
 """No answer, or that of a proxy whose program is stopped. The last four are Cloudflare's."""
 _UNSUBSCRIBE = "If it does not want {}, remove that from its subscriptions."
 _CHECK_LASTS_S = 1.0
-"""For so long after a passed URL check, the same refusal needs no other. That halves the requests of a burst."""
+"""How long a passed URL check also counts for further refusals with the same status. That halves a burst's requests."""
 
 
 @dataclass(slots=True)
 class _Program:
-    """A bot as this leader has it, ahead of the log."""
+    """The leader's delivery state of one bot. It is newer than what the log has."""
 
     endpoint: Endpoint
     place: Place
@@ -68,13 +74,18 @@ class _Program:
     is_verified: bool = False
     is_failing: bool = False
     is_away: bool = False
-    """It gets only URL checks, since an event that got no answer would have to come again as a retry."""
+    """The program seems to be stopped. It gets only URL checks, since an unanswered event would count as a retry."""
     is_back: bool = False
     """It was away, and its last request was the URL check that it passed."""
     was_down: bool = False
     """Its last request was a URL check that failed after an event."""
     errors_in_a_row: int = 0
-    """Refusals that were its own failures: 5xx, or no answer."""
+    """How many events in a row were set aside after a 5xx or no answer."""
+    takes_events: bool = False
+    """It has taken an event since it last seemed to refuse all."""
+    probed: list[int] = field(default_factory=list)
+    """The event that holds up the queue with a 401 or 429, and the later ones that were tried and got the same."""
+    probed_up_to: int = 0
     confirmed: tuple[int, float] = (0, 0)
     """The status of the last refusal after which it passed the URL check, and the time of that."""
     numbers: list[int] = field(default_factory=list)
@@ -161,7 +172,7 @@ class HttpBots(Kind[_Program]):
         last = program.endpoint.last or Tried(_CHECK, 0, 0, 0, "")
         program.is_verified, program.is_failing = program.endpoint.is_verified, bool(last.error)
         program.is_away, program.is_back = program.is_failing and last.status in _NO_PROGRAM, False
-        program.was_down = False
+        program.was_down, program.takes_events, program.probed = False, False, []
         program.retries, program.up_to, program.errors_in_a_row = Retries(program.place), program.cursor, 0
         program.numbers, program.found_up_to = [], 0
 
@@ -169,7 +180,11 @@ class HttpBots(Kind[_Program]):
         return None if program.endpoint.last is None else Attempt(*program.endpoint.last)
 
     def last_due(self, program: _Program) -> int:
-        """The last number that the bot may need, or one beyond the log while a URL check or a retry is due."""
+        """Return the highest event number that may be due.
+
+        The sender works only while this exceeds its cursor. So it is past the log's end while a URL check or a retry is
+        due, and 0 while new events are held back.
+        """
         last = end_of(self._replica.applied_index)
         if self._needs_check(program) or program.retries.due(self._services.clock_s()):
             return last + 1
@@ -178,8 +193,8 @@ class HttpBots(Kind[_Program]):
     def _needs_check(self, program: _Program) -> bool:
         """Whether a URL check is due.
 
-        A bot that has failed is checked once only last retries are left, so that its status is true without further
-        events. Otherwise one refused event would keep it failing for long enough to alarm the administrators.
+        A failing bot is checked unless a retry follows soon. Otherwise one refused event would leave its status at
+        `failing` for minutes, and administrators would be alarmed.
         """
         may_have_recovered = program.is_failing and not program.retries.has_early_retries()
         return not program.is_verified or program.is_away or may_have_recovered
@@ -189,7 +204,7 @@ class HttpBots(Kind[_Program]):
             return cursor, None
         if not program.is_verified or program.is_away:
             return cursor, _CHECK
-        events = self._events(program)
+        events, cursor = self._events(program), max(cursor, program.up_to)
         if not program.holds_back:
             program.up_to, number = self._next_new(events, program, cursor)
             if number is not None or (cursor := program.up_to) < end_of(self._replica.applied_index):
@@ -202,7 +217,7 @@ class HttpBots(Kind[_Program]):
         return cursor, _CHECK if self._needs_check(program) else number
 
     def _next_new(self, events: Events, program: _Program, cursor: int) -> tuple[int, int | None]:
-        """Like `search`, for the events that were never refused."""
+        """Return the new cursor and the first event after it, or None if this step finds none. Ignores retries."""
         if not program.found_up_to:
             cursor = max(cursor, events.expired_up_to())
         if cursor >= program.found_up_to:
@@ -246,12 +261,81 @@ class HttpBots(Kind[_Program]):
             program.is_verified, program.was_down = program.is_verified or not answer.error, False
             verdict = self.verdict(answer)
         else:
-            answer, verdict = await self._judge(program, number, post, body, await post(headers, body))
-            program.is_back = False
+            answer, verdict = await self._send_event(program, number, post, headers, body)
         program.is_failing = bool(answer.error)
         if verdict is Verdict.NEXT:
             program.up_to = max(program.up_to, number)
         return answer, verdict
+
+    async def _send_event(
+        self, program: _Program, number: int, post: Post, headers: Headers, body: bytes
+    ) -> tuple[Answer, Verdict]:
+        sent = post(headers, body)
+        got = await (self._unless_others_wait(program, sent) if program.retries.has_timed_out(number) else sent)
+        answer, verdict = await self._judge(program, number, post, body, got)
+        program.is_back = False
+        has_failed_check = got.status == HTTPStatus.UNAUTHORIZED and program.was_down
+        if verdict is Verdict.NEXT or not _may_concern_one_event(got) or has_failed_check:
+            return answer, verdict
+        program.was_down = False
+        if number not in program.retries:
+            return await self._probe(program, number, post, got) or (answer, verdict)
+        if not program.takes_events:  # The event keeps its retries until the program shows that it works.
+            return answer, verdict
+        self._set_aside(program, number, got)
+        return got, Verdict.NEXT
+
+    async def _unless_others_wait(self, program: _Program, retry: Awaitable[Answer]) -> Answer:
+        """Return the answer to a retry, or a timeout if it hangs while a new event is due."""
+        request = asyncio.ensure_future(retry)
+        try:
+            while not (await asyncio.wait([request], timeout=_GIVE_WAY_S))[0]:
+                if self.may_send(program) and not program.holds_back:
+                    program.up_to, new = self._next_new(self._events(program), program, program.up_to)
+                    if new is not None:
+                        return Answer(0, "The receiver did not answer a retry while new events waited.", timed_out=True)
+            return request.result()
+        finally:
+            request.cancel()
+
+    async def _probe(
+        self, program: _Program, number: int, post: Post, refusal: Answer
+    ) -> tuple[Answer, Verdict] | None:
+        """Try later events after a 401 or 429, and set the refused ones aside if the program handles one.
+
+        Returns that event's outcome, or None if all go on waiting. The first refusal only causes a pause, so a short
+        rate limit keeps the order.
+        """
+        if program.probed[:1] != [number]:
+            program.probed, program.probed_up_to = [number], number
+            return None
+        count_max = min(len(program.probed) + _PROBES_MAX[refusal.status], UNACKNOWLEDGED_MAX - len(program.retries))
+        while len(program.probed) < count_max and (later := await self._next_probe(program)):
+            headers, body = self.request(program, later, 0)
+            answer = await post(headers, body)
+            if not _may_concern_one_event(answer):
+                answer, verdict = await self._judge(program, later, post, body, answer)
+                if verdict is Verdict.REPEAT:
+                    return answer, verdict
+                for each in program.probed:
+                    self._set_aside(program, each, refusal)
+                program.up_to, program.probed = later, []
+                return answer, verdict
+            program.probed.append(later)
+            program.probed_up_to, program.takes_events = later, False
+        return None
+
+    async def _next_probe(self, program: _Program) -> int | None:
+        """Return the first event that was not tried yet, or None if a bounded search finds none."""
+        ahead = replace(program, numbers=[], found_up_to=0)  # The queue's own search must stay where it is.
+        for _ in range(_PROBE_STEPS_MAX):
+            await asyncio.sleep(0)
+            if not await self._services.keeps_up() or not self.may_send(program):
+                break
+            program.probed_up_to, later = self._next_new(self._events(program), ahead, program.probed_up_to)
+            if later is not None or program.probed_up_to >= end_of(self._replica.applied_index):
+                return later
+        return None
 
     def verdict(self, answer: Answer) -> Verdict:
         return Verdict.REPEAT if answer.error else Verdict.NEXT
@@ -265,12 +349,12 @@ class HttpBots(Kind[_Program]):
             return answer._replace(error=wire.NO_INSTALLATION), Verdict.REPEAT
         if not answer.error or wire.has_no_listener(answer):
             program.retries.settle(number)
-            program.errors_in_a_row = 0
+            program.errors_in_a_row, program.takes_events = 0, True
             return answer._replace(error=""), Verdict.NEXT
         check = await self._check_after(program, post, answer)
         answer, program.is_away, program.was_down = wire.explained(answer, check), _is_absent(check), bool(check.error)
         # If it was down, it may have started between the event and the check.
-        is_refused = not check.error and not was_down and answer.status not in _NOT_ABOUT_THE_EVENT
+        is_refused = not check.error and not was_down and answer.status not in _PROBES_MAX
         # An event that crashes the program must not do so after each of its restarts, ahead of all others.
         has_crashed = program.is_back and program.is_away and answer.was_sent
         if answer.headers.get("x-slack-no-retry") == "1":
@@ -286,7 +370,7 @@ class HttpBots(Kind[_Program]):
         return answer, Verdict.NEXT
 
     async def _check_after(self, program: _Program, post: Post, failed: Answer) -> Answer:
-        """Return the answer to a URL check after a failed event. Where none may or need be sent, it is inferred."""
+        """Return the answer to a URL check after a failed event. If no check is sent, infer its answer."""
         if not failed.was_sent or failed.status == HTTPStatus.TOO_MANY_REQUESTS or not self.may_send(program):
             return failed
         status, at_s = program.confirmed
@@ -299,7 +383,8 @@ class HttpBots(Kind[_Program]):
 
     def _set_aside(self, program: _Program, number: int, answer: Answer) -> None:
         # A proxy's answer counts as unhandled even if the check passed: the program may have started in between.
-        reason = "http_timeout" if _is_late(answer) else "" if _is_absent(answer) else "http_error"
+        is_unhandled = _is_absent(answer) or answer.status in _PROBES_MAX
+        reason = TIMED_OUT if _is_late(answer) else "" if is_unhandled else "http_error"
         program.errors_in_a_row = 0 if 0 < answer.status < 500 else program.errors_in_a_row + 1
         pause_s = min(answer.retry_after_s, PAUSE_MAX_S)
         if given_up := program.retries.refused(number, self._services.clock_s(), pause_s, reason):
@@ -319,10 +404,10 @@ class HttpBots(Kind[_Program]):
         return _QUICK_PAUSE_S if attempts <= _QUICK_ATTEMPTS else _SLOW_PAUSE_S
 
     def _position(self, bot: int) -> tuple[int, Progress | None]:
-        """Return how far a bot has come, as a number or else as a command.
+        """Return the position to store for a bot: `(up_to, None)`, or `(0, command)` while it has retries.
 
-        The number would settle every earlier event, so it is 0 while there are retries. The sender's cursor is not
-        used: it may be from before the bot's settings changed, and so not belong to these retries.
+        A plain `up_to` would acknowledge the events that wait for a retry too. The sender's cursor is not used, because
+        it may be from before the bot's settings changed.
         """
         if (program := self._programs.get(bot)) is None:
             return 0, None
@@ -338,6 +423,11 @@ class HttpBots(Kind[_Program]):
             was_taken, last = any(not each.error for each in tried), Tried(*tried[-1]) if tried else None
             sent.append(Sent(bot, started_at, self._position(bot)[0], was_taken, last))
         return EventsSent(sent).command()
+
+
+def _may_concern_one_event(answer: Answer) -> bool:
+    """Whether it is a 401 or 429 that other events might not get. `Retry-After` asks for a pause of all."""
+    return answer.status in _PROBES_MAX and not answer.retry_after_s
 
 
 def _is_late(answer: Answer) -> bool:

@@ -18,10 +18,12 @@ FORM = "application/x-www-form-urlencoded"
 _UNHANDLED = (b'"unhandled request"', b'"no next() calls in middleware"')
 _NOT_INSTALLED = (b"your installation with this app is no longer available", b"Please install this app into the")
 """Bolt for Python answers 200 with one of these texts, and runs no listener."""
-NO_INSTALLATION = (
-    "The program accepts the signature, but has no installation or valid token for this team. There is no OAuth"
-    " installation here, so give it the present SLACK_BOT_TOKEN instead of its OAuth settings."
+_GIVE_TOKEN = (
+    "has no installation or valid token for this team. There is no OAuth installation here, so give it the present"
+    " SLACK_BOT_TOKEN instead of its OAuth settings."
 )
+NO_INSTALLATION = f"The program accepts the signature, but {_GIVE_TOKEN}"
+_MAYBE_NO_INSTALLATION = f"The program accepts the signature. If it answers 401 to everything else, it {_GIVE_TOKEN}"
 _ADVICE = {401: "Does the program have the present SLACK_SIGNING_SECRET?", 404: "Is the URL's path right?"}
 
 
@@ -55,7 +57,7 @@ def explained(answer: Answer, check: Answer | None = None) -> Answer:
     """
     advice = _ADVICE.get(answer.status, "")
     if answer.status == HTTPStatus.UNAUTHORIZED and check is not None and check.status != answer.status:
-        advice = "" if check.error else NO_INSTALLATION
+        advice = "" if check.error else _MAYBE_NO_INSTALLATION
     return answer._replace(error=f"{answer.error} {advice}".strip())
 
 

@@ -280,8 +280,65 @@ def test_events_wait_for_a_program_without_an_installation_and_the_status_says_s
     office.wait_state("failing", "has no installation")
     assert "SECRET" not in office.status()["HTTP"]["Detail"]
     program.reply = lambda request: Reply()
-    assert set(program.texts_until("second")[:-1]) == {"first"}
-    assert set(retry_numbers(program, "first")) == {None}
+    program.texts_until("second")
+    wait_for("the report", lambda: not (found := office.status())["Waiting"] and not found["Unacknowledged"])
+    assert (set(retry_numbers(program, "first")), office.status()["Refused"]) == ({None}, [])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("status", [401, 429])
+def test_a_401_or_429_for_some_events_holds_up_no_other(office: HttpOffice, program: HttpBot, status: int) -> None:
+    program.reply = lambda request: Reply(200 if request.text == "good" else status)
+    for text in ("bad", "worse", "good"):
+        office.write(text)
+    wait_for("both to be given up", lambda: len(office.status()["Refused"]) == 2)
+    assert (retry_numbers(program, "good"), retry_numbers(program, "worse")) == ([None], [None] * 5)
+    assert "installation" not in str(office.status()["Refused"])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("reply", "later_requests"), [(Reply(401), 2), (Reply(429), 2), (Reply(429, "", "Retry-After: 1\r\n"), 0)]
+)
+def test_events_wait_in_order_while_all_get_401_or_429(
+    office: HttpOffice, program: HttpBot, reply: Reply, later_requests: int
+) -> None:
+    def recover(request: Request) -> Reply:
+        if not taken and request.text != "0":
+            return reply
+        taken.append(request.text)
+        return Reply()
+
+    taken: list[str | None] = []
+    program.reply = lambda request: reply
+    for text in "012":
+        office.write(text)
+    attempts = len(program.got) + 8
+    wait_for("more attempts than an event has retries", lambda: len(retry_numbers(program, "0")) > attempts)
+    assert len([each for each in program.got if each.text != "0"]) == later_requests
+    program.reply = recover
+    wait_for("all events", lambda: len(taken) == 3)
+    assert taken == list("012")
+
+
+@pytest.mark.slow
+def test_the_hanging_retry_of_an_event_gives_way_to_a_new_event(
+    office: HttpOffice, program: HttpBot, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def hang(request: Request) -> Reply:
+        if request.text == "slow" and "X-Slack-Retry-Num" in request.headers:
+            released.wait()
+        return Reply(504 if request.text == "slow" and not released.is_set() else 200)
+
+    released, program.reply = threading.Event(), hang
+    monkeypatch.setattr(request, "TIMEOUT_S", 3600)
+    monkeypatch.setattr(sending, "_GIVE_WAY_S", 0.05)
+    office.write("slow")
+    wait_for("the retry", lambda: len(program.got) == 2)
+    office.write("new")
+    wait_for("the next retry", lambda: len(program.got) == 4)
+    released.set()
+    assert [each.text for each in program.got] == ["slow", "slow", "new", "slow"]
 
 
 @pytest.mark.slow
