@@ -13,7 +13,7 @@ from raftchat.languages.choice import closest
 
 
 def set_language(person: Person, locale: Any) -> Iterator[Loss]:
-    """Give a person their language. One without a catalog is stored too, since a later version may have one."""
+    """Set a person's language. An untranslated one is reported but stored, since a later version may translate it."""
     if not locale:
         return
     base, dash, rest = str(locale).replace("_", "-").partition("-")
@@ -25,7 +25,7 @@ def set_language(person: Person, locale: Any) -> Iterator[Loss]:
 
 
 def set_keywords(person: Person, typed: Iterable[str]) -> Iterator[Loss]:
-    """Give a person their keywords. An invalid one must not cost the others."""
+    """Set a person's valid keywords, and report the others."""
     kept: dict[str, str] = {}
     for keyword in filter(None, (" ".join(each.split()) for each in typed)):
         has_word = any(char.isalnum() or unicodedata.category(char) == "So" for char in keyword)

@@ -241,7 +241,7 @@ def _write_log(
     *,
     is_single: bool,
 ) -> tuple[Counter[str], int]:
-    """Make the work folder a copy that can be restored. Returns `losses` and `links` of `Imported`."""
+    """Make the work folder a copy that can be restored. Returns the losses, and the count for `Imported.links`."""
     losses: Counter[str] = Counter()
 
     def lose(what: str, where: str) -> None:

@@ -48,7 +48,7 @@ mattermost_references = _outside_code(
     # In Mattermost, a paragraph that is indented by four spaces is code, unless it goes on with a list.
     skipped=r"(?:\A|\n\n)(?:(?: {4}|\t)(?![ \t]*+(?:[-*+]|[0-9]{1,3}[.)]) ).*+(?:\n(?= {4}|\t))?)++",
 )
-"""Yields each `~name`, and each URL of a `team` that leads to a `channel` or, without that group, to a post."""
+"""Yields matches of `~name` and of Mattermost's URLs. A URL has the group `team`, and a channel's also `channel`."""
 
 
 def own_links(text: str) -> list[Link]:
@@ -60,7 +60,7 @@ def own_links(text: str) -> list[Link]:
 
 
 class SlackLinks:
-    """Follows Slack's `<#C1>` through the conversion to Markdown, by giving each channel a made-up name for it."""
+    """Finds Slack's links in converted Markdown. A placeholder name for each channel marks where `<#C1>` was."""
 
     def __init__(self, channel_ids: Iterable[str]) -> None:
         self._ids = list(channel_ids)

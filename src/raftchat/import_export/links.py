@@ -18,24 +18,26 @@ from raftchat.import_export.staging import Ref, Staging
 
 _RANDOM_KEY = re.compile(rb"dm-[0-9a-f]{24}")
 _ENDS_NO_URL = re.compile(r"[._~]\Z")
-"""The web client takes these for punctuation after a URL."""
+"""Characters that must be escaped at a URL's end, where the web client would take them for punctuation."""
 
 
 class Links:
+    """Rewrites the links in one import's texts, and remembers the new IDs of the linked messages."""
+
     def __init__(self, log: NewLog, staging: Staging, roster: Roster, address: str, lose: Lose) -> None:
-        """Call it when all rooms exist, and before the messages. Without an `address`, URLs stay as they are."""
+        """Create it after all rooms and before any message is written. Without an `address`, URLs stay as they are."""
         self._keys, self._address, self._lose = roster.keys, address.rstrip("/"), lose
         self.with_address = 0
-        """How many links begin with the address."""
+        """How many links were rewritten to begin with `address`."""
         # A copy, because former members are let in while their reactions are written.
         self._members = {key: frozenset(room.members) for key, room in log.state.access.rooms.items()}
-        self._nameless = {key for key in log.state.directs.people if _RANDOM_KEY.fullmatch(key)}
+        self._randomly_named = {key for key in log.state.directs.people if _RANDOM_KEY.fullmatch(key)}
         self._may_name: dict[tuple[bytes, bytes], bool] = {}
         rooms_named = defaultdict(list)
         for source, each in staging.items(RoomName):
             rooms_named[source, each.name].append(each.room)
         self._targets: dict[Ref, tuple[Ref, int]] = {}
-        """Each linked message and its time, by the way in which a link names it."""
+        """Maps a link's room and message, as written, to the message's `Ref` and time."""
         for source, room, ref in staging.linked():
             for candidate in (room, *rooms_named.get((source, room), ())):
                 if time_ms := staging.time_of(target := (source, candidate, ref)):
@@ -87,7 +89,7 @@ class Links:
 
     def _is_known_in(self, key: bytes, target: bytes) -> bool:
         """Whether all who read the room `key` may know the name of the room `target`."""
-        if target not in self._members or target in self._nameless:
+        if target not in self._members or target in self._randomly_named:
             return True
         if (key, target) not in self._may_name:
             self._may_name[key, target] = key in self._members and self._members[key] <= self._members[target]

@@ -29,7 +29,7 @@ from raftchat.slack_text.emoji_names import emoji_of
 
 _LEVELS = {"all": "all", "none": "nothing"}
 _LEVELS_IF_ALL = {"mention": ONLY_MENTIONS, "none": "nothing"}
-"""For a person whose default is `all`. A room that has the default's level follows the default."""
+"""Replaces `_LEVELS` for a person whose default is `all`. In both, a level that is missing means the default."""
 _KEPT_ROLES = frozenset(
     ("system_admin", "system_user", "system_guest", "team_user", "team_guest", "channel_user", "channel_guest")
 )

@@ -82,7 +82,7 @@ class Teams:
         yield from unused_fields("channel", given, where)
 
     def links_in(self, markdown: str, team: str, mentions: Any = None) -> tuple[list[Link], int]:
-        """Return a text's links to channels, and count those to posts, which cannot be followed.
+        """Return a text's links to channels, and the number of its links to posts, which cannot be rewritten.
 
         `team` is empty in a direct channel. There, a post's `channel_mentions` may tell whose `~channel` it means.
         """

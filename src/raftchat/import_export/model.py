@@ -18,7 +18,7 @@ WRONG_DATE = "message dated before 1970 or in the future"
 SAME_ID = "message with the ID of another one"
 UNKNOWN_LINE = "line of the type "
 LOST_FILE = "file: "
-"""Why it is `Missing` follows."""
+"""Begins the loss of an attached file. The reason follows."""
 DELETED = "it was deleted"
 """Why a file is `Missing` that no older export may bring back."""
 NAMELESS_BOT = "bot"
@@ -37,7 +37,7 @@ class BadExport(StorageError):
 
 
 class Link(TypedDict):
-    """A place in a text that refers to a room or message of the same export. It stays if that was not imported."""
+    """A span of text that refers to a room or message of the same export. It is rewritten if its target is imported."""
 
     span: tuple[int, int]
     form: Literal["url", "place", "tag", "code"]
@@ -147,7 +147,7 @@ class Room:
 
 @dataclass(slots=True)
 class RoomName:
-    """A name that a room has or had, by which a link to one of its messages may name it."""
+    """A current or former name of a room. Slack's old links to messages have it in place of the room's ID."""
 
     room: str
     name: str

@@ -19,7 +19,7 @@ Copies = list[tuple[int, Message]]
 _COMPARED_CHARACTERS = 1000
 """An earlier import may have split a long message."""
 _LINK = re.compile(r"https?://\S+|`?[#~]\S+")
-"""An earlier import may have rewritten it."""
+"""Links are not compared, because an earlier import may have rewritten them."""
 
 
 def distinct(messages: Iterable[tuple[int, Message]], place: Callable[[int, Message], Hashable]) -> Iterator[Copies]:

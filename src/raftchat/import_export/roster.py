@@ -198,11 +198,11 @@ class Roster:
             raise BadExport(f"the import could not {purpose}: {refusal}")
 
     def _add_preferences(self, account: Account, person: Person) -> None:
-        """Write a person's language and notification choices. Of several exports, the first that has one wins."""
+        """Write a person's language and notification choices. For each, the first export that has it wins."""
         known = self._state.preferences.of(account.id).to_json()
         if others := [name for name, value in person.preferences.items() if known.get(name, value) != value]:
             self._lose(
-                "language or choice of notifications: another export has another",
+                "language or notification setting: the exports disagree, and the first wins",
                 f"{account.name}: {', '.join(others)}",
             )
         try:
@@ -400,7 +400,7 @@ class Roster:
     def _last_author(self, source: int, room: Room) -> dict[int, Member]:
         """The member for a room whose members are unknown. Only the last author is sure to have seen all of it.
 
-        If only programs wrote in it, that is its creator.
+        If only programs wrote in the room, its creator becomes the member.
         """
         for name in self._staging.last_authors(source, room.ref) or [room.creator]:
             if (account := self.accounts.get((source, name))) is not None:

@@ -25,11 +25,11 @@ _USED = {
         "conversation.properties": "posting_restricted_to",
     }.items()
 }
-"""With those that are no settings: they follow from others, or describe the moment of the export."""
+"""By record, the fields that are not reported: they are imported, follow from others, or hold a passing state."""
 _DERIVED = re.compile(r"is_\w+|image_\w+|\w+_normalized|\w+_team_ids?")
 _ADMINISTRATORS = ("admin", "owner")
 _EVERYBODY = ("ee", "ra")
-"""Without guests, and with them."""
+"""Slack's codes in `posting_restricted_to` for everybody but guests, and for everybody."""
 
 
 def unused_of_user(user: Mapping[str, Any], name: str) -> Iterator[Loss]:

@@ -11,7 +11,7 @@ from raftchat.chat.links.preview import DESCRIPTION_MAX_CHARACTERS, TITLE_MAX_CH
 from raftchat.slack_text.mrkdwn import string_of, unescaped, url_of
 
 _TRIED_MAX = 5
-"""Each try reads the whole message."""
+"""How many attachments are tried as the preview. Each try scans the whole text."""
 
 
 def first_preview(attachments: Iterable[Mapping[str, Any]], markdown: str) -> dict[str, str] | None:

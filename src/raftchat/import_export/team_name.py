@@ -9,7 +9,7 @@ from raftchat.import_export.staging import Staging
 
 
 def main_team(staging: Staging) -> Team:
-    """Return the team of raft-chat's first export, or else the one with the most active people, then messages."""
+    """Return the team that names the chat: that of a raft-chat export, or else the largest by people, then messages."""
     teams = [(source, team) for source, team in staging.items(Team) if team.name or team.logo]
     if len(teams) < 2:
         return teams[0][1] if teams else Team()

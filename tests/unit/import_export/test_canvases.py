@@ -42,7 +42,9 @@ def test_comments_are_one_thread_in_a_room_of_the_canvas_members(tmp_path, folde
     ],
     ids=["damaged list", "no members", "no members and no comment", "ID of a public channel"],
 )
-def test_comments_with_unclear_readers_are_private_for_one_person(tmp_path, listed, comments, room, reader):
+def test_only_one_person_can_read_comments_whose_list_of_members_is_missing_or_short(
+    tmp_path, listed, comments, room, reader
+):
     more = {"file_conversations.json": listed, "FC_F1_Plan/2020-09-13.json": comments}
     out = Outcome(tmp_path, slack(tmp_path, more=more))
     assert set(out.column("RoomName")) == {room}

@@ -10,7 +10,7 @@ from tests.unit.import_export.mattermost import bulk, channel, posted, team, use
 from tests.unit.import_export.outcomes import reported, state_of
 
 
-def test_invalid_keyword_or_language_is_reported_and_costs_nothing_else(tmp_path):
+def test_invalid_keywords_and_languages_are_reported_and_valid_ones_kept(tmp_path):
     typed = ["kim", "@kim", " Frost ", "frost", "", "late  hail", "🍐", "!!", "x" * 51, *(f"k{n}" for n in range(47))]
     export = [
         team(),
@@ -25,7 +25,7 @@ def test_invalid_keyword_or_language_is_reported_and_costs_nothing_else(tmp_path
 
 
 @pytest.mark.parametrize(("default", "usual"), [("all", "all"), ("mention", "mentions")])
-def test_each_channel_notifies_as_before_and_one_without_a_level_follows_the_default(tmp_path, default, usual):
+def test_channel_keeps_its_notification_level_or_follows_the_persons_default(tmp_path, default, usual):
     levels = ("default", "all", "mention", "none")
     own = ({"name": level, "notify_props": {"desktop": level}} for level in levels)
     export = [team(), *map(channel, levels), user("kim", *own, notify_props={"desktop": default})]
@@ -40,12 +40,12 @@ def test_each_channel_notifies_as_before_and_one_without_a_level_follows_the_def
     )
 
 
-def test_of_merged_exports_the_first_that_has_a_choice_gives_it(tmp_path):
+def test_first_export_wins_where_merged_exports_disagree_on_a_setting(tmp_path):
     own = lines(tmp_path / "own.jsonl", {"Export": 1}, {"Account": "kim", "Language": "fr"})
     other = bulk(tmp_path, team(), user("kim", locale="de", notify_props={"mention_keys": "frost"}))
     out = Outcome(tmp_path, ("jsonl", own), other)
     assert (out.accounts["kim"]["Language"], out.accounts["kim"]["Keywords"]) == ("fr", ["frost"])
-    assert reported(out, "another export has another") == ["kim: Language"]
+    assert reported(out, "the exports disagree") == ["kim: Language"]
 
 
 @pytest.mark.parametrize(

@@ -239,7 +239,7 @@ def without(files, path):
     ids=["slack", "mattermost"],
 )
 def test_each_field_of_a_source_changes_what_is_imported_or_reported(tmp_path, files, reader, reported_whole):
-    """So a setting that is wrongly classified as `LACKS` is still in the report."""
+    """No field is dropped in silence, even if `SETTINGS` wrongly says that the source lacks it."""
 
     def read(files):
         with closing(Archive(written(tmp_path, files))) as archive:

@@ -85,7 +85,7 @@ def test_import_after_a_strict_one_fetches_no_file_twice(tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
-def test_nodes_without_an_address_write_the_links_that_the_page_follows_anywhere(tmp_path, run):
+def test_without_an_address_all_nodes_write_the_same_links(tmp_path, run):
     source = slack(tmp_path, said(1, "a"), said(2, "<https://a.slack.com/archives/C1/p1600000001123456>"))
     cluster = "--cluster", "http://10.0.0.1:12379,http://10.0.0.2:12379,http://10.0.0.3:12379"
     outputs = (run(*source, *cluster, "--id", id, data_dir=id)[1] for id in "12")

@@ -112,7 +112,7 @@ def test_private_room_is_named_only_where_all_readers_are_its_members(tmp_path):
     assert len(reported(out, "link to a private room")) == 9
 
 
-def test_link_to_a_direct_message_is_rewritten_because_it_names_nobody(tmp_path):
+def test_public_link_to_a_direct_message_is_rewritten_because_its_room_has_a_random_name(tmp_path):
     more = {"dms.json": [{"id": "D1", "members": ["U1", "U2"]}], "D1/1.json": [said(1, "hi")]}
     out = Outcome(tmp_path, slack(tmp_path, said(2, f"<{permalink(1, 'D1')}>"), more=more), address=CHAT)
     assert out.messages[1]["Message"] == link_to(out.messages[0])

@@ -206,7 +206,7 @@ class BotPlaces(Part):
 
     @on(SubscriptionsAdded)
     def _note_subscriptions(self, state: ChatState, added: SubscriptionsAdded) -> None:
-        """A place rests while nothing is sent, so the bot would otherwise get up to a day of old events."""
+        """Note where each new subscription begins, so that it brings no events from before."""
         if (place := self.by_bot.get(added.bot)) is not None:
             place.subscribed |= dict.fromkeys(added.names, added.entry_index * SLOTS)
 

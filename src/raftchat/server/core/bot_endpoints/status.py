@@ -38,7 +38,7 @@ def missing_origins(services: Services, endpoint: Endpoint) -> list[str]:
 
 
 def obstacle(services: Services, endpoint: Endpoint) -> Status | None:
-    """Why the bot is not called now. None: it is."""
+    """Return why requests to this bot are paused, or None."""
     state = services.replica.state
     if state.bots.by_id[endpoint.bot].session is None:
         return Status("suspended", "It is not called while it is disabled or needs new tokens.")

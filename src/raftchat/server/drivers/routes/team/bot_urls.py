@@ -90,7 +90,7 @@ async def _change(
 
 
 def _may_store_address(services: Services, request: Request) -> bool:
-    """For a bot without request URLs. Releases ignore its address, so one that cannot be stored is not refused."""
+    """Whether the caller may store the address of a bot without request URLs. If not, it is ignored, as in 0.5.0."""
     with suppress(Problem):
         _require_login(services, request)  # The program would send its next tokens there.
         return services.replica.state.level >= ADDRESS_LEVEL
