@@ -598,6 +598,7 @@ class FullStory(Story):
         http = request_urls.Http(pick((None, urls, urls)), pick(("", URL)), pick((None, self._digest())))
         last, error = bot_places.end_of(self.log.last_index), pick(("", "Refused."))
         tried = pick((None, bot_endpoints.Tried(pick((0, last)), state.applied_time_ms, 1, 500, error)))
+        given_up = bot_endpoints.GivenUp(bot, self.log.last_index, state.applied_time_ms, error)
         events = pick((None, (), ("reaction_added",), ("app_mention", "message.channels")))
         options = Options(subscriptions=events if state.level >= subscriptions.LEVEL else None)
         return [
@@ -605,7 +606,8 @@ class FullStory(Story):
             bots.create_bot("bot3", (), bots.Tokens(self._digest(), self._digest()), self.by, http=http),
             bots.ChangeBot(bot, http=http, **by).command(),
             bot_endpoints.EventsSent(
-                [bot_endpoints.Sent(bot, started_at, pick((0, last)), not error, tried)]
+                [bot_endpoints.Sent(bot, started_at, pick((0, last)), not error, tried)],
+                (given_up,) if error and state.level >= bot_endpoints.GIVEN_UP_LEVEL else (),
             ).command(),
             bot_endpoints.Called(bot, started_at, URL, error).command(),
         ]

@@ -31,6 +31,7 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_BOT_REQUESTS = 85
+GIVEN_UP_LEVEL = 6
 
 
 class Tried(NamedTuple):
@@ -53,6 +54,15 @@ class Sent(NamedTuple):
     last: Tried | None
 
 
+class GivenUp(NamedTuple):
+    """How many of a bot's events were given up in all, and the time and cause of the last."""
+
+    bot: Positive
+    total: Natural
+    time_ms: Natural
+    error: str
+
+
 class RequestsAct(Value, tag_field="Act"):
     kind = KIND_BOT_REQUESTS
 
@@ -64,6 +74,8 @@ class EventsSent(RequestsAct, tag="sent"):
     """
 
     bots: list[Sent]
+    given_up: tuple[GivenUp, ...] = ()
+    """From GIVEN_UP_LEVEL on."""
 
 
 class Called(RequestsAct, tag="called"):
@@ -104,6 +116,8 @@ class BotEndpoints(Part):
         self.by_bot: dict[int, Endpoint] = {}
         self._addresses: dict[int, str] = {}
         """Where the bots without request URLs reach the chat, if that was given."""
+        self.given_up: dict[int, GivenUp] = {}
+        """By bot. It is not in `Endpoint`, which each deploy of a manifest replaces."""
 
     def __len__(self) -> int:
         return len(self.by_bot)
@@ -111,6 +125,9 @@ class BotEndpoints(Part):
     def address_of(self, bot: int) -> str:
         """Return the chat's base URL as the bot's program reaches it, or an empty text if none is stored."""
         return self.by_bot[bot].address if bot in self.by_bot else self._addresses.get(bot, "")
+
+    def total_given_up(self, bot: int) -> int:
+        return self.given_up[bot].total if bot in self.given_up else 0
 
     @on(HttpSet)
     def _set(self, state: ChatState, given: HttpSet) -> None:
@@ -133,6 +150,9 @@ class BotEndpoints(Part):
                 if (endpoint := self._unchanged(given)) is not None and given.url in endpoint.urls.all():
                     endpoint.calls[given.url] = given.error
             case EventsSent():
+                for new in given.given_up:
+                    if new.bot in state.bots.by_id and new.total > self.total_given_up(new.bot):
+                        self.given_up[new.bot] = new
                 for sent in given.bots:
                     state.tell(Delivered(sent.bot, sent.up_to, entry.index))
                     if (endpoint := self._unchanged(sent)) is not None:
@@ -150,6 +170,7 @@ class BotEndpoints(Part):
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
         self.by_bot.pop(deleted.account, None)
         self._addresses.pop(deleted.account, None)
+        self.given_up.pop(deleted.account, None)
 
     @on(Restored)
     def _forget_secrets(self, state: ChatState, restored: Restored) -> None:
@@ -163,11 +184,16 @@ class BotEndpoints(Part):
             exported.line["Bot"]["RequestURLs"] = to_builtins(endpoint.urls)
 
     def members(self) -> dict[str, Any]:
-        return super().members() | ({"BotAddresses": list(self._addresses.items())} if self._addresses else {})
+        optional = {
+            "BotAddresses": list(self._addresses.items()),
+            "BotsGivenUp": [tuple(each) for each in self.given_up.values()],
+        }
+        return super().members() | {name: rows for name, rows in optional.items() if rows}
 
     def load_members(self, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
         super().load_members(document, rows, state)
         self._addresses = dict(convert(document.get("BotAddresses", ()), list[tuple[int, str]]))
+        self.given_up = {each.bot: each for each in convert(document.get("BotsGivenUp", ()), list[GivenUp])}
 
     def to_json(self) -> Iterable[Any]:
         return (to_builtins(endpoint) for endpoint in self.by_bot.values())

@@ -24,6 +24,7 @@ from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.request import client_of
 
 _COUNTED_MAX = 1000
+_GIVEN_UP_SHOWN_MS = 30 * 24 * 3600 * 1000
 _STATE = Rule("; ".join(f"`{state}`: {meaning}" for state, meaning in STATES.items()) + ".")
 
 
@@ -52,7 +53,7 @@ class BotStatus(Shape):
     unacknowledged: Annotated[int, Rule("Events that it has received, and will get again.")]
     refused: Annotated[list[RefusedCall], Rule(f"The last {KEPT_MAX} since this node started, newest first.")]
     sockets: Annotated[BotSocketCounts, Rule("Its open ones, on all nodes.")]
-    warnings: Annotated[list[str], Rule("Plain text about its sockets, for example that it has two.")]
+    warnings: Annotated[list[str], Rule("Plain text, for example that it has two sockets, or lost events.")]
     http: Annotated[BotHttpStatus | UnsetType, Rule("If it has request URLs.")] = field(default=UNSET, name="HTTP")
 
 
@@ -91,6 +92,10 @@ async def _count_sockets(services: Services, bot: Bot) -> Counter[Sort]:
 
 
 def _warnings(services: Services, bot: Bot, counts: Counter[Sort]) -> Iterator[str]:
+    lost = services.replica.state.bot_endpoints.given_up.get(bot.id)
+    if lost is not None and services.time_ms() < lost.time_ms + _GIVEN_UP_SHOWN_MS:
+        last = rfc3339(lost.time_ms).decode()
+        yield f"Events that were given up: {lost.total:,}, the last at {last}. {lost.error}"
     if (slack := counts["socket mode"]) > 1:
         yield (
             f"It has {slack} sockets of Socket Mode. The newest gets every event, command and click, also those that"

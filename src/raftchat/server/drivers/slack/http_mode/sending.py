@@ -21,7 +21,7 @@ from typing import TYPE_CHECKING
 import orjson
 
 from raftchat._log import LogError
-from raftchat.chat.bots.bot_endpoints import Endpoint, EventsSent, Sent, Tried
+from raftchat.chat.bots.bot_endpoints import GIVEN_UP_LEVEL, Endpoint, EventsSent, GivenUp, Sent, Tried
 from raftchat.chat.bots.bot_places import SLOTS, UNACKNOWLEDGED_MAX, Place, Progress, end_of
 from raftchat.chat.bots.bots import BOTS_MAX
 from raftchat.chat.bots.subscriptions import subscription_for
@@ -129,6 +129,8 @@ class HttpBots(Kind[_Program]):
         self._replica = services.replica
         self._programs: dict[int, _Program] = {}
         self._listed_at = -1
+        self._given_up: dict[int, GivenUp] = {}
+        """By bot, until the log has it."""
         self._calls: HttpCalls | None = None
 
     def take_call(self, bot: int, call: Call) -> None:
@@ -395,6 +397,9 @@ class HttpBots(Kind[_Program]):
         if (bot := self._replica.state.bots.by_id.get(program.id)) is not None:
             log.warning("A bot's event is given up: %s", why, extra={"bot": bot.account.name})
             BotRefusals.of(self._services).note(bot.session, f"event {number // SLOTS}", "given_up", why)
+            unreported = self._given_up[bot.id].total if bot.id in self._given_up else 0
+            total = max(unreported, self._replica.state.bot_endpoints.total_given_up(bot.id)) + 1
+            self._given_up[bot.id] = GivenUp(bot.id, total, self._services.time_ms(), why)
 
     def pause_max_s(self, attempts: int) -> float:
         """The longest pause between attempts.
@@ -422,7 +427,14 @@ class HttpBots(Kind[_Program]):
         for bot, started_at, _, _, tried in reports:
             was_taken, last = any(not each.error for each in tried), Tried(*tried[-1]) if tried else None
             sent.append(Sent(bot, started_at, self._position(bot)[0], was_taken, last))
-        return EventsSent(sent).command()
+        state = self._replica.state
+        self._given_up = {
+            bot: each
+            for bot, each in self._given_up.items()
+            if bot in state.bots.by_id and each.total > state.bot_endpoints.total_given_up(bot)
+        }
+        given_up = tuple(self._given_up[each.bot] for each in sent if each.bot in self._given_up)
+        return EventsSent(sent, given_up if state.level >= GIVEN_UP_LEVEL else ()).command()
 
 
 def _may_concern_one_event(answer: Answer) -> bool:

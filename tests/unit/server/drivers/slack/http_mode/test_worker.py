@@ -170,6 +170,22 @@ def test_an_event_that_a_running_program_keeps_refusing_is_given_up(
     assert (retry_numbers(program, "bad"), retry_numbers(program, "good")) == (numbers, [None])
     assert len({each.payload["event_id"] for each in program.got}) == 2
     assert [each["Error"] for each in office.status()["Refused"]] == noted
+    assert not office.state.bot_endpoints.given_up, "a node of level 5 would halt at that report"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("level", [6])
+def test_the_status_counts_given_up_events_across_deploys_and_snapshots(office: HttpOffice, program: HttpBot) -> None:
+    program.reply = lambda request: Reply(500, "", "X-Slack-No-Retry: 1\r\n")
+    for total, texts in ((2, "ab"), (3, "c")):
+        office.patch(RequestURLs={"Events": f"{program.url}/{texts}"})
+        for text in texts:
+            office.write(text)
+        wait_for("the warning", lambda total=total: f"given up: {total}, " in "".join(office.status()["Warnings"]))
+    assert office.status()["Warnings"][0].endswith("answered 500 Internal Server Error.")
+    assert ChatState.decode(office.worker.call(office.state.encode)).bot_endpoints.total_given_up(office.bot.id) == 3
+    assert office.ask("DELETE", "/team/bots/robot", office.admin).is_success
+    assert not office.state.bot_endpoints.given_up
 
 
 @pytest.mark.slow
