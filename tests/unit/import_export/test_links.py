@@ -118,6 +118,19 @@ def test_public_link_to_a_direct_message_is_rewritten_because_its_room_has_a_ran
     assert out.messages[1]["Message"] == link_to(out.messages[0])
 
 
+def test_link_to_a_room_does_not_end_in_punctuation(tmp_path):
+    more = {"channels.json": [GENERAL, {"id": "C2", "name": "old_"}]}
+    out = Outcome(tmp_path, slack(tmp_path, said(1, "<https://a.slack.com/archives/C2>"), more=more), address=CHAT)
+    assert out.column("Message") == [f"{CHAT}/#/old%5F"]
+
+
+def test_message_that_an_export_has_twice_gets_the_links_of_its_edited_text(tmp_path):
+    edited = said(2, f"Now see <{permalink(1)}>", edited={"ts": ts(3)})
+    export = slack(tmp_path, said(1, "a"), said(2, "<#C1>"), more={"general/2020-09-14.json": [edited]})
+    out = Outcome(tmp_path, export, address=CHAT)
+    assert out.column("Message") == ["a", f"Now see {link_to(out.messages[0])}"]
+
+
 def test_links_of_an_own_export_follow_the_new_ids(tmp_path):
     def message(id, text):
         return {"RoomName": "a b", "ID": id, "PostedAt": f"2020-09-{id - 490}", "User": "zoe", "Message": text}

@@ -338,6 +338,14 @@ def test_events_wait_in_order_while_all_get_401_or_429(
 
 
 @pytest.mark.slow
+def test_a_401_uses_up_no_retries_while_the_program_has_taken_no_event(office: HttpOffice, program: HttpBot) -> None:
+    program.reply = lambda request: Reply(500 if len(program.got) == 1 else 401)
+    office.write("kept")
+    wait_for("more attempts than an event has retries", lambda: len(program.got) > 6)
+    assert office.status()["Refused"] == []
+
+
+@pytest.mark.slow
 def test_the_hanging_retry_of_an_event_gives_way_to_a_new_event(
     office: HttpOffice, program: HttpBot, monkeypatch: pytest.MonkeyPatch
 ) -> None:
