@@ -333,6 +333,7 @@ export type Answers = {
     "rooms/{}/topic": Topic;
     "team/assistants": AssistantSettings;
     "team/calls": CallService;
+    "team/devices": Team;
     "team/emoji/{}": Emoji;
     "team/factors": FactorRuleStatus;
     "team/groups/{}": Group;
@@ -1886,6 +1887,7 @@ export type Team = {
   Name: string;
   Logo: string | null;
   Closed: boolean;
+  KeepOnDevices: boolean;
 };
 
 export type TeamEmojiFrame = {
@@ -1907,6 +1909,7 @@ export type TeamPush = {
 export type TeamState = {
   Name: string;
   Closed?: boolean;
+  KeepOnDevices?: boolean;
 };
 
 export type ThreadCursor = {

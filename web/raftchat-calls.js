@@ -180,6 +180,11 @@ export class Calls {
     return this.#call("PUT", "team/link-previews", { On: on, Allowed: allowed });
   }
 
+  /** Allows or forbids that the page keeps recent messages on people's devices. @param {boolean} keep */
+  setKeepOnDevices(keep) {
+    return this.#call("PUT", "team/devices", { KeepOnDevices: keep });
+  }
+
   memberRights() {
     return this.#call("GET", "team/member-rights");
   }

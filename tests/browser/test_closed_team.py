@@ -17,7 +17,7 @@ QUESTION = "Only invited people?"
 
 def apply(page: Page, *, closed: bool) -> None:
     page.get_by_label(QUESTION).set_checked(closed)
-    page.get_by_role("button", name="Apply").click()
+    page.locator("#team-access").get_by_role("button", name="Apply").click()
     expect(page.locator("#team-access-status")).to_contain_text("is closed" if closed else "is open")
     expect(page.get_by_label(QUESTION)).to_be_checked(checked=closed)
 
@@ -68,4 +68,4 @@ def test_setup_can_leave_the_team_open(new_context: NewContext, node: Node) -> N
     sign_up(ada, "setup", "Ada")
     expect(ada.get_by_text("This link works only on this computer.")).to_be_visible()
     expect(ada.get_by_role("img", name="QR code")).to_have_count(0)
-    assert node.get("/team/profile").json() == {"Name": "Acme", "Logo": None, "Closed": False}
+    assert node.get("/team/profile").json() == {"Name": "Acme", "Logo": None, "Closed": False, "KeepOnDevices": True}

@@ -29,7 +29,7 @@ from raftchat.chat.rooms.record_rows import NOTIFY
 from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.rooms.trash import ExpireRoom, RestoreRoom, TrashRoom
 from raftchat.chat.team import commands as team
-from raftchat.chat.team import member_rights
+from raftchat.chat.team import devices, member_rights
 from tests.support.chat.assistant_commands import about_assistants
 from tests.support.reference_log.log import pack
 
@@ -189,6 +189,7 @@ class RoomClient(Client):
                 dismissals.Dismiss(LOCAL_ADMIN, random.choice(dismissals.DISMISSIBLE)).command(),
             ],
             [SetWriting(account, random.choice(("markdown", "slack"))).command()],
+            [devices.SetKeepOnDevices(LOCAL_ADMIN, random.random() < 0.5).command()],
         )
         switches = member_rights.SetSwitches(LOCAL_ADMIN, *(random.random() < 0.8 for _ in range(3)))
         return [switches.command(), *random.choice(uses)]

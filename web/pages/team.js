@@ -8,18 +8,21 @@ import { Form } from "../ui/form.js";
 import { html } from "../ui/render.js";
 import { logo, teamName } from "../team/brand.js";
 import { closedChoice } from "../team/closed.js";
+import { devicesSection } from "../team/devices.js";
 import { InviteList } from "../team/invite-list.js";
 
 export class TeamPage {
   #app;
   #profile;
   #access;
+  #devices;
   #list;
 
   constructor(app, draw) {
     const { store } = (this.#app = app);
     this.#profile = new Form("team-profile", draw);
     this.#access = new Form("team-access", draw);
+    this.#devices = new Form("team-devices", draw);
     this.#list = new InviteList(app, draw, "team");
     store.on("team", draw);
   }
@@ -31,6 +34,7 @@ export class TeamPage {
   leave() {
     this.#profile.reset();
     this.#access.reset();
+    this.#devices.reset();
     this.#list.leave();
   }
 
@@ -42,7 +46,8 @@ export class TeamPage {
     return html`
       ${this.#profileView()}
       ${this.#accessView()}
-      <section>${this.#list.view()}</section>`;
+      <section>${this.#list.view()}</section>
+      ${devicesSection(this.#app, this.#devices)}`;
   }
 
   #profileView() {

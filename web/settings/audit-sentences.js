@@ -150,6 +150,8 @@ const WORDINGS = {
     tx("{actor} asked to set the service for calls to {url}.", { actor, url: of }),
     tx("{actor} asked to turn calls off.", { actor }),
   ),
+  "keep on devices on": ({ actor }) => tx("{actor} allowed keeping messages on people's devices.", { actor }),
+  "keep on devices off": ({ actor }) => tx("{actor} forbade keeping messages on people's devices.", { actor }),
   "turn oauth on": ({ actor }) => tx("{actor} asked to turn OAuth for assistants on.", { actor }),
   "turn oauth off": ({ actor }) => tx("{actor} asked to turn OAuth for assistants off.", { actor }),
   "turn link previews on": ({ actor }) => tx("{actor} asked to turn link previews on.", { actor }),

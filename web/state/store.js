@@ -58,7 +58,7 @@ export class Store {
     this.pictureBase = ""; // as of the client
     this.ended = null; // the Problem by which a login ended, until the next one
     this.barred = false; // nothing can be read without a login
-    this.team = { Name: "", Logo: null, Closed: false };
+    this.team = { Name: "", Logo: null, Closed: false, KeepOnDevices: false };
     this.nodeAuth = ""; // the node's --auth: open, optional, required; "": not known yet
     this.guestAdmin = ""; // where guests administer, as of `guestAdminScope`; "" for accounts
   }

@@ -17,7 +17,8 @@ export function mountBrand({ store, chat, find }) {
   });
   // What was stored is shown until the stream tells, so the name does not flash at each load.
   store.setTeam(read("team", {}));
-  chat.on("team", (team) => store.setTeam(team));
+  const follow = (team) => store.setTeam({ KeepOnDevices: false, ...team }); // It is left out while it is off.
+  chat.on("team", follow);
   // There is no stream without a login.
-  chat.on("login", () => chat.team.profile().then((team) => store.setTeam(team), () => {}));
+  chat.on("login", () => chat.team.profile().then(follow, () => {}));
 }

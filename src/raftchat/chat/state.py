@@ -78,6 +78,7 @@ from raftchat.chat.schedule.clock import Clock
 from raftchat.chat.schedule.schedule import Schedule
 from raftchat.chat.takeovers import Takeovers
 from raftchat.chat.team.calls import Calls
+from raftchat.chat.team.devices import Devices
 from raftchat.chat.team.emoji import TeamEmoji
 from raftchat.chat.team.groups import Groups
 from raftchat.chat.team.member_rights import MemberRights
@@ -159,6 +160,7 @@ class ChatState:
     dismissals: Dismissals
     restart_turns: RestartTurns
     time_corrections: TimeCorrections
+    devices: Devices
 
     def __init__(self) -> None:
         self.applied_index = 0

@@ -356,6 +356,7 @@ class SyncClient:
     team_profile = _call(Client.team_profile)
     rename_team = _call(Client.rename_team)
     set_closed = _call(Client.set_closed)
+    set_keep_on_devices = _call(Client.set_keep_on_devices)
     register = _call(Client.register)
     check_link = _call(Client.check_link)
     set_up_team = _call(Client.set_up_team)

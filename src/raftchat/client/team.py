@@ -18,6 +18,8 @@ class TeamProfile:
     closed: bool
     logo: str | None
     """The hash of the picture."""
+    keep_on_devices: bool = False
+    """The web client may keep recent messages on people's devices."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,7 +56,9 @@ class TeamCalls(Connection):
     async def team_profile(self) -> TeamProfile:
         """Needs no login."""
         value = await self._get("/team/profile")
-        return TeamProfile(value["Name"], value.get("Closed", False), value.get("Logo"))
+        return TeamProfile(
+            value["Name"], value.get("Closed", False), value.get("Logo"), value.get("KeepOnDevices", False)
+        )
 
     async def rename_team(self, name: str) -> None:
         await self._request("PUT", "/team/profile", json={"Name": name})
@@ -62,6 +66,10 @@ class TeamCalls(Connection):
     async def set_closed(self, closed: bool) -> None:
         """In a closed team, only accounts read and post, and only administrators create or invite them."""
         await self._request("PUT", "/team/profile", json={"Closed": closed})
+
+    async def set_keep_on_devices(self, keep: bool) -> None:
+        """Allow or forbid that the web client keeps recent messages on people's devices."""
+        await self._request("PUT", "/team/devices", json={"KeepOnDevices": keep})
 
     async def register(
         self,

@@ -15,7 +15,7 @@ from raftchat.chat.messages.message import checked_text
 from raftchat.chat.rooms import topics
 from raftchat.chat.schedule.commands import Add, Content, Fail
 from raftchat.chat.schedule.repeat import Repeat
-from raftchat.chat.team import calls, emoji, groups
+from raftchat.chat.team import calls, devices, emoji, groups
 from raftchat.chat.text import room_key
 from raftchat.common.units import rfc3339
 from raftchat.import_export.bot_members import checked_members
@@ -58,6 +58,8 @@ class Extras:
             self._log.append(SetOAuth(LOCAL_ADMIN, True).command(), "setting", "OAuth for assistants")
         elif True in switches:
             self._lose("setting: off, because not all exports have it on", "OAuth for assistants")
+        if not all(team.keep_on_devices for _, team in staging.items(Team)):
+            self._log.append(devices.SetKeepOnDevices(LOCAL_ADMIN, False).command(), "setting", "messages on devices")
         if template := next((team.call_url for _, team in staging.items(Team) if team.call_url), ""):
             try:
                 self._log.append(calls.set_calls(template).command(), "meeting service", template)

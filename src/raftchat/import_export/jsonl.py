@@ -129,6 +129,7 @@ def _head(line: dict[str, Any]) -> Iterator[Item]:
     team.call_url, team.require_factor = text(line.get("CallURL")), text(line.get("RequireFactor"))
     team.barred_sign_ons = convert(line.get("BarredSignOns", []), list[Digest])
     team.assistants_oauth = line.get("AssistantsOAuth") is True
+    team.keep_on_devices = not line.get("NotOnDevices")
     team.push = line.get("Push")
     team.link_previews = line.get("LinkPreviews")
     team.member_rights = line.get("MemberRights")

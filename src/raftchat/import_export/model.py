@@ -64,6 +64,7 @@ class Team:
     """As `Closed` of `/team/profile`."""
     call_url: str = ""
     assistants_oauth: bool = False
+    keep_on_devices: bool = True
     require_factor: str = ""
     barred_sign_ons: list[str] = field(default_factory=list)
     """As `SignOn.barred`."""

@@ -69,6 +69,7 @@ BODIES: dict[tuple[str, str], Any] = {
     ("put", "/team/assistants"): {"OAuth": False},
     ("post", "/me/assistants"): {"Request": ""},
     ("post", "/me/assistants/check"): {"Request": ""},
+    ("put", "/team/devices"): {"KeepOnDevices": True},
     ("put", "/team/calls"): {"URL": ""},
     ("put", "/me/activity"): {"Active": True},
     ("post", "/me/devices"): {"endpoint": "https://push.example.org/a", "keys": {"p256dh": POINT, "auth": "A" * 22}},

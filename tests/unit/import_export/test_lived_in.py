@@ -25,6 +25,7 @@ from raftchat.chat.rooms.direct import new_key, open_direct
 from raftchat.chat.rooms.my_rooms import create_room
 from raftchat.chat.rooms.record_rows import NOTIFY, ONLY_MENTIONS
 from raftchat.chat.rooms.settings import ChangeSettings
+from raftchat.chat.team.devices import SetKeepOnDevices
 from raftchat.chat.team.member_rights import ChangeOwnRoom, SetOwnEmoji, SetSwitches
 from raftchat.datadir.file_store import FileStore
 from tests.support.server.lived_in import ADMIN, NAMES, Team
@@ -181,3 +182,10 @@ def test_members_keep_their_rights_rooms_emoji_and_marks(team):
 def test_the_switch_for_assistants_moves_with_the_team(team, is_on):
     team.do(SetOAuth(ADMIN.account, is_on).command())
     assert team.moved()[1].assistants.is_on is is_on
+
+
+@pytest.mark.parametrize("is_on", [True, False])
+def test_the_switch_for_messages_on_devices_moves_with_the_team(team, is_on):
+    team.do(SetKeepOnDevices(ADMIN.account, is_on).command())
+    state = team.moved()[1]
+    assert state.devices.may_keep(state) is is_on

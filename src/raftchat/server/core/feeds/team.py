@@ -1,10 +1,11 @@
-"""The team's name, and whether it is closed."""
+"""The team's name, whether it is closed, and whether devices may keep its messages."""
 
 from __future__ import annotations
 
 from msgspec import UNSET, UnsetType
 
-from raftchat.chat.team.team import TeamChanged
+from raftchat.chat.team.devices import KeepOnDevicesChanged
+from raftchat.chat.team.team import Team, TeamChanged
 from raftchat.server.core.feeds.feed import Feed, Subscription
 from raftchat.server.core.feeds.frame import Frame
 from raftchat.server.core.http.shape import Shape
@@ -14,23 +15,32 @@ from raftchat.server.core.services.applying.applied import Slice, Stage
 class TeamState(Shape):
     name: str
     closed: bool | UnsetType = UNSET
+    keep_on_devices: bool | UnsetType = UNSET
 
 
 class TeamFrame(Frame):
-    meaning = "the team's name, at the start and after each change. Only a closed team has `Closed`."
+    meaning = (
+        "the team's name, at the start and after each change. `Closed` and `KeepOnDevices` are as in"
+        " `GET /team/profile`, and are left out while they are false."
+    )
     team: TeamState
 
 
 class TeamFeed(Feed):
     flag, frames = "team", (TeamFrame,)
-    events = (TeamChanged,)
+    events = (TeamChanged, KeepOnDevicesChanged)
     stage = Stage.FIRST  # A guest learns that the team is closed before that closes the guest's socket.
 
     def opened(self, subscription: Subscription) -> None:
         super().opened(subscription)
-        team = self._services.replica.state.team
-        subscription.send(TeamFrame(TeamState(team.name, team.closed or UNSET)))
+        subscription.send(self._frame(self._services.replica.state.team))
 
     def applied(self, applied: Slice) -> None:
-        for team in applied.events(TeamChanged):
-            self._broadcast(TeamFrame(TeamState(team.name, team.closed or UNSET)))
+        for team in (changes := applied.events(TeamChanged)):
+            self._broadcast(self._frame(team))
+        if applied.events(KeepOnDevicesChanged) and not changes:
+            self._broadcast(self._frame(self._services.replica.state.team))
+
+    def _frame(self, team: Team | TeamChanged) -> TeamFrame:
+        state = self._services.replica.state
+        return TeamFrame(TeamState(team.name, team.closed or UNSET, state.devices.may_keep(state) or UNSET))

@@ -103,7 +103,12 @@ def test_guest_of_a_closed_team_is_told_why_and_how_to_log_in(team: Team, method
 
 def test_setup_without_the_member_leaves_the_team_open(team: Team) -> None:
     team.set_up()
-    assert team.ask("GET", "/team/profile").json() == {"Name": "", "Logo": None, "Closed": False}
+    assert team.ask("GET", "/team/profile").json() == {
+        "Name": "",
+        "Logo": None,
+        "Closed": False,
+        "KeepOnDevices": False,
+    }
     assert team.register("eve") == "member"
     assert "Closed" not in team.state.team.to_json(), "older nodes have the same state"
 
@@ -122,15 +127,15 @@ def test_a_refused_setup_closes_nothing(team: Team) -> None:
 
 def test_missing_members_of_the_profile_stay(team: Team) -> None:
     team.set_up(Closed=True)
-    assert team.change(Name="Acme") == {"Name": "Acme", "Logo": None, "Closed": True}
+    assert team.change(Name="Acme") == {"Name": "Acme", "Logo": None, "Closed": True, "KeepOnDevices": False}
     assert ChatState.decode(team.state.encode()).team.closed
     assert team.ask("PUT", "/team/profile", team.join("bob"), {"Closed": False}).json()["code"] == "admin_only"
     for wrong in (None, 0, "false"):
         assert team.change(Name="Other", Closed=wrong)["code"] == "closed_wrong_type"
     assert team.change(Name=7, Closed=False)["code"] == "name_wrong_type"
-    assert team.change(Closed=False) == {"Name": "Acme", "Logo": None, "Closed": False}
+    assert team.change(Closed=False) == {"Name": "Acme", "Logo": None, "Closed": False, "KeepOnDevices": False}
     assert team.post(room="a").status_code == 201
-    assert team.change(Name="New", Closed=True) == {"Name": "New", "Logo": None, "Closed": True}
+    assert team.change(Name="New", Closed=True) == {"Name": "New", "Logo": None, "Closed": True, "KeepOnDevices": False}
     audit = [each.what for each in team.state.audit.of_admins if "team" in each.what]
     assert audit == ["close team and register admin", "name team", "open team", "name and close team"]
 

@@ -83,6 +83,7 @@ ACTS = [
     ("PUT /team/member-rights", {"Emoji": False}, "member emoji off", {"Emoji": False}),
     ("POST /team/health/dismiss", {"Code": "off_since_restore"}, "dismiss", {"Code": "off_since_restore"}),
     ("PUT /team/assistants", {"OAuth": True}, "turn oauth", {"OAuth": True}),
+    ("PUT /team/devices", {"KeepOnDevices": False}, "keep on devices off", {"KeepOnDevices": False}),
     ("PUT /team/calls", {"URL": CALLS}, "set calls", {"URL": CALLS}),
     ("PUT /team/push", {"On": False}, "turn pushes", {"On": False}),
     ("PUT /team/push", {"Contact": "mailto:it@example.org"}, "set push contact", {"Contact": "mailto:it@example.org"}),
@@ -111,7 +112,7 @@ ACTS = [
 
 @pytest.fixture
 def company(new_company):
-    return new_company(level=5)
+    return new_company(level=6)
 
 
 @pytest.mark.slow

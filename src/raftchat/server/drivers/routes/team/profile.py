@@ -1,4 +1,7 @@
-"""`/team/profile`: the team's name and whether it is closed. Everybody may read them; administrators set them."""
+"""`/team/profile`: the team's name and whether it is closed. Everybody may read them; administrators set them.
+
+`/team/devices` sets the profile's `KeepOnDevices`.
+"""
 
 from __future__ import annotations
 
@@ -9,6 +12,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.team.commands import set_closed, set_name
+from raftchat.chat.team.devices import SetKeepOnDevices
 from raftchat.chat.text import check_team_name
 from raftchat.config import Config
 from raftchat.server.core.access.administration import administrator
@@ -17,7 +21,7 @@ from raftchat.server.core.access.identity import caller_of, session_of
 from raftchat.server.core.access.respond import json_response
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
-from raftchat.server.core.http.body import read_object
+from raftchat.server.core.http.body import read_object, read_shape
 from raftchat.server.core.http.shape import Rule, Shape, given, missing, parse
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.request import settle_read
@@ -44,15 +48,20 @@ class TeamName(Shape):
     extra_schema: ClassVar[Json] = {"if": {"required": ["Closed"]}, "else": {"required": ["Name"]}}
 
 
+class KeepOnDevices(Shape):
+    keep_on_devices: Annotated[bool, Rule("The web client may keep recent messages on people's devices.")]
+
+
 class Team(Shape):
     name: _Name
     logo: Annotated[str | None, Rule("The hash of `/team/logo`.")]
     closed: Closed
+    keep_on_devices: Annotated[bool, Rule("As set by `PUT /team/devices`, but false until all nodes are upgraded.")]
 
 
 def _team(services: Services) -> Team:
     state = services.replica.state
-    return Team(state.team.name, state.files.logo, state.team.closed)
+    return Team(state.team.name, state.files.logo, state.team.closed, state.devices.may_keep(state))
 
 
 @api.Route(
@@ -94,4 +103,20 @@ async def _name_team(services: Services, request: Request) -> Response:
         await commit_closing(services, session, set_closed(by, closed=closed, name=name))
     elif name is not None:
         await commit_account_change(services, session, set_name(name, by))
+    return json_response(services, _team(services))
+
+
+@api.Route(
+    "PUT /team/devices",
+    "putKeepOnDevices",
+    "Allow or forbid that the web client keeps recent messages on people's devices",
+    answers=api.answer(Team, "Committed"),
+    errors=(400, 401, 403, 408, 409, 413, 415, 422, 503, 507),
+    description=f"{api.ADMINISTRATORS} It is allowed at first. `GET /team/profile` has the current value.",
+    body=api.json_body(KeepOnDevices),
+)
+async def _put_keep_on_devices(services: Services, request: Request) -> Response:
+    by = administrator(services, caller := caller_of(request.scope))
+    is_on = (await read_shape(request, services.config, KeepOnDevices)).keep_on_devices
+    await commit_account_change(services, caller.session, SetKeepOnDevices(by.account, is_on, by.address).command())
     return json_response(services, _team(services))
