@@ -27,11 +27,16 @@ from bench.team.page import Page
 from bench.team.team import POSTERS, Team, each, name_of, nodes_with_accounts
 from raftchat.search._phrases import Phrases
 from raftchat.search._terms import words_of
+from raftchat.search.keyword_patterns import patterns_for
 from tests.support.stand_ins.push_service import Phone, PushService
 
 PEOPLE, KEYWORDS, ROOMS, TEXTS = 2_000, 20, 50, 2_000
 ROUNDS = 10
 SHORT, LONG, COUNTED, PUSHED = "short", "long", "counted as unread", "one in 1,000 pushed"
+
+
+def _phrases_of(keyword: str) -> set[bytes]:
+    return {phrase for pattern in patterns_for(keyword) for phrase in pattern.phrases()}
 
 
 class Talk:
@@ -44,16 +49,17 @@ class Talk:
         drawn = enumerate(random.sample(rare, PEOPLE * KEYWORDS))
         keywords = [word if at % 5 else f"{random.choice(common)} {word}" for at, word in drawn]
         for keyword in keywords:
-            phrases.add(words_of(keyword))
+            phrases.add(keyword, _phrases_of(keyword))
+        self._phrases = phrases
         self.keywords = {name_of(number): keywords[number * KEYWORDS :][:KEYWORDS] for number in range(PEOPLE)}
         self.short = list(islice((text for text in corpus.texts() if not phrases.find(words_of(text))), TEXTS))
         self.long = [" 0 ".join(random.sample(self.short, 12)) for _ in range(TEXTS)]
 
     def with_keyword(self, text: str, name: str) -> str:
         """Add a keyword that notifies only this person, as a mention does. Some contain another person's keyword."""
-        others = [words_of(keyword) for other, own in self.keywords.items() if other != name for keyword in own]
+        mine = set(self.keywords[name])
         texts = (f"{text} {keyword}" for keyword in self.keywords[name])
-        return next(longer for longer in texts if not any(words in words_of(longer) for words in others))
+        return next(longer for longer in texts if self._phrases.find(words_of(longer)) <= mine)
 
 
 @pytest.fixture(scope="module")

@@ -203,4 +203,6 @@ test("the way through the messages begins at what is in view", () => {
 test("small things", () => {
   assert.ok(byCodePoints("a", "b") < 0 && byCodePoints("\u{1F600}", "\uFF5E") > 0 && byCodePoints("ab", "a") > 0);
   assert.deepEqual(["general", "gen", "a-gen", "agen", "g.e.n", "x"].map((name) => matchRank(name, "gen")), [1, 0, 2, 3, 4, Infinity]);
+  const typed = { "büro": "buero", "équipe": "equ", "invoice": "invoices", "rechnung": "rechnungen", "サーバー": "さーば", "greetings": "greek" };
+  assert.deepEqual(Object.entries(typed).map((pair) => matchRank(...pair)), [0, 1, 3, 3, 0, Infinity]);
 });

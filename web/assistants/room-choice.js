@@ -1,6 +1,7 @@
 // Which rooms an assistant may read: all, or those that the person ticks.
 
 import { roomIconName, roomOf, titleOf } from "../frame/rooms.js";
+import { roomRank } from "../text/finding.js";
 import { t } from "../text/i18n.js";
 import { searchField } from "../ui/controls.js";
 import { icon } from "../ui/icons.js";
@@ -49,7 +50,7 @@ export class RoomChoice {
   /** @param {Set<string>} chosen */
   #list(chosen) {
     const title = (/** @type {string} */ name) => titleOf(this.#store, name);
-    const found = [...this.#store.rooms.keys()].filter((name) => title(name).toLowerCase().includes(this.#query.trim().toLowerCase()));
+    const found = [...this.#store.rooms.keys()].filter((name) => roomRank(title(name), this.#query) < Infinity);
     const shown = [...new Set([...chosen, ...found.slice(0, FOUND_MAX)])].sort((a, b) => title(a).localeCompare(title(b)));
     const search = (/** @type {string} */ query) => {
       this.#query = query;

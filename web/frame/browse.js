@@ -1,5 +1,6 @@
 // The dialog that lists all rooms, to open, join or leave them.
 
+import { roomRank } from "../text/finding.js";
 import { t, tc, tn } from "../text/i18n.js";
 import { isExternal } from "../ui/external.js";
 import { closeButton } from "../dialogs/closing.js";
@@ -65,7 +66,7 @@ export function mountBrowse(app) {
     const wanted = lookalikeKey(text);
     const isFound = (name) => {
       const { direct, title, topic } = roomOf(store, name);
-      return !direct && (!wanted || [name, title, topic].some((each) => each && lookalikeKey(each).includes(wanted)));
+      return !direct && (!wanted || [name, title, topic].some((each) => each && roomRank(each, wanted) < Infinity));
     };
     const place = (name) => (unseen.has(name) ? 0 : roomOf(store, name).archived ? 2 : 1);
     const found = sorted(new Set(store.rooms.keys())).filter(isFound).sort((a, b) => place(a) - place(b));

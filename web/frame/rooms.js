@@ -1,5 +1,6 @@
 // How rooms are grouped, sorted, ranked and described. Does not know the document.
 
+import { roomRank } from "../text/finding.js";
 import { locale, t, tc, tn } from "../text/i18n.js";
 import { isForeign } from "../ui/external.js";
 import { shownName } from "../state/people.js";
@@ -113,10 +114,9 @@ export function sections(store, sorted, byActivity, own = []) {
 
 // How well a name fits what was typed. Lower is better; Infinity is no match.
 export function matchRank(name, wanted) {
+  const rank = roomRank(name, wanted);
+  if (rank < Infinity) return rank;
   const text = lookalikeKey(name);
-  const at = text.indexOf(wanted);
-  if (at === 0) return text.length === wanted.length ? 0 : 1;
-  if (at > 0) return /[\s._-]/.test(text[at - 1]) ? 2 : 3;
   let from = 0;
   for (const letter of wanted) {
     from = text.indexOf(letter, from) + 1;

@@ -3,6 +3,7 @@
 import { people } from "../state/people.js";
 import { teamLists } from "../state/team-lists.js";
 import { asMention } from "../text/escaping.js";
+import { roomRank } from "../text/finding.js";
 import { isolated, t, tn } from "../text/i18n.js";
 import { parsed } from "../text/markdown.js";
 import { GROUPS, markMentions } from "../text/mentions.js";
@@ -65,9 +66,7 @@ function personOption(user) {
 
 // Returns [{ text, name, sign }] for the rooms that begin so, the shortest first.
 export function suggestRooms(query, rooms) {
-  const typed = query.toLowerCase();
-  const fits = (name, title = "") =>
-    name.toLowerCase().startsWith(typed) || ` ${title.toLowerCase()}`.includes(` ${typed}`);
+  const fits = (name, title = "") => roomRank(name, query) <= 1 || roomRank(title, query) <= 2;
   return [...rooms]
     .filter(([name, { direct, title }]) => !direct && fits(name, title) && isTaggable(name))
     .sort(([a], [b]) => a.length - b.length)

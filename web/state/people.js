@@ -4,6 +4,7 @@
 // A `memo` that shows a name lists `people.revision` among its inputs. Guests have an empty directory, and see `User`.
 
 import { RIGHT_TO_LEFT } from "../text/direction.js";
+import { keysOf, rank } from "../text/finding.js";
 import { t } from "../text/i18n.js";
 import { byName, initials, lookalikeKey } from "../text/names.js";
 
@@ -27,20 +28,6 @@ export function hueOf(name) {
   let sum = 0;
   for (const character of name) sum = (sum * 31 + (character.codePointAt(0) ?? 0)) % 9973;
   return sum % HUES;
-}
-
-/**
- * 0: one of the names is the text. 1: it begins so. 2: one of its words does. 3: it contains the text. Else Infinity.
- * @param {string[]} keys
- * @param {string} part
- */
-function rank(keys, part) {
-  const of = (/** @type {string} */ key) => {
-    if (!key.includes(part)) return Infinity;
-    if (key.startsWith(part)) return key === part ? 0 : 1;
-    return ` ${key.replace(/[._-]/g, " ")}`.includes(` ${part}`) ? 2 : 3;
-  };
-  return Math.min(...keys.map(of));
 }
 
 export class People {
@@ -86,7 +73,7 @@ export class People {
     const row = this.#rows.get(user);
     if (!row) return { name: user, note: "" };
     const { Ambiguous, DisplayName } = row.person;
-    const isLikeProgram = DisplayName && this.#programs.has(letters(row.keys[0]));
+    const isLikeProgram = DisplayName && this.#programs.has(letters(folded(DisplayName)));
     return { name: nameOf(row.person), note: Ambiguous || isLikeProgram ? `@${user}` : "" };
   }
 
@@ -111,22 +98,22 @@ export class People {
    * @param {{ limit?: number, disabled?: boolean, titles?: boolean }} [options] Also leavers; also by their titles.
    */
   find(text, { limit = Infinity, disabled = false, titles = false } = {}) {
-    const part = folded(text.replace(/^@/, ""));
+    const parts = keysOf(text.replace(/^@/, ""));
     this.#sorted ??= [...this.#rows.values()].sort((a, b) => byName(nameOf(a.person), nameOf(b.person)));
     const byTitle = (/** @type {Person} */ { Title }) =>
-      (titles && Title && folded(Title).includes(part) ? 4 : Infinity);
+      (titles && Title && rank(keysOf(Title), parts) < Infinity ? 4 : Infinity);
     return this.#sorted
       .filter(({ person }) => disabled || !person.Disabled)
-      .map(({ person, keys }) => ({ person, rank: part ? Math.min(rank(keys, part), byTitle(person)) : 0 }))
+      .map(({ person, keys }) => ({ person, rank: parts[0] ? Math.min(rank(keys, parts), byTitle(person)) : 0 }))
       .filter((found) => found.rank < Infinity)
       .sort((a, b) => a.rank - b.rank)
       .slice(0, limit)
       .map(({ person }) => person);
   }
 
-  /** How well any name of `user` fits the text: see `rank`. @param {string} user @param {string} text */
+  /** How well any name of `user` fits the text: see `rank` in text/finding.js. @param {string} user @param {string} text */
   rank(user, text) {
-    return rank(this.#rows.get(user)?.keys ?? [folded(user)], folded(text));
+    return rank(this.#rows.get(user)?.keys ?? keysOf(user), keysOf(text));
   }
 
   /** @param {Person[]} everybody */
@@ -146,7 +133,7 @@ export class People {
         row.person = person;
         continue;
       }
-      const keys = [nameOf(person), person.User].map(folded);
+      const keys = [nameOf(person), person.User].flatMap(keysOf);
       this.#rows.set(person.User, { person, keys, initials: initials(nameOf(person)), hue: 0 });
       looksOther = true;
     }
@@ -174,7 +161,7 @@ export class People {
       while (hues.has(row.hue)) row.hue = (row.hue + HUE_STEP) % HUES;
       taken.set(row.initials, hues.add(row.hue));
     }
-    this.#displayed = new Set(rows.filter(({ person }) => person.DisplayName).map(({ keys }) => letters(keys[0])));
+    this.#displayed = new Set(rows.filter(({ person }) => person.DisplayName).map(({ person }) => letters(folded(nameOf(person)))));
     this.#sorted = null;
     this.revision += 1;
   }

@@ -1,12 +1,10 @@
 // Finds people by part of a name.
 
-import { lookalikeKey } from "./names.js";
-
-const folded = (text) => lookalikeKey(text).normalize("NFKD").replace(/[\u0300-\u036f]/g, "");
+import { keysOf, rank } from "./finding.js";
 
 // The people whose `User`, `DisplayName` or `Title` contains `text`. Case, accents and width do not matter.
 export function matching(people, text) {
-  const part = folded(text);
+  const parts = keysOf(text);
   return people.filter(({ User, DisplayName = "", Title = "" }) =>
-    [User, DisplayName, Title].some((name) => folded(name).includes(part)));
+    [User, DisplayName, Title].some((name) => rank(keysOf(name), parts) < Infinity));
 }

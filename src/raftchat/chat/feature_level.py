@@ -75,7 +75,8 @@ class FeatureLevel(Part):
         if before < 4 <= self.value:
             self.fourth_ms = entry.time_ms
         state.follow_level()
-        state.tell(LevelRaised(given.setup, before, entry))
+        state.tell(raised := LevelRaised(given.setup, before, entry))
+        self._journal.note(raised)
 
     @on(TimeSetBack)
     def _move_times(self, state: ChatState, back: TimeSetBack) -> None:

@@ -4,7 +4,8 @@ A text becomes one 64-bit hash for each word. A post is hashed straight from its
 first takes longer than the whole search. That loop avoids branches on word ends, which a processor cannot predict.
 
 The hashes then run through an Aho-Corasick automaton, whose trie is a hash table of the runs of words that begin a
-phrase. A Bloom filter of these runs keeps most words out of the automaton.
+phrase. A Bloom filter of these runs keeps most words out of the automaton. A phrase's text is not kept, only its
+label, so that the many forms of a keyword take no Python objects.
 """
 
 cimport cython
@@ -181,7 +182,7 @@ cdef inline uint64_t word_bits(uint64_t hashed) noexcept nogil:
 
 @cython.final
 cdef class Phrases:
-    cdef dict known                     # tuples of phrases, by their hash
+    cdef list labels                    # for each node, a tuple of the labels that have it as a phrase
     cdef array.array blocks, slots, scratch
     cdef Node *nodes                    # as many as `blocks`; the first is the root
     cdef size_t mask, node_count
@@ -189,27 +190,40 @@ cdef class Phrases:
     cdef uint64_t revision, searches
 
     def __cinit__(self, *, bint by_byte=False):
-        self.known, self.scratch, self.by_byte = {}, array.array("Q"), by_byte
-        self.refill()
+        self.labels, self.scratch, self.by_byte = [()], array.array("Q"), by_byte
+        self.refill(0)
 
     def __dealloc__(self):
         free(self.nodes)
 
-    cdef int refill(self) except -1:
-        """Make a trie and a filter with room to grow. They no longer have the discarded phrases."""
-        cdef list phrases = [same[0] for same in self.known.values()]
-        cdef size_t size = BLOCKS_MIN, words = sum([self.hash_folded(phrase) for phrase in phrases])
-        while size < words + words // 4 + 1:
+    cdef int refill(self, size_t wanted) except -1:
+        """Make a trie and a filter with room for `wanted` more nodes. They no longer have the discarded phrases."""
+        cdef array.array numbers = array.clone(array.array("I"), self.node_count + 1, True)
+        cdef unsigned int *kept = numbers.data.as_uints  # by old number: first whether it stays, then its new number
+        cdef Node *old = self.nodes
+        cdef size_t at, size = BLOCKS_MIN, old_count = self.node_count
+        cdef list labels = [()]
+        # A node comes after its parent.
+        for at in reversed(range(1, old_count)):
+            if kept[at] or old[at].is_phrase:
+                kept[at] = kept[old[at].parent] = True
+                wanted += 1
+        labels += [self.labels[at] for at in range(1, old_count) if kept[at]]
+        while size < wanted + wanted // 4 + 2:
             size *= 2
         blocks, slots = array.clone(array.array("Q"), size, True), array.clone(array.array("I"), 2 * size, True)
         cdef Node *nodes = <Node *>calloc(size, sizeof(Node))
         if nodes == NULL:
             raise MemoryError
-        free(self.nodes)
         self.nodes, self.blocks, self.slots, self.mask, self.node_count = nodes, blocks, slots, size - 1, 1
+        self.labels, kept[0] = labels, 0
         self.revision += 1
-        for phrase in phrases:
-            self.insert(self.hash_folded(phrase))
+        for at in range(1, old_count):
+            if kept[at]:
+                kept[at] = self.child_of(kept[old[at].parent], old[at].word)
+                if old[at].is_phrase:
+                    self.end_phrase(kept[at])
+        free(old)
         return 0
 
     cdef uint64_t *space_for(self, Py_ssize_t text_bytes) except NULL:
@@ -246,43 +260,48 @@ cdef class Phrases:
             at = (at + 1) & mask
         return slots + at
 
-    cdef void insert(self, size_t count) noexcept:
-        """Add the `count` words in `scratch` to the trie as a phrase. There must be room for as many nodes."""
-        cdef uint32_t node = 0
-        cdef uint32_t *slot
-        cdef uint64_t word, hashed = 0
-        for at in range(count):
-            word = self.scratch.data.as_ulonglongs[at]
-            hashed = mixed(self.nodes[node].hashed + word)
-            slot = self.slot_of(hashed)
-            if not slot[0]:
-                self.nodes[self.node_count] = Node(hashed, word, 0, 0, node, 0, 0, False)
-                self.blocks.data.as_ulonglongs[hashed >> 32 & self.mask] |= bits_of(hashed)
-                slot[0] = self.node_count
-                self.node_count += 1
-            node = slot[0]
+    cdef uint32_t child_of(self, uint32_t node, uint64_t word) noexcept:
+        """Return the node for a node's words and this one. There must be room to add it."""
+        cdef uint64_t hashed = mixed(self.nodes[node].hashed + word)
+        cdef uint32_t *slot = self.slot_of(hashed)
+        if not slot[0]:
+            self.nodes[self.node_count] = Node(hashed, word, 0, 0, node, 0, 0, False)
+            self.blocks.data.as_ulonglongs[hashed >> 32 & self.mask] |= bits_of(hashed)
+            slot[0] = self.node_count
+            self.node_count += 1
+        return slot[0]
+
+    cdef void end_phrase(self, uint32_t node) noexcept:
+        cdef uint64_t hashed = self.nodes[node].hashed
         self.nodes[node].is_phrase = True
-        if count == 1:
+        if not self.nodes[node].parent:
             self.blocks.data.as_ulonglongs[hashed >> 32 & self.mask] |= word_bits(hashed)
 
-    def add(self, bytes phrase not None):
-        cdef size_t count = self.hash_folded(phrase)
-        hashed = self.hash_run(count)
-        if phrase not in (same := self.known.get(hashed, ())):
-            self.known[hashed] = (*same, phrase)
-            self.revision += 1
-            if self.node_count + count > self.mask:
-                self.refill()
-            else:
-                self.insert(count)
-
-    def discard(self, bytes phrase not None):
-        hashed = self.hash_run(self.hash_folded(phrase))
+    def add(self, label, phrases=None):
+        cdef tuple alone = (label,), others
+        cdef size_t at, count
+        cdef uint32_t node
         self.revision += 1
-        if others := [each for each in self.known.pop(hashed, ()) if each != phrase]:
-            self.known[hashed] = tuple(others)
-        else:
-            self.nodes[self.slot_of(hashed)[0]].is_phrase = False
+        for phrase in alone if phrases is None else phrases:
+            count, node = self.hash_folded(phrase), 0
+            if self.node_count + count > self.mask:
+                self.refill(count)
+            for at in range(count):
+                node = self.child_of(node, self.scratch.data.as_ulonglongs[at])
+            while <size_t>len(self.labels) < self.node_count:
+                self.labels.append(())
+            others = self.labels[node]
+            if node and label not in others:
+                self.labels[node] = others + alone if others else alone
+                self.end_phrase(node)
+
+    def discard(self, label, phrases=None):
+        cdef uint32_t node
+        self.revision += 1
+        for phrase in (label,) if phrases is None else phrases:
+            node = self.slot_of(self.hash_run(self.hash_folded(phrase)))[0]
+            self.labels[node] = tuple([each for each in self.labels[node] if each != label])
+            self.nodes[node].is_phrase = bool(self.labels[node])
 
     cdef inline uint32_t step(self, uint32_t node, uint64_t word) noexcept:
         """Return the node of the longest run that ends with a linked node's words and this one. 0: there is none."""
@@ -335,7 +354,7 @@ cdef class Phrases:
         return kept
 
     cdef bint search(self, size_t count, set found) except -1:
-        """Add the phrases among the `count` words in `scratch` to `found`. With None, return whether there is any."""
+        """Add the labels of the phrases among `count` words in `scratch` to `found`. None: return if there is any."""
         cdef const uint64_t *words = <uint64_t *>self.scratch.data.as_voidptr
         cdef size_t number, at = 0
         cdef uint32_t node, match
@@ -356,7 +375,7 @@ cdef class Phrases:
                 # A phrase that was found before has had its shorter ones reported too.
                 while match and self.nodes[match].found != self.searches:
                     self.nodes[match].found = self.searches
-                    found.update(self.known[self.nodes[match].hashed])
+                    found.update(self.labels[match])
                     match = self.nodes[self.nodes[match].fallback].match
         return False
 

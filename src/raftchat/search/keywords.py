@@ -1,35 +1,18 @@
-"""Finds people's keywords in texts. A keyword matches as a phrase in a search does: whole words, folded (`folding.py`).
-
-`web/text/keywords.js` has the same rules, and a test compares the two.
-"""
+"""Finds people's keywords in texts: whole folded words (`folding.py`), in the forms of `keyword_patterns.py`."""
 
 from __future__ import annotations
 
-import re
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence, Set
-from typing import NamedTuple
+from collections.abc import Callable, Iterable, Iterator, Sequence, Set
 
 from raftchat.chat.attention.preferences import KEYWORD_MAX_CHARACTERS, KEYWORDS_MAX, Choices, Preferences
 from raftchat.chat.entries import Entry
 from raftchat.chat.errors import Refused
 from raftchat.search._phrases import Phrases
 from raftchat.search._terms import words_of
+from raftchat.search.keyword_patterns import FORMS_LEVEL, Pattern, patterns_for
 
 _REMEMBERED_MAX = 50_000
-_SIGNED = re.compile(r"\A[-#$.@]|[#+]\Z")
-
-
-class Pattern(NamedTuple):
-    """A keyword in the form in which it is searched for."""
-
-    words: bytes
-    literal: str
-    """The keyword in lower case if its signs matter, else empty. By its words alone, `C++` would match "plan C"."""
-
-    @classmethod
-    def of(cls, keyword: str) -> Pattern:
-        return cls(words_of(keyword), keyword.lower() if _SIGNED.search(keyword) else "")
 
 
 def checked_keywords(keywords: Sequence[str]) -> list[str]:
@@ -37,28 +20,31 @@ def checked_keywords(keywords: Sequence[str]) -> list[str]:
     if len(keywords) > KEYWORDS_MAX:
         advice = f"Remove {len(keywords) - KEYWORDS_MAX:,} of these {len(keywords):,}."
         raise Refused("too_many_keywords", f"You can have at most {KEYWORDS_MAX} keywords. {advice}")
-    distinct: dict[Pattern, str] = {}
+    distinct: dict[tuple[Pattern, ...], str] = {}
     for keyword in (" ".join(each.split()) for each in keywords):
         if len(keyword) > KEYWORD_MAX_CHARACTERS:
             limit = f"{KEYWORD_MAX_CHARACTERS} characters"
             raise Refused("keyword_invalid", f"The keyword “{keyword[:20]}…” is longer than {limit}.")
-        if not (pattern := Pattern.of(keyword)).words.strip():
+        if not (patterns := patterns_for(keyword)):
             raise Refused("keyword_invalid", f"The keyword “{keyword}” has no letter, digit or emoji.")
         if "," in keyword:
             raise Refused("keyword_invalid", f"The keyword “{keyword}” has a comma. Give each keyword by itself.")
-        distinct.setdefault(pattern, keyword)
+        # Spellings that differ only in case or accents are one keyword.
+        distinct.setdefault(
+            tuple(each._replace(spellings=each.spellings and (each.words,)) for each in patterns), keyword
+        )
     return list(distinct.values())
 
 
 class KeywordIndex:
     """Everybody's keywords as patterns. It follows `preferences` only when it is asked, so posts pay nothing for it."""
 
-    def __init__(self, preferences: Preferences) -> None:
-        self.preferences = preferences
-        self._revision = 0
-        self._own: dict[int, tuple[Choices, dict[Pattern, int]]] = {}
-        self._owners: dict[bytes, list[int]] = {}
-        """The accounts that have a pattern, by the pattern's words."""
+    def __init__(self, preferences: Preferences, level: Callable[[], int] = lambda: FORMS_LEVEL) -> None:
+        self.preferences, self._level = preferences, level
+        self._revision = 0, self.has_forms
+        self._own: dict[int, tuple[Choices, bool, dict[Pattern, int]]] = {}
+        self._owners: dict[Pattern, list[int]] = {}
+        """The accounts that have a pattern, by the pattern without its `literal`."""
         self._signed: dict[bytes, Counter[Pattern]] = {}
         """How many accounts have each pattern with a `literal`, by that literal in UTF-8."""
         self._phrases = Phrases()
@@ -70,34 +56,44 @@ class KeywordIndex:
         self._remembered: set[int] = set()
         """The `candidates` among the entries in `_searched`."""
 
+    @property
+    def has_forms(self) -> bool:
+        """Whether keywords match in their other forms too. When this changes, what was found before is incomplete."""
+        return self._level() >= FORMS_LEVEL
+
     def patterns_of(self, account: int) -> dict[Pattern, int]:
         """Return an account's patterns, each with the ID above which it counts."""
         choices = self.preferences.of(account)
-        known, patterns = self._own.get(account) or (None, {})
-        if known is choices or not (known or choices.keywords):
-            return patterns
+        known, had_forms, old = self._own.get(account) or (None, False, {})
+        if not (known or choices.keywords) or (known is choices and had_forms == self.has_forms):
+            return old
         self._changes += 1
-        for pattern in patterns:
+        patterns: dict[Pattern, int] = {}
+        for text, after in choices.keywords:
+            for each in patterns_for(text, with_forms=self.has_forms):
+                patterns[each] = min(after, patterns.get(each, after))
+        for pattern in old.keys() - patterns.keys():
             self._remove(account, pattern)
-        # An import, or a node with another version of Unicode, may have stored a keyword without words.
-        patterns = {each: after for text, after in choices.keywords if (each := Pattern.of(text)).words.strip()}
-        for pattern in patterns:
+        for pattern in patterns.keys() - old.keys():
             self._add(account, pattern)
-        self._own[account] = choices, patterns
+        self._own[account] = choices, self.has_forms, patterns
         return patterns
 
     def _add(self, account: int, pattern: Pattern) -> None:
-        self._owners.setdefault(pattern.words, []).append(account)
-        self._phrases.add(pattern.words)
+        unsigned = Pattern(pattern.words) if pattern.literal else pattern
+        if unsigned not in self._owners:
+            self._phrases.add(unsigned, unsigned.phrases())
+        self._owners.setdefault(unsigned, []).append(account)
         if literal := pattern.literal.encode():
             self._signed.setdefault(literal, Counter())[pattern] += 1
             self._literals.add(literal)
 
     def _remove(self, account: int, pattern: Pattern) -> None:
-        self._owners[pattern.words].remove(account)
-        if not self._owners[pattern.words]:
-            del self._owners[pattern.words]
-            self._phrases.discard(pattern.words)
+        unsigned = Pattern(pattern.words) if pattern.literal else pattern
+        self._owners[unsigned].remove(account)
+        if not self._owners[unsigned]:
+            del self._owners[unsigned]
+            self._phrases.discard(unsigned, unsigned.phrases())
         if literal := pattern.literal.encode():
             self._signed[literal] -= Counter([pattern])
             if not self._signed[literal]:
@@ -112,10 +108,12 @@ class KeywordIndex:
 
     def catch_up(self) -> Iterator[None]:
         """Take in everybody's changes, one account at each step. Exhaust it before calling the methods below."""
-        while self._revision != (revision := self.preferences.revision):
+        while self._revision != (revision := (self.preferences.revision, self.has_forms)):
             for account in self._own.keys() | self.preferences.by_account.keys():
                 self.patterns_of(account)
                 yield
+            if self._revision[1] != revision[1]:
+                self._searched = range(0)
             self._revision = revision
 
     def candidates(self, entries: Iterable[Entry]) -> list[int]:
@@ -137,14 +135,13 @@ class KeywordIndex:
     def owners_in(self, text: str) -> list[int]:
         """Return at least the accounts for which `matches` is true."""
         found = self.patterns_in(text) if self._owners else ()
-        return [account for words, literal in found if not literal for account in self._owners[words]]
+        return [account for each in found if not each.literal for account in self._owners[each]]
 
     def patterns_in(self, text: str) -> Set[Pattern]:
         """Return all accounts' patterns that match the text, plus a pattern without `literal` for each phrase found."""
         if self._last[:2] != (text, self._changes):
-            found = self._phrases.find(words_of(text))
-            patterns = {Pattern(words, "") for words in found}
+            found: set[Pattern] = self._phrases.find(words_of(text))
             for literal in self._literals.find(text.lower().encode()) if found and self._signed else ():
-                patterns.update(each for each in self._signed[literal] if each.words in found)
-            self._last = text, self._changes, patterns
+                found.update([each for each in self._signed[literal] if Pattern(each.words) in found])
+            self._last = text, self._changes, found
         return self._last[2]

@@ -15,11 +15,11 @@ from itertools import islice
 from typing import NamedTuple
 
 from raftchat.chat.accounts.accounts import Account
-from raftchat.chat.accounts.people_search import shown_as
 from raftchat.chat.state import ChatState
 from raftchat.search import spelling
 from raftchat.search._terms import character_ends, field_term, words_of
 from raftchat.search.folding import fold
+from raftchat.search.names import shown_as
 from raftchat.search.variants import Variants, corrections_of, kana_spellings, similar_to
 
 QUERY_MAX_CHARACTERS = 1_000

@@ -31,13 +31,13 @@ JUDGED_MAX = 200
 _ELISION = lazy_pattern(r"(?i)\A(?:[cdjlmnst]|(?:jus|lors|puis)?qu)['\u2019\u02bc](?=\w{3})")
 _CHANGING_END = lazy_pattern(r"(?:[ei]|(?<=...)ao?|(?<=..[ae])[lm])\Z")
 """The end of a stem that some forms lack: "polici" and "policy", "make" and "making", "local" and "locais"."""
-_SPELL_UMLAUTS = str.maketrans({"ä": "ae", "ö": "oe", "ü": "ue"})
+SPELL_UMLAUTS = str.maketrans({"ä": "ae", "ö": "oe", "ü": "ue"})
 _ARTICLES = ("ال", "ٱل", "وال", "بال", "فال", "كال", "لل", "ولل", "وبال")
 _PARTICLES = dict.fromkeys("بلفك", _LOOSE_MIN) | {"و": _WORD_MIN}
 """The Arabic words of one letter, which are joined to the next word, and how long that must be."""
 _ALEF, _ALEF_WASLA, _TEH_MARBUTA, _HEH = "\u0627", "\u0671", "\u0629", "\u0647"
-_TO_KATAKANA = {code: code + 0x60 for code in range(0x3041, 0x3097)}
-_TO_HIRAGANA = {katakana: hiragana for hiragana, katakana in _TO_KATAKANA.items()}
+TO_KATAKANA = {code: code + 0x60 for code in range(0x3041, 0x3097)}
+_TO_HIRAGANA = {katakana: hiragana for hiragana, katakana in TO_KATAKANA.items()}
 
 
 class Variants:
@@ -74,7 +74,7 @@ def kana_spellings(typed: str) -> list[str]:
     word = unicodedata.normalize("NFKC", typed).strip("*")
     if len(word) > _WORD_MIN:
         word = word.removesuffix("ー")
-    spellings = [word, word.translate(_TO_KATAKANA), word.translate(_TO_HIRAGANA)]
+    spellings = [word, word.translate(TO_KATAKANA), word.translate(_TO_HIRAGANA)]
     return spellings if len(word) >= _WORD_MIN and spellings[1] != spellings[2] else []
 
 
@@ -86,7 +86,7 @@ def similar_to(typed: str, *, open_start: bool, open_end: bool) -> Variants | No
     languages = languages_of(word)
     rules = [_Rule(word, languages, open_start, open_end)]
     if languages == ("arabic",):
-        others = _arabic_spellings(word)
+        others = arabic_spellings(word)
     else:
         others, languages = _german_spellings(typed, word), ("german",)
     # "guest" may be "güst", but is not the start of "gustav".
@@ -106,19 +106,24 @@ def _one_word(typed: str) -> str:
 
 def _german_spellings(typed: str, word: str) -> set[str]:
     """Spell ü as ue, and ue as ü. Not every ue is one, as in "Manuellpruefung", so each is also tried alone."""
-    spellings = {_one_word(typed.translate(_SPELL_UMLAUTS))}
+    spellings = {_one_word(typed.translate(SPELL_UMLAUTS))}
     if len(word) >= _PART_MIN or not word.endswith(("e", "es")):  # "does" is not "dös"
         places = [found.start() for found in SPELLED_UMLAUT.finditer(word)][:_UMLAUTS_MAX]
         spellings |= {SPELLED_UMLAUT.sub("", word), *(word[:at] + word[at + 1 :] for at in places)}
     return spellings
 
 
-def _arabic_spellings(word: str) -> set[str]:
+def arabic_spellings(word: str) -> set[str]:
     """Drop the article, and exchange the final letters that writers mix up."""
     word = word.replace(_ALEF_WASLA, _ALEF)
     bare = {rest for article in _ARTICLES if len(rest := word.removeprefix(article)) >= _WORD_MIN}
     finals = _TEH_MARBUTA, _HEH
     return bare | {each[:-1] + final for each in bare if each.endswith(finals) for final in finals}
+
+
+def arabic_starts(word: str) -> tuple[str, ...]:
+    """Return what may be joined to the front of a word: nothing, an article, or a word of one letter."""
+    return "", *_ARTICLES, *(each for each, least in _PARTICLES.items() if len(word) >= least)
 
 
 class _Rule:
@@ -137,9 +142,7 @@ class _Rule:
                 if len(stem) >= _WORD_MIN and len(root) >= _WORD_MIN - 1:
                     self._stems.setdefault(language, set()).add(stem)
                     self._root = root
-        self._starts: tuple[str, ...] = ("",)
-        if languages == ("arabic",):
-            self._starts += _ARTICLES + tuple(each for each, least in _PARTICLES.items() if len(word) >= least)
+        self._starts = arabic_starts(word) if languages == ("arabic",) else ("",)
         self._compounds = word.isascii() and word.isalpha() and len(word) >= _PART_MIN
         self._part = word[: max(len(self._root), _PART_MIN)] if self._compounds or open_start else ""
         """What is looked for inside other words."""

@@ -24,7 +24,7 @@ PACKAGES = {
     "raft": "",
     "chat": "table",
     "slack_text": "chat",
-    "search": "chat datadir _log log",
+    "search": "chat datadir _log log slack_text",
     "net": "chat datadir",
     "ipc": "console",
     "maintenance": "table chat datadir _log console",

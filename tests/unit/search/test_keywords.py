@@ -8,6 +8,7 @@ from random import Random
 from types import SimpleNamespace
 
 import pytest
+from msgspec import to_builtins
 
 from raftchat.chat.attention.preferences import Preferences
 from raftchat.chat.journal import Journal
@@ -15,7 +16,10 @@ from raftchat.chat.messages.message import encode_post
 from raftchat.search._phrases import Phrases
 from raftchat.search._terms import words_of
 from raftchat.search.folding import fold
-from raftchat.search.keywords import KeywordIndex, Pattern
+from raftchat.search.keyword_patterns import Pattern, patterns_for
+from raftchat.search.keywords import KeywordIndex, checked_keywords
+from raftchat.search.variants import similar_to
+from raftchat.server.core.feeds.notifications import patterns_sent
 from tests.support.nodejs import NODEJS
 from tests.support.repository import ROOT
 
@@ -37,28 +41,100 @@ EXAMPLES = [
     ("C++", "plan C", False),
     ("#42", "42 of them", False),
 ]
+"""These hold at every feature level."""
+FORMS = {
+    # A keyword, the texts that ring for it, and those that do not.
+    "invoice": ("Invoices|invoiced|invoicing", "voice|invoicer"),
+    "invoices": ("an invoice", "voices"),
+    "policy": ("policies", "police"),
+    "ship": ("shipped|shipping", "shipment"),
+    "plan": ("plans|planned", "plane|planes|planet"),
+    "car": ("cars", "care|cared|caring"),
+    "new": ("new", "news"),
+    "news": ("news", "new"),
+    "http": ("HTTP", "https://example.org"),
+    "Paul": ("Paul's", "Paula"),
+    "Andreas": ("andreas", "Andrea"),
+    "guests": ("a guest", "gusts"),
+    "pull request": ("two pull requests", "pull the request"),
+    '"bill"': ("the bill", "bills|billing"),
+    '"C++"': ("c++", "plan C"),
+    "Rechnung": ("Rechnungen", "Berechnung|Rechner"),
+    "Rechnungen": ("die Rechnung", "rechnen"),
+    "Vertrag": ("Verträge|des Vertrags", "Vertrauen"),
+    "Prüfung": ("Pruefungen", "Prüfer"),
+    "Mueller": ("Müller", "Müll"),
+    "reunión": ("reuniones", "reunir"),
+    "reunião": ("reuniões", "reunir"),
+    "journal": ("journaux", "journée"),
+    "équipe": ("l'équipe|équipes", "équipement"),
+    "ошибка": ("ошибки|ошибок|ошибками", "ошибаться"),
+    "почта": ("почты", "почти"),
+    "فاتورة": ("الفاتورة|بالفاتورة|الفاتوره|فاتورتك", "فاتر"),
+    "الفاتورة": ("فاتورة", "فاتر"),
+    "طلب": ("الطلبات", "مطلب"),
+    "サーバー": ("サーバが落ちた", "サーブ"),
+    "トマト": ("トマトを", "ちょっとまとめ"),
+    ":fire:": ("prod🔥|a bot's :fire:", "fire drill"),
+    ":+1:": ("👍🏽", "1 of them"),
+    ":our_own:": (":our_own:", "our own"),
+}
+WITH_FORMS = EXAMPLES + [
+    (keyword, text, rings)
+    for keyword, both in FORMS.items()
+    for texts, rings in zip(both, (True, False), strict=True)
+    for text in texts.split("|")
+]
 
 
 def in_the_page(expression, given):
     script = f"""import {{ readFileSync }} from "node:fs";
-    import {{ keywordTest, wordsOf }} from "./web/text/keywords.js";
+    import {{ wordsOf }} from "./web/text/folding.js";
+    import {{ keywordTest }} from "./web/text/keywords.js";
     console.log(JSON.stringify(JSON.parse(readFileSync(0)).map({expression})));"""
     command = [NODEJS, "--input-type=module", "-e", script]
     return json.loads(subprocess.check_output(command, cwd=ROOT, input=json.dumps(given).encode()))
 
 
-@pytest.mark.parametrize(("keyword", "text", "is_found"), EXAMPLES)
-def test_keyword_matches_whole_folded_words(keyword, text, is_found):
+@pytest.mark.parametrize(("keyword", "text", "is_found"), WITH_FORMS)
+def test_keyword_matches_its_forms_and_no_other_words(keyword, text, is_found):
     index = KeywordIndex(Preferences(Journal()))
     index.preferences.load([(1, [(keyword, 5)])], None)
     list(index.catch_up())
     is_candidate = index.candidates([SimpleNamespace(index=6, value=encode_post("zoe", text))]) == [6]
     found = index.patterns_in(text) if is_candidate else []
-    assert (index.matches(1, 6, text), Pattern.of(keyword) in found) == (is_found, is_found)
+    assert (index.matches(1, 6, text), any(each in found for each in patterns_for(keyword))) == (is_found, is_found)
     assert not index.matches(1, 4, text), "it does not reach back"
 
 
-def test_page_matches_the_same_examples():
+def test_search_finds_each_form_of_a_word_that_rings():
+    single = [(keyword, text) for keyword, text, rings in WITH_FORMS if rings and (keyword + text).isalpha()]
+    spaced = [(keyword, words_of(text).strip()) for keyword, text in single if keyword < "\u0e00"]
+    assert len(spaced) > 25
+    missed = [pair for pair in spaced if not similar_to(pair[0], open_start=False, open_end=False).accepts(pair[1])]
+    assert missed == [("ошибка", "ошибок".encode())], "the stemmer knows no inserted vowel"
+
+
+def test_quoted_keyword_and_emoji_code_are_no_duplicates_of_the_word():
+    typed = ["fire", '"fire"', ":fire:", "Prüfungs"]
+    assert checked_keywords([*typed, "FIRE", "“Fire”", "prufungs"]) == typed
+
+
+def test_form_that_two_keywords_share_stays_when_one_is_removed():
+    index = index_of(["invoice"], ["invoices", '"invoice"'])
+    assert sorted(index.owners_in("invoices")) == [1, 2]
+    index.preferences.load([(2, [(f"word{number}", 0) for number in range(2000)])], None)
+    list(index.catch_up())
+    assert (index.owners_in("invoices"), index.owners_in("word1999")) == ([1], [2])
+
+
+def test_page_matches_the_forms_that_the_server_sends():
+    sent = [(to_builtins(patterns_sent(keyword)), text) for keyword, text, _ in WITH_FORMS]
+    found = in_the_page("([Patterns, Message]) => keywordTest([{ Patterns, After: 5 }])({ ID: 6, Message })", sent)
+    assert found == [is_found for _, _, is_found in WITH_FORMS]
+
+
+def test_page_matches_keywords_of_an_older_node_as_they_are_written():
     found = in_the_page("([Text, Message]) => keywordTest([{ Text, After: 5 }])({ ID: 6, Message })", EXAMPLES)
     assert found == [is_found for _, _, is_found in EXAMPLES]
 
@@ -117,7 +193,7 @@ def test_overlapping_keywords_match_like_a_naive_search_in_server_and_web_client
         index = index_of(*keywords)
         for message in map(text, (3, 10, 30)):
             for account, own in enumerate(keywords, 1):
-                patterns = map(Pattern.of, own)
+                patterns = map(Pattern.exact, own)
                 is_found = any(each.words in words_of(message) and each.literal in message.lower() for each in patterns)
                 assert index.matches(account, 1, message) == is_found, (own, message)
                 assert account in index.owners_in(message) or not is_found
@@ -139,7 +215,7 @@ def test_each_phrase_is_reported_once_however_often_a_text_has_it():
     phrases, nested = Phrases(), [words_of("a " * count) for count in range(1, 26)]
     for phrase in nested:
         phrases.add(phrase)
-    (known,) = [each for each in gc.get_referents(phrases) if type(each) is dict]
-    known.update({hash: Counted(same) for hash, same in known.items()})
+    (labels,) = [each for each in gc.get_referents(phrases) if type(each) is list]
+    labels[:] = map(Counted, labels)
     assert phrases.find(words_of("a " * 8000)) == set(nested)
     assert len(reported) == len(nested)

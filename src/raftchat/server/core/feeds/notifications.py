@@ -8,14 +8,29 @@ from msgspec import UNSET, UnsetType
 
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.attention.preferences import LEVEL, Notify, PreferencesChanged, Sound
+from raftchat.chat.feature_level import LevelRaised
+from raftchat.search.keyword_patterns import FORMS_LEVEL, patterns_for
 from raftchat.server.core.feeds.feed import AccountEventFeed, Subscription
 from raftchat.server.core.feeds.frame import Frame
 from raftchat.server.core.http.shape import Rule, Shape
+from raftchat.server.core.services.applying.applied import Slice
+from raftchat.server.core.services.services import Services
+
+
+class KeywordPattern(Shape):
+    phrases: Annotated[
+        list[str], Rule("A message must have one of these as whole words, folded as search folds case and accents.")
+    ]
+    literal: Annotated[str, Rule("Its text in lower case must also contain this, which is mostly empty.")]
 
 
 class Keyword(Shape):
     text: str
     after: Annotated[int, Rule("The keyword counts in messages with a higher ID.")]
+    patterns: Annotated[
+        list[KeywordPattern] | UnsetType,
+        Rule("What rings for it. Left out until all nodes know the forms of words: then only `Text` does."),
+    ] = UNSET
 
 
 class NotificationChoices(Shape):
@@ -39,6 +54,17 @@ class NotificationsFeed(AccountEventFeed):
     flag, frames, events = "notifications", (NotificationsFrame,), (PreferencesChanged,)
     note = "It needs a login that is not limited to rooms."
 
+    def __init__(self, services: Services) -> None:
+        super().__init__(services)
+        self._told_without_forms: set[int] = set()
+        """The accounts whose keywords were sent before the cluster knew forms."""
+        services.replica.subscribe(self._send_forms, self.stage, only=(LevelRaised,))
+
+    def _send_forms(self, applied: Slice) -> None:
+        while self._told_without_forms and self._services.replica.state.level >= FORMS_LEVEL:
+            with self.serving_account(account := self._told_without_forms.pop()):
+                self.tell(account, [])
+
     def logged_in(self, subscription: Subscription, session: Session) -> None:
         super().logged_in(subscription, session)
         if session.rooms is None:
@@ -50,6 +76,18 @@ class NotificationsFeed(AccountEventFeed):
     def _frame_of(self, account: int) -> NotificationsFrame:
         own = self._services.replica.state.preferences.of(account)
         choices = NotificationChoices([Keyword(*each) for each in own.keywords], *own[1:])
+        if self._services.replica.state.level >= FORMS_LEVEL:
+            for keyword in choices.keywords:
+                keyword.patterns = patterns_sent(keyword.text)
+        elif own.keywords:
+            self._told_without_forms.add(account)
         if self._services.replica.state.level < LEVEL:
             choices.language = choices.browser_language = UNSET
         return NotificationsFrame(choices)
+
+
+def patterns_sent(keyword: str) -> list[KeywordPattern]:
+    return [
+        KeywordPattern(sorted(phrase.decode().strip() for phrase in each.phrases()), each.literal)
+        for each in patterns_for(keyword)
+    ]

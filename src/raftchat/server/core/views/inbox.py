@@ -281,7 +281,8 @@ async def inbox_page(
     async def offer_mentions(candidates: Candidates) -> None:
         await _search(services, mentions_of(session.account), inbox.hears, candidates, queue)
         if patterns := keywords_of(services).patterns_of(session.account.id):
-            wanted = Query([Clause(tuple(each.words for each in patterns))], min(patterns.values()))
+            phrases = sorted({phrase for each in patterns for phrase in each.phrases()})
+            wanted = Query([Clause(tuple(phrases))], min(patterns.values()))
             await _search(services, wanted, hears_keywords, candidates, queue)
 
     def hears_keywords(key: bytes) -> bool:

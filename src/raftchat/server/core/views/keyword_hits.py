@@ -14,7 +14,8 @@ from itertools import chain
 import orjson
 
 from raftchat._log import KIND_POST, Entry, LogError
-from raftchat.search.keywords import KeywordIndex, Pattern
+from raftchat.search.keyword_patterns import Pattern
+from raftchat.search.keywords import KeywordIndex
 from raftchat.server.core.services.applying.replica import Replica
 
 _STEP_POSTS = 128
@@ -25,9 +26,11 @@ _PATTERN_ROWS = 30
 
 
 class KeywordHits:
-    __slots__ = ("_floor", "_ids", "_last_id", "changed", "size")
+    __slots__ = ("_floor", "_ids", "_last_id", "changed", "has_forms", "size")
 
-    def __init__(self, last_id: int) -> None:
+    def __init__(self, last_id: int, has_forms: bool) -> None:
+        self.has_forms = has_forms
+        """`KeywordIndex.has_forms` during the search."""
         self._floor, self._last_id = last_id + 1, last_id
         """The first and the last ID of the range that was searched."""
         self._ids: dict[Pattern, array[int]] = {}
@@ -44,8 +47,9 @@ class KeywordHits:
             found.update(ids[bisect_right(ids, max(floor - 1, patterns[pattern])) : bisect_right(ids, last_id)])
         return found
 
-    def covers(self, floor: int, last_id: int) -> bool:
-        return self._floor <= floor and last_id <= self._last_id and not self.changed
+    def covers(self, index: KeywordIndex, floor: int, last_id: int) -> bool:
+        is_current = self.has_forms == index.has_forms and not self.changed
+        return is_current and self._floor <= floor and last_id <= self._last_id
 
     def extend(self, replica: Replica, index: KeywordIndex, key: bytes, floor: int, last_id: int) -> None:
         """Search some more messages, towards covering a range."""

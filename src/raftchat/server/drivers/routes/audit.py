@@ -14,12 +14,12 @@ from starlette.requests import Request
 from starlette.responses import Response, StreamingResponse
 
 from raftchat.chat.accounts.alerts import Alert
-from raftchat.chat.accounts.people_search import plain
 from raftchat.chat.audit.record import AuditRecord, Values
 from raftchat.chat.audit.rows import DAILY_MAX, SURPLUS_MAX
 from raftchat.common.spreadsheet import as_cell, as_json_cell
 from raftchat.common.units import rfc3339
 from raftchat.config import NAME_SIZE_MAX_BYTES
+from raftchat.search.names import contains, is_same
 from raftchat.server.core.access.administration import administrator, settled_administrator
 from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.respond import api_headers, json_response
@@ -130,8 +130,8 @@ class _Filter(NamedTuple):
 
     def matching(self, records: Iterable[AuditRecord]) -> list[Act]:
         records = filter(self.has_wanted_date, records)
-        acts = [_act(record) for record in records if not self.by or self.by == plain(record.by)]
-        return [act for act in acts if not self.part or any(self.part in plain(text) for text in _searched(act))]
+        acts = [_act(record) for record in records if not self.by or is_same(record.by, self.by)]
+        return [act for act in acts if not self.part or any(contains(text, self.part) for text in _searched(act))]
 
 
 async def _batches(
@@ -151,7 +151,7 @@ async def _batches(
 def _text(query: Query, name: str) -> str:
     if len(text := query.text(name) or "") > NAME_SIZE_MAX_BYTES:
         raise Problem("invalid_query", f"{name} has at most {NAME_SIZE_MAX_BYTES} characters.")
-    return plain(text)
+    return text
 
 
 def _time_ms(query: Query, name: str) -> float | None:

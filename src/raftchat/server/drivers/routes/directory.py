@@ -8,8 +8,8 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.accounts.accounts import Account, Session
-from raftchat.chat.accounts.people_search import plain
 from raftchat.config import NAME_SIZE_MAX_BYTES, Config
+from raftchat.search.names import contains
 from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.respond import json_response
 from raftchat.server.core.access.rights import require_all_rooms
@@ -95,11 +95,11 @@ async def find_accounts(
     """Like `Accounts.after`, but only those with `part` in a name or the title. `disabled`: include leavers."""
     if len(part) > NAME_SIZE_MAX_BYTES:
         return [], False  # Normalising a long text takes quadratic time.
-    part, slices, profiles = plain(part), slices or TimeSlices(services.clock_s), services.replica.state.profiles
+    slices, profiles = slices or TimeSlices(services.clock_s), services.replica.state.profiles
 
     def has_part(account: Account) -> bool:
         profile = profiles.of(account.id)
-        return any(part in plain(text) for text in (account.name, profile.display_name, profile.title))
+        return any(contains(text, part) for text in (account.name, profile.display_name, profile.title))
 
     found: list[Account] = []
     while True:

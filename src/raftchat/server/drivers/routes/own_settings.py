@@ -101,7 +101,8 @@ class OwnSettings(Shape):
         list[str] | UnsetType,
         Rule(
             f"At most {KEYWORDS_MAX} words or phrases, of up to {KEYWORD_MAX_CHARACTERS} characters and without commas."
-            " A later message that has one reaches the account as `@all` would. Case and accents do not matter.",
+            " A later message that has one reaches the account as `@all` would. Case and accents do not matter."
+            " Plurals and other forms count too, unless the keyword stands in quotation marks.",
             check=_checked_keywords,
             schema={"maxItems": KEYWORDS_MAX},
         ),

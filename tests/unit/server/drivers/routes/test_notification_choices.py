@@ -52,6 +52,20 @@ def test_keyword_counts_in_later_messages_of_others_in_joined_rooms(office):
     assert (meant(office), office.mine("Mentions")["a"]) == ([(both, "mention")], 1)
 
 
+def test_forms_of_a_keyword_count_in_the_inbox_and_reach_the_page_once_all_nodes_know_them(office):
+    choose(office, Keywords=["invoice", ":fire:"])
+    exact, plural, drill, emoji = (
+        office.write(office.zoe, each) for each in ("invoice", "invoices", "fire drill", "🔥")
+    )
+    with office.socket(office.yan, "?room=b&notifications=true") as socket:
+        assert "Patterns" not in json.loads(socket.recv(10))["Notifications"]["Keywords"][0]
+        assert meant(office) == [(exact, "keyword"), (drill, "keyword")]
+        office.commit(raise_level(6))
+        assert "invoices" in json.loads(socket.recv(10))["Notifications"]["Keywords"][0]["Patterns"][0]["Phrases"]
+    assert meant(office) == [(exact, "keyword"), (plural, "keyword"), (emoji, "keyword")]
+    assert office.mine("Mentions")["a"] == 3
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", [*range(1), *(pytest.param(seed, marks=pytest.mark.deep) for seed in range(1, 2))])
 def test_keyword_counts_equal_a_plain_scan_under_edits_and_changed_keywords(office, monkeypatch, seed):
