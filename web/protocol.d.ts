@@ -896,6 +896,12 @@ export type Invite = {
 export type Keyword = {
   Text: string;
   After: number;
+  Patterns?: KeywordPattern[];
+};
+
+export type KeywordPattern = {
+  Phrases: string[];
+  Literal: string;
 };
 
 export type LastBackup = {
