@@ -19,6 +19,7 @@ const folded = (text) =>
 
 /** Returns the keys of a name or of typed text: "Müller" has "muller" and "mueller". @param {string} text */
 export function keysOf(text) {
+  /** @type {string} */
   const key = lookalikeKey(text);
   if (/^[ -~]*$/.test(key)) return [key];
   const other = key.replace(/[äöüøå]/g, (letter) => SPELLED[letter]).replace(ARABIC_ARTICLE, "").replace(/(?<=.{3})ー$/u, "");

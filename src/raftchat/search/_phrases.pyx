@@ -28,7 +28,8 @@ cdef enum:
     BASE = 9                            # a word's hash is a polynomial in this, so that it can be built from parts
     CHARACTERS = 0x40000                # the planes above have no letters
     BIT_PATTERNS = 1024
-    BLOCKS_MIN = 1024
+    NODES_MIN = 1024
+    NODES_PER_BLOCK = 4                 # A small filter stays in the cache.
 
 # What a character does to the words around it.
 cdef enum:
@@ -184,8 +185,8 @@ cdef inline uint64_t word_bits(uint64_t hashed) noexcept nogil:
 cdef class Phrases:
     cdef list labels                    # for each node, a tuple of the labels that have it as a phrase
     cdef array.array blocks, slots, scratch
-    cdef Node *nodes                    # as many as `blocks`; the first is the root
-    cdef size_t mask, node_count
+    cdef Node *nodes                    # the first is the root
+    cdef size_t mask, block_mask, node_count
     cdef bint by_byte
     cdef uint64_t revision, searches
 
@@ -201,7 +202,7 @@ cdef class Phrases:
         cdef array.array numbers = array.clone(array.array("I"), self.node_count + 1, True)
         cdef unsigned int *kept = numbers.data.as_uints  # by old number: first whether it stays, then its new number
         cdef Node *old = self.nodes
-        cdef size_t at, size = BLOCKS_MIN, old_count = self.node_count
+        cdef size_t at, size = NODES_MIN, old_count = self.node_count
         cdef list labels = [()]
         # A node comes after its parent.
         for at in reversed(range(1, old_count)):
@@ -211,12 +212,13 @@ cdef class Phrases:
         labels += [self.labels[at] for at in range(1, old_count) if kept[at]]
         while size < wanted + wanted // 4 + 2:
             size *= 2
-        blocks, slots = array.clone(array.array("Q"), size, True), array.clone(array.array("I"), 2 * size, True)
+        blocks = array.clone(array.array("Q"), size // NODES_PER_BLOCK, True)
+        slots = array.clone(array.array("I"), 2 * size, True)
         cdef Node *nodes = <Node *>calloc(size, sizeof(Node))
         if nodes == NULL:
             raise MemoryError
         self.nodes, self.blocks, self.slots, self.mask, self.node_count = nodes, blocks, slots, size - 1, 1
-        self.labels, kept[0] = labels, 0
+        self.block_mask, self.labels, kept[0] = len(blocks) - 1, labels, 0
         self.revision += 1
         for at in range(1, old_count):
             if kept[at]:
@@ -266,7 +268,7 @@ cdef class Phrases:
         cdef uint32_t *slot = self.slot_of(hashed)
         if not slot[0]:
             self.nodes[self.node_count] = Node(hashed, word, 0, 0, node, 0, 0, False)
-            self.blocks.data.as_ulonglongs[hashed >> 32 & self.mask] |= bits_of(hashed)
+            self.blocks.data.as_ulonglongs[hashed >> 32 & self.block_mask] |= bits_of(hashed)
             slot[0] = self.node_count
             self.node_count += 1
         return slot[0]
@@ -275,7 +277,7 @@ cdef class Phrases:
         cdef uint64_t hashed = self.nodes[node].hashed
         self.nodes[node].is_phrase = True
         if not self.nodes[node].parent:
-            self.blocks.data.as_ulonglongs[hashed >> 32 & self.mask] |= word_bits(hashed)
+            self.blocks.data.as_ulonglongs[hashed >> 32 & self.block_mask] |= word_bits(hashed)
 
     def add(self, label, phrases=None):
         cdef tuple alone = (label,), others
@@ -309,7 +311,7 @@ cdef class Phrases:
         cdef uint32_t child
         while True:
             hashed = mixed(self.nodes[node].hashed + word)
-            if not bits_of(hashed) & ~self.blocks.data.as_ulonglongs[hashed >> 32 & self.mask]:
+            if not bits_of(hashed) & ~self.blocks.data.as_ulonglongs[hashed >> 32 & self.block_mask]:
                 child = self.slot_of(hashed)[0]
                 # Comparing both keeps each fallback shorter than its node, even if two hashes collide.
                 if child and self.nodes[child].parent == node and self.nodes[child].word == word:
@@ -337,7 +339,7 @@ cdef class Phrases:
         cdef const uint64_t *words = <uint64_t *>self.scratch.data.as_voidptr
         cdef uint64_t *starts = <uint64_t *>self.scratch.data.as_voidptr + count
         cdef const unsigned long long *blocks = self.blocks.data.as_ulonglongs
-        cdef size_t at, start, left = 0, kept = 0, mask = self.mask
+        cdef size_t at, start, left = 0, kept = 0, mask = self.block_mask
         cdef uint64_t one, two
         # Between two batches the filter leaves the cache. This loop lets all its reads wait together.
         for at in range(count):
