@@ -6,6 +6,8 @@ import { childrenOf, parsed } from "../text/markdown.js";
 /** @typedef {{ mark: string, open: number, close: number }} Span The offsets of a pair of marks. */
 
 const TAG = "\ufdd0"; // a noncharacter, which Unicode keeps for such internal uses
+// Thai, Japanese, Chinese and Korean put no space beside a star. A tilde in them is a range or a long vowel.
+const UNSPACED = /[\u0e00-\u0e7f\u3005-\u9fff\uac00-\ud7af\uff66-\uff9f]/;
 
 /** Pairs up the `wanted` marks within each line. The parser's tokens skip inline code, links and paths. @param {string} text @param {string[]} wanted */
 function pairsIn(text, wanted) {
@@ -17,7 +19,9 @@ function pairsIn(text, wanted) {
     if (url) tokens.lastIndex = index + trimURL(url).length;
     if (newline) opened.clear();
     if (!wanted.includes(mark)) continue;
-    const { opens, closes } = roles("*", characterBefore(text, index), characterAt(text, index + mark.length));
+    const [before, after] = [characterBefore(text, index), characterAt(text, index + mark.length)];
+    const outside = (character = " ") => (mark[0] === "*" && UNSPACED.test(character) ? " " : character);
+    const [{ opens }, { closes }] = [roles("*", outside(before), after), roles("*", before, outside(after))];
     if (closes && opened.has(mark)) {
       const open = opened.get(mark);
       pairs.push({ mark, open, close: index });

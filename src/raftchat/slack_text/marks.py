@@ -12,7 +12,9 @@ from raftchat.chat.patterns import lazy_pattern
 
 _SOFT_HYPHEN = "\u00ad"
 _INVISIBLE = f"{_SOFT_HYPHEN}\u034f\u200b\u200c\u200d\u2060\ufeff"
-_BOLD = lazy_pattern(r"(?<![^\W_])(?<![*/\\\u034f])\*(?![\s.])([^*\n]+)(?<![\s/])\*(?![^\W_]|\*)")
+_SPACED = r"[^\W_\u0e00-\u0e7f\u3005-\u9fff\uac00-\ud7af\uff66-\uff9f]"
+"""A letter or digit, but not of Thai, Japanese, Chinese or Korean, which put no space beside a star."""
+_BOLD = lazy_pattern(rf"(?<!{_SPACED})(?<![*/\\\u034f])\*(?![\s.])([^*\n]+)(?<![\s/])\*(?!{_SPACED}|\*)")
 _STRUCK = lazy_pattern(r"(?<![^\W_])(?<![~\u034f])~(?![\s/])([^~\n]+)(?<!\s)~(?![^\W_]|~)")
 _FIELD = rf"(?:[{_INVISIBLE}]?\*[{_INVISIBLE}]?|[0-9]{{1,4}})"
 _WILDCARDS = lazy_pattern(rf"(?<![\w*\\]){_FIELD}(?:[-:,/]{_FIELD}){{2,8}}(?: {_FIELD}(?:[-:,/]{_FIELD}){{1,8}})?")

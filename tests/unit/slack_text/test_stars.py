@@ -43,3 +43,15 @@ def test_marks_after_a_grapheme_joiner_are_text(text: str) -> None:
 )
 def test_bold_that_resembles_a_schedule_or_an_escape_stays_bold(text: str) -> None:
     assert markdown_of({"text": text}) == text.replace("*", "**")
+
+
+@pytest.mark.parametrize(
+    "text", ["これは*重要*です", "まず*「保存」*を押し、*API*を呼ぶ", "这是*重要*的", "*중요*합니다"]
+)
+def test_bold_needs_no_spaces_in_a_script_without_them(text: str) -> None:
+    assert markdown_of({"text": text}) == text.replace("*", "**")
+
+
+@pytest.mark.parametrize("text", ["10時~12時と午後~夕方", "3個*4箱*5", "注*1と注*2", "対象は*.txtと*.mdです"])
+def test_ranges_products_and_footnotes_in_japanese_stay_as_typed(text: str) -> None:
+    assert markdown_of({"text": text}) == text
