@@ -24,8 +24,12 @@ function formatLocale() {
   return language === "en" ? `en-001-u-hc-${hourCycle}` : language;
 }
 
+/** The catalogs, the server's texts and the badges write 3, so a date beside them must not write ٣. @param {string} tag */
+const withLatinDigits = (tag) =>
+  new Intl.NumberFormat(tag).format(3) === "3" ? tag : String(new Intl.Locale(tag, { numberingSystem: "latn" }));
+
 /** The locale for dates and numbers: the language that is shown, in the browser's regional variant if that fits. */
-export const locale = formatLocale();
+export const locale = withLatinDigits(formatLocale());
 
 const plurals = new Intl.PluralRules(language);
 const categories = catalog.samples.map((count) => (count === null ? "other" : plurals.select(count)));
