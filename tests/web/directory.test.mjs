@@ -8,6 +8,7 @@ import { authorName, People, people, shownName } from "../../web/state/people.js
 import { PeopleFeed } from "../../web/state/people-feed.js";
 import { Store } from "../../web/state/store.js";
 import { localTime } from "../../web/text/profile.js";
+import { withoutRepeatedNames } from "../../web/text/repeated-name.js";
 
 const TEAM = [
   { ID: 10, User: "bo", DisplayName: "Ben Okafor", Title: "Cook" },
@@ -42,6 +43,20 @@ test("completion finds a display name, writes the account's name, and leaves out
   const offered = suggestPeople("ben", ["ruben", "old", "bo"]);
   assert.deepEqual(offered.map(({ text, name }) => [text, name]), [["@bo", "Ben Okafor"], ["@ruben", "ruben"]]);
   assert.deepEqual(people.find("LEE").map(({ User }) => User), ["ann"]);
+});
+
+test("the rest of a display name that was typed after a mention is shown once, and no other word is lost", () => {
+  const team = new Map(Object.entries({ priya: "Priya Nair", mark: "Mark Will", juan: "Juan Carlos Pérez", 田中: "田中 太郎" }));
+  const directory = { get: (/** @type {string} */ user) => ({ DisplayName: team.get(user) }) };
+  const shown = (/** @type {string} */ name, /** @type {string} */ following) =>
+    withoutRepeatedNames([{ kind: "mention", name }, following], directory)
+      .map((part) => (part.kind ? `@${part.asTyped ? name : team.get(name)}` : part)).join("");
+  assert.equal(shown("priya", " Nair, look"), "@Priya Nair, look");
+  assert.equal(shown("priya", " nair"), "@priya nair");
+  assert.equal(shown("priya", " Nairobi?"), "@Priya Nair Nairobi?");
+  assert.equal(shown("mark", " will you"), "@mark will you");
+  assert.equal(shown("juan", " Pérez hola"), "@Juan Carlos Pérez hola");
+  assert.equal(shown("田中", "太郎さん"), "@田中 太郎さん");
 });
 
 test("twelve people with the same initials get twelve colours, and a newcomer changes nobody's", () => {

@@ -5,7 +5,7 @@ import { test } from "node:test";
 
 import { asCommand, termOf, unfinishedFilter } from "../../web/frame/chips.js";
 import { roomsWithDraft } from "../../web/state/draft-marks.js";
-import { people } from "../../web/state/people.js";
+import { People, people } from "../../web/state/people.js";
 import { codeAt, withClosedFence } from "../../web/writing/code.js";
 import { asCode, continued, linked, toggled } from "../../web/writing/edits.js";
 import { emojiEdit } from "../../web/writing/emoji-codes.js";
@@ -91,6 +91,13 @@ test("a name that would notify nobody gets the people it may mean", () => {
   assert.deepEqual(missed("@Carla Souza look"), ["@Carla Souza", "cs"]);
   for (const text of ["@Ben Okafor hi", "@mei", "`@Ben`", "> @Ben", "a@Ben", "@Ben/x", "@Gone", "@here", "@kafor"]) assert.equal(missed(text), null, text);
   assert.equal(missed("@Ben", "@Ben"), null);
+});
+
+test("a whole name that would notify a namesake gets the person it means", () => {
+  const team = new People();
+  team.replace([{ ID: 1, User: "priya", DisplayName: "Priya Nair" }, { ID: 2, User: "ps", DisplayName: "Priya Shah" }]);
+  assert.deepEqual(missedMention("hi @Priya Shah look", team, new Set()), { start: 3, end: 14, users: ["ps"], notified: "priya" });
+  for (const text of ["@Priya Nair look", "@Priya look", "@ps Shah"]) assert.equal(missedMention(text, team, new Set()), null, text);
 });
 
 test("a room has a draft if its owner or a guest left text or files there, or in one of its threads", () => {

@@ -12,6 +12,7 @@ import { inline as parseInline } from "../text/markdown-inline.js";
 import { people, shownName } from "../state/people.js";
 import { blocks, childrenOf, isLong, parsed } from "../text/markdown.js";
 import { GROUPS, markMentions } from "../text/mentions.js";
+import { withoutRepeatedNames } from "../text/repeated-name.js";
 import { roomTags } from "../text/room-names.js";
 import { element, permalink } from "../ui/element.js";
 import { AWAY, linkElement } from "./links.js";
@@ -42,17 +43,17 @@ function appendWithLinks(parent, text, { rooms, isLabel }) {
   parent.append(text.slice(end));
 }
 
-function mention({ text, name }, context) {
+function mention({ text, name, asTyped }, context) {
   const [isMe, group] = [context.isMe(name), teamLists.groups.get(name)];
   const person = GROUPS.has(name) ? undefined : people.get(name);
   const attributes = { className: isMe ? "mention me" : "mention", "data-user": person ? name : null, title: group?.map(shownName).join(", ") ?? null };
-  const shown = person && shownName(name) !== name ? element("bdi", {}, `@${shownName(name)}`) : text;
+  const shown = person && !asTyped && shownName(name) !== name ? element("bdi", {}, `@${shownName(name)}`) : text;
   return element(isMe ? "mark" : "span", attributes, shown);
 }
 
 function inlineElement(tag, attributes, parts, context) {
   const made = element(tag, attributes);
-  for (const part of parts) {
+  for (const part of withoutRepeatedNames(parts, people)) {
     if (typeof part === "string") appendWithLinks(made, balanced(part), context);
     else made.appendChild(INLINE[part.kind](part, context));
   }

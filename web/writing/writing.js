@@ -297,7 +297,7 @@ export class Writing {
   #mentionHint(text) {
     const missed = missedMention(text, people, this.#meant);
     if (!missed) return null;
-    const { start, end, users } = missed;
+    const { start, end, users, notified } = missed;
     const typed = text.slice(start, end);
     const mention = (/** @type {string} */ user) => () => {
       const field = this.#host.field();
@@ -311,7 +311,8 @@ export class Writing {
       this.#host.draw();
     };
     const offers = users.map((user) => button(/* Translators: A button. */ t("Mention {name}", { name: shownName(user) }), mention(user)));
-    return hint(t("{mention} notifies nobody.", { mention: typed }), [offers, iconButton({ id: null, sign: "close", label: t("Leave it as it is"), run: keep })]);
+    const why = notified ? t("{mention} notifies {name}.", { mention: typed, name: shownName(notified) }) : t("{mention} notifies nobody.", { mention: typed });
+    return hint(why, [offers, iconButton({ id: null, sign: "close", label: t("Leave it as it is"), run: keep })]);
   }
 }
 
