@@ -1,6 +1,6 @@
 // The form for what notifies an account on all its devices: the default for rooms, keywords, muted rooms, and the sound.
 
-import { t } from "../text/i18n.js";
+import { sentences, t } from "../text/i18n.js";
 import { chime } from "../ui/chime.js";
 import { html } from "../ui/render.js";
 
@@ -10,7 +10,10 @@ const COMMA = /[,\n\u060c\u3001\uff0c]/; // also as Arabic, Japanese and Chinese
 const KEYWORDS = {
   name: "keywords",
   label: t("Keywords"),
-  hint: t("Separate them with commas. They count in new messages of your rooms and of the threads that you follow. Others do not see them."),
+  hint: sentences(
+    t("Separate them with commas. They count in new messages of your rooms and of the threads that you follow. Others do not see them."),
+    t("Plurals and other forms count too, unless you put a keyword in quotation marks."),
+  ),
   codes: /keyword/,
 };
 

@@ -1,6 +1,7 @@
 // Translates the errors that an English page shows as the server, the client or the browser words them. Only pages in
 // other languages load this. tests/unit/web/test_error_texts.py checks that no code is missing.
 
+import { translatedDetail } from "./error-details.js";
 import { isolated, sentences, t } from "./i18n.js";
 
 /** Gives several codes one text. @param {string[]} codes @param {string} text */
@@ -166,12 +167,6 @@ const CLIENT = [
   [/show the oldest results first/, t("This server cannot show the oldest results first until it is upgraded.")],
 ];
 
-/** @type {[RegExp, string][]} What replaces a detail that newcomers often meet. */
-const ADVICE = [
-  [/If it is yours, log in/, /* Translators: "it" is a name that is taken. */ t("If it is yours, log in, or ask an administrator for a reset link.")],
-  [/your account is waiting/, t("If it is yours, your account is waiting: open your personal link, or ask an administrator for one.")],
-];
-
 /** @param {[RegExp, string][]} table @param {string} text */
 const matching = (table, text) => table.find(([pattern]) => pattern.test(text))?.[1];
 
@@ -179,5 +174,5 @@ const matching = (table, text) => table.find(([pattern]) => pattern.test(text))?
 export function translatedError(code, detail) {
   if (!code) return matching(CLIENT, detail);
   const summary = SUMMARIES[code] ?? matching(FAULTS, code);
-  return COMPLETE[code] ?? (summary && sentences(summary, matching(ADVICE, detail) ?? isolated(detail)));
+  return COMPLETE[code] ?? (summary && sentences(summary, translatedDetail(detail) ?? isolated(detail)));
 }

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import json
 import re
 import subprocess
@@ -24,6 +25,29 @@ UNREACHABLE = {
     "only for new nodes": "join_token_unknown join_token_used join_token_expired join_token_revoked join_unreachable",
     "only for restarting nodes": "turn_unavailable version_failed",
 }
+ENGLISH_DETAILS = {
+    "only a bug in the page sends such a request": """bad_request invalid_json invalid_path invalid_query invalid_key
+        method_not_allowed range_not_satisfiable body_unknown_member body_wrong_type message_wrong_type not_found
+        invite_wrong_type endpoint_invalid keys_invalid page_invalid files_invalid file_name_invalid read_id_invalid
+        room_missing room_invalid quiet_invalid quiet_days_invalid paused_until_invalid until_invalid retention_invalid
+        retention_unknown_member retention_wrong_type field_wrong_type""",
+    "for the authors of bots": "layout_invalid layout_too_large manifest_invalid bot_failed",
+    "for operators, who search the manual for them": "change_refused member_not_replaceable not_caught_up",
+}
+"""The codes whose details may stay English."""
+ENGLISH_STARTS = (
+    *("Without its files, a form", "The form has too many files", "time_zone must be", "The keyword “7” has a comma"),
+    *("Give either At or Repeat", "In Repeat", "7 must be a date with a time", "7 needs an offset", "ExpiresIn: 7"),
+    *("This passkey is", "The passkey", "This is not the JSON", "Another account has just taken this endpoint"),
+    *("An administrator has just changed", "The chat's address cannot have a query"),
+)
+"""Single details of other codes that only a bug or a race causes."""
+FILLED = {
+    "7 is too 7 7; null is no limit.": "MaxAge is too large: at most 7 seconds; null is no limit.",
+    "This name, or one that looks like it, is taken. 7": "This name is taken. If it is yours, log in.",
+    "Retention keeps only 7 of files here.": "Retention keeps only 7.0 MiB of files here.",
+}
+"""Examples for the details in which a value is more than a number or a name."""
 UNKNOWN = "«Something went wrong.»"
 ANY_FIELD = "«This value is not valid.»"
 
@@ -100,3 +124,53 @@ def test_the_advice_for_a_taken_name_is_translated():
 @pytest.mark.slow
 def test_an_english_page_shows_the_detail_alone():
     assert set(shown(["refusal('file_too_large')", "new TypeError('DETAIL')"], "en").values()) == {"DETAIL"}
+
+
+def _written_details():
+    """Yield the code and the detail of each refusal that spells them out. Each value in a detail is 7."""
+    for path in (ROOT / "src" / "raftchat").rglob("*.py"):
+        if not re.search(r"(?<!class )(Refused|Problem|BadQuery)\(", source := path.read_text("utf-8")):
+            continue
+        for call in ast.walk(ast.parse(source)):
+            name = isinstance(call, ast.Call) and getattr(call.func, "id", "")
+            if name in ("Refused", "Problem", "BadQuery") and "client" not in path.parts:
+                code, *detail = [ast.Constant("invalid_search")] * (name == "BadQuery") + call.args
+                if (code := _filled(code, "field")) and (detail or code in KINDS):
+                    yield code, _filled(detail[0], "7") if detail else KINDS[code].meaning
+
+
+def _filled(node, value):
+    parts = node.values if isinstance(node, ast.JoinedStr) else [node] if isinstance(node, ast.Constant) else []
+    return "".join(str(part.value) if isinstance(part, ast.Constant) else value for part in parts)
+
+
+@pytest.mark.slow
+def test_every_detail_that_a_person_can_meet_is_translated():
+    assert list(declared_routes())
+    written = {(code, FILLED.get(detail, detail)) for code, detail in _written_details()}
+    codes = {code for code, _ in written}
+    written |= {(code, kind.meaning) for code, kind in KINDS.items() if code.startswith("too_") and code not in codes}
+    excused = set(" ".join([*ENGLISH_DETAILS.values(), *UNREACHABLE.values()]).split())
+    # Those whose words are mostly values are among the examples of the next test.
+    worded = [each for each in written if len(re.findall("[a-z]{2,}", each[1])) > 2 and each[0] not in excused]
+    texts = shown([json.dumps({"code": code, "detail": detail}) for code, detail in worded]).values()
+    english = {detail for (_, detail), text in zip(worded, texts, strict=True) if not text.endswith("»")}
+    assert len(worded) > 100
+    missing = sorted(each for each in english if not each.startswith(ENGLISH_STARTS))
+    assert not missing, "add these to web/text/error-details.js:\n" + "\n".join(missing)
+
+
+@pytest.mark.slow
+def test_translated_detail_keeps_its_values():
+    expected = {
+        "The option “b” is there twice.": " «The option “b” is there twice.»",
+        "This upload may have at most 25.0 MiB.": " «The maximum size is 25\xa0«unit\x04MiB».»",
+        "This account has 10,000 scheduled messages and reminders.": " «The limit is 10.000.»",
+        "MaxAge is too small: at least 60 seconds; null is no limit.": " «The minimum is 60 Sekunden.»",
+        "Title has 120 characters; at most 100 are allowed.": " «Maximum number of characters: 100.»",
+        "Uses must be a whole number (1 to 1000) or null.": " «It must be between 1 and 1.000.»",
+        "Address must be like https://a.example, in at most 9 characters": " «Write it like https://a.example.»",
+        "The section's name is empty.": "",
+    }
+    texts = shown([json.dumps({"code": "field_invalid", "detail": detail}) for detail in expected])
+    assert [text.removeprefix(ANY_FIELD) for text in texts.values()] == list(expected.values())
