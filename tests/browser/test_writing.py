@@ -13,7 +13,7 @@ from tests.browser.messages import Colleague, as_ada
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import enter, open_room, room_link
 from tests.support.nodes.cluster import Node
-from tests.support.nodes.people import register
+from tests.support.nodes.people import register, token_of
 
 COPY = """(kinds) => {
   const fill = (event) => {
@@ -149,6 +149,23 @@ def test_a_phone_continues_lists_and_an_input_method_keeps_its_text(new_context:
         expect(field).to_have_value(re.compile(f"{composed}$"))
         method.send("Input.insertText", {"text": done})
     expect(field).to_have_value("- a\n- 日本🎉")
+
+
+@pytest.mark.sampled(group="short")
+def test_a_typed_display_name_is_shown_once_and_a_namesake_is_offered(new_context: NewContext, node: Node) -> None:
+    for user, name in (("priya", "Priya Nair"), ("ps", "Priya Shah")):
+        register(node, user)
+        headers = {"Authorization": f"Bearer {token_of(node, user)}"}
+        httpx2.put(f"{node.url}/me/profile", json={"DisplayName": name}, headers=headers).raise_for_status()
+    page = as_ada(new_context().pages[0], node)
+    field = page.locator("#message")
+    field.fill("@Priya Shah please look")
+    expect(page.locator("#hint")).to_contain_text("@Priya Shah notifies Priya Nair.")
+    expect(page.get_by_role("button", name="Mention Priya Shah")).to_be_visible()
+    field.fill("@Priya Nair please look")
+    field.press("Enter")
+    expect(last_text(page)).to_have_text("@Priya Nair please look")
+    expect(last_text(page).locator(".mention")).to_have_text("@Priya Nair")
 
 
 @pytest.mark.deep

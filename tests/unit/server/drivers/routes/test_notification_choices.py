@@ -67,6 +67,16 @@ def test_forms_of_a_keyword_count_in_the_inbox_and_reach_the_page_once_all_nodes
 
 
 @pytest.mark.slow
+def test_inbox_finds_the_keywords_with_the_most_forms(office):
+    office.commit(raise_level(6))
+    words = [f"{first}{second}تورة" for first in "فقسشصضط" for second in "بتجحخدر"]
+    choose(office, Keywords=words)
+    found = office.write(office.zoe, f"أين ال{words[-1]}")
+    office.say("a", *["لا شيء هنا"] * 20)
+    assert meant(office) == [(found, "keyword")]
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [*range(1), *(pytest.param(seed, marks=pytest.mark.deep) for seed in range(1, 2))])
 def test_keyword_counts_equal_a_plain_scan_under_edits_and_changed_keywords(office, monkeypatch, seed):
     monkeypatch.setattr(keyword_hits, "_STEP_POSTS", 3)
