@@ -251,6 +251,11 @@ export class Calls {
     return this.#call("PATCH", `me/sections/${numeric(id)}`, { Name: name, Collapsed: collapsed });
   }
 
+  /** Gives these sections the positions 1, 2, …, and takes those of all others. @param {number[]} ids */
+  orderSections(ids) {
+    return this.#call("PUT", "me/section-order", { Sections: ids });
+  }
+
   /** @param {number} id */
   deleteSection(id) {
     return this.#call("DELETE", `me/sections/${numeric(id)}`);

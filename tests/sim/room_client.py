@@ -208,6 +208,9 @@ class RoomClient(Client):
         if not known or random.random() < 0.6:
             return sections.MoveRoom(account, random.choice(("", "a", "b"))).command(self._room().encode())
         id = random.choice(known)
+        levels = [node.maintenance.state.level for node in self._simulation.up()]
+        if id % 3 == 0 and min(levels) >= sections.ORDER_LEVEL:
+            return sections.OrderSections(account, known[::-1]).command()
         return random.choice(
             (sections.ChangeSection(account, id, "b", True), sections.RemoveSection(account, id))
         ).command()

@@ -23,6 +23,7 @@ const CALLS = [
   ["inboxCount", [], "GET /me/inbox/count"],
   ["sections", [], "GET /me/sections"],
   ["changeSection", [{ id: 7, collapsed: false }], 'PATCH /me/sections/7 {"Collapsed":false}'],
+  ["orderSections", [[7, 3]], 'PUT /me/section-order {"Sections":[7,3]}'],
   ["deleteSection", [7], "DELETE /me/sections/7"],
   ["markDone", ["a", 9], 'PUT /me/rooms/a/done {"DoneID":9}'],
   ["markAllRead", [{ upTo: 9 }], "POST /me/read?up_to=9"],

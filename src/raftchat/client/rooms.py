@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Mapping
+from collections.abc import AsyncIterator, Iterable, Mapping
 from typing import Any
 
 from raftchat.client.addresses import AddressCalls
@@ -67,6 +67,10 @@ class RoomCalls(AddressCalls):
         """Rename, collapse or expand a section."""
         body = only_given({"Name": name, "Collapsed": collapsed})
         await self._request("PATCH", f"/me/sections/{int(section_id)}", json=body)
+
+    async def order_sections(self, section_ids: Iterable[int]) -> None:
+        """Give these sections the positions 1, 2, …, and take those of all others."""
+        await self._request("PUT", "/me/section-order", json={"Sections": list(section_ids)})
 
     async def delete_section(self, section_id: int) -> None:
         """Remove a section. You stay in its rooms."""

@@ -288,6 +288,7 @@ class SyncClient:
     set_my_room = _call(Client.set_my_room)
     sections = _call(Client.sections)
     change_section = _call(Client.change_section)
+    order_sections = _call(Client.order_sections)
     delete_section = _call(Client.delete_section)
     create_room = _call(Client.create_room)
     delete_room = _call(Client.delete_room)

@@ -313,10 +313,12 @@ class Section:
     name: str
     collapsed: bool
     rooms: tuple[str, ...]
+    position: int = 0
+    """From 1, if `order_sections` has given it one."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Section:
-        return cls(value["ID"], value["Name"], value["Collapsed"], tuple(value["Rooms"]))
+        return cls(value["ID"], value["Name"], value["Collapsed"], tuple(value["Rooms"]), value.get("Position", 0))
 
 
 @dataclass(frozen=True, slots=True)

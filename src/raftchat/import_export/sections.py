@@ -5,7 +5,7 @@ from __future__ import annotations
 import msgspec
 
 from raftchat.chat.errors import Refused
-from raftchat.chat.rooms.sections import AddSection, MoveRoom, checked_name
+from raftchat.chat.rooms.sections import AddSection, MoveRoom, OrderSections, checked_name
 from raftchat.import_export.model import Lose, Person
 from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.roster import Roster
@@ -16,6 +16,7 @@ class _Section(msgspec.Struct, rename="pascal"):
     name: str
     collapsed: bool = False
     rooms: tuple[str, ...] = ()
+    position: int = 0
 
 
 def add_sections(log: NewLog, staging: Staging, roster: Roster, lose: Lose) -> None:
@@ -23,6 +24,7 @@ def add_sections(log: NewLog, staging: Staging, roster: Roster, lose: Lose) -> N
     for source, person in staging.items(Person):
         if not person.sections or (account := roster.accounts.get((source, person.name))) is None:
             continue
+        positions: dict[str, int] = {}
         for given in person.sections if isinstance(person.sections, list) else [person.sections]:
             try:
                 section = msgspec.convert(given, _Section)
@@ -33,7 +35,13 @@ def add_sections(log: NewLog, staging: Staging, roster: Roster, lose: Lose) -> N
             if refusal := log.refusal_of(AddSection(account.id, name, section.collapsed).command()):
                 lose(f"section: {refusal}", person.name)
                 continue
+            if section.position > 0:
+                positions[name] = section.position
             for room in section.rooms:
                 key = roster.keys.get((source, room))
                 if key is None or log.refusal_of(MoveRoom(account.id, name).command(key)):
                     lose("room of a section: room_not_found", f"{room}, {person.name}")
+        if positions:
+            ids = {each.name: id for id, each in log.state.sections.of(account.id).items()}
+            order = [ids[name] for name in sorted(positions, key=positions.__getitem__)]
+            log.commit(OrderSections(account.id, order).command(), "order of sections", person.name)

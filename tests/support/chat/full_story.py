@@ -278,6 +278,7 @@ class FullStory(Story):
             *(sections.MoveRoom(by, name).command(self.key) for name in ("", "a", TEXT)),
             sections.ChangeSection(by, self._one_of(own(by)), pick((None, "a", "c")), pick(MAYBE)).command(),
             sections.RemoveSection(by, self._one_of(own(by))).command(),
+            sections.OrderSections(by, [self._one_of(own(by)) for _ in range(3)]).command(),
         ]
 
     def _private_rooms(self):

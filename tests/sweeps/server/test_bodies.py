@@ -39,6 +39,7 @@ BODIES: dict[tuple[str, str], Any] = {
     ("post", "/login"): {"User": "alice", "Password": PASSWORD},
     ("put", "/me/rooms/{room}"): {"Starred": True},
     ("patch", "/me/sections/{id}"): {"Name": "grün"},
+    ("put", "/me/section-order"): {"Sections": [1]},
     ("put", "/me/rooms/{room}/done"): {"DoneID": 1},
     ("put", "/me/profile"): {"DisplayName": "grün"},
     ("put", "/me/settings"): {"TimeZone": "Europe/Berlin"},

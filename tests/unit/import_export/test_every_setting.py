@@ -74,6 +74,7 @@ SETTINGS = {
     "SetPreferences.browser_language SetWriting.marks": both(LACKS),
     "SetQuiet.quiet_from,quiet_to,quiet_days,paused_until_ms": both(LACKS),
     "AddSection.name,collapsed ChangeSection.name,collapsed MoveRoom.name RemoveSection": both(LACKS),
+    "OrderSections.sections": both(LACKS),
     "Add.at_ms,content,saved_id,for_room,counted_ms": both(LACKS),  # Scheduled messages and reminders
     # Bots and hooks
     "CreateBot.user ChangeBot.disabled": (Reported("bot: its messages keep"), Brought("accounts/ci/Bot")),

@@ -5,6 +5,7 @@ from tests.support.storage.exports import Outcome, exported, lines
 
 def test_sections_survive_import_and_export_and_unusable_ones_are_reported(tmp_path):
     given = [{"Name": "Work", "Collapsed": True, "Rooms": ["hall", "vault", "dm-1"]}, {"Name": 7}, {"Name": "Empty"}]
+    given += [{"Name": "Low", "Position": 9}, {"Name": "High", "Position": 4}]
     source = lines(
         tmp_path / "team.jsonl",
         {"Account": "zoe", "Role": "admin", "Sections": given},
@@ -23,4 +24,6 @@ def test_sections_survive_import_and_export_and_unusable_ones_are_reported(tmp_p
         assert outcome.accounts["zoe"]["Sections"] == [
             {"Name": "Work", "Collapsed": True, "Rooms": [direct, "hall"]},
             {"Name": "Empty", "Collapsed": False, "Rooms": []},
+            {"Name": "Low", "Collapsed": False, "Rooms": [], "Position": 2},
+            {"Name": "High", "Collapsed": False, "Rooms": [], "Position": 1},
         ]

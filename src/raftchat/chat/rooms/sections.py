@@ -1,4 +1,4 @@
-"""The sections into which each account sorts its rooms (kind 73). Only that account learns of them.
+"""The sections into which each account sorts its rooms (kinds 73 and 106). Only that account learns of them.
 
 The sections are few, and stay in memory. Which room is in which of them grows with the team, so that is in the table.
 """
@@ -37,6 +37,8 @@ if TYPE_CHECKING:
 
 KIND_SECTION = 73
 LEVEL = 5
+KIND_SECTION_ORDER = 106
+ORDER_LEVEL = 6
 SECTIONS_MAX = 50
 """The most sections that one account can have."""
 NAME_MAX_CHARACTERS = 60
@@ -71,9 +73,29 @@ class RemoveSection(SectionAct, tag="remove"):
     id: Natural
 
 
+class OrderSections(Requested):
+    """Give these sections the positions 1, 2, …, and take those of the account's others. Unknown IDs are skipped."""
+
+    kind = KIND_SECTION_ORDER
+    by: Positive
+    sections: list[Natural]
+
+
 class Section(NamedTuple):
     name: str
     collapsed: bool = False
+    position: int = 0
+    """Where the account has put it, from 1. 0: nowhere yet."""
+
+
+class _Row(NamedTuple):
+    """A section in a snapshot."""
+
+    account: int
+    id: int
+    name: str
+    collapsed: bool
+    position: Natural = 0
 
 
 class SectionsChanged(NamedTuple):
@@ -146,6 +168,18 @@ class Sections(TablePart):
             self._journal.note(SectionsChanged(given.by))
         return refusal
 
+    @command(KIND_SECTION_ORDER, since_level=ORDER_LEVEL, may_change_rights=False, needs_space=True)
+    def _order(self, state: ChatState, entry: Entry) -> str | None:
+        given = OrderSections.parse(entry)
+        if given.by not in state.accounts.by_id or state.accounts.session_ended(given.session, entry.time_ms):
+            return "token_invalid"
+        own = self.of(given.by)
+        positions = {id: n for n, id in enumerate(filter(own.__contains__, dict.fromkeys(given.sections)), 1)}
+        for id, section in own.items():
+            own[id] = section._replace(position=positions.get(id, 0))
+        self._journal.note(SectionsChanged(given.by))
+        return None
+
     def _add(self, account: int, id: int, section: Section) -> str | None:
         if self._named(account, section.name) is None:
             if len(self.of(account)) >= SECTIONS_MAX:
@@ -167,7 +201,8 @@ class Sections(TablePart):
     def _change(self, given: ChangeSection) -> str | None:
         if (old := self.of(given.by).get(given.id)) is None:
             return "section_not_found"
-        new = Section(given.name or old.name, old.collapsed if given.collapsed is None else given.collapsed)
+        collapsed = old.collapsed if given.collapsed is None else given.collapsed
+        new = old._replace(name=given.name or old.name, collapsed=collapsed)
         if self._named(given.by, new.name) not in (None, given.id):
             return "section_exists"
         self._of[given.by][given.id] = new
@@ -215,9 +250,10 @@ class Sections(TablePart):
     def _export(self, state: ChatState, exported: AccountExported) -> None:
         account = exported.account
         for id, keys in self.rooms(account).items() if exported.is_whole else ():
-            name, collapsed = self._of[account][id]
+            name, collapsed, position = self._of[account][id]
             rooms = [key.decode() for key in keys if state.may_read(account, key)]
-            exported.line.setdefault("Sections", []).append({"Name": name, "Collapsed": collapsed, "Rooms": rooms})
+            section = {"Name": name, "Collapsed": collapsed, "Rooms": rooms}
+            exported.line.setdefault("Sections", []).append(section | ({"Position": position} if position else {}))
 
     def salvage(self, state: ChatState, source: SalvageSource) -> str:
         for account, key, id in source.rows(Space.SECTION_OF_ROOM):
@@ -227,11 +263,16 @@ class Sections(TablePart):
         return "perhaps the sections that some rooms were in" if has_lost else ""
 
     def summary(self) -> Any:
-        return ((account, id, *each) for account in in_order(self._of) for id, each in self._of[account].items())
+        # Without a position, a row is as level 5 has it.
+        return (
+            (account, id, *(each if each.position else each[:2]))
+            for account in in_order(self._of)
+            for id, each in self._of[account].items()
+        )
 
     def load_summary(self, value: Any, state: ChatState) -> None:
         for row in value:
-            account, id, name, collapsed = msgspec.convert(row, tuple[int, int, str, bool])
+            account, id, name, collapsed, position = msgspec.convert(row, _Row)
             if account not in state.accounts.by_id:
                 raise ValueError("not a chat state: a section of an unknown account")
-            self._of.setdefault(account, {})[id] = Section(name, collapsed)
+            self._of.setdefault(account, {})[id] = Section(name, collapsed, position)

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Annotated
 
+from msgspec import UNSET, UnsetType
+
 from raftchat.chat.state import ChatState
 from raftchat.server.core.http.shape import Rule, Shape
 
@@ -13,6 +15,7 @@ class Section(Shape):
     name: str
     collapsed: bool
     rooms: Annotated[list[str], Rule("The names of its rooms, also of those that were left or are in the trash.")]
+    position: Annotated[int | UnsetType, Rule("From 1, if `PUT /me/section-order` has given it one.")] = UNSET
 
 
 def sections_of(state: ChatState, account: int) -> list[Section]:
@@ -24,4 +27,7 @@ def sections_of(state: ChatState, account: int) -> list[Section]:
         ]
 
     own = state.sections.of(account)
-    return [Section(id, *own[id], names(keys)) for id, keys in state.sections.rooms(account).items()]
+    return [
+        Section(id, own[id].name, own[id].collapsed, names(keys), own[id].position or UNSET)
+        for id, keys in state.sections.rooms(account).items()
+    ]

@@ -38,6 +38,10 @@ class SectionChange(Shape):
     collapsed: bool | UnsetType = UNSET
 
 
+class SectionOrder(Shape):
+    sections: Annotated[list[int], Rule("The IDs of sections, from top to bottom. Unknown ones are skipped.")]
+
+
 @api.Route(
     "GET /me/sections",
     "getMySections",
@@ -88,6 +92,30 @@ async def _delete_section(services: Services, request: Request) -> Response:
     require_all_rooms(session := own_session(request))
     if (id := await _admit(services, request, session)) is not None:
         await commit_account_change(services, session, sections.RemoveSection(session.account.id, id).command())
+    return no_content(services)
+
+
+@api.Route(
+    "PUT /me/section-order",
+    "orderMySections",
+    "Put the sections in an order",
+    answers=api.COMMITTED,
+    errors=(400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
+    description=(
+        "It sets their `Position`. Sections that are left out lose theirs, and the page shows them last, by name."
+        " The request counts for `--post-rate`."
+    ),
+    body=api.json_body(SectionOrder),
+)
+async def _order_sections(services: Services, request: Request) -> Response:
+    require_all_rooms(session := own_session(request))
+    order = await read_shape(request, services.config, SectionOrder)
+    services.post_limit.check(request.scope.get("client"), session)
+    await services.wait_current()
+    require_current(services, session)
+    own = services.replica.state.sections.of(session.account.id)
+    ids = [id for id in dict.fromkeys(order.sections) if id in own]
+    await commit_account_change(services, session, sections.OrderSections(session.account.id, ids).command())
     return no_content(services)
 
 

@@ -45,6 +45,20 @@ def test_client_creates_fills_renames_collapses_and_removes_a_section(team):
         assert {(room.section, room.joined) for room in client.my_rooms()} == {("", True)}
 
 
+def test_order_of_sections_waits_for_level_6_survives_a_rename_and_skips_unknown_ids(team):
+    for name in "xyz":
+        team.set("a", Section=name)
+    x, y, z = listed(team, "ID").values()
+    assert team.ask("PUT", "/me/section-order", team.yan, {"Sections": [z]}).json()["code"] == "upgrade_pending"
+    team.commit(raise_level(6))
+    with SyncClient([f"http://127.0.0.1:{team.worker.port}"], token=team.yan) as client:
+        client.order_sections([y, x, z])
+        client.order_sections([z, 999, z, x])
+        client.change_section(z, name="first")
+        assert team.ask("PUT", "/me/section-order", team.bob, {"Sections": [y]}).status_code == 204
+        assert {each.name: each.position for each in client.sections()} == {"x": 2, "y": 0, "first": 1}
+
+
 def test_nobody_else_sees_or_changes_a_section(team):
     team.set("a", Section="Work")
     path = f"/me/sections/{listed(team, 'ID')['Work']}"
