@@ -33,9 +33,11 @@ export type App = {
   jumpToDate(room?: string): void;
   newDirect(): void;
   openDirect(users: string[]): void;
+  setDrawer(open: boolean): void;
   showJoined(): void;
   showMembers(): void;
   showMentions(): void;
+  showRoomMenu(opener: HTMLElement, room: string): void;
   showSettings(): void;
   showSwitcher(query: string): void;
 };

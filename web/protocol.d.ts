@@ -318,6 +318,7 @@ export type Answers = {
     "me/rooms/{}": MyRoom;
     "me/rooms/{}/done": null;
     "me/saved/{}/{}": null;
+    "me/section-order": null;
     "me/settings": OwnSettings;
     "me/threads/{}/{}": MyThread;
     "me/totp": ConfirmedTotp;
@@ -1774,6 +1775,7 @@ export type Section = {
   Name: string;
   Collapsed: boolean;
   Rooms: string[];
+  Position?: number;
 };
 
 export type SectionsFrame = {

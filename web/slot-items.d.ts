@@ -5,7 +5,8 @@ import type { Form } from "./ui/form.js";
 
 type Falsy = false | "" | null | undefined;
 
-export type MenuItems = ({ label: string; icon?: string; id?: string; run(): unknown } | Falsy)[];
+/** In a room's menu, `place` "top" keeps an item out of "More…", and "header" leaves it to a wide header's button. */
+export type MenuItems = ({ label: string; icon?: string; id?: string; place?: "top" | "header"; run(): unknown } | Falsy)[];
 
 /** A room of `store.rooms`. */
 export type Room = { topic?: string; archived?: boolean; direct: string[] | undefined; retention?: ListedRoom["Retention"] };
@@ -36,6 +37,10 @@ export type PageEntry = {
 
 /** Its `rooms` leave their usual sections, unless they are starred. `buttons` stand beside its title. */
 export type SidebarSection = { id: string; title: string; rooms: string[]; isCollapsed: boolean; toggle(): unknown; buttons: unknown };
+
+/** Says what a drop on a section's element would do, if anything. */
+export type SidebarDrag = (section: HTMLElement) => SidebarDrop | null;
+export type SidebarDrop = { section: HTMLElement; where: "into" | "before" | "after"; run(): unknown };
 
 export type Search = { text: string; chips: import("./frame/chips.js").Chip[] };
 

@@ -46,6 +46,8 @@ export const slots = {
   sidebarEntries: new Slot(),
   /** @type {Slot<() => import("./slot-items.js").SidebarSection[]>} Between "Starred" and "Rooms". */
   sidebarSections: new Slot(),
+  /** @type {Slot<(grip: HTMLElement) => import("./slot-items.js").SidebarDrag | null>} Lets a room's link or a section's heading be dragged. */
+  sidebarDrags: new Slot(),
   /** @type {Slot<() => View>} Below the rooms. Only the first one is shown. */
   sidebarOffers: new Slot(),
   /** @type {Slot<() => View>} Below the account's name. */
@@ -63,7 +65,7 @@ export const slots = {
   headerNotes: new Slot(),
   /** @type {Slot<(shown: { hidden: boolean, partner: string }) => View>} `hidden`: no room is shown. */
   headerButtons: new Slot(),
-  /** @type {Slot<(room: string) => MenuItems>} In a room's menu. */
+  /** @type {Slot<(room: string) => MenuItems>} In a room's menu, under "More…" unless they have a `place`. */
   roomActions: new Slot(),
 
   // Messages. `store.changed("rows")` draws them again. The topic "thread-shown" has the open thread's first message.

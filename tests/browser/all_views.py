@@ -157,6 +157,7 @@ def sidebar(walker: Walker, team: Team) -> None:
     walker.look()
     for control in walker.page.locator("#side [aria-haspopup]:not([hidden])").all():
         walker.peek(control)
+    walker.peek(walker.page.locator("[data-section^=own] .section [aria-haspopup]"), "Choose rooms")
     menu = walker.page.locator("#main-menu")
     walker.peek(menu, "#to-status")
     walker.peek(menu, "#to-invite", "#to-invite-external")
@@ -170,10 +171,12 @@ def room(walker: Walker, team: Team) -> None:
     in_room(walker)
     walker.peek_at_all("#head")
     beside_the_room(walker)
-    for item in ("Edit topic", "Jump to date", "Create a poll", "People in this room"):
-        walker.peek("#to-settings", item)
+    for item in ("Edit topic", "Jump to date", "Create a poll"):
+        walker.peek("#to-settings", "More…", item)
+    walker.peek(walker.page.locator("#to-joined"))
+    walker.peek("#to-settings", "Notifications")
     walker.peek("#to-settings", "Move to section", "New section")
-    walker.peek("#to-settings", "Reminders", "New reminder")
+    walker.peek("#to-settings", "More…", "Reminders", "New reminder")
 
 
 def room_settings(walker: Walker, team: Team) -> None:
@@ -301,7 +304,7 @@ def bots(walker: Walker, team: Team) -> None:
     walker.go(f"#/{team.ask('POST', '/direct', Users=[BOT])['Name']}", "#bot-home")
     with walker.excusing(SAID_BY_BOT):
         walker.peek("#bot-home")
-        walker.open("#to-settings", f".popup .item:has-text('{WORD}')")
+        walker.open("#to-settings", "More…", f".popup .item:has-text('{WORD}')")
         walker.click("#bot-form-dialog [type=submit]", ".form-error")
         walker.close()
 

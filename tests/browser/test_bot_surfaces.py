@@ -81,7 +81,7 @@ def test_a_bot_is_added_clicked_and_given_a_form(new_context: NewContext, node: 
         expect(log).to_contain_text("@Ada waved a hand.")
         expect(log.get_by_role("button", name="Wave")).to_have_count(0)
 
-        choose_for_room(page, "hall", "Order something (shop)")
+        choose_for_room(page, "hall", "More…", "Order something (shop)")
         form.get_by_role("button", name="Send").click()
         expect(form.locator(".form-error")).to_have_text(["Fill in this field."] * 2)
         expect(form.locator(".unsupported")).to_contain_text("file_input")

@@ -232,5 +232,7 @@ def test_a_phone_gives_the_text_its_width_and_has_the_room_s_menu(new_context, n
     page.fill("#message", "a thought")
     assert page.locator("#message").bounding_box()["width"] > 340
     page.tap("#to-settings")
-    for label in ("Nothing (mute)", "People in this room", "Files", "Room settings"):
-        expect(page.get_by_role("menu").get_by_text(label, exact=True)).to_be_visible()
+    items = page.get_by_role("menuitem")
+    expect(items).to_contain_text(["Star", "Notifications", "Files", "More…", "Room settings"])
+    page.get_by_role("menuitem", name="More…").tap()
+    expect(items.first).to_have_text("People in this room")

@@ -101,7 +101,7 @@ def test_the_inbox_lists_counts_and_marks_without_a_request_for_each_message(
     expect_inbox(page, 4)
     ben("DELETE", f"/rooms/ops/messages/{gone}")
     expect_inbox(page, 3)
-    choose_for_room(page, "ops", "Nothing (mute)")
+    choose_for_room(page, "ops", "Notifications", "Nothing (mute)")
     expect_inbox(page, 1)
     assert not [url for url in requests if "/me/inbox" in url or "/me/threads" in url]
     ada("PUT", "/me/rooms/ops", Notify="mentions")
@@ -215,7 +215,7 @@ def test_a_phone_shows_direct_messages_first_and_what_is_unread_below(new_contex
     assert_accessible(page)
     room_link(page, "room-19").scroll_into_view_if_needed()
     expect(room_link(page, "room-19")).to_be_in_viewport()
-    expect(page.locator("#out-of-view")).to_be_hidden()
+    expect(page.locator("#out-of-view .name")).to_have_text(["Ben"])
 
     page.get_by_role("button", name="Rooms", exact=True).tap()
     page.reload()

@@ -5,7 +5,7 @@ from playwright.sync_api import expect
 
 from tests.browser import axe
 from tests.browser.notifications import press
-from tests.support.browser.page import room_link, show_sidebar, visit_as
+from tests.support.browser.page import open_room, room_link, show_sidebar, visit_as
 from tests.support.nodes.people import device, register
 from tests.support.nodes.posting import post_all
 
@@ -44,6 +44,8 @@ def test_new_direct_message_or_mention_is_in_view_among_500_rooms(new_context, n
     ben("POST", f"/rooms/{direct}", Message="psst")
     expect(phone.locator("#menu")).to_have_accessible_name("Show rooms, 1 unread")
     show_sidebar(phone)
+    for page in pages:
+        expect(page.get_by_role("button", name="Ben, 1 new for you")).to_be_in_viewport(ratio=1)
     # Not drawn yet, above the view, and muted in a collapsed section.
     for room in ("room-499", "room-001", "room-300"):
         ben("POST", f"/rooms/{room}", Message="@Ada look")
@@ -53,7 +55,6 @@ def test_new_direct_message_or_mention_is_in_view_among_500_rooms(new_context, n
     for page in pages:
         expect(room_link(page, "room-499")).to_have_attribute("data-unread", "2")
         expect(page.locator("#out-of-view .name")).to_have_text(["room-300", "room-001"])
-        expect(room_link(page, direct)).to_be_in_viewport(ratio=1)
         expect(page.locator("#to-inbox")).to_be_in_viewport(ratio=1)
     phone.get_by_role("button", name="room-001, 1 new").tap()
     expect(phone.locator("#title")).to_have_text("room-001")
@@ -64,6 +65,9 @@ def test_new_direct_message_or_mention_is_in_view_among_500_rooms(new_context, n
     assert not axe.is_there() or axe.complaints(desk) == []
     desk.click("#all-rooms")
     expect(room_link(desk, "room-002")).to_be_visible()
+    open_room(desk, "room-450")
+    expect(room_link(desk, "room-449")).to_be_in_viewport(ratio=1)
+    expect(room_link(desk, "room-450")).to_be_in_viewport(ratio=1)
 
 
 def test_sections_work_by_keyboard_and_touch_and_follow_to_a_second_browser(new_context, node):
@@ -83,7 +87,8 @@ def test_sections_work_by_keyboard_and_touch_and_follow_to_a_second_browser(new_
 
     show_sidebar(phone)
     expect(section(phone, "<b>")).to_have_text(["ops"])
-    phone.get_by_role("button", name="Options for design").tap()
+    # As a screen reader does: the button is not shown.
+    phone.get_by_role("button", name="Options for design").dispatch_event("click")
     phone.get_by_role("menuitem", name="Move to section").tap()
     phone.get_by_role("menuitemradio", name="<b>").tap()
     expect(section(desk, "<b>")).to_have_text(["design", "ops"])

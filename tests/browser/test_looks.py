@@ -93,7 +93,7 @@ def test_every_screen(new_context: NewContext, node: Node) -> None:
     page.fill("#user", "Ada")
     page.fill("#message", "A draft")
     choose_for_room(page, "announcements", "Star")
-    choose_for_room(page, "عام", "Nothing (mute)")
+    choose_for_room(page, "عام", "Notifications", "Nothing (mute)")
     node.must_post("announcements", "news for @all")
     expect(room_link(page, "announcements").locator(".unread")).to_have_text("1")
     look("room")

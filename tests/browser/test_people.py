@@ -39,6 +39,7 @@ def test_two_people_talk_by_keyboard_and_by_touch(new_context: NewContext, node:
     grace.get_by_role("link", name="Ada, online, 1 unread").tap()
     expect(grace).to_have_title("Ada · raft-chat")
     grace.get_by_role("button", name="Room options", exact=True).tap()
+    grace.get_by_role("menuitem", name="More…").tap()
     grace.get_by_role("menuitem", name="Add a topic").tap()
     grace.fill("#topic-form-text", "Where <b>to</b> eat")
     check(grace)

@@ -199,6 +199,7 @@ def test_a_repeating_reminder_for_a_room_is_typed_changed_stopped_and_resumed(ne
     bob.do("DELETE", f"/reminders/{own['ID']}")
     device(node, "Bob")("POST", "/rooms/general/reminders", Message="sing", Repeat=own["Repeat"])
     page.click("#to-settings")
+    page.get_by_role("menuitem", name="More…").click()
     page.get_by_role("menuitem", name="Reminders").click()
     expect(page.locator("#reminders-dialog li")).to_contain_text("Set by Bob · Every Friday")
     page.get_by_role("button", name="Stop", exact=True).click()

@@ -79,9 +79,9 @@ def test_each_room_notifies_as_chosen_and_in_plain_text(page: Page, node: Node) 
     for room in rooms:
         create_room(page, room)
     open_room(page, "general")
-    choose_for_room(page, "loud", "Turn on notifications in this browser")
-    choose_for_room(page, "loud", "All messages")
-    choose_for_room(page, "muted", "Nothing (mute)")
+    choose_for_room(page, "loud", "Notifications", "Turn on notifications in this browser")
+    choose_for_room(page, "loud", "Notifications", "All messages")
+    choose_for_room(page, "muted", "Notifications", "Nothing (mute)")
     expect(room_link(page, "muted")).to_have_accessible_name("muted, muted")
     for room in rooms:
         node.must_post(room, "**bold** and `code`")

@@ -39,7 +39,7 @@ export function mountCalls(app) {
 
   const button = { id: "to-call", sign: "video", label: t("Start a call"), run: () => start(store.room) };
   slots.headerButtons.add(({ hidden }) => iconButton({ ...button, hidden: hidden || !mayStart(store.room) }), 10);
-  slots.roomActions.add((room) => [mayStart(room) && { label: t("Start a call"), icon: "video", run: () => start(room) }], 10);
+  slots.roomActions.add((room) => [mayStart(room) && { label: t("Start a call"), icon: "video", place: "header", run: () => start(room) }], 10);
   slots.messageBodies.add((message, tabIndex) => {
     const url = callOf(message);
     return url && callView(url, tabIndex);

@@ -36,8 +36,23 @@ export function mountFocus({ store, find }) {
     if (shown !== store.shown) moveFocus();
     ({ shown } = store);
   });
-  store.on("room", () => moveFocus());
-  store.on("chosen", () => store.shown === "room" && moveFocus(find("message")));
+  // Focusing forces a layout, so a switch of rooms leaves it until the room is painted, or the user goes on.
+  let due = null; // { from, to }
+  const catchUp = () => {
+    const move = due;
+    due = null;
+    if (move && store.shown === "room" && (document.activeElement === move.from || isLost())) moveFocus(move.to);
+  };
+  for (const use of ["keydown", "pointerdown"]) addEventListener(use, catchUp, true);
+  store.on("room", () => {
+    if (!mouse.matches || store.shown !== "room") return moveFocus();
+    due = { from: document.activeElement };
+    requestAnimationFrame(() => setTimeout(catchUp));
+  });
+  store.on("chosen", () => {
+    if (due) due.to = find("message");
+    else if (store.shown === "room") moveFocus(find("message"));
+  });
   store.on("account", () => {
     // Before the first account exists, the login form is of no use.
     const { user } = find("login").elements;

@@ -13,7 +13,6 @@ import { icon } from "../ui/icons.js";
 import { nameView, statusView } from "../ui/person-name.js";
 import { html, render } from "../ui/render.js";
 import { connectionReporter } from "./connection.js";
-import { showRoomMenu } from "./menus.js";
 import { roomIcon } from "./parts.js";
 import { badgeText, partnerOf, roomOf, titleOf, unreadText } from "./rooms.js";
 import { tabDrawer, urgentCount } from "./tab.js";
@@ -44,7 +43,7 @@ export function mountHeader(app) {
         : html`<button id="state-now" type="button" ?hidden=${state !== "closed"} @click=${() => chat.wake()}>${t("Try now")}</button>`}
     </div>`;
   };
-  const openMenu = (event) => showRoomMenu(app, event.currentTarget, store.room);
+  const openMenu = (event) => app.showRoomMenu(event.currentTarget, store.room);
 
   function draw() {
     const hidden = store.shown !== "room" || isForeign(store, store.room);

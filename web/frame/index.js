@@ -1,6 +1,9 @@
 // Everything around the room or page that is shown: sidebar, header, their dialogs, notifications and focus.
 
 import { MENTIONS } from "../state/finder.js";
+import { noteVisits } from "../state/visited-rooms.js";
+import { hasMouse } from "../ui/element.js";
+import { atFirstUse, loader } from "../ui/on-demand.js";
 import { mountFocus } from "./focus.js";
 import { mountHeader } from "./header.js";
 import { mountLazyDialogs } from "./lazy-dialogs.js";
@@ -15,8 +18,14 @@ export function mountFrame(app) {
   app.showSwitcher = (query) => switcher.show(query);
   app.showMentions = () => switcher.show(`${MENTIONS} `);
   mountTyping(app);
-  mountShell(app);
+  app.setDrawer = mountShell(app);
   mountHeader(app);
   mountSidebar(app);
   mountFocus(app);
+  noteVisits(app.store);
+
+  const loadGestures = loader(async () => (await import("./gestures.js")).mountGestures(app));
+  atFirstUse(loadGestures);
+  // A finger gives no sign before its first swipe.
+  if (!hasMouse()) app.store.on("connection", loadGestures);
 }

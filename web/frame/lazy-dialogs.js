@@ -1,4 +1,4 @@
-// The ways into the dialogs of dialogs.js, which are no part of the first load.
+// The ways into the dialogs of dialogs.js and a room's menu, which are no part of the first load.
 
 import { slots } from "../slots.js";
 import { t } from "../text/i18n.js";
@@ -18,6 +18,8 @@ export function mountLazyDialogs(app) {
   app.showJoined = () => use((dialogs) => dialogs.showJoined());
   app.showMembers = () => use((dialogs) => dialogs.showMembers());
   app.showSettings = () => use((dialogs) => dialogs.showSettings());
+  const useMenu = onDemand(app, () => import("./menus.js"), { preloads: true });
+  app.showRoomMenu = (opener, room) => useMenu((menus) => menus.showRoomMenu(app, opener, room));
 
   slots.roomActions.add((room) => [{ label: t("Jump to date"), icon: "calendar", run: () => app.jumpToDate(room) }], 30);
 }

@@ -1,16 +1,14 @@
-// The menu of a room, and the main menu at the foot of the sidebar.
+// The menu of a room. lazy-dialogs.js loads this file.
 
 import { slots } from "../slots.js";
-import { mayInvite } from "../state/member-rights.js";
 import { t, tc } from "../text/i18n.js";
+import { isNarrow } from "../ui/element.js";
 import { isExternal } from "../ui/external.js";
-import { logOut } from "./log-out.js";
-import { pagesIn, PLACES } from "./settings-navigation.js";
 import { byName } from "../text/names.js";
 import { errorText } from "../text/words.js";
 import { showMenu } from "../ui/menu.js";
 import { goTo } from "./parts.js";
-import { hasUnread, roomOf, titleOf } from "./rooms.js";
+import { hasUnread, isMuted, roomOf, titleOf } from "./rooms.js";
 
 const LEVELS = [
   ["all", t("All messages"), "bell"],
@@ -46,17 +44,12 @@ export function showRoomMenu(app, opener, name) {
     run: setting({ Notify }),
   });
   const topic = { label: room.topic ? t("Edit topic") : t("Add a topic"), icon: "edit", run: () => app.editTopic(name) };
-  const personal = [
-    { label: room.starred ? t("Remove star") : tc("verb", "Star"), icon: "star", run: setting({ Starred: !room.starred }) },
-    hasUnread(room) && { label: t("Mark as read"), icon: "check", run: () => attempt(app, session.markRead(name)) },
-    store.account && !room.archived && topic,
-    ...slots.roomActions.all(name).flat(),
-    "-",
+  const show = (items) => showMenu(opener, [{ heading: titleOf(store, name) }, ...items]);
+  const notify = [
     // Translators: above "All messages", "Mentions, keywords, replies" and "Nothing"
     { heading: t("Notify me about") },
     ...(room.direct ? DIRECT_LEVELS : LEVELS).map(level),
     notifier.state() === "off" && { label: t("Turn on notifications in this browser"), run: notifier.toggle },
-    "-",
   ];
   // In the open room, the focus stays with the opener.
   const enter = () => (store.shown !== "room" || store.room !== name) && goTo(store, name);
@@ -68,14 +61,24 @@ export function showRoomMenu(app, opener, name) {
     enter();
     app.showJoined();
   };
-  const people = store.account && !room.role && { label: t("People in this room"), icon: "users", run: showJoined };
+  const people = isNarrow() && store.account && !room.role && { label: t("People in this room"), icon: "users", run: showJoined };
   const settings = { label: t("Room settings"), icon: "gear", run: openSettings };
   const membership = room.joined
     ? { label: t("Leave room"), icon: "leave", danger: true, run: () => leave(app, name) }
     : { label: t("Join room"), icon: "plus", run: setting({ Joined: true }) };
   const close = room.direct && !hasUnread(room) && { label: t("Close conversation"), icon: "close", run: () => leave(app, name) };
-  const items = store.rooms.has(name) ? [...personal, ...(room.direct ? [close] : [people, settings, membership])] : [settings];
-  showMenu(opener, [{ heading: titleOf(store, name) }, ...items]);
+  const actions = (place) => slots.roomActions.all(name).flat().filter((item) => item && item.place === place);
+  const rare = () => [people, store.account && !room.archived && topic, ...actions()];
+  show(!store.rooms.has(name) ? [settings] : [
+    hasUnread(room) && { label: t("Mark as read"), icon: "check", run: () => attempt(app, session.markRead(name)) },
+    { label: room.starred ? t("Remove star") : tc("verb", "Star"), icon: "star", run: setting({ Starred: !room.starred }) },
+    ...actions("top"),
+    { label: t("Notifications"), icon: isMuted(room) ? "bell-off" : "bell", run: () => showMenu(opener, notify) },
+    ...(isNarrow() ? actions("header") : []),
+    { label: t("More…"), icon: "more", run: () => show(rare()) },
+    "-",
+    ...(room.direct ? [close] : [settings, membership]),
+  ]);
 }
 
 const LEAVING = { explain: t("You cannot read it again until an administrator adds you."), yes: t("Leave"), danger: true };
@@ -95,23 +98,4 @@ async function leave(app, name) {
   if (store.room !== name || store.shown !== "room") return;
   const [next] = [...store.rooms.keys()].filter((other) => other !== name && roomOf(store, other).joined && !roomOf(store, other).direct).sort(byName);
   if (next) goTo(store, next);
-}
-
-export function showMainMenu(app, opener) {
-  const { store } = app;
-  const settings = (place, icon) => {
-    const first = pagesIn(store, place)[0]?.name;
-    return first && { label: PLACES[place], icon, href: `#//${first}`, id: `to-${place}-settings` };
-  };
-  showMenu(opener, [
-    store.other && store.state === "live" && { heading: t("Connected to {server}", { server: store.connection.node.host }) },
-    !store.account && { label: t("Log in"), icon: "user", href: "#//account" },
-    ...slots.mainMenu.all().flat(),
-    settings("own", "user"),
-    settings("team", "gear"),
-    // Not last: on a phone that row lies over the opener, where a double tap would hit it.
-    store.account && { label: t("Log out"), icon: "leave", run: () => attempt(app, logOut(app)) },
-    "-",
-    !store.barred && mayInvite(store) && { label: t("Invite people"), icon: "plus", id: "to-invite", run: app.invite },
-  ]);
 }

@@ -1,9 +1,10 @@
-// Below the sidebar's lists: the newest direct messages and mentions whose rows are scrolled out of view, or else a hint
+// Below the sidebar's list: the newest direct messages and mentions whose rows are scrolled out of view, or else a hint
 // that an unread room lies further down. It has its own space, so it covers no row.
 
 import { t, tn } from "../text/i18n.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
+import { belowHeading } from "./open-row.js";
 import { goTo, roomIcon } from "./parts.js";
 import { badgeCount, badgeText, isBold, roomOf, titleOf } from "./rooms.js";
 
@@ -58,11 +59,12 @@ export class OutOfView {
   /** Observes the unread rows. Call it after each draw of the sidebar. */
   watch() {
     const { find } = this.#app;
-    this.#urgent ??= new HiddenRows({ root: find("rooms") }, this.#changed);
-    this.#urgent.watch(this.#unreadRows("rooms").filter((row) => this.#badges.has(row.dataset.room ?? "")));
+    this.#urgent ??= new HiddenRows({ root: find("room-list"), rootMargin: belowHeading() }, this.#changed);
+    const rows = this.#unreadRows();
+    this.#urgent.watch(rows.filter((row) => this.#badges.has(row.dataset.room ?? "")));
     // For this one, all that is above the view counts as in view.
     this.#below ??= new HiddenRows({ root: find("room-list"), rootMargin: "1000000px 0px 0px" }, this.#changed);
-    this.#below.watch(this.#unreadRows("room-list").slice(-1));
+    this.#below.watch(rows.slice(-1));
   }
 
   /**
@@ -84,7 +86,7 @@ export class OutOfView {
       </button>`;
     const showNext = () => {
       const end = find("room-list").getBoundingClientRect().bottom;
-      const name = this.#unreadRows("room-list").find((row) => row.getBoundingClientRect().bottom > end)?.dataset.room ?? undrawn;
+      const name = this.#unreadRows().find((row) => row.getBoundingClientRect().bottom > end)?.dataset.room ?? undrawn;
       if (name) scrollTo(name);
     };
     const isBelow = Boolean(undrawn) || this.#below?.rooms.some((name) => isBold(store, name));
@@ -104,8 +106,7 @@ export class OutOfView {
     }
   }
 
-  /** @param {string} id */
-  #unreadRows(id) {
-    return [...this.#app.find(id).querySelectorAll("a.has-unread")].map((link) => /** @type {HTMLElement} */ (link.parentElement));
+  #unreadRows() {
+    return [...this.#app.find("room-list").querySelectorAll("a.has-unread")].map((link) => /** @type {HTMLElement} */ (link.parentElement));
   }
 }

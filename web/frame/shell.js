@@ -7,6 +7,7 @@ import { iconButton } from "../ui/controls.js";
 import { icon } from "../ui/icons.js";
 import { html, render } from "../ui/render.js";
 
+// Returns `setDrawer(open)`.
 export function mountShell({ store, find }) {
   const side = find("side");
   const opener = find("menu");
@@ -15,7 +16,6 @@ export function mountShell({ store, find }) {
     if (open === isOpen()) return;
     side.classList.toggle("open", open);
     setOverlay(side, open, close);
-    find("shade").hidden = !open;
     find("main").inert = open;
     opener.setAttribute("aria-expanded", open);
     if (open) side.focus();
@@ -43,6 +43,7 @@ export function mountShell({ store, find }) {
     find("skip").textContent = store.shown === "room" ? t("Skip to the message box") : t("Skip to the page");
     for (const page of ["room", ...slots.pages.items.map(({ name }) => name)]) find(`${page}-page`).hidden = page !== store.shown;
   });
+  return setDrawer;
 }
 
 // Returns `notice(text)`, for failures that have no dialog to appear in. An empty text removes the notice.

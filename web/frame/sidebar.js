@@ -14,7 +14,8 @@ import { permalink, soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { nameView, statusView } from "../ui/person-name.js";
 import { html, keyed, memo, render } from "../ui/render.js";
-import { showMainMenu, showRoomMenu } from "./menus.js";
+import { showMainMenu } from "./main-menu.js";
+import { OpenRow } from "./open-row.js";
 import { OutOfView } from "./out-of-view.js";
 import { goTo, roomIcon } from "./parts.js";
 import {
@@ -22,6 +23,7 @@ import {
 } from "./rooms.js";
 
 const STEP = 200; // rows drawn at first, and added whenever the end of the list comes near
+const REVEALED_MAX = 1000; // scrolling to a later row would draw too many
 const DIRECT_MAX = 8; // the latest conversations; years of them would push the rooms out of view
 
 export function mountSidebar(app) {
@@ -33,6 +35,7 @@ export function mountSidebar(app) {
   let drafts = roomsWithDraft(store.owner);
   let visited = ""; // the room whose row had the focus last
   let showsAllDirect = false;
+  let openRow = null;
   const folded = new Set(read("rooms.folded", []));
   let showsOnlyUnread = read("rooms.unread", false);
   const outOfView = new OutOfView(app, () => drawSoon());
@@ -49,7 +52,7 @@ export function mountSidebar(app) {
     if (!name) return;
     event.preventDefault();
     focus(name);
-    showRoomMenu(app, tabStop().nextElementSibling, name);
+    app.showRoomMenu(tabStop().nextElementSibling, name);
   };
   const onKey = (event) => {
     const at = names.indexOf(nameAt(event.target));
@@ -76,17 +79,23 @@ export function mountSidebar(app) {
     };
     return { id, title, buttons, toggle, isCollapsed: folded.has(id) };
   };
+  // A heading that sticks to the top must not leave the view when its rows do.
+  const toStart = ({ target }, toggle) => {
+    const list = find("room-list");
+    list.scrollTop = Math.min(list.scrollTop, target.closest("[data-section]").offsetTop);
+    toggle();
+  };
   const toggleUnread = () => {
     write("rooms.unread", (showsOnlyUnread = !showsOnlyUnread));
     draw();
     find("only-unread").focus();
   };
-  const allDirectButton = (count) => {
+  const allDirectButton = (count, shown) => {
     const toggle = () => {
       showsAllDirect = !showsAllDirect;
       draw();
     };
-    return count > DIRECT_MAX && !folded.has("direct") && !showsOnlyUnread && html`
+    return count > (showsAllDirect ? DIRECT_MAX : shown) && !folded.has("direct") && !showsOnlyUnread && html`
       <button id="all-direct" type="button" @click=${toggle}>${showsAllDirect ? t("Show fewer") : /* Translators: conversations */ t("Show all {count}", { count })}</button>`;
   };
 
@@ -112,25 +121,25 @@ export function mountSidebar(app) {
     const undrawn = new Set(listed.slice(limit).filter((name) => name !== stop && name !== store.room && !badgeCount(store, name)));
     const endsIn = others.find(({ id }) => groups[id].includes(listed[limit]))?.id ?? "rooms";
     const section = ({ id, title, buttons, isCollapsed, toggle }) => html`
-      <div class="section" ?hidden=${showsOnlyUnread && !groups[id].length && id !== "direct" && id !== "rooms"}>
+      <div data-section=${id} ?hidden=${showsOnlyUnread && !groups[id].length && id !== "direct" && id !== "rooms"}><div class="section">
         <h2 id="section-${id}">
-          <button type="button" aria-expanded=${!isCollapsed} @click=${toggle}>${icon("down")}<bdi>${title}</bdi></button>
+          <button type="button" aria-expanded=${!isCollapsed} @click=${(event) => toStart(event, toggle)}>${icon("down")}<bdi>${title}</bdi></button>
         </h2>
         ${buttons}
       </div>
       <ul aria-labelledby="section-${id}" ?hidden=${!groups[id].length}>
         ${keyed(groups[id].filter((name) => !undrawn.has(name)), (name) => name, (name) => row(store, name, name === stop, openMenu, drafts.has(name)))}
       </ul>
-      ${id === endsIn && html`<div id="rooms-end"></div>`}`;
+      ${id === "direct" && allDirectButton(directCount, groups.direct.length)}
+      ${id === endsIn && html`<div id="rooms-end"></div>`}</div>`;
     const view = html`
       <nav class="rooms" id="rooms" aria-label=${t("Rooms")} ?hidden=${store.barred} @keydown=${onKey}
         @contextmenu=${openMenu}>
         <button class="icon-button" id="only-unread" type="button" aria-label=${t("Show only unread rooms")}
           title=${t("Show only unread rooms")} aria-pressed=${showsOnlyUnread} @click=${toggleUnread}>${icon("filter")}</button>
         <div id="entries">${store.account && slots.sidebarEntries.all()}</div>
-        <div id="direct-list">${store.mayDirect && [section(direct), allDirectButton(directCount)]}</div>
         <div id="room-list">
-          ${keyed(others, ({ id }) => id, (each) => html`<div>${section(each)}</div>`)}
+          ${keyed(store.mayDirect ? [direct, ...others] : others, ({ id }) => id, section)}
           <button id="all-rooms" type="button" ?hidden=${!showsOnlyUnread} @click=${toggleUnread}>${t("Show read rooms too")}</button>
           ${newRoomsButton(app)}
         </div>
@@ -143,6 +152,9 @@ export function mountSidebar(app) {
     // A room that moves to another section gets a new row.
     if (focused && document.activeElement === document.body) tabStop()?.focus();
     outOfView.watch();
+    openRow ??= new OpenRow(find("room-list"), drawUpToOpenRow);
+    const isRevealed = listed.indexOf(store.room) < Math.max(limit, REVEALED_MAX);
+    openRow.watch(isRevealed ? find("room-list").querySelector("[aria-current]")?.parentElement : null, names.indexOf(store.room));
     // Observing anew reports an end that is still near.
     end.disconnect();
     if (limit < listed.length || (store.roomsAfter !== null && !folded.has("rooms") && !showsOnlyUnread)) end.observe(find("rooms-end"));
@@ -157,10 +169,12 @@ export function mountSidebar(app) {
   };
   // The end may lie in any section, so it also counts when it was scrolled past.
   const end = new IntersectionObserver(extend, { scrollMargin: "1000000px 0px 400px" });
-  // A room beyond the drawn rows stands at their end. Scrolling there would draw the whole list.
-  const reveal = soon(() => {
-    if (listed.indexOf(store.room) < limit) tabStop()?.scrollIntoView({ block: "nearest" });
-  });
+  // A room beyond the drawn rows stands at their end.
+  function drawUpToOpenRow() {
+    if (listed.indexOf(store.room) < limit) return;
+    limit = listed.indexOf(store.room) + STEP;
+    draw();
+  }
 
   const markDrafts = () => {
     const before = drafts;
@@ -178,8 +192,8 @@ export function mountSidebar(app) {
   store.on("account", draw);
   store.on("room", () => {
     visited = "";
+    openRow.follow();
     drawSoon();
-    reveal();
   });
   addEventListener("keydown", (event) => {
     if (!event.altKey || !/^Arrow(Up|Down)$/.test(event.key) || document.querySelector("dialog[open]")) return;

@@ -11,7 +11,7 @@ import { icon } from "../ui/icons.js";
 import { isComposed, letterOf } from "../ui/keys.js";
 import { html, render } from "../ui/render.js";
 import { asCommand, chipText, termOf, unfinishedFilter } from "./chips.js";
-import { messageOption, personOption, roomOptions } from "./found.js";
+import { firstGroups, messageOption, personOption, roomOptions } from "./found.js";
 import { resultCount, SEARCH_HELP, suggestionView } from "./found-text.js";
 import { addDialog, goTo, roomIcon, roomSearch } from "./parts.js";
 import { roomOf } from "./rooms.js";
@@ -174,6 +174,7 @@ export class Switcher {
   }
 
   #groups() {
+    if (!this.#text && !this.#chips.length) return firstGroups(this.#app);
     const { people: names, results, next } = this.#finder;
     const rooms = this.#chips.length ? [] : roomOptions(this.#app, this.#text);
     const isNew = (name) => !rooms.some(({ partner }) => partner === name);
@@ -224,7 +225,7 @@ export class Switcher {
         aria-label=${option.label} @click=${() => this.#choose(option)}>${option.view}</li>`;
     };
     const group = ([title, options]) =>
-      options.length > 0 && html`<ul role="group" aria-label=${title}>${options.map(row)}</ul>`;
+      options.length > 0 && html`<ul role="group" aria-label=${title} class=${this.#text || this.#chips.length ? null : "titled"}>${options.map(row)}</ul>`;
     const view = html`
       ${this.#chipsView()}
       <div class="asking">

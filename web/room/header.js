@@ -20,7 +20,7 @@ export function addToHeader(app) {
   slots.headerTags.add((room) => retentionButton(app, room));
   slots.headerNotes.add(({ topic, archived }) => topic && memo([topic, store.account, archived], () => topicView(app, topic)), 10);
   slots.headerButtons.add(() => [pinsButton(app), filesButton(app)], 90);
-  slots.roomActions.add((room) => [{ label: t("Files"), icon: "file", run: () => openFiles(room) }], 20);
+  slots.roomActions.add((room) => [{ label: t("Files"), icon: "file", place: "header", run: () => openFiles(room) }], 20);
 }
 
 /** @param {import("../app.js").App} app @param {string} topic */

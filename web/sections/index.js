@@ -26,6 +26,6 @@ export function mountSections(app) {
     })),
   })));
   slots.roomActions.add((room) => [
-    store.account && roomOf(store, room).joined && { label: t("Move to section"), icon: "list", run: () => use((editing) => editing.showMove(room)) },
+    store.account && roomOf(store, room).joined && { label: t("Move to section"), icon: "list", place: "top", run: () => use((editing) => editing.showMove(room)) },
   ], 10);
 }

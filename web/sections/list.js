@@ -9,8 +9,10 @@ import { byName } from "../text/names.js";
 const RETRY_MS = 3000;
 
 export class Sections {
-  /** @type {Section[]} The account's sections, sorted by name. */
-  all = [];
+  /** @type {Section[]} The account's sections, as the cluster has them. */
+  #stored = [];
+  /** @type {Set<(all: Section[]) => Section[]>} Changes that are shown before the cluster has them. */
+  pending = new Set();
   #app;
   /** @type {Version} */
   #wanted = null;
@@ -28,18 +30,29 @@ export class Sections {
     });
     let account = store.account?.ID;
     store.on("account", () => {
-      if (account && account !== store.account?.ID) [this.all, this.#known] = [[], null];
+      if (account && account !== store.account?.ID) {
+        [this.#stored, this.#known] = [[], null];
+        this.pending.clear();
+      }
       account = store.account?.ID;
       this.#load();
     });
     store.on("connection", () => store.connection.name === "waiting" && this.#wanted === null && this.refresh());
   }
 
+  /** The sections in the user's order. Those that have no position follow by name. */
+  get all() {
+    return [...this.pending].reduce((all, change) => change(all), this.#stored);
+  }
+
   /** Reads the sections again, unless a stream is open to tell of changes. Behind a proxy without WebSockets, none ever is. */
   refresh() {
-    if (this.#app.store.connection.name === "open") return;
+    if (this.#app.store.connection.name !== "open") this.read();
+  }
+
+  read() {
     this.#wanted = Symbol();
-    this.#load();
+    return this.#load();
   }
 
   /** @param {Section} section */
@@ -59,7 +72,7 @@ export class Sections {
       for (let collapsed; collapsed !== this.#chosen.get(id); ) {
         collapsed = Boolean(this.#chosen.get(id));
         await chat.changeSection({ id, collapsed });
-        for (const each of this.all) if (each.ID === id) each.Collapsed = collapsed;
+        for (const each of this.#stored) if (each.ID === id) each.Collapsed = collapsed;
       }
     } finally {
       this.#chosen.delete(id);
@@ -74,7 +87,8 @@ export class Sections {
     try {
       const all = version ? await chat.sections() : [];
       if (account !== store.account?.ID) return;
-      [this.all, this.#known] = [all.sort((a, b) => byName(a.Name, b.Name)), version];
+      all.sort((a, b) => (a.Position ?? Infinity) - (b.Position ?? Infinity) || byName(a.Name, b.Name));
+      [this.#stored, this.#known] = [all, version];
       store.changed("sidebar");
     } catch (problem) {
       if (/** @type {any} */ (problem).passing) setTimeout(this.#load, RETRY_MS);

@@ -21,6 +21,9 @@ export const isRendered = (element) => element.checkVisibility?.() ?? element.ge
 // Without a mouse, focusing a field opens a keyboard that covers much of the screen.
 export const hasMouse = () => matchMedia("(pointer: fine)").matches;
 
+// The sidebar is a drawer then, and the header has fewer buttons.
+export const isNarrow = () => matchMedia("(max-width: 720px)").matches;
+
 // Returns a function that schedules one `draw` for the next frame. Hidden tabs have no frames, and use a timer.
 export function soon(draw) {
   let scheduled = false;

@@ -71,6 +71,7 @@ const PATHS = {
   thread: "M4 4.5h16v12h-9l-4 4v-4H4zM8 9h8M8 12.5h5",
   trash: "M4 7h16M9 7V4h6v3M6 7l1 13h10l1-13M10 11v5M14 11v5",
   unread: `M12 6H4v13h15v-6M8 11h4M8 15h7${circle(18.5, 6.5, 2.5)}`,
+  up: "M7 14l5-5 5 5",
   user: `${circle(12, 8, 4)}M5 20c1-6.5 13-6.5 14 0`,
   users: `${circle(9, 8, 3.5)}M3 19.5c.5-6.5 11.5-6.5 12 0M16 5a3.3 3.3 0 0 1 0 6M18 15q2.7 1.2 3 4.5`,
   video: "M3 6.5h12.5v11H3zM15.5 10.5L21 7.5v9l-5.5-3",

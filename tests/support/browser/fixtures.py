@@ -73,6 +73,8 @@ def new_context(launch: Callable[..., Browser]) -> Iterator[NewContext]:
     def make(*, arguments: Sequence[str] = (), **options: object) -> BrowserContext:
         # A service worker takes time to install, and hides requests from `page.route`.
         options.setdefault("service_workers", "block")
+        # Tests would wait for each menu to come to rest, and measure colours and places while it fades in.
+        options.setdefault("reduced_motion", "reduce")
         context = launch(*arguments).new_context(**options)  # type: ignore[arg-type]
         contexts.append(context)
         context.on("weberror", lambda error: complaints.append(str(error.error)))

@@ -94,11 +94,12 @@ def open_settings(page: Page) -> None:
     page.get_by_role("menuitem", name="Room settings").click()
 
 
-def choose_for_room(page: Page, room: str, label: str) -> None:
-    """Choose an item in the menu of a room in the sidebar."""
+def choose_for_room(page: Page, room: str, *labels: str) -> None:
+    """Choose an item in the menu of a room in the sidebar, and then in each menu that this opens."""
     show_sidebar(page)
     room_link(page, room).click(button="right")
-    page.get_by_role("menu").get_by_text(label, exact=True).click()
+    for label in labels:
+        page.get_by_role("menu").get_by_text(label, exact=True).click()
 
 
 def enter(page: Page, text: str, user: str = "") -> None:

@@ -135,7 +135,7 @@ class House:
 
     def __init__(self, worker: Worker) -> None:
         self.worker = worker
-        worker.call(lambda: worker.raft.append(worker.server._services.pack(*raise_level(5))))
+        worker.call(lambda: worker.raft.append(worker.server._services.pack(*raise_level(6))))
         link = invite("code", 86_400_000, 0, [], By(LOCAL_ADMIN, ""))
         worker.call(lambda: worker.raft.append(worker.server._services.pack(*link)))
         worker.call(worker.raft.commit)
