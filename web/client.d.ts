@@ -135,7 +135,7 @@ export type OutgoingMessage = {
   layout?: readonly object[];
   /** A reply does not mark its thread as read. */
   keepUnread?: boolean;
-  /** The token from `fetchLinkPreview`. */
+  /** The token from `fetchLinkPreview`. Or, for `send`, a link of the text: its card then follows the message. */
   linkPreview?: string;
   /** A reply that is posted this many milliseconds late, or more, does not mark its thread as read. */
   keepUnreadAfter?: number;

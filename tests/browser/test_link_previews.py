@@ -70,14 +70,35 @@ def test_writer_sees_and_removes_previews_and_no_browser_contacts_the_site(new_c
     wait_for("the node's request", lambda: "/hangs" in site.asked)
     field.press("Enter")
     expect(reader.locator(".message[data-id]")).to_have_count(4)
+    site.released.set()
+    for each in (page, reader):
+        expect(each.locator(cards)).to_have_text([TITLE, MARKUP, TITLE])
+        expect(each.locator(".message .link-card").last).to_be_in_viewport(ratio=1)
+    assert page.get_by_text(DROPPED).count() == reader.locator(".edited").count() == 0
 
     row = page.locator(".message[data-id]").first
     row.focus()
     row.locator("[data-act=more]").press("Enter")
     page.get_by_role("menuitem", name="Remove preview").press("Enter")
-    expect(reader.locator(cards)).to_have_text([MARKUP])
+    expect(reader.locator(cards)).to_have_text([MARKUP, TITLE])
     assert all(url.startswith(node.url) and "spy" not in url for url in requested)
     assert {headers["User-Agent"].partition("/")[0] for headers in site.headers} == {"raft-chat"}
+
+
+@pytest.mark.sampled(group="short")
+def test_link_that_is_sent_at_once_gets_its_card_although_the_tab_is_closed(new_context, node, site):
+    page, reader = new_context().pages[0], new_context(viewport={"width": 390, "height": 500}).pages[0]
+    set_up_with_previews(page, node, site)
+    for number in range(20):
+        node.must_post("general", f"line {number}")
+    visit(reader, node, "/#/general")
+    page.focus("#message")
+    page.keyboard.insert_text(f"{site.url}/hangs")
+    page.keyboard.press("Enter")
+    expect(reader.locator(".message[data-id]").last).to_contain_text("/hangs")
+    page.close()
+    site.released.set()
+    expect(reader.locator(".message .link-card")).to_be_in_viewport(ratio=1)
 
 
 @pytest.mark.sampled(group="short")

@@ -109,3 +109,28 @@ test("a card names both hosts of a redirect, in Punycode", () => {
   assert.equal(hostsOf("https://news.test/a", "www.news.test"), "news.test");
   assert.equal(hostsOf("https://n\u0435ws.test/a", "news.test"), "xn--nws-rdd.test → news.test");
 });
+
+test("a post names its link until the card is there, and then the card's token", (context) => {
+  const { draft, write } = writer(context);
+  for (let end = 1; end <= LINK.length; end++) write(LINK.slice(0, end));
+  assert.equal(draft.forPost, LINK, "Enter completes a typed link");
+  draft.fetched = { Token: "sealed" };
+  assert.equal(draft.forPost, "sealed");
+});
+
+test("a post asks for no card that was removed, is off, or is known not to exist", (context) => {
+  const { draft, write } = writer(context);
+  write(LINK);
+  draft.failure = { code: "unreachable" };
+  assert.equal(draft.forPost, LINK, "the outbox may post it when the network is back");
+  draft.failure = { code: "no_link_preview" };
+  assert.equal(draft.forPost, undefined);
+  draft.dismiss();
+  assert.equal(draft.forPost, undefined);
+  write(`${LINK} more`);
+  assert.equal(draft.forPost, undefined);
+  write(OTHER, "b", null);
+  assert.equal(draft.forPost, undefined);
+  write(`\`${OTHER}\``, "c");
+  assert.equal(draft.forPost, undefined);
+});

@@ -62,6 +62,8 @@ export function sendLater(app, { post, ...draft }) {
   const save = async (/** @type {Date} */ at) => {
     const files = draft.files();
     if (!files) throw new Error(t("The files are still uploading. Try again when they are done."));
+    // A scheduled message gets no card later, so a link that the composer has not fetched yet is fetched now.
+    if (post.linkPreview?.includes("://")) post.linkPreview = (await app.chat.fetchLinkPreview(post.linkPreview).catch(() => null))?.Token;
     const { ID } = await once(state, (key) => app.chat.schedule({ ...post, files, at, key }));
     draft.done();
     confirm(app, /* Translators: {time} is a weekday or date, with a time. */ t("Message scheduled for {time}.", { time: whenText(at) }));

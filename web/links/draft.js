@@ -22,6 +22,9 @@ export function hostsOf(url, served) {
   return [...new Set([bare(parseURL(url)?.host), bare(served)])].join(" → ");
 }
 
+/** Whether a post's `linkPreview` is a link that is still to be fetched, and no token. @param {string} linkPreview */
+export const isLink = (linkPreview) => linkPreview.includes("://");
+
 /** The links that may get a preview: none in a command, in code that is still open, or to a chat's page. @param {string} text */
 function linksIn(text) {
   if (!text.includes("://") || text.startsWith("/")) return [];
@@ -57,6 +60,8 @@ export class DraftPreview {
   /** @type {{ text: string, place: string, settings: object | null }} */
   #known = { text: "", place: "", settings: null };
   #wanted = { url: "" };
+  /** The draft's first link that may get a preview, complete or not. */
+  #link = "";
 
   /** @param {(url: string) => Promise<Fetched>} fetch @param {() => void} changed */
   constructor(fetch, changed) {
@@ -76,6 +81,7 @@ export class DraftPreview {
     this.#known = { text, place, settings };
     if (!text) this.#dismissed.delete(place);
     const url = linksIn(settings ? text : "").find((link) => !this.#dismissed.get(place)?.includes(link)) ?? "";
+    this.#link = url;
     const isComplete = url && (url === this.#complete.get(place) || (isSameDraft && completes(url, known.text, text)));
     if (isComplete) this.#complete.set(place, url);
     else this.#complete.delete(place);
@@ -83,10 +89,19 @@ export class DraftPreview {
     if (!isSameDraft || wanted !== this.#wanted.url) this.#want(wanted);
   }
 
+  /**
+   * What the post names as its preview: the card's token, or else the link, which the cluster then fetches.
+   * Sending completes a link. One that is known to have no preview is not asked for again.
+   */
+  get forPost() {
+    const hasNone = /** @type {{ code?: string } | null} */ (this.failure)?.code === "no_link_preview";
+    return this.fetched?.Token ?? ((!hasNone && this.#link) || undefined);
+  }
+
   /** Removes the preview. Only a link that is added later gets another. */
   dismiss() {
     this.#dismissed.set(this.#known.place, linksIn(this.#known.text));
-    this.#want("");
+    this.#want((this.#link = ""));
     this.#changed();
   }
 

@@ -8,7 +8,7 @@ import { iconButton } from "../ui/controls.js";
 import { html } from "../ui/render.js";
 import { cardView } from "./card.js";
 import { previewsChoice } from "./choice.js";
-import { DraftPreview } from "./draft.js";
+import { DraftPreview, isLink } from "./draft.js";
 
 /** @param {import("../app.js").App} app */
 export function mountLinks(app) {
@@ -19,9 +19,10 @@ export function mountLinks(app) {
     settings = LinkPreviews;
     store.changed("composer");
   });
+  chat.setFlag("late_previews", true);
   // A node posts a message without its preview rather than refuse it, and only the stored message shows that.
   chat.on("outbox", async ({ state, linkPreview, room, ID }) => {
-    const posted = state === "sent" && linkPreview && ID && (await chat.message({ room, id: ID }).catch(() => null));
+    const posted = state === "sent" && linkPreview && !isLink(linkPreview) && ID && (await chat.message({ room, id: ID }).catch(() => null));
     if (posted && !posted.LinkPreview && !posted.EditedAt) app.notice(t("Your message was sent, but its link preview could not be added."));
   });
 
@@ -32,7 +33,7 @@ export function mountLinks(app) {
       focus();
     };
     return {
-      members: () => ({ linkPreview: draft.fetched?.Token }),
+      members: () => ({ linkPreview: draft.forPost }),
       view(text, place) {
         draft.follow(text, place, settings.On && store.account ? settings : null);
         const { fetched, failure } = draft;

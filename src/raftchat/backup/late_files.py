@@ -15,8 +15,11 @@ import os
 from collections.abc import Iterable
 from contextlib import suppress
 
+import orjson
+
 from raftchat import _log
 from raftchat.backup.copies import Copy, RecoveryCandidate
+from raftchat.chat.commands import KIND_EDIT
 from raftchat.chat.files.attachments import sizes_of
 from raftchat.chat.files.commands import KIND_PICTURE, SetPicture
 from raftchat.chat.links.preview import pictures_of
@@ -29,6 +32,8 @@ from raftchat.datadir.file_store import FileStore
 LEVEL = 3
 """Older nodes do not advance that time."""
 _COPY_TIME_MAX_MS = Config().delete_grace_ms
+_ADDING_FILES = (KIND_PICTURE, KIND_EDIT)
+"""The kinds of commands that may add a file. An edit does if it brings a link's preview."""
 
 
 def last_whole_index(copy: Copy, last_state: ChatState) -> int | None:
@@ -46,7 +51,9 @@ def last_whole_index(copy: Copy, last_state: ChatState) -> int | None:
         return None
     with chosen.tail_reader(copy.log_directory) as reader:
         runs = reader.scan(chosen.snapshot_index + 1, chosen.last_index)
-        for index in sorted(index for run in runs for index in (run.indexes if run.kind == KIND_PICTURE else run.rich)):
+        for index in sorted(
+            index for run in runs for index in (run.indexes if run.kind in _ADDING_FILES else run.rich)
+        ):
             (entry,) = reader.entries(index, index)
             if entry.time_ms >= listed_ms and not all(map(store.has, _files_of(entry))):
                 return index - 1
@@ -71,6 +78,9 @@ def _is_whole(snapshot_path: str, store: FileStore) -> bool:
 
 def _files_of(entry: _log.Entry) -> Iterable[str]:
     with suppress(ValueError):  # The state ignores the files of a malformed post, too.
+        if entry.kind == KIND_EDIT:
+            fields = orjson.loads(entry.value)
+            return sizes_of(pictures_of(fields.get("LinkPreview"))) if "Amends" in fields else []
         if entry.kind != KIND_PICTURE:
             members = members_in(entry.value)
             return sizes_of([*members.get("Files", []), *pictures_of(members.get("LinkPreview"))])

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
-from typing import Any, NamedTuple
+from typing import Annotated, Any, NamedTuple
 
 import orjson
-from msgspec import convert
+from msgspec import Meta, convert
 
 from raftchat.chat.errors import Refused
 from raftchat.chat.messages.message import MEMBERS, Members, checked_text, fitting_record, members_of
@@ -24,6 +24,7 @@ KIND_EDIT = 21
 KIND_DELETE = 22
 KINDS_IN_RUNS = (KIND_POST, KIND_NOOP, KIND_MEMBERSHIP)
 """Applied in runs. Every other kind is a command, and is applied alone."""
+_Index = Annotated[int, Meta(ge=1)]
 
 
 class Command(NamedTuple):
@@ -67,6 +68,8 @@ class MessageChange(NamedTuple):
     """It is the whole text of a streamed answer."""
     new_bots: tuple[int, ...] = ()
     """The bots that it mentions, and the text before did not. From feature level 4 on."""
+    amends: int = 0
+    """Of an *amendment*, which only adds a link's preview: the entry whose text it repeats. From feature level 6 on."""
 
 
 def edit_message(
@@ -78,6 +81,7 @@ def edit_message(
     config: Config,
     members: Members | None = None,
     new_bots: Sequence[int] = (),
+    amends: int = 0,
 ) -> Command:
     """`key`: the room; `by`, `user`: see `MessageChange`. Has no effect if the message is gone or a quota is used up.
     `members`: all that the message keeps. Raises Refused: `message_wrong_type`, and those of `check_text`."""
@@ -85,6 +89,7 @@ def edit_message(
         raise Refused("message_wrong_type", "Message must be a string.")
     fields = {**members_of(members or {}), "User": user, "Message": checked_text(text, config, members)}
     head = {"ID": message_id, "By": by, **({"NewBots": new_bots} if new_bots else {})}
+    head |= {"Amends": amends} if amends else {}
     return Command(KIND_EDIT, key, fitting_record(orjson.dumps(head | fields), config))
 
 
@@ -99,13 +104,15 @@ def parse_change(kind: int, key: bytes, value: bytes) -> MessageChange:
     given = _object(value)
     members: dict[str, type] = {"ID": int, "By": int}
     new_bots: tuple[int, ...] = ()
+    amends = 0
     if kind != KIND_DELETE:
+        amends = convert(given.pop("Amends"), _Index) if "Amends" in given else 0
         new_bots = convert(given.pop("NewBots", ()), tuple[int, ...])
         members |= {name: MEMBERS[name] for name in members_of(given)} | {"User": str, "Message": str}
     if {name: type(member) for name, member in given.items()} != members or given["ID"] < 1 or given["By"] < 0:
         raise ValueError(f"a change of a message must have the fields {', '.join(members)}")
     about = given["ID"], given["By"], given.get("User", ""), given.get("Message")
-    return MessageChange(*about, "Streaming" in given, new_bots)
+    return MessageChange(*about, "Streaming" in given, new_bots, amends)
 
 
 def trim_json(trim: RoomTrim) -> bytes:

@@ -61,6 +61,12 @@ def in_meta(meta: bytes) -> int:
     return int.from_bytes(rest, "little") if len(rest) <= 8 else 0
 
 
+def session_of(state: ChatState, entry: Entry) -> Session | None:
+    """Return the session by whose right the entry that is being applied was written, or None if it names none."""
+    id, kind = divmod(in_meta(entry.meta), 1 << _KIND_BITS)
+    return state.accounts.sessions_by_id.get(id) if kind == Kind.SESSION else None
+
+
 def refusal(state: ChatState, entry: Entry) -> str | None:
     """Return why the principal of the next entry may not write it, as an error code, or None."""
     if not (principal := in_meta(entry.meta)):

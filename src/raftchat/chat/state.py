@@ -52,6 +52,7 @@ from raftchat.chat.health import Health
 from raftchat.chat.hooks.registry import Hooks
 from raftchat.chat.join_tokens import JoinTokens
 from raftchat.chat.journal import Journal
+from raftchat.chat.links.requests import PreviewRequests
 from raftchat.chat.links.state import LinkPreviews
 from raftchat.chat.long_json import LongObject, dumps
 from raftchat.chat.messages.message_edits import Changes
@@ -151,6 +152,7 @@ class ChatState:
     audit: Audit
     sections: Sections
     link_previews: LinkPreviews
+    preview_requests: PreviewRequests
     member_rights: MemberRights
     writing: Writing
     assistants: Assistants

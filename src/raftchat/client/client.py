@@ -88,6 +88,7 @@ class Client(
         answers: bool = False,
         clicks: bool = False,
         commands: bool = False,
+        late_previews: bool = False,
     ) -> Stream:
         """Live events of `rooms`, or of all rooms. They start after ID `since` of `epoch`, or on entering.
 
@@ -102,6 +103,7 @@ class Client(
         `people` adds `PeopleChanged`. `threads` adds `ThreadChanged`. `inbox` adds `AllRead`.
         `ephemeral` adds `Ephemeral`. `answers` adds `Growth`. `clicks` adds `Click`, for a bot.
         `commands` adds `UsedCommand`: the bot then serves its slash commands in `rooms`.
+        `late_previews` adds `Changed` for a message that gets its link's preview after it was posted.
         """
         backoff = Backoff(self._random)
         ask_account = self.me if self._headers else None
@@ -133,6 +135,7 @@ class Client(
             answers=answers,
             clicks=clicks,
             commands=commands,
+            late_previews=late_previews,
             catch_up=file is not None,
             heartbeat_s=heartbeat_s,
         )

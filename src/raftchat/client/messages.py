@@ -100,6 +100,7 @@ class MessageCalls(AddressCalls):
         With `thread_only`, a reply stays in its thread and does not make the room unread. `layout`: a bot's buttons.
         With `keep_unread`, a reply does not mark its thread as read for your account.
         `link_preview`: a token from `fetch_link_preview`. If it is stale, the message goes without a preview.
+        Or a link of the text: then the message gets its preview a moment later.
         After Unknown, post again with its `key`. Raises ValueError unless a key has 1 to 255 visible ASCII characters.
         """
         key = self._key(key)

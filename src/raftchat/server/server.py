@@ -64,6 +64,7 @@ from raftchat.server.jobs.domain.http_port import HttpPort
 from raftchat.server.jobs.domain.https_port import HttpsPort
 from raftchat.server.jobs.domain.ordering import Ordering
 from raftchat.server.jobs.health.watch import HealthWatch
+from raftchat.server.jobs.link_previews import LatePreviews
 from raftchat.server.jobs.outage.alarm import Alarm
 from raftchat.server.jobs.outage.ping import Pinging
 from raftchat.server.jobs.outgoing.hooks import OutgoingHooks
@@ -101,6 +102,7 @@ _OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
     Timer: "posting what is scheduled",
     AccountDuties: "ending access and posting security alerts",
     AnswerDuties: "ending abandoned answers",
+    LatePreviews: "adding previews of links",
     Ordering: "ordering certificates",
     HttpPort: "serving port 80",
     TurnWatch: "ending turns to restart",
@@ -108,7 +110,7 @@ _OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
 }
 """The background tasks of a node's primary worker, and what each is doing, for `Faults`."""
 _SENDING = "sending hooks and pushes"
-_WRITING_UNASKED = (Purging, Refreshing, HealthWatch, AccountDuties, AnswerDuties, Ordering, TurnWatch)
+_WRITING_UNASKED = (Purging, Refreshing, HealthWatch, AccountDuties, AnswerDuties, LatePreviews, Ordering, TurnWatch)
 """Tasks that write without a client's request, and so wait after a start with a doubted clock, as the sender does.
 The timer and the trash check the clock at each step instead."""
 

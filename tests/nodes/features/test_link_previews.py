@@ -43,6 +43,23 @@ def test_preview_from_one_node_is_posted_through_another_and_leaves_all_disks_wi
     wait_for("it is erased", lambda: not any(stored(node) or has_title(node) for node in cluster), 90, 0.5)
 
 
+def test_new_leader_adds_the_card_that_the_old_one_was_fetching(new_cluster):
+    cluster = new_cluster(3, *FLAGS).start()
+    login, leader = account(cluster[1], "ada"), cluster.leader()
+    others = [node for node in cluster if node is not leader]
+    with Website() as site, SyncClient(others[0].url, token=login) as chat:
+        command("previews", "--on", "--allow", site.url, "--url", leader.url)
+        id = chat.post("news", url := f"{site.url}/hangs", link_preview=url).id
+        wait_for("the leader asks the site", lambda: site.asked)
+        leader.kill()
+        site.released.set()
+        wait_for("the card", lambda: chat.message("news", id).link_preview, 30)
+        message = chat.message("news", id)
+    assert (message.link_preview["Title"], message.edited_at) == (TITLE, None)
+    assert all(HASH in stored(node) for node in others)
+    assert site.asked == ["/hangs", "/hangs", "/cover.png"]
+
+
 def test_posted_and_scheduled_previews_survive_an_import_and_a_restore_which_turn_fetching_off(new_cluster, tmp_path):
     cluster = new_cluster(1, *FLAGS).start()
     node = cluster[1]

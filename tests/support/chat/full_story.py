@@ -6,6 +6,7 @@ It adds to `random_story.py`, which may use only what the last release has. A ne
 from __future__ import annotations
 
 from collections import defaultdict
+from functools import partial
 from random import Random
 
 import orjson
@@ -38,6 +39,7 @@ from raftchat.chat.feature_level import FIRST, KNOWN, raise_level
 from raftchat.chat.files import commands as files
 from raftchat.chat.files.attachments import THUMBNAIL_LEVEL, attachment
 from raftchat.chat.hooks import commands as hooks
+from raftchat.chat.links import requests as preview_requests
 from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.chat.messages import orphans, saved
 from raftchat.chat.messages.message import AUTHOR_MARKS_LEVEL, GUEST_LEVEL, MEMBERS_LEVEL, encode_post
@@ -109,6 +111,10 @@ class FullStory(Story):
     def _principal(self, command):
         """Return a random principal, mostly none. A separate generator leaves the rest of the story unchanged."""
         random, state = Random(self.log.last_index), self.state
+        if b'"PreviewRequested":' in command.value:
+            return principals.encode(
+                state, principals.Kind.SESSION, random.choice([*state.accounts.sessions_by_id] or [1])
+            )
         if command.kind < KIND_POST or random.random() > (0.5 if command.kind == KIND_POST else 0.03):
             return b""
         sessions, known = state.accounts.sessions_by_id, [0, *state.accounts.by_id]
@@ -134,6 +140,7 @@ class FullStory(Story):
             groups += [self._schedule, self._externals, self._factors, self._answers] * 2
         groups += [self._domain_names] * (level >= domain_names.LEVEL)
         groups += [self._bot_endpoints] * (level >= request_urls.LEVEL)
+        groups += [self._late_previews] * 2 * (level >= preview_requests.LEVEL)
         groups += [self._votes] * (level >= polls.LEVEL)
         groups += [self._audit, self._assistants, self._assistants] * (level >= 5)
         groups += [self._sections] * (level >= sections.LEVEL)
@@ -212,6 +219,21 @@ class FullStory(Story):
     def _link_preview(self):
         picture = {"Hash": self.random.choice("16") * 64, "Size": 10, "Width": 20, "Height": 20}
         return {"URL": URL, "Host": "example.org", "Title": TEXT} | self.random.choice(({}, {"Picture": picture}))
+
+    def _late_previews(self):
+        pick, state, user = self.random.choice, self.state, self._name(self.account)
+        if not state.link_previews.is_on:
+            return [SetLinkPreviews(LOCAL_ADMIN, "a" * 64, True).command()]
+        id, request = pick([*state.preview_requests.waiting.items()] or [(self._message() or 1, None)])
+        edit = partial(
+            commands.edit_message, request.key if request else self.key, id, self.account, user, URL, Config()
+        )
+        return [
+            *[Command(KIND_POST, self.key, encode_post(user, URL, {"PreviewRequested": URL}))] * 3,
+            edit({"PreviewRequested": URL}),
+            edit({"LinkPreview": self._link_preview()}, amends=pick((id, state.changes.version_of(id)))),
+            preview_requests.EndPreviewRequest(id).command(),
+        ]
 
     def _post_or_other(self):
         if self.random.random() < 0.1:

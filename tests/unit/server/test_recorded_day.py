@@ -181,7 +181,7 @@ def live(day: Day) -> None:
     day.open("stranger", "", "team=true")
     day.ask("ada", "PUT /team/profile", Closed=True)
     day.lines.append(f"# state {day.worker.call(day.services.replica.state.state_hash)}")
-    day.open("habits", "ada", "scheduled=true&groups=true&emoji=true&calls=true&previews=true")
+    day.open("habits", "ada", "scheduled=true&groups=true&emoji=true&calls=true&previews=true&late_previews=true")
     day.commit(Add(day.account("ada"), 2**47, Content(TEXT)).command())
     day.ask("ada", "PUT /team/groups/design", Users=["bob"])
     day.ask("ada", "PUT /team/calls", URL="https://meet.example.org/{id}")

@@ -48,6 +48,10 @@ class LinkPreviewsChanged(NamedTuple):
     """An event: an administrator has changed the settings."""
 
 
+class PreviewAdded(NamedTuple):
+    """An event: an amendment has given a message its preview."""
+
+
 class LinkPreviews(Part):
     """The team's settings for previews of links."""
 
@@ -80,6 +84,8 @@ class LinkPreviews(Part):
         self.key = given.key if is_on else ""
         if given.on:
             state.tell(TurnedOn("link previews"))
+        if not is_on:
+            state.preview_requests.waiting.clear()
         if given.allowed is not None:
             self.allowed = given.allowed
         self._journal.note(LinkPreviewsChanged())
@@ -96,9 +102,17 @@ class LinkPreviews(Part):
             files.enforce(state, entry.key, state.vacuum.first_budget(state))
 
     @on(MessageEdited)
-    def _release_picture(self, state: ChatState, edited: MessageEdited) -> None:
-        if state.files.references and "LinkPreview" not in orjson.loads(edited.entry.value):
-            state.files.references.forget_link_picture(edited.entry.key, edited.id)
+    def _follow_edit(self, state: ChatState, edited: MessageEdited) -> None:
+        """An amendment adds its picture, and an edit without a preview releases it."""
+        key, fields, files = edited.entry.key, orjson.loads(edited.entry.value), state.files
+        if "Amends" in fields:
+            self._journal.note(PreviewAdded())
+        if files.references and ("Amends" in fields or "LinkPreview" not in fields):
+            files.references.forget_link_picture(key, edited.id)
+        for picture in pictures_of(fields.get("LinkPreview")) if "Amends" in fields else ():
+            if not files.references.shows(key, edited.id, picture["Hash"]):
+                files.references.add(key, edited.id, picture["Hash"], picture["Size"], is_of_link=True)
+            files.enforce(state, key, state.vacuum.first_budget(state))
 
     @on(Restored)
     def _turn_off(self, state: ChatState, restored: Restored) -> None:

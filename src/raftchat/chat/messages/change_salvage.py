@@ -71,8 +71,10 @@ def _traces(
             if not source.has_text(index):
                 traced[index] = Change(key, index, True)  # Unless an edit follows.
         elif kind in (KIND_EDIT, KIND_DELETE):
-            number = parse_change(kind, key, source.value_of(index)).id
-            before = traced.get(number)
+            given = parse_change(kind, key, source.value_of(index))
+            number, before = given.id, traced.get(given.id)
+            if before and 0 < given.amends < before.entry:
+                continue  # An edit came first, so this amendment had no effect.
             if doubted.get(number) == key and not (before and before.deleted and before.entry != number):
                 traced[number] = Change(key, index, kind == KIND_DELETE)
     return doubted, traced

@@ -24,6 +24,7 @@ MEMBERS: dict[str, type] = {
     "Mentions": list,
     "Files": list,
     "LinkPreview": dict,
+    "PreviewRequested": str,
     "Hook": dict,
     "Scheduled": int,
     "Reminder": dict,
@@ -40,13 +41,13 @@ MEMBERS: dict[str, type] = {
     "EditedAt": str,
 }
 """In encoding order. Workers resolve them; they are never copied from a client. A node halts at an edit with a member
-that it does not know, so a new one needs a feature level. Only imported posts store `EditedAt`."""
+that it does not know, so a new one needs a feature level. Imported posts and amendments store `EditedAt`."""
 MEMBERS_LEVEL = 2
 GUEST_LEVEL = 3
 AUTHOR_MARKS_LEVEL = 6
 """For `ByAssistant` and `Bot`."""
 _FROM_STATE = (
-    *("ReplyTo", "Thread", "ThreadOnly", "KeepUnread", "Mentions", "LinkPreview"),
+    *("ReplyTo", "Thread", "ThreadOnly", "KeepUnread", "Mentions", "LinkPreview", "PreviewRequested"),
     *("ByAssistant", "Bot", "Guest", "NewBots"),
 )
 """These may resolve differently when a client repeats its request."""
@@ -82,7 +83,7 @@ def post_value(body: Any, config: Config, members: Members | None = None) -> byt
     check_user(user, config)
     value = encode_post(user, text, members)
     if members and not _fits_record(value, config):  # A preview must not cost the message.
-        value = encode_post(user, text, {**members, "LinkPreview": None})
+        value = encode_post(user, text, {**members, "LinkPreview": None, "PreviewRequested": None})
     return fitting_record(value, config)
 
 

@@ -78,6 +78,10 @@ class Changes(TablePart, ChangeRows):
 
     def change_refusal(self, state: ChatState, key: bytes, change: MessageChange) -> str | None:
         """Why a change of an existing message would have no effect."""
+        if change.amends and (
+            change.amends != self.version_of(change.id) or change.id not in state.preview_requests.waiting
+        ):
+            return "message_not_found"  # It would undo an edit, or add a card that is no longer wanted.
         if change.ends_answer:  # Also in an archived room, where it would stay open for ever.
             return None if change.id in state.answers.open else "answer_ended"
         if change.text is not None and state.room_settings.is_archived(key):

@@ -112,6 +112,8 @@ class Tally:
                     _count_account(held, entry)
                 elif entry.kind in _KEYS_BY_ACT:
                     _count_act(held, entry)
+                elif entry.kind == KIND_EDIT and b'"Amends":' in entry.value:
+                    continue  # A late preview is nobody's edit.
                 elif entry.kind in _KEYS and not (entry.kind == KIND_POST and notice in entry.value):
                     _add(held, _KEYS[entry.kind], entry)
             await asyncio.sleep(0)

@@ -15,12 +15,14 @@ from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.commands import Command, delete_message, edit_message, parse_change
 from raftchat.chat.errors import Refused
 from raftchat.chat.links.preview import if_linked
+from raftchat.chat.links.requests import EndPreviewRequest
 from raftchat.chat.messages.keys import key_after
 from raftchat.ipc.outcome import Failure, Posted
 from raftchat.server.core.access.administration import room_manager
-from raftchat.server.core.access.commits import outcome_of
+from raftchat.server.core.access.commits import commit_change, outcome_of
 from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.rights import auth_open, login_required, require_room, require_unarchived
+from raftchat.server.core.actions.link_previews import requested_link
 from raftchat.server.core.actions.message_fields import Draft, conversation_members
 from raftchat.server.core.actions.read_access import (
     Message,
@@ -61,10 +63,16 @@ async def edit(
 
 
 async def remove_link_preview(services: Services, writer: Writer, room: bytes, message_id: int) -> None:
-    """Edit the writer's own message so that it has no preview, and is otherwise the same. Raises Problem."""
+    """Edit the writer's own message so that it has no preview, and is otherwise the same. Raises Problem.
+
+    A message that still waits for its preview just stops waiting.
+    """
     session = _editor(services, writer, room)
     found = await reach_message(services, writer, room, message_id)
     _require_editable(services, session, room, found)
+    if message_id in services.replica.state.preview_requests.waiting:
+        await commit_change(services, EndPreviewRequest(message_id).command())
+        found = await reach_message(services, writer, room, message_id)  # The card may have come first.
     if "LinkPreview" in found.members:
         kept = found.members | dict.fromkeys(("LinkPreview", "EditedAt", "Streaming"))
         command = edit_command(services, session, room, found, session.account.id, Draft(found.text, "", kept))
@@ -97,6 +105,8 @@ def edit_command(
     members = {name: member for name, member in found.members.items() if name not in _OF_CONTENT}
     members |= {**conversation_members(services, session, room, {"Message": text}, draft.mentioning), **draft.members}
     members["LinkPreview"] = if_linked(members.get("LinkPreview"), text, services.config.message_size_max_bytes)
+    requested = members.get("PreviewRequested", "") if found.id in state.preview_requests.waiting else ""
+    members["PreviewRequested"] = requested_link(services, requested, text)
     added = set(members.get("Mentions", ())).difference(found.members.get("Mentions", ()))
     new_bots = [
         id for id, bot in state.bots.by_id.items() if bot.account.name in added and state.level >= _NEW_BOTS_LEVEL

@@ -1,6 +1,7 @@
 """A fetched preview's way into a message: the writer gets it sealed as a token, and posts that through any node.
 
-So nobody can make up a preview, and the text of one that is never posted is stored nowhere.
+So nobody can make up a preview, and the text of one that is never posted is stored nowhere. A post may instead
+name just its link, which the leader then fetches (`chat/links/requests.py`).
 """
 
 from __future__ import annotations
@@ -11,7 +12,9 @@ from typing import Any
 import msgspec
 
 from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.chat.files.attachments import Attachment, sizes_of
+from raftchat.chat.links import requests
 from raftchat.chat.links.preview import Preview, if_linked, pictures_of, without_picture
 from raftchat.server.core.files.storing import require_file_limits, store_on_majority
 from raftchat.server.core.http.problems import Problem
@@ -30,16 +33,38 @@ def token_of(services: Services, session: Session, preview: Preview, key: str) -
 
 
 def names_preview(body: dict[str, Any]) -> bool:
-    """Whether a post's `LinkPreview` is a token. A served preview that a program posts back is none."""
+    """Whether a post's `LinkPreview` is a token or a link. A served preview that a program posts back is none."""
     return type(body.get("LinkPreview")) is str
 
 
 def has_lost_preview(body: dict[str, Any], value: bytes) -> bool:
     """Whether a post names a preview that its record's `value` lacks."""
-    return names_preview(body) and b'"LinkPreview":' not in value
+    return names_preview(body) and b'"LinkPreview":' not in value and b'"PreviewRequested":' not in value
 
 
-async def named_preview(
+async def preview_members(
+    services: Services, session: Session | None, room: bytes, body: dict[str, Any], files: list[Attachment]
+) -> dict[str, Any]:
+    """Return the members of a post that `names_preview`. They are empty if it can get none."""
+    state, named = services.replica.state, body["LinkPreview"]
+    if not named.startswith(("http://", "https://")):
+        return {"LinkPreview": await _sealed_preview(services, session, room, body, files)}
+    can_wait = (
+        session is not None
+        and state.level >= requests.LEVEL
+        and state.link_previews.is_on
+        and state.preview_requests.has_space_for(session.account.id)
+    )
+    return {"PreviewRequested": requested_link(services, named, body.get("Message")) if can_wait else ""}
+
+
+def requested_link(services: Services, url: str, text: Any) -> str:
+    """Return the URL if the text shows it as a link, and otherwise an empty one."""
+    is_linked = 0 < len(url) <= URL_SIZE_MAX and if_linked({"URL": url}, text, services.config.message_size_max_bytes)
+    return url if is_linked else ""
+
+
+async def _sealed_preview(
     services: Services, session: Session | None, room: bytes, body: dict[str, Any], files: list[Attachment]
 ) -> dict[str, Any]:
     """Return the `LinkPreview` of a post with a token. It is empty if the token is stale: the message matters more."""

@@ -21,7 +21,7 @@ from raftchat.chat.messages.message import MEMBERS_LEVEL, Members
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.groups import Group
 from raftchat.chat.text import check_text
-from raftchat.server.core.actions.link_previews import named_preview, names_preview
+from raftchat.server.core.actions.link_previews import names_preview, preview_members
 from raftchat.server.core.actions.read_access import thread_of
 from raftchat.server.core.actions.thread_followers import Following
 from raftchat.server.core.files.storing import named_files, names_files
@@ -96,7 +96,7 @@ async def prepare_members(
     if names_files(body):
         members["Files"] = await named_files(services, session, room, body["Files"])
     if names_preview(body):
-        members["LinkPreview"] = await named_preview(services, session, room, body, members.get("Files", []))
+        members |= await preview_members(services, session, room, body, members.get("Files", []))
     return members
 
 

@@ -11,7 +11,7 @@ from raftchat.server.core.services.fanout.reaction_frames import HOLD_MAX_S
 class ChangedFrame(Frame):
     meaning = (
         "a message as it is now, because its reactions, pin or replies changed. After `since` it comes once for each"
-        " such message. `Index` is where to resume; it can equal that of the frame before."
+        " such message. See also `late_previews`. `Index` is where to resume; it can equal that of the frame before."
     )
     room_name: str
     changed: Message

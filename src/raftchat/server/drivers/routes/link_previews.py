@@ -2,27 +2,23 @@
 
 from __future__ import annotations
 
-import math
-from collections import Counter
-from collections.abc import AsyncIterator, Iterator
-from concurrent.futures import ThreadPoolExecutor
-from contextlib import asynccontextmanager, contextmanager
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
 from typing import Annotated
-from urllib.parse import urlsplit
 
 import msgspec
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.files.dimensions import dimensions
 from raftchat.chat.links.preview import PICTURE_MAX_BYTES, Picture, Preview
-from raftchat.chat.rate_limit import RateLimit
+from raftchat.chat.links.requests import may_read_intranet
 from raftchat.common.units import format_duration, format_size
 from raftchat.config import Config
 from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.actions.editing import remove_link_preview
+from raftchat.server.core.actions.link_fetches import OWN_AT_ONCE_MAX, PER_MINUTE_MAX, Fetches
 from raftchat.server.core.actions.link_previews import token_of
 from raftchat.server.core.actions.uploading import upload
 from raftchat.server.core.actions.writing import Writer, admit, admit_piece
@@ -33,49 +29,18 @@ from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.http.shape import Rule, Shape
-from raftchat.server.core.links.fetch import PAGE_MAX_BYTES, PAGE_TIMEOUT_S, REDIRECTS_MAX, Fetch
+from raftchat.server.core.links.fetch import PAGE_MAX_BYTES, PAGE_TIMEOUT_S, REDIRECTS_MAX
 from raftchat.server.core.links.urls import NoPreview
-from raftchat.server.core.services.feature import Feature
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.message_by_id import MESSAGE_ID, message_in_path
 from raftchat.server.drivers.routes.request import own_session
 
-PER_MINUTE_MAX = 20
-"""The most links that a worker fetches for one account in a minute."""
-OWN_AT_ONCE_MAX = 3
-"""The most links that a worker fetches for one account at once."""
-AT_ONCE_MAX = 16
-"""The most links that a worker fetches at once, for all accounts together."""
-
 declare("link_previews_off", Kind(409, False, "No administrator has turned on previews of links."))
 declare("no_link_preview", Kind(422, False, "The link may not be fetched, or its site gave nothing to show."))
-declare("too_many_link_previews", Kind(429, True, "Too many previews of links were asked for. Try again shortly."))
 
 
 class Link(Shape):
     url: Annotated[str, Rule("The link, exactly as the message's text has it.")]
-
-
-class Fetches(Feature):
-    """Limits how many links a worker fetches."""
-
-    def __init__(self, services: Services) -> None:
-        super().__init__(services)
-        self.lookups = ThreadPoolExecutor(AT_ONCE_MAX, "link-lookup")
-        self._rate = RateLimit(PER_MINUTE_MAX / 60, PER_MINUTE_MAX)
-        self._running: Counter[int] = Counter()
-
-    @contextmanager
-    def one(self, account: int) -> Iterator[None]:
-        """Hold one of the account's fetch slots during the `with` block. Raises Problem `too_many_link_previews`."""
-        is_busy = self._running.total() >= AT_ONCE_MAX or self._running[account] >= OWN_AT_ONCE_MAX
-        if wait_s := 1 if is_busy else self._rate.take(account, self._services.clock_s()):
-            raise Problem("too_many_link_previews", headers=[(b"retry-after", b"%d" % math.ceil(wait_s))])
-        self._running[account] += 1
-        try:
-            yield
-        finally:
-            self._running -= Counter([account])
 
 
 @api.Route(
@@ -98,13 +63,12 @@ async def _fetch_preview(services: Services, request: Request) -> Response:
     url, fetches = (await read_shape(request, services.config, Link)).url, Fetches.of(services)
     await services.wait_current()
     require_current(services, session)
-    settings = services.replica.state.link_previews
-    if not (key := settings.key):
+    if not (key := services.replica.state.link_previews.key):
         raise Problem("link_previews_off")
-    allowed = settings.allowed if _may_read_intranet(session) else ()
+    host = request.headers.get("host", "")
     with fetches.one(session.account.id):
         try:
-            found = await Fetch(services.config, fetches.lookups, allowed, _own_hosts(services, request)).preview(url)
+            found = await fetches.fetch(url, may_read_intranet=may_read_intranet(session), host=host)
         except NoPreview as why:
             raise Problem("no_link_preview", str(why)) from None
         picture = await _stored(services, request, writer, found.picture) if found.picture else None
@@ -114,15 +78,6 @@ async def _fetch_preview(services: Services, request: Request) -> Response:
     preview = Preview(url, found.host, found.title, found.description, picture)
     token = token_of(services, session, preview, key)
     return json_response(services, {"Preview": msgspec.to_builtins(preview), "Token": token})
-
-
-def _may_read_intranet(session: Session) -> bool:
-    return not session.account.is_external and not session.account.is_bot and session.rooms is None
-
-
-def _own_hosts(services: Services, request: Request) -> set[str]:
-    of_nodes = (urlsplit(url).netloc for url in (*services.config.public_urls, *services.node_urls))
-    return {host.lower() for host in (request.headers.get("host", ""), services.config.domain, *of_nodes)}
 
 
 async def _stored(services: Services, request: Request, writer: Writer, picture: bytes) -> Picture | None:
@@ -151,7 +106,10 @@ async def _stored(services: Services, request: Request, writer: Writer, picture:
     "Remove the preview of a link from a message",
     answers=api.COMMITTED,
     errors=(400, 401, 403, 404, 409, 422, 429, 503, 507),
-    description="Only the author may. It counts as an edit. The answer is 204 also if there was no preview.",
+    description=(
+        "Only the author may. It counts as an edit, unless the preview has not come yet. The answer is 204 also if"
+        " there was no preview."
+    ),
     parameters=[MESSAGE_ID],
 )
 async def _remove_preview(services: Services, request: Request) -> Response:

@@ -28,7 +28,9 @@ def posted_schemas() -> dict[str, Json]:
         "Files": GIVEN_FILES,
         "LinkPreview": {
             "description": "A `Token` from `POST /me/link-previews`. Left out if it is stale or another account's, or"
-            " if the text does not have its link outside code."
+            " if the text does not have its link outside code. Or that link itself: then the message is posted at once,"
+            " and gets its preview a moment later, without an edit. That needs an account and feature level 6, and is"
+            " not for scheduled messages."
         },
         **layout_schemas(),
     }
@@ -80,6 +82,10 @@ def served_schemas() -> dict[str, Json]:
         )
         | {"description": "A poll, which `Message` repeats as text. Its votes are the `Reactions` with these emoji."},
         "LinkPreview": {"type": "object", **api.ref("LinkPreview")},
+        "PreviewRequested": {
+            "type": "string",
+            "description": "The link whose preview its author asked for. It stays if the link has none.",
+        },
         "Layout": {"type": "array", **api.ref("Layout")},
         "Fallback": {"type": "boolean", "description": "`Layout` is shown in place of the text, not below it."},
         "Source": {"type": "string", "description": "JSON: the blocks, attachments and metadata given to Slack's API."},

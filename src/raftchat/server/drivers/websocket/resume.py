@@ -97,13 +97,15 @@ class Resume:
                     await asyncio.sleep(0)
 
     def _changed_ahead(self, limit: int, last_index: int) -> list[Changed]:
-        return self._missed.ahead(limit, last_index, self._replica.applied_index) if self._socket.conversation else []
+        is_wanted = self._socket.conversation.of_conversation
+        return self._missed.ahead(limit, last_index, self._replica.applied_index) if is_wanted else []
 
     def _source(self, changed: list[Changed]) -> FrameSource:
         replica, state = self._replica, self._replica.state
         source: FrameSource = replica.reader
         if state.changes:
-            source = EditedFrames(state.changes, replica.reader, replica.messages, self._rendering)
+            since, detail = self._since, self._socket.conversation
+            source = EditedFrames(state.changes, replica.reader, replica.messages, self._rendering, since, detail)
         latest = list(filter(state.conversation.is_latest, changed))
         return ConversationFrames(source, latest, replica.message, self._rendering) if latest else source
 
@@ -190,7 +192,7 @@ class Resume:
 def go_live(services: Services, socket: SocketProtocol, rooms: Rooms, login: SocketLogin) -> None:
     """Send the socket what is applied from now on."""
     OpenSockets.of(services).audience.subscribe(socket, rooms, login, socket.conversation)
-    if socket.conversation is Detail.COMPACT:
+    if Detail.COMPACT in socket.conversation:
         OpenSockets.of(services).reactions.add(socket, rooms, login)
 
 

@@ -34,7 +34,8 @@ def _flags() -> list[Json]:
         feeds = [feed for feed in declared_feeds() if feed.flag == flag]
         names = dict.fromkeys(f"`{frame.name()}`" for feed in feeds for frame in feed.frames if not frame.is_compact)
         notes = (feed.note for feed in feeds if feed.note)
-        flags.append(api.flag(flag, " ".join((f"`true`: also {' and '.join(names)}.", *notes))))
+        frames = [f"`true`: also {' and '.join(names)}."] if names else []
+        flags.append(api.flag(flag, " ".join((*frames, *notes))))
     return flags
 
 

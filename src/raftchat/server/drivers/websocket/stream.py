@@ -35,6 +35,7 @@ from raftchat.server.core.access.rights import covers, require_rooms, settle_gue
 from raftchat.server.core.feeds.conversation import ConversationFeed
 from raftchat.server.core.feeds.feed import Feed, Subscription, declared_feeds
 from raftchat.server.core.feeds.focus import ROOMS_MAX, FocusFeed, shown_keys
+from raftchat.server.core.feeds.late_previews import LatePreviewsFeed
 from raftchat.server.core.feeds.me import MeFeed
 from raftchat.server.core.http.problems import Problem, no_leader, refused_name
 from raftchat.server.core.http.query import Query
@@ -110,6 +111,8 @@ class Stream:
         socket: SocketProtocol = scope["extensions"][EXTENSION]
         if ConversationFeed.of(services) in options.feeds:
             socket.conversation = Detail.COMPACT if options.compact else Detail.WHOLE
+        if LatePreviewsFeed.of(services) in options.feeds:
+            socket.conversation |= Detail.LATE_PREVIEWS
         await send({"type": "websocket.accept"})
         services.counters.sockets_opened += 1
         self._open += 1

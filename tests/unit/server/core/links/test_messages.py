@@ -11,8 +11,8 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.client import SyncClient
 from raftchat.ipc.file_requests import Holding
+from raftchat.server.core.actions.link_fetches import OWN_AT_ONCE_MAX, PER_MINUTE_MAX
 from raftchat.server.core.services.sealing import seal
-from raftchat.server.drivers.routes.link_previews import OWN_AT_ONCE_MAX, PER_MINUTE_MAX
 from raftchat.server.drivers.slack.ids import channel_id
 from tests.support.server.files import running_archive
 from tests.support.server.team import ADMIN, NAME

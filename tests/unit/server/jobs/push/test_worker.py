@@ -26,6 +26,7 @@ from raftchat.server.jobs.push import backlog, devices, keyword_rooms
 from tests.support.rest import problem
 from tests.support.server import changes
 from tests.support.server.faults import plant
+from tests.support.server.late_previews import LINK, previews_after
 from tests.support.server.manual_maintenance import compact_all
 from tests.support.server.mcp import request
 from tests.support.server.people import FAST
@@ -158,6 +159,13 @@ def test_a_new_leader_pushes_keywords_of_a_compacted_segment_by_their_last_edit(
             away.ask("PATCH", f"/rooms/a/messages/{id}", away.zoe, {"Message": text})
         compact_all(away.worker)
     assert away.texts_until_last() == ["outage one", "outage two"]
+
+
+def test_late_preview_does_not_ring_again(away: Away) -> None:
+    with previews_after(away):
+        id = away.write(away.zoe, f"@yan {LINK}", LinkPreview=LINK)
+        wait_for("the log knows of its push", lambda: away.state.push.cursor >= id)
+    assert len(away.texts_until_last()) == 1
 
 
 def begin_answer(away: Away, text: str) -> tuple[int, Callable[[str], object]]:

@@ -24,6 +24,7 @@ from raftchat.chat import apply
 from raftchat.chat.commands import KIND_POST
 from raftchat.chat.conversation.expired_threads import ExpiredThreads
 from raftchat.chat.conversation.store import Changed
+from raftchat.chat.links.state import PreviewAdded
 from raftchat.chat.messages.message import fields_of
 from raftchat.chat.messages.rendering import name_json, render_messages
 from raftchat.chat.retention import retention
@@ -258,26 +259,37 @@ class Replica(SliceLoop):
 
     def _publish(self, applied: Slice) -> None:
         with self._sending:
-            source: FrameSource = self.reader
-            if applied.edits:
-                source = EditedFrames(self.state.changes, self.reader, self.messages, self._rendering)
-            if applied.all_events and (refused := applied.events(PostRefused)):
-                source = FramesWithout(source, [post.id for post in refused])
-            conversation = self._conversation_frames(source, applied) if applied.all_events else None
-            self._hub.publish(source, applied.first_index, applied.last_index, self.state.access.rooms, conversation)
+            source, sources = self._message_frames(applied, Detail.NOTHING), None
+            if applied.all_events:
+                sources = self._frames_by_detail(source, applied)
+            self._hub.publish(source, applied.first_index, applied.last_index, self.state.access.rooms, sources)
+
+    def _message_frames(self, applied: Slice, detail: Detail) -> FrameSource:
+        source: FrameSource = self.reader
+        if applied.edits:
+            since = applied.first_index - 1
+            source = EditedFrames(self.state.changes, self.reader, self.messages, self._rendering, since, detail)
+        if applied.all_events and (refused := applied.events(PostRefused)):
+            source = FramesWithout(source, [post.id for post in refused])
+        return source
 
     def _rendering(self, key: bytes) -> AbstractContextManager[None]:
         """Return a context for rendering a room's frame. An error in it closes only the sockets that get that room."""
         is_private = key in self.state.access.rooms
         return self.faults.contained("rendering a message", lambda: self._hub.fail_readers(key, is_private=is_private))
 
-    def _conversation_frames(self, source: FrameSource, applied: Slice) -> dict[Detail, FrameSource] | None:
-        if not (changed := set(applied.events(Changed))):
+    def _frames_by_detail(self, source: FrameSource, applied: Slice) -> dict[Detail, FrameSource] | None:
+        """Return the frames for each kind of socket, or None if all get those of `source`."""
+        changed, is_amended = set(applied.events(Changed)), bool(applied.events(PreviewAdded))
+        if not (changed or is_amended):
             return None
         others = changed.difference(reaction.changed for reaction in differences(applied))
+        shown = {Detail.NOTHING: [], Detail.WHOLE: sorted(changed), Detail.COMPACT: sorted(others)}
+        late = self._message_frames(applied, Detail.LATE_PREVIEWS) if is_amended else source
         return {
-            Detail.WHOLE: ConversationFrames(source, sorted(changed), self._message_if_readable, self._rendering),
-            Detail.COMPACT: ConversationFrames(source, sorted(others), self._message_if_readable, self._rendering),
+            detail | extra: ConversationFrames(frames, changes, self._message_if_readable, self._rendering)
+            for detail, changes in shown.items()
+            for extra, frames in ((Detail.NOTHING, source), (Detail.LATE_PREVIEWS, late))
         }
 
     def _message_if_readable(self, key: bytes, message_id: int) -> bytes | None:

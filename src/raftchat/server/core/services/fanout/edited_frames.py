@@ -10,7 +10,7 @@ import orjson
 from raftchat.chat.messages import rendering
 from raftchat.chat.messages.message_edits import Changes
 from raftchat.chat.messages.rendering import render_edited
-from raftchat.server.core.services.fanout.hub import FloorOf, FrameSource, Guard
+from raftchat.server.core.services.fanout.hub import Detail, FloorOf, FrameSource, Guard
 
 
 class Reader(FrameSource, rendering.Reader, Protocol):
@@ -40,9 +40,17 @@ class EditedFrames:
     """A FrameSource that shows messages in their current form, and adds a frame for each message's last change."""
 
     def __init__(
-        self, changes: Changes, reader: Reader, messages: Callable[[bytes, Sequence[int]], bytes], guard: Guard
+        self,
+        changes: Changes,
+        reader: Reader,
+        messages: Callable[[bytes, Sequence[int]], bytes],
+        guard: Guard,
+        since: int,
+        detail: Detail,
     ) -> None:
-        """`messages`: `Replica.messages`."""
+        """`messages`: `Replica.messages`. `since`: the sockets know of all edits up to this entry."""
+        self._since = since
+        self._with_late_previews = Detail.LATE_PREVIEWS in detail
         self._messages = messages
         self._guard = guard
         self._changes = changes
@@ -87,6 +95,18 @@ class EditedFrames:
             if number == place:
                 post = render_edited(self._reader, number, change)
                 return [(change.key, b'{"RoomName":%b,"Post":%b}' % (name, post))]
-            message = self._messages(change.key, [number])[1:-1]
-            return [(change.key, b'{"RoomName":%b,"Edited":%b,"Index":%d}' % (name, message, place))]
+            if field := self._field_for(number, place):
+                message = self._messages(change.key, [number])[1:-1]
+                return [(change.key, b'{"RoomName":%b,"%b":%b,"Index":%d}' % (name, field, message, place))]
         return []
+
+    def _field_for(self, message_id: int, edit_index: int) -> bytes | None:
+        """Return the name of an edit's frame, or None if it has none.
+
+        An amendment is no edit. But it replaces the edit that it amends, so it is one for whoever has missed that.
+        """
+        (edit,) = self._reader.entries(edit_index, edit_index)
+        amends = orjson.loads(edit.value).get("Amends", 0) if b'"Amends":' in edit.value else 0
+        if not amends or amends > max(message_id, self._since):
+            return b"Edited"
+        return b"Changed" if self._with_late_previews else None

@@ -221,7 +221,11 @@ class Events:
 
     def _edited(self, entry: Entry) -> Json | None:
         room, edit = entry.key, orjson.loads(entry.value)
-        if self._replica.stored_fields(room, edit["ID"]) != fields_of(edit):
+        stored = self._replica.stored_fields(room, edit["ID"])
+        if stored is None or _unamended(stored) != _unamended(fields_of(edit)):
+            return None
+        # A late preview is no event. It stands in only for the edit that it amends, if compaction has dropped that.
+        if (amends := edit.get("Amends")) and (amends == edit["ID"] or self._replica.entries(amends, amends, 0)):
             return None
         message = self._shapes.message(room, self._served(room, edit["ID"]) or {})
         previous = {name: message[name] for name in message if name != "edited"} | {"text": ""}
@@ -261,3 +265,8 @@ class Events:
             "item": {"type": "message", "channel": channel, "ts": ts},
             **({} if author is None else {"item_user": author}),
         }
+
+
+def _unamended(fields: Json) -> Json:
+    """Return a message's fields without those that its late preview changes."""
+    return {name: fields[name] for name in fields if name not in ("LinkPreview", "PreviewRequested", "EditedAt")}

@@ -18,6 +18,7 @@ from raftchat.server.drivers.slack import ids
 from raftchat.server.drivers.slack.delivery import events
 from raftchat.server.drivers.slack.socket_mode import connection, window
 from tests.support.server.faults import plant
+from tests.support.server.late_previews import LINK, previews_after
 from tests.support.server.manual_maintenance import ManualMaintenance, compact_all
 from tests.support.server.socket_mode import Office, Socket, event_of, gists
 from tests.support.server.team import NAME
@@ -94,6 +95,20 @@ def test_what_happens_while_it_is_away_comes_in_order_also_after_compaction(offi
     assert "secret" not in str(envelopes)
     office.wait_closed()
     assert not office.state.bot_places.notes(0, 2**64), "what is acknowledged is not kept"
+
+
+@pytest.mark.parametrize("is_compacted", [False, True])
+def test_late_preview_is_no_event_and_hides_no_edit(office: Office, is_compacted: bool) -> None:
+    office.begin()
+    with previews_after(office):
+        office.write(f"@robot {LINK}", LinkPreview=LINK)
+        office.change("PATCH", f"{office.write(LINK, LinkPreview=LINK)}", {"Message": f"edited {LINK}"})
+    if is_compacted:
+        compact_all(office.worker)
+    office.write("end")
+    with office.connect() as socket:
+        kinds = [gist.split()[0] for gist in gists(socket.until("end"))]
+    assert kinds == ["message", "app_mention", "message", "message_changed"]
 
 
 def test_what_retention_removed_does_not_come_and_a_dropped_segment_is_passed(office: Office) -> None:
