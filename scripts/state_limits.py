@@ -51,6 +51,8 @@ REFUSING = {
     "files.attachments.ATTACHMENTS_MAX": "files of one message",
     "files.attachments.DIGESTS_MAX": "files of one message, with their previews and thumbnails",
     "files.uploads.WAITING_MAX": "uploads that are neither posted nor expired",
+    "links.requests.REQUESTS_MAX": "messages that wait for the preview of a link; a further one gets none",
+    "links.requests.OWN_REQUESTS_MAX": "such messages of one account",
     "hooks.registry.HOOKS_MAX": "hooks",
     "hooks.registry.OWN_HOOKS_MAX": "hooks of one account",
     "hooks.registry.ROOM_HOOKS_MAX": "hooks of one room",

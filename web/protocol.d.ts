@@ -1205,6 +1205,7 @@ export type Message = {
     Multiple: boolean;
   };
   LinkPreview?: LinkPreview;
+  PreviewRequested?: string;
   Layout?: Layout;
   Fallback?: boolean;
   Source?: string;

@@ -133,6 +133,16 @@ def test_writer_is_told_if_the_preview_went_stale_while_choosing_a_later_time(ne
 
 
 @pytest.mark.sampled(group="short")
+def test_typed_link_that_is_scheduled_at_once_gets_its_card(new_context, node, site):
+    set_up_with_previews(page := new_context().pages[0], node, site)
+    page.locator("#message").press_sequentially(f"{site.url}/news")
+    page.click("#later")
+    page.locator("#when-dialog .choices button").first.click()
+    expect(page.get_by_text("Message scheduled for")).to_be_visible()
+    assert page.request.get(f"{node.url}/me/scheduled").json()[0]["LinkPreview"]["Title"] == TITLE
+
+
+@pytest.mark.sampled(group="short")
 def test_text_of_a_thread_gets_the_whole_width_on_a_desktop(new_context, node):
     register(node, "ada")
     node.must_post("general", "Which train do we take?")

@@ -40,6 +40,7 @@ from raftchat.chat.health import GoodBackup, NoteBackup
 from raftchat.chat.hooks.commands import create_hook
 from raftchat.chat.join_tokens import CreateToken
 from raftchat.chat.keyspaces import Space
+from raftchat.chat.links.requests import PreviewRequest
 from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.chat.messages.saved import save
 from raftchat.chat.offsite import NoteOffsite
@@ -169,6 +170,7 @@ def full_state() -> ChatState:
             apply_members(state, [entry])
         else:
             apply_command(state, entry)
+    state.preview_requests.waiting[1] = PreviewRequest(b"kept", 10, True)  # No post here has a principal.
     return state
 
 
@@ -221,6 +223,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         "access",
         "bot_places",
         "audit",
+        "preview_requests",
     ]
 
 
@@ -238,6 +241,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"Makers": None}, ["grantors"]),
         ({"Topics": None}, ["topics"]),
         ({"LinkPreviews": None}, ["link_previews"]),
+        ({"PreviewRequests": None}, ["preview_requests"]),
         ({"MemberRights": None, "Writing": None}, ["member_rights", "writing"]),
         ({"Assistants": None}, ["assistants"]),
         ({"Dismissals": None}, ["dismissals"]),

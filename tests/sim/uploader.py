@@ -13,10 +13,12 @@ from dataclasses import replace
 from hashlib import sha256
 from random import Random
 
+from raftchat.chat import principals
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message, set_retention
 from raftchat.chat.files.attachments import THUMBNAIL_LEVEL, attachment
 from raftchat.chat.files.commands import LEVEL, note_upload
+from raftchat.chat.links import requests
 from raftchat.chat.links.state import LEVEL as LINKS_LEVEL
 from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.chat.long_json import dumps
@@ -173,6 +175,8 @@ class Uploader(Fault):
             self._submit(node, delete_message(*random.choice(self._posted)[:2], 0))
         elif chance < 0.38 and self._links:
             self._submit(node, random.choice([*self._links.values()])[1])
+        elif chance < 0.5 and node.maintenance.state.level >= requests.LEVEL:
+            self._late_preview(node)
         elif chance > 0.97 and node.maintenance.state.level >= LINKS_LEVEL:
             on, allowed = random.choice((None, True, False)), random.choice((None, [], [LINK["URL"]]))
             self._submit(node, SetLinkPreviews(LOCAL_ADMIN, random.randbytes(32).hex(), on, allowed).command())
@@ -185,6 +189,19 @@ class Uploader(Fault):
             for digest in digests:
                 self._place(node, node.life, digest)
             self._ask(node, node.life, digests, Majority(self._config, node.clock.monotonic_ms()))
+
+    def _late_preview(self, node: SimNode) -> None:
+        """Post a link that asks for its preview, or answer such a request as the leader's job does."""
+        random, state, url = self.random, node.maintenance.state, LINK["URL"]
+        if not state.link_previews.is_on:
+            self._submit(node, SetLinkPreviews(LOCAL_ADMIN, random.randbytes(32).hex(), on=True).command())
+        elif id := next(iter(state.preview_requests.waiting), 0):
+            card = edit_message(b"links", id, 1, "u", url, self._config, {"LinkPreview": LINK}, amends=id)
+            self._submit(node, random.choice((card, card, requests.EndPreviewRequest(id).command())))
+            self._reached["late preview answered"] += 1
+        elif sessions := list(state.accounts.sessions_by_id):
+            post = Command(KIND_POST, b"links", encode_post("u", url, {"PreviewRequested": url}))
+            self._submit(node, post, principals.encode(state, principals.Kind.SESSION, sessions[-1]))
 
     def _replace_a_disk(self) -> None:
         simulation, nodes = self.simulation, self._running()
@@ -249,8 +266,8 @@ class Uploader(Fault):
 
         post.on_outcome = answered
 
-    def _submit(self, node: SimNode, command: Command) -> Post:
-        post = Post(0, record=pack(*command))
+    def _submit(self, node: SimNode, command: Command, principal: bytes = b"") -> Post:
+        post = Post(0, record=pack(*command, principal))
         node.submit(Request(0, node.id, [post], post.record))
         return post
 

@@ -405,6 +405,10 @@ cdef void put_string(Terms *terms, Text member, Text name, Text text, bint with_
             put_words(terms, text)
             put(terms, b": ")
             put_spellings(terms, text)
+    elif with_words and equals(member, b"LinkPreview") and equals(name, b"Title"):
+        put_words(terms, text)
+        put(terms, b": ")
+        put_spellings(terms, text)
 
 
 cdef void put_value(Terms *terms, const char *at, const char *end, bint with_words) noexcept nogil:

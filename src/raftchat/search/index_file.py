@@ -21,9 +21,9 @@ from raftchat.search import _runs
 from raftchat.search._runs import EXACT_TERM_MAX_BYTES, STEP_RECORDS, Damaged
 from raftchat.search.query import Clause
 
-VERSION = 4
-_WITHOUT_FILTERS = 3
-"""This version is still searched, until the indexer has replaced it."""
+VERSION = 5
+_WITHOUT_PREVIEWS, _WITHOUT_FILTERS = 4, 3
+"""These versions are still searched, until the indexer has replaced them."""
 _MAGIC = b"rc-trm\n"
 _UNICODE = bytes(map(int, unicodedata.unidata_version.split("."))).ljust(4, b"\0")
 """Another version of Unicode may fold a character differently."""
@@ -108,7 +108,8 @@ class IndexFile:
                 raise Damaged("the checksum of a run's header does not match")
             run = Run(position, *_HEADER.unpack_from(header))
             position = run.next_position
-            if run.version not in (VERSION, _WITHOUT_FILTERS) or run.magic != _MAGIC or position > self._size_bytes:
+            is_searched = run.version in (VERSION, _WITHOUT_PREVIEWS, _WITHOUT_FILTERS)
+            if not is_searched or run.magic != _MAGIC or position > self._size_bytes:
                 return
             yield run
 

@@ -66,7 +66,7 @@ _CHANGED_BY = {
     KIND_RETENTION: {"policies", "vacuum", *_handling(PolicyChanged)},
     KIND_DELETE: {"changes", *_handling(MessageDeleted)},
     KIND_POST: {"vacuum", *_handling(RoomAppeared, RichPost, Replied)},
-    KIND_EDIT: {"changes", "files"},
+    KIND_EDIT: {"changes", "files", "preview_requests"},
     KIND_PIN: {OWNERS[KIND_PIN]},
     KIND_CREATE_ROOM: {OWNERS[KIND_CREATE_ROOM], *_handling(RoomCreated, Joined)},
     KIND_REACTION: {OWNERS[KIND_REACTION], *_handling(ReactionChanged)},

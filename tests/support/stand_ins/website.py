@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import struct
 import threading
 import zlib
@@ -35,6 +36,18 @@ def redirect(to: str, status: int = 302) -> list[bytes]:
 
 def og(**tags: str) -> str:
     return "".join(f'<meta property="og:{name}" content="{value}">' for name, value in tags.items())
+
+
+def refresh(to: str, delay_s: int = 0) -> str:
+    return f'<meta http-equiv="Refresh" content="{delay_s}; URL={to}">'
+
+
+def oembed_link(url: str) -> str:
+    return f'<link rel="alternate" type="application/json+oembed" href="{url}">'
+
+
+def oembed(**fields: object) -> list[bytes]:
+    return answer(json.dumps({"version": "1.0", "type": "link", **fields}), "application/json")
 
 
 TITLE = "Night trains return to the Alps"

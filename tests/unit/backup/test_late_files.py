@@ -15,7 +15,7 @@ import pytest
 from raftchat import _log
 from raftchat.backup.late_files import original_changed_ms
 from raftchat.backup.verify import verify
-from raftchat.chat.commands import KIND_POST, Command, delete_message
+from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.attachments import attachment
 from raftchat.chat.files.commands import LOGO, set_picture
@@ -83,6 +83,13 @@ def late_preview(node: Busy) -> int:
     return node.share(b"early", preview=b"late")
 
 
+def late_picture_of_a_link(node: Busy) -> int:
+    id, preview = max(node.posts["a"]), {"Picture": {"Hash": 64 * "0", "Size": 1}}
+    index = node.say(edit_message(b"a", id, 1, "u", "link", Config(), {"LinkPreview": preview}, amends=id))
+    node.share(b"late")  # No message waits for that preview, so only this file is missed in the end.
+    return index
+
+
 def late_logo(node: Busy) -> int:
     return node.say(set_picture(LOGO, 64 * "0", 1))
 
@@ -95,7 +102,9 @@ def late_post_that_was_deleted(node: Busy) -> int:
 
 
 @pytest.mark.parametrize("snapshots", [0, pytest.param(1, marks=pytest.mark.deep), 3])
-@pytest.mark.parametrize("late", [late_post, late_preview, late_logo, late_post_that_was_deleted])
+@pytest.mark.parametrize(
+    "late", [late_post, late_preview, late_picture_of_a_link, late_logo, late_post_that_was_deleted]
+)
 def test_a_restore_ends_before_the_first_late_file(tmp_path: Path, late: Callable[[Busy], int], snapshots: int) -> None:
     node = Busy(tmp_path / "node")
     node.post("a", 40)

@@ -91,7 +91,20 @@ def test_an_index_of_version_2_is_not_used_and_is_rebuilt(history: History, monk
         assert index.runs(segment) == []
     history.indexer = Indexer(history.config)
     assert history.index() == 2
-    assert {file.read_bytes()[0] for file in history.files()} == {4}
+    assert {file.read_bytes()[0] for file in history.files()} == {index_file.VERSION}
+
+
+def test_an_index_of_version_4_is_used_until_it_is_rebuilt(history: History, monkeypatch: pytest.MonkeyPatch) -> None:
+    fill(history)
+    with monkeypatch.context() as released:
+        released.setattr(index_file, "VERSION", 4)
+        history.index()
+    segment = history.reader.mapped(history.state.applied_index)[0]
+    with index_file.open_index(segment) as index:
+        assert {run.version for run in index.runs(segment)} == {4}
+    history.indexer = Indexer(history.config)
+    history.index()
+    assert {file.read_bytes()[0] for file in history.files()} == {index_file.VERSION}
 
 
 def test_uncommitted_entries_are_neither_indexed_nor_found(history: History) -> None:
@@ -199,7 +212,7 @@ def test_a_run_ends_early_if_every_word_is_new(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_the_tables_of_version_4_never_change(tmp_path: Path) -> None:
+def test_the_tables_of_version_5_never_change(tmp_path: Path) -> None:
     """Stored indexes stay in use after an upgrade. Other bytes need a new `index_file.VERSION`."""
     random, history = Random(1), History(tmp_path, 1 << 22, 1 << 22)
     words = [f"{stem}{number}," for number in range(1000) for stem in ("A", "Слово", "averyveryverylongword")]
@@ -209,4 +222,4 @@ def test_the_tables_of_version_4_never_change(tmp_path: Path) -> None:
     (segment,) = history.reader.mapped(1000)
     tables = build_tables(segment, segment.start, history.log.active_used_bytes)
     digest = xxh3_64_hexdigest(tables.directory + tables.steps + tables.blocks)
-    assert (index_file.VERSION, digest) == (4, "21d4aa05b4e259ca")
+    assert (index_file.VERSION, digest) == (5, "21d4aa05b4e259ca")

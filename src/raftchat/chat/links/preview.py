@@ -14,7 +14,8 @@ from raftchat.chat.values import Digest, Natural, Omittable, Value
 
 TITLE_MAX_CHARACTERS = 200
 DESCRIPTION_MAX_CHARACTERS = 300
-PICTURE_MAX_BYTES = 512 * 1024
+PICTURE_MAX_BYTES = 2 * 1024 * 1024
+"""The largest picture of a link's preview. A photo of the usual 1200 × 630 pixels fits even as a PNG."""
 PICTURE_MAX_PIXELS = 4096
 """A picture's greatest width and height. A small file can unfold into gigabytes in a reader's browser."""
 

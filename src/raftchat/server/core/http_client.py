@@ -25,6 +25,7 @@ from raftchat.config import Config
 from raftchat.net import dialling
 from raftchat.net.certificates import BadCertificate, outgoing_context
 
+USER_AGENT = f"raft-chat/{__version__}"
 _CONNECT_TIMEOUT_S = 5
 """For each address of a name, with the TLS handshake."""
 _OPTIONAL_LOOKUP_TIMEOUT_S = 2
@@ -55,11 +56,13 @@ class Connection:
         self._size_bytes = 0
         self.answer_max_bytes = _ANSWER_SIZE_MAX_BYTES
 
-    async def ask(self, method: str, target: Target, headers: Headers, body: bytes = b"") -> h11.Response:
+    async def ask(
+        self, method: str, target: Target, headers: Headers, body: bytes = b"", *, agent: str = USER_AGENT
+    ) -> h11.Response:
         """Send a request, and return the head of its answer."""
         head = [
             ("Host", target.path if method == "CONNECT" else target.authority),
-            ("User-Agent", f"raft-chat/{__version__}"),
+            ("User-Agent", agent),
             # Services that trust loopback clients, as our nodes do, must see that this is made for somebody else.
             ("Via", "1.1 raft-chat"),
             *([("Content-Length", str(len(body)))] if method == "POST" else []),

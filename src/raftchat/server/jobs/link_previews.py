@@ -112,7 +112,7 @@ class LatePreviews:
         post, url = replica.post(id), (replica.stored_fields(request.key, id) or {}).get("PreviewRequested")
         if not (post and url and self._waits(id, request)) or replica.log_time_ms - post.time_ms > AGE_MAX_MS:
             raise NoPreview
-        found = await self._fetches.fetch(url, may_read_intranet=request.may_read_intranet)
+        found = await self._fetches.fetch(url, request.account, may_read_intranet=request.may_read_intranet)
         picture = await self._stored(found.picture) if found.picture and self._waits(id, request) else None
         return Preview(url, found.host, found.title, found.description, picture)
 

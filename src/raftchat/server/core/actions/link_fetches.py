@@ -14,6 +14,7 @@ from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.links.fetch import Fetch, Fetched
 from raftchat.server.core.services.feature import Feature
 from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.translation import language_of
 
 PER_MINUTE_MAX = 20
 """The most links that a worker fetches for one account in a minute."""
@@ -54,10 +55,12 @@ class Fetches(Feature):
         finally:
             self.release_slot(account)
 
-    async def fetch(self, url: str, *, may_read_intranet: bool, host: str = "") -> Fetched:
-        """Fetch a link in a slot that is taken. `host`: a further name of this chat. Raises NoPreview."""
+    async def fetch(self, url: str, account: int, *, may_read_intranet: bool, host: str = "") -> Fetched:
+        """Fetch a link in a slot that the account has taken. `host`: a further name of this chat. Raises NoPreview."""
         services, config = self._services, self._services.config
         allowed = services.replica.state.link_previews.allowed if may_read_intranet else ()
         of_nodes = (urlsplit(each).netloc for each in (*config.public_urls, *services.node_urls))
         own_hosts = {each.lower() for each in (host, config.domain, *of_nodes)}
-        return await Fetch(config, self._lookups, allowed, own_hosts).preview(url)
+        # Otherwise a site goes by the country of the server.
+        language = language_of(services.replica.state, account).replace("_", "-")
+        return await Fetch(config, self._lookups, allowed, own_hosts, language).preview(url)

@@ -20,15 +20,16 @@ _JOINER = "\u2060"
 
 def catalog_for(state: ChatState, account: int) -> Catalog:
     """Return the catalog of an account's language. It may block, unless `load_catalog_for` was awaited before."""
-    return catalog_of(_language_of(state, account))
+    return catalog_of(language_of(state, account))
 
 
 async def load_catalog_for(state: ChatState, account: int) -> Catalog:
     """Return the catalog of an account's language, without stalling the worker while its file is read."""
-    return await load_catalog(_language_of(state, account))
+    return await load_catalog(language_of(state, account))
 
 
-def _language_of(state: ChatState, account: int) -> str:
+def language_of(state: ChatState, account: int) -> str:
+    """Return the code of the account's language, or an empty one if that is unknown."""
     found, own = state.accounts.by_id.get(account), state.preferences.of(account)
     if found is None or found.is_bot:
         return SOURCE

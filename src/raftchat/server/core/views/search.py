@@ -106,6 +106,7 @@ class _Page:
         marks = language.marks(post["Message"], self._wanted.clauses)
         row = {"RoomName": found.key.decode(), "Post": post, "Marks": marks}
         files = (file.get(member, "") for file in post.get("Files", ()) for member in ("Name", "Alt"))
-        if corrections := language.corrections("\n".join([post["Message"], *files]), self._wanted.clauses):
+        title = post.get("LinkPreview", {}).get("Title", "")
+        if corrections := language.corrections("\n".join([post["Message"], *files, title]), self._wanted.clauses):
             row["Corrections"] = corrections
         return compact_json(row)

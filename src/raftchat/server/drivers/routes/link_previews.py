@@ -51,9 +51,9 @@ class Link(Shape):
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 429, 503),
     description=lambda config: (
         f"For accounts. Post `Token` as `LinkPreview` within {format_duration(config.upload_age_ms)}, through any node."
-        f" The node waits {PAGE_TIMEOUT_S:g} s for the page, follows {REDIRECTS_MAX} redirects, and reads the first"
-        f" {format_size(PAGE_MAX_BYTES)}. A picture above {format_size(PICTURE_MAX_BYTES)} is left out. Each worker"
-        f" fetches {PER_MINUTE_MAX} links a minute for an account, {OWN_AT_ONCE_MAX} of them at once."
+        f" The node waits {PAGE_TIMEOUT_S:g} s for the page, follows {REDIRECTS_MAX} redirects or refreshes, and reads"
+        f" the first {format_size(PAGE_MAX_BYTES)}. A picture above {format_size(PICTURE_MAX_BYTES)} is left out."
+        f" Each worker fetches {PER_MINUTE_MAX} links a minute for an account, {OWN_AT_ONCE_MAX} of them at once."
     ),
     body=api.json_body(Link),
 )
@@ -68,7 +68,9 @@ async def _fetch_preview(services: Services, request: Request) -> Response:
     host = request.headers.get("host", "")
     with fetches.one(session.account.id):
         try:
-            found = await fetches.fetch(url, may_read_intranet=may_read_intranet(session), host=host)
+            found = await fetches.fetch(
+                url, session.account.id, may_read_intranet=may_read_intranet(session), host=host
+            )
         except NoPreview as why:
             raise Problem("no_link_preview", str(why)) from None
         picture = await _stored(services, request, writer, found.picture) if found.picture else None

@@ -10,6 +10,7 @@ PUBLIC, INTERNAL = "93.184.216.34", "10.0.0.7"
 ADDRESSES = {
     **{name: [PUBLIC] for name in ("news.test", "cdn.test", "short.test", "xn--nws-rdd.test", "xn--fa-hia.test")},
     **{address: [address] for address in (INTERNAL, "127.0.0.1", "::1", "::ffff:10.0.0.7", "fe80::1")},
+    **{name: [PUBLIC] for name in ("login.id.test", "youtu.be", "www.youtube.com")},
     "wiki.test": [INTERNAL],
     "payroll.test": [INTERNAL],
     "both.test": [INTERNAL, PUBLIC],

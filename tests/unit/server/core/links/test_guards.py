@@ -11,7 +11,7 @@ from raftchat.chat.links.preview import PICTURE_MAX_BYTES
 from raftchat.server.core.links import fetch as fetching
 from raftchat.server.core.links import page
 from raftchat.server.core.links.urls import NoPreview
-from tests.support.stand_ins.website import PICTURE, TITLE, answer, og, png, redirect
+from tests.support.stand_ins.website import PICTURE, TITLE, answer, oembed, oembed_link, og, png, redirect, refresh
 from tests.unit.server.core.links.support import INTERNAL, NEWS, PUBLIC, WIKI, fetch
 
 FORBIDDEN = {
@@ -31,6 +31,30 @@ def test_forbidden_place_is_not_reached_by_a_link_a_redirect_or_a_picture(site, 
             fetch(link)
     assert fetch("http://news.test/page").picture == b""
     assert (site.dialled, site.asked) == ([PUBLIC] * 2, ["/away", "/page"])
+
+
+@pytest.mark.parametrize("place", FORBIDDEN, ids=lambda place: place[:30])
+def test_forbidden_place_is_not_reached_by_a_refresh_or_through_oembed(site, place):
+    url = f"http://{place}"
+    site.pages |= {"/meta": answer(refresh(url)), "/header": answer("", "text/html", f"Refresh: 0; url={url}")}
+    for path in ("meta", "header"):
+        with pytest.raises(NoPreview, match=FORBIDDEN[place]):
+            fetch(f"http://news.test/{path}")
+    site.pages |= {"/away": redirect(url), "/json": oembed(title="Title", thumbnail_url=url)}
+    for endpoint in (url, "/away", "/json"):
+        site.pages["/page"] = answer(f"<title>Title</title>{oembed_link(endpoint)}")
+        assert fetch("http://news.test/page") == ("news.test", "Title", "", b"")
+    assert site.asked == ["/meta", "/header", "/page", "/page", "/away", "/page", "/json"]
+    assert set(site.dialled) == {PUBLIC}
+
+
+def test_public_page_cannot_reach_an_allowed_internal_site_by_a_refresh_or_through_oembed(site):
+    site.pages["/refresh"] = answer(refresh("http://wiki.test/news"))
+    site.pages["/page"] = answer("<title>Title</title>" + oembed_link("http://wiki.test/json"))
+    with pytest.raises(NoPreview, match="no public"):
+        fetch("http://news.test/refresh", WIKI)
+    assert fetch("http://news.test/page", WIKI).title == "Title"
+    assert site.dialled == [PUBLIC] * 2
 
 
 def test_name_with_an_internal_and_a_public_address_is_reached_at_the_public_one(site):

@@ -20,6 +20,7 @@ from tests.unit.server.core.links.test_messages import (
     HASH,
     PREVIEW,
     TEXT_ONLY,
+    fetch,
     is_kept,
     last,
     old_team,  # noqa: F401
@@ -208,6 +209,27 @@ def test_late_card_comes_without_a_picture_that_cannot_be_stored(team):
     team.not_kept[HASH] = Holding.DISK_FULL
     post(team, NEWS)
     assert settled(team)["LinkPreview"] == TEXT_ONLY
+
+
+def test_site_is_asked_in_the_writers_language(team, site):
+    team.ask("PUT", "/me/settings", team.yan, {"Language": "pt-BR"}).raise_for_status()
+    post(team, NEWS)
+    settled(team)
+    assert site.headers[0]["Accept-Language"] == "pt-BR, *;q=0.5"
+
+
+def test_search_finds_a_message_once_by_the_title_of_its_card(team):
+    def found(words):
+        answer = team.ask("GET", f"/search?q={words}", team.zoe).raise_for_status().json()
+        return [row["Post"]["ID"] for row in answer]
+
+    early = post(team, fetch(team)["Token"])["ID"]
+    late = post(team, NEWS)["ID"]
+    settled(team)
+    assert found("night+trains") == found("news.test") == [late, early]
+    assert found("tickets") == []
+    team.ask("DELETE", f"/rooms/{NAME}/messages/{late}/link-preview", team.yan).raise_for_status()
+    assert found("alps") == [early]
 
 
 def test_link_that_has_waited_too_long_is_not_fetched(team, site, monkeypatch):

@@ -1,6 +1,7 @@
 """Previews of pages in the shapes that real sites have. The pages are made up."""
 
 import gzip
+import json
 import zlib
 
 import pytest
@@ -28,6 +29,10 @@ def titled(title, encoding, before="", kind="text/html"):
 
 def pictured(url, before=""):
     return html(before + og(title="Title", image=url)), PICTURED
+
+
+def linked_data(value):
+    return f'<script type="application/ld+json">{json.dumps(value)}</script>'
 
 
 def chunked(text):
@@ -93,6 +98,22 @@ PAGES = {
     "chunked": (answer(chunked(page(FULL)), "text/html", "Transfer-Encoding: chunked"), ALL),
     "early hints": ([b"HTTP/1.1 103 Early Hints\r\n\r\n", *html(FULL)], ALL),
     "very long": (html(FULL, "<p>text</p>" * 400_000), ALL),
+    "article in JSON-LD": (
+        html(
+            "<title>Daily</title>"
+            + linked_data({"@type": "WebSite", "name": "Daily"})
+            + linked_data({"@graph": [{"headline": "Title", "description": "About", "image": [{"url": "/cover.png"}]}]})
+        ),
+        ALL,
+    ),
+    "product in JSON-LD": (html(linked_data([{"@type": "Product", "name": "Q&amp;A"}])), ("Q&A", "", False)),
+    "malformed JSON-LD": (
+        html("<title>Title</title>" + "".join(map(linked_data, (7, [7], {"@graph": 7}, {"headline": [[]]})))),
+        BARE,
+    ),
+    "paper": (html('<title>Journal</title><meta name="citation_title" content="Title">'), BARE),
+    "site's name as OpenGraph's title": (html(og(title="Daily", site_name="Daily") + "<title>Title</title>"), BARE),
+    "picture in a link": (html('<title>Title</title><link rel="image_src" href="/cover.png">'), PICTURED),
     "a picture itself": (answer(PICTURE, "image/png"), ("page", "", True)),
 }
 

@@ -25,6 +25,7 @@ from raftchat.server.drivers.slack.shapes import time_ms_of
 from raftchat.server.jobs.outgoing import sender
 from tests.support.bots import bot_client, make_bot
 from tests.support.server.hooks import Office
+from tests.support.server.late_previews import LINK, previews_after
 from tests.support.server.operator import Operator
 from tests.support.server.people import FAST, member
 from tests.support.server.team import NAME
@@ -331,3 +332,14 @@ def test_only_an_administrator_resumes_a_restored_incoming_hook(office: Office) 
     for enabled in (True, False):
         office.policy(Enabled=enabled)
         assert office.send(hook, text=str(enabled))["Message"] == str(enabled)
+
+
+def test_late_preview_calls_no_outgoing_hook_again(office: Office) -> None:
+    office.say("ops", "before the hook")
+    office.outgoing()
+    with previews_after(office):
+        office.ask("POST", "/rooms/ops", office.yan, {"Message": LINK, "LinkPreview": LINK}).raise_for_status()
+        wait_for("the call", lambda: office.receiver.got)
+    office.say("ops", "end")
+    office.arrives("end")
+    assert len(office.receiver.got) == 2
