@@ -8,8 +8,8 @@ from unittest.mock import patch
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.links.state import SetLinkPreviews
-from raftchat.server.core.actions.link_fetches import Fetches
 from raftchat.server.core.links.fetch import Fetched
+from raftchat.server.core.links.fetches import Fetches
 from tests.support.server.team import Team
 from tests.support.waiting import wait_for
 

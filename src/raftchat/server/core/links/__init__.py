@@ -1,1 +1,1 @@
-"""Fetches a linked page and its picture, and reads a preview from them. Knows neither accounts nor messages."""
+"""Fetches a linked page and its picture, and reads a preview from them. Knows no messages."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from typing import Annotated
@@ -18,7 +19,6 @@ from raftchat.config import Config
 from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.actions.editing import remove_link_preview
-from raftchat.server.core.actions.link_fetches import OWN_AT_ONCE_MAX, PER_MINUTE_MAX, Fetches
 from raftchat.server.core.actions.link_previews import token_of
 from raftchat.server.core.actions.uploading import upload
 from raftchat.server.core.actions.writing import Writer, admit, admit_piece
@@ -30,6 +30,7 @@ from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.links.fetch import PAGE_MAX_BYTES, PAGE_TIMEOUT_S, REDIRECTS_MAX
+from raftchat.server.core.links.fetches import OWN_AT_ONCE_MAX, PER_MINUTE_MAX, Fetches
 from raftchat.server.core.links.urls import NoPreview
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.message_by_id import MESSAGE_ID, message_in_path
@@ -37,6 +38,7 @@ from raftchat.server.drivers.routes.request import own_session
 
 declare("link_previews_off", Kind(409, False, "No administrator has turned on previews of links."))
 declare("no_link_preview", Kind(422, False, "The link may not be fetched, or its site gave nothing to show."))
+declare("too_many_link_previews", Kind(429, True, "Too many previews of links were asked for. Try again shortly."))
 
 
 class Link(Shape):
@@ -66,14 +68,15 @@ async def _fetch_preview(services: Services, request: Request) -> Response:
     if not (key := services.replica.state.link_previews.key):
         raise Problem("link_previews_off")
     host = request.headers.get("host", "")
-    with fetches.one(session.account.id):
-        try:
-            found = await fetches.fetch(
-                url, session.account.id, may_read_intranet=may_read_intranet(session), host=host
-            )
-        except NoPreview as why:
-            raise Problem("no_link_preview", str(why)) from None
+    if wait_s := fetches.take_slot(session.account.id):
+        raise Problem("too_many_link_previews", headers=[(b"retry-after", b"%d" % math.ceil(wait_s))])
+    try:
+        found = await fetches.fetch(url, session.account.id, may_read_intranet=may_read_intranet(session), host=host)
         picture = await _stored(services, request, writer, found.picture) if found.picture else None
+    except NoPreview as why:
+        raise Problem("no_link_preview", str(why)) from None
+    finally:
+        fetches.release_slot(session.account.id)
     require_current(services, session)
     if key != services.replica.state.link_previews.key:
         raise Problem("no_link_preview", "An administrator has just changed the settings of previews.")

@@ -2,8 +2,12 @@ import socket
 
 import pytest
 
+from raftchat.chat.accounts import account_commands as accounts
+from raftchat.chat.feature_level import raise_level
 from raftchat.net import dialling
 from raftchat.server.core import http_client
+from tests.support.server.files import running_archive
+from tests.support.server.team import ADMIN
 from tests.support.stand_ins.website import Website
 from tests.unit.server.core.links.support import ADDRESSES
 
@@ -30,3 +34,11 @@ def site(monkeypatch):
     with Website() as site:
         site.dialled = []
         yield site
+
+
+@pytest.fixture
+def old_team(tmp_path, site):
+    """A team at feature level 4, whose administrator is bob."""
+    with running_archive(tmp_path) as team:
+        team.commit(raise_level(4), accounts.set_role(team.account("bob"), accounts.Role.ADMIN, ADMIN))
+        yield team

@@ -10,31 +10,30 @@ from raftchat.chat.links import requests
 from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.config import Config
 from raftchat.ipc.file_requests import Holding
-from raftchat.server.core.actions.link_fetches import OWN_AT_ONCE_MAX, Fetches
+from raftchat.server.core.links.fetches import OWN_AT_ONCE_MAX, Fetches
 from raftchat.server.jobs import link_previews
 from tests.support.server.team import NAME
 from tests.support.server.waits import Wait, during
 from tests.support.waiting import wait_for
-from tests.unit.server.core.links.support import NEWS, WIKI
-from tests.unit.server.core.links.test_messages import (
+from tests.unit.server.core.links.posting import (
     HASH,
     PREVIEW,
     TEXT_ONLY,
     fetch,
     is_kept,
     last,
-    old_team,  # noqa: F401
     post,
     put_settings,
     sees_picture,
 )
+from tests.unit.server.core.links.support import NEWS, WIKI
 
 SLOW = "http://news.test/hangs"
 SLOW_PREVIEW = PREVIEW | {"URL": SLOW}
 
 
 @pytest.fixture
-def team(old_team):  # noqa: F811
+def team(old_team):
     old_team.commit(raise_level(6))
     put_settings(old_team, On=True)
     return old_team
@@ -180,7 +179,7 @@ def test_link_is_not_fetched_unasked_for_a_guest_in_code_or_while_previews_are_o
     assert (waiting(team), site.dialled) == ([], [])
 
 
-def test_link_is_not_fetched_while_an_older_node_is_a_member(old_team, site):  # noqa: F811
+def test_link_is_not_fetched_while_an_older_node_is_a_member(old_team, site):
     old_team.commit(raise_level(5))
     put_settings(old_team, On=True)
     assert post(old_team, NEWS).keys().isdisjoint(("PreviewRequested", "LinkPreview"))

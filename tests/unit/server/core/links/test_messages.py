@@ -2,36 +2,32 @@
 
 import json
 from concurrent.futures import ThreadPoolExecutor
-from hashlib import sha256
 
 import pytest
 
-from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.client import SyncClient
 from raftchat.ipc.file_requests import Holding
-from raftchat.server.core.actions.link_fetches import OWN_AT_ONCE_MAX, PER_MINUTE_MAX
+from raftchat.server.core.links.fetches import OWN_AT_ONCE_MAX, PER_MINUTE_MAX
 from raftchat.server.core.services.sealing import seal
 from raftchat.server.drivers.slack.ids import channel_id
-from tests.support.server.files import running_archive
-from tests.support.server.team import ADMIN, NAME
+from tests.support.server.team import NAME
 from tests.support.server.waits import Wait, during
-from tests.support.stand_ins.website import DESCRIPTION, PICTURE, TITLE
+from tests.support.stand_ins.website import TITLE
 from tests.support.waiting import wait_for
+from tests.unit.server.core.links.posting import (
+    HASH,
+    PREVIEW,
+    TEXT_ONLY,
+    fetch,
+    is_kept,
+    last,
+    post,
+    put_settings,
+    sees_picture,
+)
 from tests.unit.server.core.links.support import NEWS, WIKI
-
-HASH = sha256(PICTURE).hexdigest()
-TEXT_ONLY = {"URL": NEWS, "Host": "news.test", "Title": TITLE, "Description": DESCRIPTION}
-PREVIEW = TEXT_ONLY | {"Picture": {"Hash": HASH, "Size": len(PICTURE), "Width": 120, "Height": 63}}
-
-
-@pytest.fixture
-def old_team(tmp_path, site):
-    """A team at feature level 4, whose administrator is bob."""
-    with running_archive(tmp_path) as team:
-        team.commit(raise_level(4), accounts.set_role(team.account("bob"), accounts.Role.ADMIN, ADMIN))
-        yield team
 
 
 @pytest.fixture
@@ -39,32 +35,6 @@ def team(old_team):
     old_team.commit(raise_level(5))
     assert put_settings(old_team, On=True) == {"On": True, "Allowed": []}
     return old_team
-
-
-def put_settings(team, **change):
-    return team.ask("PUT", "/team/link-previews", team.bob, change).json()
-
-
-def fetch(team, url=NEWS, login=None):
-    return team.ask("POST", "/me/link-previews", team.yan if login is None else login, {"URL": url}).json()
-
-
-def last(team):
-    return team.ask("GET", f"/rooms/{NAME}", team.zoe).json()[-1]
-
-
-def post(team, token, text=NEWS, login="", headers=None, **more):
-    body = {"Message": text, "LinkPreview": token, **more}
-    team.ask("POST", f"/rooms/{NAME}", login or team.yan, body, **headers or {}).raise_for_status()
-    return last(team)
-
-
-def sees_picture(team, login):
-    return team.ask("GET", f"/files/{HASH}/preview", login).content == PICTURE
-
-
-def is_kept(team, digest=HASH):
-    return team.worker.call(lambda: team.state.files.kept_until_ms(digest)) > 0
 
 
 def test_nothing_is_fetched_until_an_administrator_says_so_and_never_for_guests(old_team, site):

@@ -2,15 +2,11 @@
 
 from __future__ import annotations
 
-import math
 from collections import Counter
-from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
 from urllib.parse import urlsplit
 
 from raftchat.chat.rate_limit import RateLimit
-from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.links.fetch import Fetch, Fetched
 from raftchat.server.core.services.feature import Feature
 from raftchat.server.core.services.services import Services
@@ -22,8 +18,6 @@ OWN_AT_ONCE_MAX = 3
 """The most links that a worker fetches for one account at once."""
 AT_ONCE_MAX = 16
 """The most links that a worker fetches at once, for all accounts together."""
-
-declare("too_many_link_previews", Kind(429, True, "Too many previews of links were asked for. Try again shortly."))
 
 
 class Fetches(Feature):
@@ -44,16 +38,6 @@ class Fetches(Feature):
 
     def release_slot(self, account: int) -> None:
         self._running -= Counter([account])
-
-    @contextmanager
-    def one(self, account: int) -> Iterator[None]:
-        """Hold one of the account's fetch slots during the `with` block. Raises Problem `too_many_link_previews`."""
-        if wait_s := self.take_slot(account):
-            raise Problem("too_many_link_previews", headers=[(b"retry-after", b"%d" % math.ceil(wait_s))])
-        try:
-            yield
-        finally:
-            self.release_slot(account)
 
     async def fetch(self, url: str, account: int, *, may_read_intranet: bool, host: str = "") -> Fetched:
         """Fetch a link in a slot that the account has taken. `host`: a further name of this chat. Raises NoPreview."""
