@@ -23,7 +23,7 @@ from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.ipc.outcome import Posted
 from raftchat.server.core.services.fanout.focus import Focuses
-from raftchat.server.core.services.fanout.hub import Hub
+from raftchat.server.core.services.fanout.hub import Detail, Hub
 from raftchat.server.core.services.visibility import Visibility
 from raftchat.server.drivers.websocket.answers import SocketAnswers
 from raftchat.server.drivers.websocket.resume import Resume
@@ -38,7 +38,7 @@ class Client:
     """Reads as much as the test lets it; what is written beyond that waits for it."""
 
     is_closing = False
-    conversation = False
+    conversation = Detail.NOTHING
 
     def __init__(self) -> None:
         self._reads = asyncio.Event()
