@@ -84,6 +84,7 @@ const DETAILS = [
   [/^(?:The site answered with status) (\d+)/, (status) => t("The site answered with status {status}.", { status })],
   [/^The page has no title|neither a page nor a picture|^The picture is too large/, () => /* Translators: "it" is a link. */ t("It has no title or picture that can be shown.")],
   [/no public website/, () => t("It is not a public website. An administrator can allow sites of the intranet.")],
+  [/only after a login or a check/, () => t("The site shows the page only after a login or a check.")],
 
   [/^The bot that posted this was deleted/, () => /* Translators: "it" is a bot. */ t("It was deleted.")],
   [/cannot read this room\. One of its owners/, () => t("It cannot read this room. An owner of the room can add it.")],
