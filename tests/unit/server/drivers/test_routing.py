@@ -163,7 +163,7 @@ def test_only_these_paths_skip_a_check() -> None:
             "/slack/upload/{secret}",
         },
         "STATELESS": {
-            *("/", "/livez", "/me/start", "/metrics", "/openapi.json", "/readyz"),
+            *("/", "/livez", "/me/pages", "/me/start", "/metrics", "/openapi.json", "/readyz"),
             *("/web/{path:path}", "/web/libraries/{path:path}", "/slack/api/{method}", "/api/{method}"),
         },
     }

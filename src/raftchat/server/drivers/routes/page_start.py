@@ -1,8 +1,9 @@
-"""`GET /me/start`: the responses that the web client needs for its first screen, in one round trip.
+"""The responses that the web client needs when it starts, in few round trips.
 
-Each comes from an ordinary GET with the client's headers, which passes through the whole application. So this route
-checks no rights itself, and changes nothing. It is no part of the API: the page uses a response only for exactly its
-address, and requests whatever it does not find here (`web/state/prefetched.js`).
+`GET /me/start` has those for its first screen (`web/state/prefetched.js`), and `GET /me/pages` those for the rooms in
+its cache (`web/state/cache-refresh.js`). Each comes from an ordinary GET with the client's headers, which passes
+through the whole application. So these routes check no rights themselves, and change nothing. They are no part of the
+API.
 """
 
 from __future__ import annotations
@@ -13,25 +14,28 @@ from dataclasses import dataclass, field
 from urllib.parse import quote
 
 import orjson
+import xxhash
 from starlette.requests import Request
 from starlette.responses import Response
 from starlette.types import ASGIApp, Message, Scope
 
 from raftchat.server.core.access.respond import json_response
 from raftchat.server.core.http import api
+from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.security import Headers
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.request import query_of
 from raftchat.server.drivers.routes.static import accepts_gzip
 
 _PAGE = 60  # as in web/state/history.js
-_READ_BY_THE_PAGE = (b"link", b"retry-after", b"x-raft-index")
+_READ_BY_THE_PAGE = (b"etag", b"link", b"retry-after", b"x-raft-index")
+ROOMS_MAX = 40  # as in web/state/room-cache.js
 
 
 @dataclass
 class _Part:
-    address: str
-    """The request's path and query, relative to the web client's URL."""
+    key: str
+    """The request's path and query, relative to the web client's URL. In `/me/pages`, the room's name."""
     status: int = 0
     headers: Headers = field(default_factory=list)
     body: bytes = b""
@@ -47,6 +51,31 @@ class PageStart:
         """Serve the web client's first reads together."""
         query = query_of(self._services, request)
         parts = await self._read(request.scope, query.text("room"), query.position("around"))
+        return await self._respond(request, parts)
+
+    @api.Route("GET /me/pages", access=api.Access.STATELESS)
+    async def get_pages(self, request: Request) -> Response:
+        """Serve the newest messages of several rooms to the web client, without those that it has."""
+        query = query_of(self._services, request)
+        rooms, known = dict.fromkeys(query.all("room")), {each.encode() for each in query.all("known")}
+        if len(rooms) > ROOMS_MAX:
+            raise Problem("invalid_query", f"At most {ROOMS_MAX} rooms can be read at once.")
+        parts: list[_Part] = []
+        is_current = False
+        for room in rooms:
+            # The page asks again for the rooms that are left out.
+            if sum(len(part.body) for part in parts) >= self._services.config.page_size_max_bytes:
+                break
+            # One linearizable read makes this worker current for all later ones.
+            part = await self._get(request.scope, _page_address(room, None, is_local=is_current))
+            part.key, is_current = room, is_current or part.status == 200
+            parts.append(_fingerprinted(part, known))
+            if part.status >= 500:
+                break
+            await asyncio.sleep(0)
+        return await self._respond(request, parts)
+
+    async def _respond(self, request: Request, parts: list[_Part]) -> Response:
         headers = [header for part in parts for header in part.headers if header[0] == b"set-cookie"]
         pieces = _json_pieces(parts)
         # Another site of the same domain could repeat the request, and learn from compressed sizes (BREACH).
@@ -87,9 +116,21 @@ class PageStart:
         return part
 
 
-def _page_address(room: str, around: int | None) -> str:
+def _page_address(room: str, around: int | None, *, is_local: bool = True) -> str:
     name = quote(room, safe="!'()*")  # like encodeURIComponent
-    return f"rooms/{name}?limit={_PAGE}{f'&around={around}' if around else ''}&consistency=local&placeholders=true"
+    cursor, consistency = f"&around={around}" if around else "", "&consistency=local" if is_local else ""
+    return f"rooms/{name}?limit={_PAGE}{cursor}{consistency}&placeholders=true"
+
+
+def _fingerprinted(page: _Part, known: set[bytes]) -> _Part:
+    """Give a room's page an `etag`. If the client knows that, the page becomes a 304 without messages."""
+    if page.status != 200:
+        return page
+    # The name keeps equal pages of two rooms apart, of which the client may have only one.
+    has_older = b"link" in dict(page.headers)
+    etag = xxhash.xxh3_64_hexdigest(orjson.dumps([page.key, has_older]) + page.body).encode()
+    headers = [*page.headers, (b"etag", etag)]
+    return _Part(page.key, 304, headers, b"null") if etag in known else _Part(page.key, 200, headers, page.body)
 
 
 def _first_unread_before(page: _Part, room: str, rooms: _Part) -> int | None:
@@ -105,13 +146,13 @@ def _first_unread_before(page: _Part, room: str, rooms: _Part) -> int | None:
 
 
 def _json_pieces(parts: list[_Part]) -> list[bytes]:
-    """Return `{address: {status, headers, body}}` as JSON, in which each body is a piece of its own."""
+    """Return `{key: {status, headers, body}}` as JSON, in which each body is a piece of its own."""
     pieces: list[bytes] = []
     for part in parts:
         headers = {name.decode(): value.decode() for name, value in part.headers if name in _READ_BY_THE_PAGE}
-        head = b"}," if pieces else b"{", orjson.dumps(part.address), part.status, orjson.dumps(headers)
+        head = b"}," if pieces else b"{", orjson.dumps(part.key), part.status, orjson.dumps(headers)
         pieces += b'%b%b:{"status":%d,"headers":%b,"body":' % head, part.body
-    return [*pieces, b"}}"]
+    return [*pieces, b"}}" if pieces else b"{}"]
 
 
 def _gzip_separately(pieces: list[bytes]) -> list[bytes]:

@@ -187,7 +187,7 @@ def test_every_route_is_in_the_document(shared: Worker) -> None:
     routed = {route.path for route in app._starlette.routes} | {"/rooms/{room}"}
     # Slack's documentation describes these.
     routed = {path for path in routed if not path.startswith(("/slack/", "/api/"))}
-    only_for_the_page = {"/web/{path:path}", "/web/libraries/{path:path}", "/me/start"}
+    only_for_the_page = {"/web/{path:path}", "/web/libraries/{path:path}", "/me/start", "/me/pages"}
     assert routed - only_for_the_page == set(DOCUMENT["paths"])
 
 

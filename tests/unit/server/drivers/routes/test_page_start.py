@@ -72,3 +72,40 @@ def test_another_sites_request_is_not_compressed(shared):
     for site, encoding in (("same-origin", "gzip"), ("same-site", None)):
         response = shared.client.get("/me/start", headers={"Sec-Fetch-Site": site})
         assert response.headers.get("content-encoding") == encoding
+
+
+def pages(worker, token="", **query):
+    return worker.client.get("/me/pages", params=query, headers=bearer(token)).raise_for_status().json()
+
+
+def test_pages_leave_out_the_rooms_that_are_unchanged(worker):
+    ada = bearer(member(worker, "ada"))
+    posts = {
+        room: worker.client.post(f"/rooms/{room}", json={"Message": "a"}, headers=ada) for room in ("edited", "quiet")
+    }
+    ids = {room: post.json()["ID"] for room, post in posts.items()}
+    first = pages(worker, room=list(ids))
+    assert first["quiet"]["body"] == worker.client.get("/rooms/quiet").json()
+    worker.client.patch(f"/rooms/edited/messages/{ids['edited']}", json={"Message": "hi"}, headers=ada)
+    again = pages(worker, room=list(ids), known=[part["headers"]["etag"] for part in first.values()])
+    assert [again["edited"]["status"], again["edited"]["body"][0]["Message"]] == [200, "hi"]
+    assert [again["quiet"]["status"], again["quiet"]["body"]] == [304, None]
+    assert int(again["quiet"]["headers"]["x-raft-index"]) > ids["quiet"]
+
+
+def test_a_known_fingerprint_confirms_a_private_room_only_to_its_members(worker):
+    ada, bob = member(worker, "ada"), member(worker, "bob")
+    worker.client.put("/rooms/board", json={"Private": True}, headers=bearer(ada)).raise_for_status()
+    worker.client.post("/rooms/board", json={"Message": "secret"}, headers=bearer(ada)).raise_for_status()
+    known = pages(worker, ada, room="board")["board"]["headers"]["etag"]
+    parts = [pages(worker, token, room="board", known=known)["board"] for token in (ada, bob)]
+    assert [(part["status"], part["body"]) for part in parts] == [(304, None), (200, [])]
+
+
+def test_pages_end_at_the_size_of_one_page_and_at_forty_rooms(tmp_path):
+    with running(tmp_path, config=dataclasses.replace(FAST, page_size_max_bytes=1500)) as worker:
+        for room in "abc":
+            worker.post(room, "x" * 1000)
+        assert list(pages(worker, room=list("abc"))) == ["a", "b"]
+        assert pages(worker) == {}
+        assert worker.client.get("/me/pages", params={"room": list(range(41))}).json()["code"] == "invalid_query"
