@@ -323,6 +323,8 @@ export class RaftChat extends Calls {
 
   readonly account: OwnAccount | null;
   readonly token: string | null;
+  /** The next answer about the user causes the event "account", even if it is null. */
+  expectAccount(): void;
   identify(): Promise<OwnAccount | null>;
   /** Logs in. `code` is that of a second factor, and `passkey` the browser's answer to `beginPasskeyLogin`. */
   login(proof: { user: string; password: string; code?: string } | { passkey: object }): Promise<LoggedIn>;

@@ -68,6 +68,7 @@ export class RaftChat extends Calls {
   #logins = 0; // rises with each login, logout and `identify`, which make answers under way stale
   #isForeign = false; // logged in at another node, so the home node has no cookie
   #account = null;
+  #isAccountExpected = false;
   #literalRooms;
   #keepsRefusedToken;
 
@@ -655,6 +656,11 @@ export class RaftChat extends Calls {
     return this.#token;
   }
 
+  // The next answer about the user causes the event "account" even if it is null, for a page that has shown a stored one.
+  expectAccount() {
+    this.#isAccountExpected = true;
+  }
+
   // Ask the node: the account, or null. Throws Problem if that cannot be told.
   async identify() {
     // Earlier answers may be stale: another tab may have logged out, for example.
@@ -783,7 +789,9 @@ export class RaftChat extends Calls {
     this.#account = account;
     if (account === null) this.#token = null;
     else if (changed) this.#wantPageToken();
-    if (changed || problem) this.#tell("account", account, problem);
+    const isNews = changed || problem || this.#isAccountExpected;
+    this.#isAccountExpected = false;
+    if (isNews) this.#tell("account", account, problem);
     if (account === null) return;
     if (account.FactorRequired) return void this.#stream.bar();
     this.#stream.unbar();

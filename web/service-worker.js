@@ -1,14 +1,17 @@
 // Shows pushes while no page is open, and opens their messages. If a page asks, it also keeps that page's own files,
-// for a reload while their host does not answer. It stores nothing else, and always asks the network for the page
-// first. Browsers keep its address, which therefore must not change.
+// for a visit while their host is slow or does not answer. It stores nothing else, and always asks the network for the
+// page first. Browsers keep its address, which therefore must not change.
 
 // tsc knows this file's globals as those of a window.
 const worker = /** @type {any} */ (globalThis);
 const HOME = worker.registration.scope;
 const ASSETS = `${HOME}web/assets/`;
 const CACHE = /* untranslated */ `page ${HOME}`;
+// How long a visit waits. A host nearby answers sooner, and then the page is never an old one.
+const VISIT_PATIENCE_MS = 100;
+// A reload waits longer, because it is meant to bring another language or version.
 const PATIENCE_MS = 2000;
-// How long a load waits for the only node. That is longer, because the cached page has no other node to go to.
+// How long a reload waits for the only node. That is longer, because the cached page has no other node to go to.
 const SINGLE_NODE_PATIENCE_MS = 10_000;
 const FIRST_LOAD_ONLY = "X-First-Load-Only"; // this header marks a page that was cached without its on-demand files
 const ASSET_NAME = /[\w-]+\.[0-9a-f]{16}\.\w+/g;
@@ -91,16 +94,27 @@ let storing = Promise.resolve();
  */
 const keep = (page, isFirstLoadOnly) => (storing = storing.then(() => store(page, isFirstLoadOnly)).catch(() => {}));
 
-/** @param {{ request: Request, waitUntil(work: Promise<unknown>): void }} event */
+/** @param {{ request: Request, resultingClientId: string, waitUntil(work: Promise<unknown>): void }} event */
 async function pageFor(event) {
   const fetched = fetch(event.request);
   const kept = await caches.match(HOME, ANY_ENCODING).catch(() => null);
   if (!kept) return fetched;
   const isSingleNode = kept.headers.has(FIRST_LOAD_ONLY);
+  // A query is part of a login, or of an attempt to get past a cache.
+  const isVisit = !["reload", "no-cache"].includes(event.request.cache) && event.request.url.split("#")[0] === HOME;
+  const patienceMs = isVisit ? VISIT_PATIENCE_MS : isSingleNode ? SINGLE_NODE_PATIENCE_MS : PATIENCE_MS;
+  const keptText = kept.clone().text();
   // An answer that comes too late is still kept, for the next load.
-  event.waitUntil(fetched.then((page) => keep(page.clone(), isSingleNode)).catch(() => {}));
+  const renewed = fetched.then(async (page) => {
+    const text = page.clone().text();
+    await keep(page.clone(), isSingleNode);
+    if (!isVisit || page.status !== 200 || (await chosen) !== kept || (await text) === (await keptText)) return;
+    (await worker.clients.get(event.resultingClientId))?.postMessage("outdated");
+  });
+  event.waitUntil(renewed.catch(() => {}));
   const answered = fetched.then((page) => (page.status >= 500 ? kept : page), () => kept);
-  return Promise.race([answered, new Promise((resolve) => setTimeout(resolve, isSingleNode ? SINGLE_NODE_PATIENCE_MS : PATIENCE_MS, kept))]);
+  const chosen = Promise.race([answered, new Promise((resolve) => setTimeout(resolve, patienceMs, kept))]);
+  return chosen;
 }
 
 /** Its name has a hash of its content, so a kept one is never old. @param {Request} request */

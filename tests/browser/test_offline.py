@@ -23,11 +23,13 @@ def expect_live(page: Page) -> None:
     expect(page.locator("#state")).to_have_attribute("data-state", "live", timeout=40_000)
 
 
-def test_a_reload_without_the_only_server_keeps_the_draft(
+def test_borrowed_browser_keeps_its_draft_through_a_reload_without_the_only_server(
     new_context: NewContext, new_cluster: Callable[..., Cluster]
 ) -> None:
     node = new_cluster(1).start()[1]
-    page = as_ada(new_context(service_workers="allow").pages[0], node)
+    page = new_context(service_workers="allow").pages[0]
+    page.add_init_script("localStorage.setItem('raft-chat.borrowed', true)")
+    as_ada(page, node)
     wait_until_kept(page)
     page.fill("#message", "from the train")
     node.stop()

@@ -14,7 +14,7 @@ function tab(t, hello = { Focus: true, Claims: true }) {
   const world = new World();
   const chat = new RaftChat({ nodes: "http://a:1", token: "secret", io: world.io });
   const store = new Store();
-  new Focus(store, chat, { openRooms: ["hall"], missed() {} });
+  new Focus(store, chat, { openRooms: ["hall"], missed() {}, cache: { names: [] } });
   const claim = claims(chat);
   const greet = () => {
     world.socket.opens();

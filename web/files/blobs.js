@@ -4,9 +4,9 @@ import { storedAs } from "../state/storage.js";
 
 const TABLE = "blobs";
 
-function open() {
+function open(name) {
   return new Promise((resolve, reject) => {
-    const request = indexedDB.open(storedAs("files"), 1);
+    const request = indexedDB.open(storedAs(name), 1);
     request.onupgradeneeded = () => request.result.createObjectStore(TABLE);
     request.onsuccess = () => resolve(request.result);
     request.onerror = () => reject(request.error);
@@ -16,6 +16,11 @@ function open() {
 // No method rejects: each resolves to undefined if it fails.
 export class StoredBlobs {
   #database = null;
+  #name;
+
+  constructor(name = "files") {
+    this.#name = name;
+  }
 
   put(id, blob) {
     return this.#run("readwrite", (table) => table.put(blob, id));
@@ -35,7 +40,7 @@ export class StoredBlobs {
 
   async #run(mode, ask) {
     try {
-      const transaction = (await (this.#database ??= open())).transaction(TABLE, mode);
+      const transaction = (await (this.#database ??= open(this.#name))).transaction(TABLE, mode);
       const request = ask(transaction.objectStore(TABLE));
       return await new Promise((resolve, reject) => {
         transaction.oncomplete = () => resolve(request.result);

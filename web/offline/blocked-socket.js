@@ -13,6 +13,10 @@ const PROBE_TIMEOUT_MS = 5000;
 /** `needsReload` makes the header offer a reload. */
 export const socket = { needsReload: false };
 
+let wasUsed = false;
+/** Whether somebody has used the page, so that a reload could lose something. */
+export const isUsed = () => wasUsed;
+
 const mayBeBlocked = async () => (await navigator.permissions.query(/** @type {any} */ ({ name: "local-network" }))).state !== "granted";
 const isHostReady = async () => (await fetch(`${home()}readyz`, { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) })).ok;
 
@@ -22,8 +26,8 @@ export function watchForBlockedSocket({ store, chat }) {
   // after each socket that worked, and one before the first, because the login page may have installed the worker.
   let mayRecover = read("socket.worked", Boolean(navigator.serviceWorker?.controller));
   let outage = { failures: 0 };
-  let [isConnectingHome, isUsed] = [false, false];
-  for (const use of ["keydown", "pointerdown", "input", "drop"]) addEventListener(use, () => (isUsed = true), { capture: true, once: true });
+  let isConnectingHome = false;
+  for (const use of ["keydown", "pointerdown", "input", "drop", "wheel"]) addEventListener(use, () => (wasUsed = true), { capture: true, once: true, passive: true });
 
   const reset = () => {
     outage = { failures: 0 };
@@ -38,7 +42,7 @@ export function watchForBlockedSocket({ store, chat }) {
     const isAttemptStored = write("socket.worked", false);
     socket.needsReload = true;
     // A reload would lose a form's text or a chosen file, so somebody who has used the page is asked.
-    if (isUsed || !isAttemptStored) store.changed("header");
+    if (wasUsed || !isAttemptStored) store.changed("header");
     else location.reload();
   };
   chat.on("hello", () => write("socket.worked", (mayRecover = true)));

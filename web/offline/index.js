@@ -3,7 +3,8 @@
 import { slots } from "../slots.js";
 import { write } from "../state/storage.js";
 import { t } from "../text/i18n.js";
-import { watchForBlockedSocket } from "./blocked-socket.js";
+import { isUsed, watchForBlockedSocket } from "./blocked-socket.js";
+import { DeviceCopy } from "./device-copy.js";
 import { activeRegistration, home } from "./registration.js";
 
 /** @typedef {import("../app.js").App} App */
@@ -33,7 +34,7 @@ async function learnNodeNames({ chat }) {
   chat.setNodeNames(urls);
 }
 
-/** Refuses to send until a page that was loaded offline knows its account. It would post as a guest otherwise. @param {App} app */
+/** Refuses to send until a page that was loaded offline, without a stored copy, knows its account. It would post as a guest otherwise. @param {App} app */
 function waitForAccount({ store, find, notice }) {
   let isTold = false;
   store.on("identified", () => {
@@ -49,11 +50,18 @@ function waitForAccount({ store, find, notice }) {
   });
 }
 
+/** Reloads a page from the service worker's cache once the host turns out to have another, unless somebody has used it. */
+function reloadIfOutdated() {
+  navigator.serviceWorker?.addEventListener("message", ({ data }) => data === "outdated" && !isUsed() && location.reload());
+}
+
 /** @param {App} app */
 export function mountOffline(app) {
   const keepFiles = fileKeeper(app);
   app.chat.on("frame", (frame) => ("Hello" in frame || "Nodes" in frame) && keepFiles());
   app.chat.on("login", () => learnNodeNames(app).then(keepFiles));
+  new DeviceCopy(app);
+  reloadIfOutdated();
   waitForAccount(app);
   watchForBlockedSocket(app);
 }

@@ -1,6 +1,7 @@
 // One's own account. Guests log in or register here; others change their password and manage logins and tokens.
 
 import { backToRoom } from "../frame/log-out.js";
+import { borrowedSwitch } from "../offline/borrowed.js";
 import { slots } from "../slots.js";
 import { logo, teamName } from "../team/brand.js";
 import { setupHint } from "../team/setup-hint.js";
@@ -141,6 +142,7 @@ export class AccountPage {
         ${provider?.isOnly
           ? html`<details ?open=${provider.hasRefused}><summary>${t("Administrators and external people: use a password")}</summary><div class="form">${byPassword}</div></details>`
           : [provider && OR, byPassword]}
+        ${borrowedSwitch(store)}
       </div>
       <div ?hidden=${!registers}>
         ${register.view((values) => this.#logIn(register, values), html`

@@ -19,7 +19,7 @@ function advance({ store, threads }, timeline, scroll) {
   const { room, thread, window, loading } = timeline;
   const history = /** @type {import("../state/history.js").History} */ (/** @type {unknown} */ (timeline.history));
   const known = store.rooms.get(room);
-  if (loading) return true;
+  if (loading || history.isConfirming) return true;
   // The user has just marked it as unread.
   if (history.isHeld || (thread ? !store.account : !known || !hasUnread(known))) return false;
   const readID = thread ? Math.max(thread, threads.readID(thread)) : known.readID;
@@ -62,7 +62,10 @@ export function goToNextUnread(app) {
   const place = nextPlace(app);
   if (!place) location.hash = "#//inbox";
   else if (place.thread) goToThread(app, place.room, place.thread);
-  else goTo(store, place.room);
+  else {
+    app.session.cache.forgetPlace(place.room);
+    goTo(store, place.room);
+  }
 }
 
 /** @param {App} app */

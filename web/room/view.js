@@ -10,6 +10,7 @@ import { element, soon } from "../ui/element.js";
 import { html, render } from "../ui/render.js";
 import { MessageActions } from "./actions.js";
 import { catchUpView } from "./catch-up.js";
+import { firstFrame } from "./first-frame.js";
 import { layOut, midnight } from "./layout.js";
 import { linksOf } from "./linked.js";
 import { onLongPress } from "./long-press.js";
@@ -21,7 +22,6 @@ const END_PX = 40; // this close to the end counts as the end
 const FAR_PX = 300; // from here on, a button leads back to the end
 const NEWEST_PX = 40; // that button's height
 const PRELOAD_PX = 900;
-const ROW_MIN_PX = 24; // no row is lower
 const GLIMPSE_PX = 20; // a row of which less is in view was not seen
 const LINKED_AHEAD = 10; // rows out of view whose links are read, so that their quotes push nothing aside later
 const TARGET_AT = 1 / 4; // of the view's height, from the top
@@ -57,7 +57,8 @@ export class RoomView {
   #settings = ""; // those of the room that the view shows
   #roomCount = 0;
   #openedRoom = null;
-  #isPartial = false; // only the rows in view are laid out
+  #isPartial = false; // only the rows in view are drawn
+  #placedTop = 0; // scrollTop when the page last placed the view
   #drawSoon = soon(() => this.#lifetime.signal.aborted || this.#draw());
 
   // Becomes the first child of `parent`. Options: `prefix` for element IDs, `label` for screen readers, `composer` for
@@ -142,12 +143,12 @@ export class RoomView {
 
   // ---- drawing
 
-  #view() {
+  #view(window = this.#timeline.window) {
     const timeline = this.#timeline;
-    const { problem, loading, below, window } = timeline;
+    const { problem, loading, below } = timeline;
     const { prefix, label, empty } = this.#options;
     const now = new Date();
-    const days = layOut(timeline, [...this.#store.outbox.values()], now, this.#app.commands.ephemerals);
+    const days = layOut({ ...timeline, window }, [...this.#store.outbox.values()], now, this.#app.commands.ephemerals);
     const singledOut = { currentKey: this.#currentKey, hoveredKey: this.#hoveredKey, markedID: this.#markedID };
     const { name: me, rooms } = this.#store;
     const context = { app: this.#app, timeline, now, me, rooms, actions: this.#actions, ...singledOut };
@@ -182,38 +183,42 @@ export class RoomView {
     if (show?.mark) this.#mark(show.id);
     if (timeline.following) timeline.below = 0;
     this.#isEndDrawn = !timeline.window.hasNewer;
-    keepingFocus(this.#scroll, () => render(this.#view(), this.#root));
     if (show && timeline.room !== this.#openedRoom) {
       this.#openedRoom = timeline.room;
       if (this.#paintRowsInViewFirst(show, clientHeight)) return;
     }
+    keepingFocus(this.#scroll, () => render(this.#view(), this.#root));
     if (show) timeline.show = null;
-    if (show && show !== "end") this.#scrollTo(show.id);
+    if (show && show !== "end") this.#scrollTo(show);
     else if (!timeline.following) this.#restore(anchors);
     // A redraw that adds nothing must not move a row from under the pointer.
     else if (show || fromEnd >= END_PX || fromEnd !== this.#fromEnd) this.#scrollToEnd();
+    if (show) this.#placedTop = this.#scroll.scrollTop;
+    // What has come below the last row may fit into the view.
+    else if (anchors.length && this.#store.shown === "room" && this.#fromEnd < 1) this.#updateFollowing();
+    this.#notePlace();
     this.#reportRead();
     this.#loadMore();
     this.#redrawAfter("midnight", midnight(new Date(), 1) - Date.now());
   }
 
-  // Most of a room's first page is out of view, and laying it out would delay the first frame. So those rows are hidden
-  // until that frame is painted. `timeline.show` stays set meanwhile: nothing is loaded or counted as read, and the
-  // next draw scrolls again. Returns false if all rows may be in view.
+  // Most of a room's first page is out of view, and drawing it would delay the first frame. So those rows wait until
+  // that frame is painted. `timeline.show` stays set meanwhile: nothing is loaded or counted as read, and the next
+  // draw scrolls again. Returns false if all rows may be in view.
   #paintRowsInViewFirst(show, height) {
-    const rows = [...this.#rows];
-    const count = Math.ceil(height / ROW_MIN_PX);
-    if (rows.length <= count) return false;
-    const target = show === "end" ? rows.at(-1) : this.#rowFrom(show.id);
-    const first = Math.max(0, Math.min(rows.indexOf(target) - Math.ceil(count * TARGET_AT), rows.length - count));
-    const outOfView = [...rows.slice(0, first), ...rows.slice(first + count)];
-    for (const row of outOfView) row.hidden = true;
+    const abovePx = show === "end" ? height : (show.offset ?? height * TARGET_AT);
+    const isPartial = firstFrame(this.#timeline.window, show === "end" ? Infinity : show.id, abovePx, height - abovePx, (part) => {
+      keepingFocus(this.#scroll, () => render(this.#view(part), this.#root));
+      const row = show === "end" ? this.#rows[this.#rows.length - 1] : this.#rowFrom(show.id);
+      const y = show === "end" ? bottomOf(row) : topOf(row);
+      return { above: y - topOf(this.#rows[0]), below: bottomOf(this.#rows[this.#rows.length - 1]) - y };
+    });
+    if (!isPartial) return false;
     if (show === "end") this.#scrollToEnd();
-    else this.#scrollToRow(target);
+    else this.#scrollToRow(this.#rowFrom(show.id), show.offset);
     this.#isPartial = true;
     this.#timers.partial = setTimeout(() => {
       this.#isPartial = false;
-      for (const row of outOfView) row.hidden = false;
       this.#draw();
     });
     return true;
@@ -287,13 +292,24 @@ export class RoomView {
     return rows.find(({ dataset }) => Number(dataset.id) >= id) ?? rows.at(-1);
   }
 
-  #scrollToRow(row) {
-    this.#scroll.scrollTop += topOf(row) - topOf(this.#scroll) - this.#scroll.clientHeight * TARGET_AT;
+  // offset: as in a `Place`.
+  #scrollToRow(row, offset) {
+    const top = offset === undefined ? topOf(row) - this.#scroll.clientHeight * TARGET_AT : topOf(row.querySelector(".body")) - offset;
+    this.#scroll.scrollTop += top - topOf(this.#scroll);
   }
 
-  #scrollTo(id) {
+  // A hidden view has no positions, so the place is noted whenever it changes.
+  #notePlace() {
+    if (this.#store.shown !== "room" || this.#timeline.show) return;
+    const top = topOf(this.#scroll);
+    const row = this.#rows[this.#rowsAbove(top)];
+    const isScrolled = this.#scroll.scrollTop !== this.#placedTop;
+    if (row?.dataset.id) this.#timeline.place = { id: Number(row.dataset.id), offset: topOf(row.querySelector(".body")) - top, isScrolled };
+  }
+
+  #scrollTo({ id, offset }) {
     const row = this.#rowFrom(id);
-    if (row) this.#scrollToRow(row);
+    if (row) this.#scrollToRow(row, offset);
     // The keyboard follows a quote to its message.
     if (id === this.#markedID && this.#scroll.matches(":focus-within")) row?.focus({ preventScroll: true });
     this.#updateFollowing();
@@ -375,6 +391,7 @@ export class RoomView {
     // Until the next draw, the position belongs to rows that are being replaced.
     if (this.#timeline.show || this.#timeline.history.isReplacing) return;
     this.#updateFollowing();
+    this.#notePlace();
     this.#reportRead();
     this.#loadMore();
   }

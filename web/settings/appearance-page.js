@@ -1,5 +1,6 @@
 // How the chat looks in this browser.
 
+import { borrowedSwitch } from "../offline/borrowed.js";
 import { read, write } from "../state/storage.js";
 import { t, tc } from "../text/i18n.js";
 import { html } from "../ui/render.js";
@@ -42,9 +43,15 @@ export class AppearancePage {
       write("rooms.order", order);
       this.#store.changed("rooms");
     };
+    const borrowed = borrowedSwitch(this.#store);
     return html`
       <p class="help">${t("These settings apply only to this browser.")}</p>
       ${this.#choice("theme", t("Theme"), { system: t("System default"), light: tc("theme", "Light"), dark: tc("theme", "Dark") }, chosenTheme(), chooseTheme)}
-      ${this.#choice("order", t("Order of rooms"), { name: t("By name"), activity: t("By activity") }, read("rooms.order", "name"), sort)}`;
+      ${this.#choice("order", t("Order of rooms"), { name: t("By name"), activity: t("By activity") }, read("rooms.order", "name"), sort)}
+      ${borrowed && html`<section>
+        <h2>${t("Messages on this device")}</h2>
+        <p class="help">${t("This browser keeps your recent messages until you log out, so that you can read them without a network.")}</p>
+        ${borrowed}
+      </section>`}`;
   }
 }

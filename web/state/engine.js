@@ -1,6 +1,7 @@
 // Builds the client, the store and the session, and connects them to each other and to the browser's events.
 
 import { RaftChat } from "../raftchat.js";
+import { CacheRefresh } from "./cache-refresh.js";
 import { Commands } from "./commands.js";
 import { Focus } from "./focus.js";
 import { Inbox } from "./inbox.js";
@@ -67,6 +68,7 @@ export class Engine {
     this.inbox = new Inbox(this.store, this.chat, this.threads, () => this.session.loadRooms());
     followPresence(this.store, this.chat);
     this.focus = new Focus(this.store, this.chat, this.session);
+    new CacheRefresh(this.store, this.chat, this.session);
     followTopics(this.store, this.chat);
     followSettings(this.store, this.chat);
     followRetention(this.store, this.chat, this.session);

@@ -30,6 +30,7 @@ export class Focus {
   #store;
   #chat;
   #openRooms;
+  #cachedRooms;
   /** @type {Set<string>} The room that was shown last comes last. */
   #recent = new Set();
   /** @type {Set<string>} */
@@ -42,15 +43,16 @@ export class Focus {
   /**
    * @param {import("./store.js").Store} store
    * @param {import("../app.js").Chat} chat
-   * @param {Pick<import("./session.js").Session, "openRooms" | "missed">} session
+   * @param {Pick<import("./session.js").Session, "openRooms" | "missed" | "cache">} session
    */
   constructor(store, chat, session) {
     this.#store = store;
     this.#chat = chat;
     this.#openRooms = () => session.openRooms;
+    this.#cachedRooms = () => session.cache.names;
     store.online = new Online((name) => this.#notePerson(name));
     store.on("shown", (/** @type {string} */ room) => this.#noteRoom(room));
-    store.on("rooms", () => this.#sendSoon());
+    for (const topic of ["rooms", "cached"]) store.on(topic, () => this.#sendSoon());
     chat.on("hello", () => {
       this.#sent = "";
       this.#send();
@@ -82,7 +84,7 @@ export class Focus {
   #rooms() {
     const { rooms } = this.#store;
     const invited = [...rooms].filter(([, room]) => room.isInvited).map(([name]) => name);
-    const others = [...this.#recent].reverse().filter((name) => !rooms.get(name)?.joined);
+    const others = [...[...this.#recent].reverse(), ...this.#cachedRooms()].filter((name) => !rooms.get(name)?.joined);
     return [...new Set([...this.#openRooms(), ...others, ...invited])];
   }
 

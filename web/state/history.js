@@ -5,6 +5,7 @@ import { t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { Placeholders } from "./placeholders.js";
 import { isInRoom, roomPage } from "./room-pages.js";
+import { fills, StandIn } from "./stand-in.js";
 
 const PAGE = 60;
 const PAGE_ON_THE_WAY = 100; // while somebody scrolls
@@ -20,14 +21,14 @@ export class History {
   #read;
   #unread;
   #list;
-  #recent;
+  #cache;
   #receive;
   #placeholders;
   #index = 0; // the log index of the page that was loaded last
   #isHeld = false; // the room was marked as unread: looking at it does not read it
   #wanted = null; // the load under way: { room, target, keep, end, node, done: null once it failed }
   #retry = 0;
-  #standIn = 0; // the window's generation when it was filled from `RecentRooms`
+  #standIn;
   #wasOpen = false; // the stream
   #gap = 0; // after this ID something may be missing; 0: nothing is
   #isOld = false; // the window was read without a live stream, so it may have missed edits and deletions
@@ -35,8 +36,9 @@ export class History {
   #breaks = []; // { restored, text, after: room → ID }
 
   // read: a `reader`. receive(room, message) takes missed messages. closed(): the timeline was closed.
-  constructor(timeline, store, chat, { read, unread, list, recent, receive, closed }) {
-    this.#recent = recent;
+  constructor(timeline, store, chat, { read, unread, list, cache, receive, closed }) {
+    this.#cache = cache;
+    this.#standIn = new StandIn(timeline, store, cache);
     this.#list = list;
     this.#store = store;
     this.#closed = closed;
@@ -102,15 +104,16 @@ export class History {
     const isStale = () => wanted !== this.#wanted || room !== timeline.room;
     const seeksUnread = !target && !keep && !end && !timeline.thread;
     clearTimeout(this.#retry);
-    // Without a network, a request may take long to fail.
-    if (this.#store.state === "closed") this.#showRecent(target);
-    timeline.loading = true;
+    this.#standIn.begin(seeksUnread && timeline === this.#store.timeline);
+    this.showCached();
+    timeline.loading = !this.#standIn.isShown;
     try {
       const known = this.#store.rooms.get(room);
       const around = seeksUnread && known?.unread >= PAGE ? known.readID + 1 : target;
       const { readMark } = timeline;
       const threadStart = this.#store.account && readMark?.start();
-      let page = await this.#messages(room, around ? { around } : {}, PAGE);
+      const { returnID } = this.#standIn;
+      let page = await this.#messages(room, returnID || around ? { around: returnID || around } : {}, returnID ? PAGE_ON_THE_WAY : PAGE);
       // The room shows the first message of a linked reply's thread.
       const root = target && page.quiet?.Thread;
       if (root && !page.messages.some(({ ID }) => ID === root)) page = await this.#messages(room, { around: root }, PAGE);
@@ -125,7 +128,10 @@ export class History {
       const { unread, joined, lastID } = this.#store.rooms.get(room) ?? {};
       // The stream does not count in a room that was neither joined nor shown.
       const isAllRead = seeksUnread && this.#unread.isShared && !unread && (joined || !(page.messages.at(-1)?.ID > lastID));
-      if (seen !== null && !target && !isAllRead && page.hasOlder && page.messages[0]?.ID > seen) {
+      const anchor = page.messages.length && !root && this.#standIn.anchor(target, seen);
+      if (anchor && !fills(page, anchor)) {
+        page = await this.#messages(room, { around: anchor }, PAGE_ON_THE_WAY);
+      } else if (!anchor && seen !== null && !target && !isAllRead && page.hasOlder && page.messages[0]?.ID > seen) {
         page = await this.#messages(room, { around: seen + 1 }, PAGE);
       }
       if (isStale()) return;
@@ -133,42 +139,52 @@ export class History {
       this.#wanted = null;
       this.#gap = 0;
       this.#isOld = !wanted.isLive || !this.#isLive;
-      const keepsPlace = this.#showsRecent && !timeline.following && !target;
-      timeline.window.replace(page.messages, page);
+      if (seeksUnread && this.#standIn.isShown) timeline.divider = null;
+      const keepsPlace = anchor && this.#standIn.replaceBy(page);
+      if (!keepsPlace) timeline.window.replace(page.messages, page);
+      const isCurrent = !this.#isOld || !this.#chat.epoch; // a first stream begins before this page
+      if (timeline === this.#store.timeline) this.#cache.loaded(room, timeline.window, isCurrent ? page.index : 0);
       // There is nothing to look at.
       if (!timeline.window.messages.length) this.read(timeline.window.end);
       const next = seen === null ? null : this.#divide(seen);
       if (timeline.following) timeline.below = 0;
-      timeline.following = !keepsPlace && !target && !next && !timeline.window.hasNewer;
       const shown = root || target || next?.ID;
-      timeline.show = keepsPlace ? null : shown ? { id: shown, mark: Boolean(target) && !root } : "end";
+      if (!keepsPlace) {
+        timeline.following = !target && !next && !timeline.window.hasNewer;
+        timeline.show = shown ? { id: shown, mark: Boolean(target) && !root } : "end";
+      }
       timeline.loaded();
       if (root) this.#store.changed("thread", { thread: root, id: target });
     } catch (problem) {
       if (isStale()) return;
       wanted.done = null;
-      if (problem.passing) this.#showRecent(target);
-      else if (this.#showsRecent) timeline.window.clear();
-      if (this.#showsRecent) timeline.loaded();
+      if (problem.passing) this.showCached();
+      else if (this.#standIn.isShown) timeline.window.clear();
+      if (!problem.passing) this.#cache.forget(room);
+      if (this.#standIn.isShown) timeline.loaded();
       else timeline.fail(errorText(problem), problem.status === 400 || problem.status === 422);
       if (problem.passing) this.#retry = setTimeout(() => isStale() || this.loadAgain(), RETRY_MS);
     }
   }
 
-  get #showsRecent() {
-    return this.#standIn === this.#timeline.window.generation;
+  // Shows what the cache has of the room that is being loaded. The load stays wanted, so nothing counts as read.
+  showCached() {
+    const wanted = this.#wanted;
+    if (wanted?.room !== this.#timeline.room || wanted.keep) return;
+    const seeksUnread = !wanted.target && !wanted.end && !this.#timeline.thread;
+    // Without a network, a request may take long to fail.
+    const isLastResort = wanted.done === null || this.#store.state === "closed";
+    this.#standIn.show(wanted, seeksUnread ? this.#unread.start(wanted.room) : null, (seen) => this.#divide(seen), isLastResort);
   }
 
-  // Shows what this tab remembers of the room. The load stays wanted, so nothing counts as read.
-  #showRecent(target) {
-    const timeline = this.#timeline;
-    const recent = timeline.window.messages.length ? [] : this.#recent.messages(timeline.room, timeline.thread);
-    const messages = timeline.thread ? recent : recent.filter(isInRoom);
-    if (!messages.length) return;
-    timeline.window.replace(messages, { hasOlder: false, hasNewer: false });
-    this.#standIn = timeline.window.generation;
-    timeline.show = messages.some(({ ID }) => ID === target) ? { id: target, mark: true } : "end";
-    timeline.loaded();
+  // Whether the window was read from a node, and the stream has brought all changes since.
+  get isCurrent() {
+    return !this.#standIn.isShown && !this.#isOld && !this.#gap;
+  }
+
+  // Whether a page is on its way, which may change what the cache has shown.
+  get isConfirming() {
+    return this.#standIn.isShown && Boolean(this.#wanted?.done) && this.#isLive;
   }
 
   // Puts the line "New" above the first unread message, and returns that message. The user's own are not unread.
@@ -362,13 +378,13 @@ export class History {
 
   async loadOlder() {
     const { window, loading } = this.#timeline;
-    if (loading || !window.hasOlder) return;
+    if (loading || !window.hasOlder || this.#standIn.isShown) return;
     await this.#extend({ before: window.first }, (page) => window.prepend(page.messages, page.hasOlder, page.index));
   }
 
   async loadNewer() {
     const { window, loading } = this.#timeline;
-    if (loading || !window.hasNewer) return;
+    if (loading || !window.hasNewer || this.#standIn.isShown) return;
     await this.#extend({ after: window.last }, (page) => window.append(page.messages, page));
   }
 

@@ -41,7 +41,7 @@ export class PeopleFeed {
       if (store.connection.name !== "connecting") this.#load();
     });
     // Behind a proxy without WebSockets, no frame comes.
-    store.on("connection", () => store.connection.name === "waiting" && !people.size && this.#load());
+    store.on("connection", () => store.connection.name === "waiting" && !this.#version && this.#load());
     chat.onFrame("people", "People", ({ People: frame }) => {
       if (this.#meanwhile) this.#meanwhile.push(frame);
       else this.#take(frame);

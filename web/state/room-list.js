@@ -26,6 +26,7 @@ export class RoomList {
   isKnown = false; // the first page has arrived
   #first = null; // the latest request for the first page, until one of this era has arrived
   #isCurrent = false;
+  #restored = []; // names from the device, which a list that is on its way may lack
   #guess = null; // while the user is unknown: { identified, isAccount }
   isOnePage = true;
   index = 0; // the log index of the first page
@@ -58,6 +59,18 @@ export class RoomList {
 
   get isGuessing() {
     return this.#guess !== null;
+  }
+
+  get isCurrent() {
+    return this.#isCurrent;
+  }
+
+  // Shows records that the device has kept, unless a node has answered. Any later record replaces them.
+  restore(rooms) {
+    if (this.isKnown) return;
+    this.#restored = rooms.map(({ Name }) => Name);
+    this.#take({ rooms, index: 0, isShared: true });
+    this.#store.changed("rooms");
   }
 
   // The account or the epoch has changed.
@@ -120,7 +133,7 @@ export class RoomList {
       const inPage = new Set(page.rooms.map(({ Name }) => Name));
       // A room that was listed before, and would be in this page, is gone. Code points are how the server sorts.
       const isHere = (name) => byCodePoints(name, after) > 0 && (!page.more || byCodePoints(name, last) < 0);
-      for (const name of before) if (!inPage.has(name) && isHere(name)) store.rooms.delete(name);
+      for (const name of [...before, ...this.#restored.splice(0)]) if (!inPage.has(name) && isHere(name)) store.rooms.delete(name);
       if (!after) [this.index, this.isOnePage] = [page.index, !page.more];
       this.#take(page);
       const loaded = count + page.rooms.length;

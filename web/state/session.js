@@ -5,10 +5,10 @@ import { coalesced } from "./coalesce.js";
 import { Conversation } from "./conversation.js";
 import { History } from "./history.js";
 import { cleanName, resolveName } from "../text/names.js";
-import { RecentRooms } from "./recent-rooms.js";
 import { Recount } from "./recount.js";
 import { isUnsupported } from "./room-changes.js";
 import { reader } from "./reading.js";
+import { RoomCache } from "./room-cache.js";
 import { RoomList } from "./room-list.js";
 import { Timeline } from "./timeline.js";
 import { Unread } from "./unread.js";
@@ -26,8 +26,8 @@ export class Session {
   #history;
   #timelines = new Set();
   #list;
-  #recent;
   #isFirstStream = true;
+  #hasFailedFirst = false; // so no stream has begun yet
   #emptied = new Set(); // rooms whose timelines must be loaded again
   #unverifiedRoom = ""; // the room that was opened, until it is known whether there is one of that name
   #posted = new Set(); // IDs of posts from this tab that the stream has not brought yet
@@ -45,7 +45,7 @@ export class Session {
     this.#chat = chat;
     this.#checkReady = checkReady;
     this.#now = now;
-    this.#recent = new RecentRooms(store);
+    this.cache = new RoomCache(store);
     const read = reader(store, checkReady);
     const unread = (this.#unread = new Unread(store, chat, marks, {
       recount: (room) => recount.want(room),
@@ -81,8 +81,28 @@ export class Session {
     return this.#inUse.map(({ room }) => room);
   }
 
+  // The room list has been read for this account and epoch.
+  get isListCurrent() {
+    return this.#list.isCurrent;
+  }
+
+  // Shows what the device has kept, until a node answers. listed: from `recordOf`; rooms: from the cache.
+  restore(listed, rooms) {
+    this.#list.restore(listed);
+    this.cache.restore(rooms);
+    this.#history.showCached();
+  }
+
+  // The room as the list would have it now, or undefined if the cluster keeps no record of it.
+  recordOf(name) {
+    const record = this.#unread.recordOf(name);
+    const { lastID, readID, unread, mentions, topic, title, archived } = this.#store.rooms.get(name) ?? {};
+    return record && { ...record, LastID: lastID, ReadID: readID, Unread: unread, Mentions: mentions, Topic: topic, Title: title, Archived: archived };
+  }
+
   // The stream brings these rooms only after this index.
   missed(rooms, index) {
+    this.cache.missed(rooms, index);
     for (const { room, history } of this.#inUse) if (rooms.includes(room)) history.missed(index);
   }
 
@@ -92,7 +112,7 @@ export class Session {
       read: reader(this.#store, this.#checkReady),
       unread: this.#unread,
       list: this.#list,
-      recent: this.#recent,
+      cache: this.cache,
       receive: (room, message) => this.receive(room, message),
       closed: () => this.#timelines.delete(timeline),
     });
@@ -125,7 +145,7 @@ export class Session {
   async open(room, target = 0) {
     const store = this.#store;
     if (room !== store.room) {
-      this.#recent.keepOpenRoom();
+      this.cache.leave(store.timeline, this.#history.isCurrent);
       store.setRoom(room);
       if (room) store.changed("shown", room);
       store.timeline.marks = this.#history.breaksIn(room);
@@ -228,6 +248,7 @@ export class Session {
   // The room's earlier messages are gone.
   #reloadRoom(room) {
     const store = this.#store;
+    this.cache.forget(room);
     store.changed("rooms");
     this.#reloadRooms();
     for (const { window } of this.#showing(room)) window.clear();
@@ -255,7 +276,8 @@ export class Session {
   opened({ Since = Infinity, Epoch, Ready, Behind } = {}) {
     // A resumed stream does not repeat everything, such as changes of membership.
     const since = this.#isFirstStream ? Since : Infinity;
-    this.#isFirstStream = false;
+    if (this.#isFirstStream || this.#hasFailedFirst) this.cache.missed(this.cache.names, Since);
+    this.#isFirstStream = this.#hasFailedFirst = false;
     if (Ready) this.#store.setReady(true);
     if (Epoch && Epoch !== this.#chat.epoch) return; // a Reset follows
     const isRestored = this.#unread.isRestored(Epoch);
@@ -272,6 +294,7 @@ export class Session {
 
   // The stream could not be opened. Behind a proxy without WebSockets, this is how new messages are seen.
   refresh() {
+    this.#hasFailedFirst ||= this.#isFirstStream;
     this.#isFirstStream = false;
     if (!this.#chat.epoch) this.#unread.setOnline(true);
     for (const { history, loading } of this.#inUse) if (!loading) history.catchUp({ quietly: true });
@@ -292,8 +315,9 @@ export class Session {
     const own = this.#posted.delete(message.ID) || Boolean(entry) || (message.User === store.name && store.name !== "");
     // First, so that a listener that throws leaves no hole in the room.
     for (const { history } of this.#showing(room)) history.arrive(message, own);
-    this.#recent.arrive(room, message);
+    this.cache.arrive(room, message, own);
     const mentioned = !own && this.#unread.mentionsUser(room, message);
+    if (mentioned || (known.direct && !own)) this.cache.forgetPlace(room);
     if (!this.#unread.arrived(room, message, { own, mentioned })) return;
     if (entry?.state === "sending") entry.seen = message.ID;
     store.changed("rooms");
@@ -315,6 +339,7 @@ export class Session {
 
   // Only timelines show reactions.
   reacted(room, difference, index) {
+    this.cache.amend(room, (window) => window.react(difference, index));
     for (const timeline of this.#showing(room)) if (timeline.window.react(difference, index)) timeline.changed();
   }
 
@@ -324,6 +349,7 @@ export class Session {
   }
 
   #replace(room, id, message, index) {
+    this.cache.amend(room, (window) => (message ? window.change(message, index) : window.remove(id)));
     for (const timeline of this.#showing(room)) {
       const isShown = message ? timeline.window.change(message, index) : timeline.window.remove(id);
       if (timeline.quotes.change(id, message) || isShown) timeline.changed();
@@ -335,14 +361,14 @@ export class Session {
   reset({ Reason, Epoch }) {
     const restored = Reason === "epoch" || Reason === "ahead";
     if (restored) this.#restored(Epoch);
-    this.#recent.clear();
+    this.cache.empty();
     this.#unread.setOnline(true);
     this.loadRooms();
     for (const { history } of this.#timelines) history.break(restored);
   }
 
   #restored(epoch) {
-    this.#recent.clear();
+    this.cache.empty();
     this.#list.invalidate();
     this.#unread.restored(epoch);
   }

@@ -12,7 +12,10 @@ export class Timeline {
   readMark = null; // a thread's: { start(), read(id, isLast) }, as `Threads` has them
   window = new MessageWindow();
   quotes = new Quotes(this);
-  show = null; // where the view scrolls next: { id, mark } or "end"; the view clears it
+  /** @type {{ id: number, mark?: boolean, offset?: number } | "end" | null} */
+  show = null; // where the view scrolls next; the view clears it
+  /** @type {import("./room-cache.js").Place | null} */
+  place = null; // where the view stands; the view sets it
   divider = null; // the line "New" goes after this ID, which may be 0; null: no line
   hasUnseen = false; // something for the user is unread and was not on screen; the view sets it
   marks = []; // breaks in the history: { after: ID, text }
@@ -61,7 +64,7 @@ export class Timeline {
   reset(room) {
     this.room = room;
     this.window.clear();
-    this.show = null;
+    this.show = this.place = null;
     this.divider = null;
     this.marks = [];
     this.following = true;

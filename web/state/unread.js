@@ -47,6 +47,11 @@ export class Unread {
     return this.#tallies.get(this.#store.rooms.get(name));
   }
 
+  recordOf(name) {
+    const tally = this.#knownTally(name);
+    return tally?.hasRecord ? tally.record : undefined;
+  }
+
   // Messages above this ID are unread.
   readID(name) {
     if (!this.isShared) return this.#marks.upTo(name);
