@@ -68,8 +68,9 @@ export class StandIn {
   show({ target, end }, seen, divide, isLastResort) {
     const timeline = this.#timeline;
     const isEmpty = !timeline.window.messages.length;
-    // A thread of which the cache has a part would look complete.
-    if (timeline.thread ? !isEmpty || !isLastResort : !isEmpty && !end && !(target && this.isShown)) return;
+    const mayReplace = end || (target && this.isShown);
+    // Other views take their messages for complete: a thread shows no gap, and the inbox marks all before them as done.
+    if (timeline === this.#store.timeline ? !isEmpty && !mayReplace : !isEmpty || !isLastResort) return;
     const fitting = timeline.thread ? undefined : this.#fitting(target, seen);
     const cached = this.#cache.get(timeline.room);
     const page = timeline.thread ? this.#thread() : (fitting ?? (isLastResort && isEmpty && cached?.hasTail && cached.tail));
