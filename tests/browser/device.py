@@ -1,6 +1,8 @@
-"""Reads the copy of recent rooms that the page keeps in the browser."""
+"""Waits for what the page keeps in the browser: its own files, and the copy of recent rooms."""
 
 import json
+
+from playwright.sync_api import Page, expect
 
 from tests.support.waiting import wait_for
 
@@ -32,3 +34,12 @@ def wait_until_stored(page, is_right):
     except TimeoutError as error:
         error.add_note(f"Stored: {stored_rooms(page)}")
         raise
+
+
+def wait_until_kept(page: Page) -> None:
+    """Wait until the service worker has cached the page."""
+    wait_for("the page is kept", lambda: page.evaluate("caches.match('/', { ignoreVary: true }).then(Boolean)"), 30)
+
+
+def expect_live(page: Page) -> None:
+    expect(page.locator("#state")).to_have_attribute("data-state", "live", timeout=40_000)

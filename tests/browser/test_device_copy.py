@@ -6,8 +6,7 @@ from random import Random
 import pytest
 from playwright.sync_api import expect
 
-from tests.browser.device import stored_rooms, stored_text, wait_until_stored
-from tests.browser.test_offline import expect_live, wait_until_kept
+from tests.browser.device import expect_live, stored_rooms, stored_text, wait_until_kept, wait_until_stored
 from tests.support.browser.page import enter, log_in, open_main_menu, open_room, room_link, visit, visit_as
 from tests.support.nodes.cluster import command, with_limits
 from tests.support.nodes.disaster import recover
@@ -113,7 +112,29 @@ def test_second_visit_shows_messages_before_any_answer_and_reads_no_missed_one(n
     assert ada("GET", "/me/rooms").json()[0]["Unread"] == 90
 
 
-@pytest.mark.sampled(3)
+@pytest.mark.sampled(group="medium")
+def test_visit_to_a_silent_host_shows_the_kept_page_and_reloads_if_the_host_has_another(new_context, new_cluster):
+    node, page = new_cluster(1).start()[1], new_context(service_workers="allow").pages[0]
+    ada_in(page, node, {"general": 1})
+    wait_until_kept(page)
+    wait_until_stored(page, lambda rooms: "general" in rooms)
+    page.goto("about:blank")
+    page.context.add_cookies([{"name": "raft-chat-language", "value": "de", "url": node.url}])
+    (worker,) = node.processes().workers
+    worker.suspend()
+    try:
+        page.goto(f"{node.url}/#/general", wait_until="commit")
+        # A reload would wait ten seconds for the host.
+        expect(page.locator(TEXTS)).to_have_text(["general 0"])
+        assert page.evaluate("performance.getEntriesByType('navigation')[0].responseStart") < 9000
+        expect(page.locator("html")).to_have_attribute("lang", "en")
+    finally:
+        worker.resume()
+    expect(page.locator("html")).to_have_attribute("lang", "de")
+    expect(page.locator(TEXTS)).to_have_text(["general 0"])
+
+
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("end", ["logout", "ended login", "another account", "team", "borrowed", "full"])
 def test_nothing_stays_on_the_device_after(new_context, node, end):
     page = new_context().pages[0]

@@ -6,21 +6,12 @@ from contextlib import ExitStack
 import pytest
 from playwright.sync_api import Page, expect
 
+from tests.browser.device import expect_live, wait_until_kept
 from tests.browser.messages import as_ada
 from tests.support.browser.fixtures import NewContext
 from tests.support.nodes.cluster import Cluster, Node, free_port
 from tests.support.nodes.people import PASSWORD, register
 from tests.support.stand_ins.proxy import network
-from tests.support.waiting import wait_for
-
-
-def wait_until_kept(page: Page) -> None:
-    """Wait until the service worker has cached the page."""
-    wait_for("the page is kept", lambda: page.evaluate("caches.match('/', { ignoreVary: true }).then(Boolean)"), 30)
-
-
-def expect_live(page: Page) -> None:
-    expect(page.locator("#state")).to_have_attribute("data-state", "live", timeout=40_000)
 
 
 def test_borrowed_browser_keeps_its_draft_through_a_reload_without_the_only_server(
