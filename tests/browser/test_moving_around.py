@@ -3,6 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
+from tests.browser.finger import Finger, middle
 from tests.browser.looks import AT_REST, PHONE, looks_right, photograph
 from tests.browser.notifications import press
 from tests.support.browser.page import open_main_menu, open_room, room_link, show_sidebar, visit_as
@@ -41,11 +42,6 @@ def heading(page, title):
     return page.locator("#rooms h2").get_by_role("button", name=title, exact=True)
 
 
-def middle(locator):
-    box = locator.bounding_box()
-    return box["x"] + box["width"] / 2, box["y"] + box["height"] / 2
-
-
 def await_gestures(page):
     """Their code is loaded at the first sign of a person."""
     press(page, "Shift")
@@ -58,28 +54,6 @@ def drag(page, grip, to):
     page.mouse.move(*middle(grip))
     page.mouse.down()
     page.mouse.move(*to, steps=3)
-
-
-class Finger:
-    def __init__(self, page):
-        self._session = page.context.new_cdp_session(page)
-
-    def _send(self, kind, *points):
-        self._session.send("Input.dispatchTouchEvent", {"type": kind, "touchPoints": [*points]})
-
-    def down(self, x, y):
-        self._send("touchStart", {"x": x, "y": y})
-
-    def move(self, *points):
-        for x, y in points:
-            self._send("touchMove", {"x": x, "y": y})
-
-    def up(self):
-        self._send("touchEnd")
-
-    def hold(self, grip):
-        self.down(*middle(grip))
-        expect(grip).to_have_attribute("data-held", "")
 
 
 @pytest.mark.sampled(group="long")

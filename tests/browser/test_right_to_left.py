@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Locator, expect
 
+from tests.browser.finger import Finger
 from tests.browser.looks import AT_REST, PHONE, photograph
 from tests.browser.photos import post_photos
 from tests.support.browser.fixtures import NewContext
@@ -88,3 +89,8 @@ def test_the_drawer_icons_keys_and_swipes_are_mirrored(new_context: NewContext, 
     page.click("#menu")
     page.evaluate(AT_REST)
     assert page.locator("#side").evaluate(edges)[1] == 390
+    finger = Finger(page)
+    finger.down(120, 600)
+    finger.move((160, 600), (360, 600))
+    finger.up()
+    expect(page.locator("#side")).to_be_hidden()
