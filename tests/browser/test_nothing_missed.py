@@ -122,6 +122,24 @@ def test_a_draft_that_a_second_tab_has_sent_does_not_return(new_context, node, s
 
 
 @pytest.mark.sampled(group="short")
+def test_a_second_tab_sends_a_drafts_file_with_its_caption(new_context, node):
+    context = new_context()
+    first, second = as_ada(context.pages[0], node), visit(context.new_page(), node, "/#/general")
+    with first.expect_file_chooser() as chooser:
+        first.click("#composer .attach")
+    chooser.value.set_files({"name": "plan.txt", "mimeType": "text/plain", "buffer": b"a plan"})
+    first.fill("#message", "for Monday")
+    expect(second.locator("#message")).to_have_value("for Monday")
+    expect(second.locator(".tray small")).to_have_text("6 B")
+    second.press("#message", "Enter")
+    expect(first.locator("#log [data-id]")).to_contain_text(["plan.txt"])
+    assert [message["Message"] for message in node.history("general")] == ["for Monday"]
+    for page in (first, second):
+        expect(page.locator("#message")).to_have_value("")
+        expect(page.locator(".tray")).to_have_count(0)
+
+
+@pytest.mark.sampled(group="short")
 def test_a_thread_s_draft_is_found_again(new_context, node):
     root, page = Colleague(node, "Bob").say("a question"), as_ada(new_context().pages[0], node)
     choose(row(page, root), "Reply in thread")

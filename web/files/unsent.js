@@ -10,6 +10,7 @@ import { Upload } from "./upload.js";
 
 const UPLOADS_AT_ONCE = 2; // browsers allow six connections to a server, and the chat needs some
 const YOUNG_MS = 60_000; // another tab's draft may not be visible here yet
+const STORING_MS = 10_000;
 
 // Returns a function that runs asynchronous tasks in order, at most `width` at a time.
 function limiter(width) {
@@ -82,8 +83,16 @@ export class UnsentFiles {
 
   uploadOf(file) {
     const id = file.Local;
-    if (!this.#uploads.has(id)) this.#uploads.set(id, new Upload(file, this.#blobs.get(id), this.#io));
+    if (!this.#uploads.has(id)) this.#uploads.set(id, new Upload(file, this.#storedBytes(id), this.#io));
     return this.#uploads.get(id);
+  }
+
+  // Another tab lists a file in the draft before it has stored the bytes.
+  async #storedBytes(id) {
+    const blob = await this.#blobs.get(id);
+    if (blob || Math.abs(Date.now() - parseInt(id, 10)) > STORING_MS) return blob;
+    await new Promise((resolve) => setTimeout(resolve, 100));
+    return this.#storedBytes(id);
   }
 
   get owner() {

@@ -271,9 +271,9 @@ export class Composer {
   }
 
   #storageChanged() {
-    if (this.#persistTimer || this.#edit || !this.#stored?.follow()) return this.#persist();
-    this.#draft = this.#stored.known.text;
-    this.#showText();
+    if (this.#persistTimer || !this.#stored?.follow()) return this.#persist();
+    ({ text: this.#draft, reply: this.#reply } = this.#stored.known);
+    if (!this.#edit) this.#showText();
   }
 
   // Another tab has shown this draft too, and sent it.

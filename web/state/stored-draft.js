@@ -1,5 +1,5 @@
-// One composer's share of what is stored for a room or thread. Tabs share the storage, so each changes only the lines
-// that it has read or written itself.
+// One composer's share of what is stored for a room or thread. Tabs show the same draft, until one replaces what was
+// typed in another. Then each keeps its own text, and changes only those lines in the storage.
 
 import { readDraft, readEdit, readReply, writeDraft, writeEdit, writeReply } from "./drafts.js";
 
@@ -9,6 +9,9 @@ const EDGE = 12; // characters
 
 /** Where `text` stands as whole lines, or -1. @param {string} stored @param {string} text */
 const placeOf = (stored, text) => (text ? `\n${stored}\n`.indexOf(`\n${text}\n`) : -1);
+
+/** Whether `now` is an edit of `text`, and no other text. @param {string} now @param {string} text */
+const continues = (now, text) => [text.slice(0, EDGE), text.slice(-EDGE)].some((edge) => now.includes(edge)) || Boolean(now && text.includes(now));
 
 /** @param {string} stored @param {string} before @param {string} now */
 export function merged(stored, before, now) {
@@ -22,6 +25,7 @@ export class StoredDraft {
   #owner;
   #place;
   #isOwn = false; // it was typed here
+  #replaced = ""; // another tab's text that was replaced or sent here, and that it may store again
   /** @type {Written} As this composer last read or wrote it. */
   known;
 
@@ -32,19 +36,22 @@ export class StoredDraft {
     this.known = { text: readDraft(owner, place), reply: readReply(owner, place), edit: readEdit(owner, place) };
   }
 
-  /** Takes over another tab's changes to this text, unless they replace what was typed here. Returns whether it did. */
+  /** Takes over another tab's text and reply, unless they replace what was typed here. Returns whether it did. */
   follow() {
-    const [{ text }, stored] = [this.known, readDraft(this.#owner, this.#place)];
-    const isContinued = stored.includes(text.slice(0, EDGE)) || stored.includes(text.slice(-EDGE));
-    if (!text || placeOf(stored, text) >= 0 || (this.#isOwn && !isContinued)) return false;
-    this.known = { ...this.known, text: stored };
-    this.#isOwn = false;
+    const [{ text, reply }, stored] = [this.known, readDraft(this.#owner, this.#place)];
+    const known = { ...this.known, text: stored, reply: readReply(this.#owner, this.#place) };
+    if (stored === text) {
+      if (JSON.stringify(reply) === JSON.stringify(known.reply)) return false;
+    } else if (placeOf(stored, this.#replaced) >= 0 || (this.#isOwn && !continues(stored, text))) return false;
+    else [this.#isOwn, this.#replaced] = [false, ""];
+    this.known = known;
     return true;
   }
 
   /** Also brings back text of this tab that another one has replaced. @param {Written} written */
   save(written) {
     const [owner, place, { text, reply, edit }] = [this.#owner, this.#place, this.known];
+    if (!this.#isOwn && !continues(written.text, text)) this.#replaced = text;
     this.#isOwn ||= written.text !== text;
     this.known = written;
     const stored = readDraft(owner, place);
