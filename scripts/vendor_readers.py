@@ -1,8 +1,9 @@
-"""Writes `server/drivers/web_bundle/libraries/NAME-VERSION.zip` from an unpacked `pdfjs-dist` or `papaparse` of npm.
+"""Writes `server/drivers/web_bundle/libraries/NAME-VERSION.zip` from an unpacked package of npm that `FILES` names.
 
 npm pack pdfjs-dist@latest && tar xzf pdfjs-dist-*.tgz && python scripts/vendor_readers.py package
 
 The files are unchanged, and their licences are in the archive. The new version goes into `web/reader/libraries.js`.
+The archive of pdf.js also gets `web/reader/polyfills.js`, and a script that starts its worker with them.
 """
 
 from __future__ import annotations
@@ -10,12 +11,14 @@ from __future__ import annotations
 import json
 import re
 import sys
+from hashlib import sha256
 from pathlib import Path
 from zipfile import ZIP_DEFLATED, ZipFile, ZipInfo
 
 ROOT = Path(__file__).resolve().parents[1]
 ARCHIVES = ROOT / "src/raftchat/server/drivers/web_bundle/libraries"
 FILES = {
+    "jschardet": ("LICENSE", "dist/jschardet.min.js"),
     "papaparse": ("LICENSE", "papaparse.min.js"),
     # Not the sandbox, which runs a PDF's scripts, and no WebAssembly, which the page's policy forbids.
     "pdfjs-dist": (
@@ -26,6 +29,14 @@ FILES = {
 }
 
 
+def polyfilled_worker() -> dict[str, bytes]:
+    """Return the worker's script and its polyfills. Their names have a hash, because browsers keep them for ever."""
+    polyfills = (ROOT / "web/reader/polyfills.js").read_bytes() + b"addPolyfills();\n"
+    tag = sha256(polyfills).hexdigest()[:8]
+    script = f'import "./polyfills-{tag}.mjs";\nimport "./legacy/build/pdf.worker.min.mjs";\n'
+    return {f"worker-{tag}.mjs": script.encode(), f"polyfills-{tag}.mjs": polyfills}
+
+
 def main(package: Path) -> None:
     about = json.loads((package / "package.json").read_text())
     name, versioned = about["name"], f"{about['name']}-{about['version']}"
@@ -33,12 +44,16 @@ def main(package: Path) -> None:
         sys.exit(f"{versioned} has no {', '.join(missing)}")
     for old in ARCHIVES.glob(f"{name}-*.zip"):
         old.unlink()
+    paths = sorted(path for pattern in FILES[name] for path in package.glob(pattern))
+    files = {path.relative_to(package).as_posix(): path.read_bytes() for path in paths}
+    added = polyfilled_worker() if name == "pdfjs-dist" else {}
     with ZipFile(ARCHIVES / f"{versioned}.zip", "w") as archive:
-        for path in sorted(path for pattern in FILES[name] for path in package.glob(pattern)):
+        for member, body in (files | added).items():
             # A ZipInfo has a fixed date, so the same package gives the same archive.
-            archive.writestr(ZipInfo(path.relative_to(package).as_posix()), path.read_bytes(), ZIP_DEFLATED, 9)
+            archive.writestr(ZipInfo(member), body, ZIP_DEFLATED, 9)
     names = ROOT / "web/reader/libraries.js"
-    names.write_text(re.sub(rf"{name}-[\d.]+/", f"{versioned}/", names.read_text()))
+    text = re.sub(rf"{name}-[\d.]+/", f"{versioned}/", names.read_text())
+    names.write_text(re.sub(r"worker-\w+\.mjs", next(iter(added)), text) if added else text)
 
 
 if __name__ == "__main__":

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import pytest
-from playwright.sync_api import Locator, Page, expect
+from playwright.sync_api import Locator, Page, Route, expect
 
 from tests.browser.looks import looks_right
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import visit
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.files import Person
 from tests.support.waiting import wait_for
@@ -14,6 +16,12 @@ CELLS = "rows => rows.map(row => [...row.cells].map(cell => cell.textContent))"
 IS_RED = "canvas => canvas.getContext('2d').getImageData(5, canvas.height - 5, 1, 1).data.join() === '255,0,0,255'"
 SCAN = "BI/W 8/H 8/IM true/F[/AHx/CCF]/DP[null<</K -1/Columns 8/BlackIs1 true>>] ID FF001001> EI\n"
 """A square in the fax coding of scanners, for which pdf.js loads a decoder."""
+OLD_BROWSER = """
+  delete Promise.withResolvers, delete Promise.try, delete AbortSignal.any, delete URL.parse, delete Object.groupBy;
+  delete Map.groupBy, delete Array.fromAsync, delete Response.prototype.bytes, delete Blob.prototype.bytes;
+  delete ArrayBuffer.prototype.transfer, delete ArrayBuffer.prototype.transferToFixedLength;
+  delete ReadableStream.prototype[Symbol.asyncIterator], delete globalThis.Float16Array, delete globalThis.Iterator;
+"""
 
 
 def pdf(pages: int, *, catalog: str = "", on_page: str = "", trailer: str = "", padding: int = 0) -> bytes:
@@ -101,10 +109,74 @@ def test_tables_are_read_as_spreadsheets_save_them(page: Page, node: Node) -> No
         assert opened(page, node, "costs.csv", data).locator("tr").evaluate_all(CELLS) == rows
     looks_right(page)
     reader = opened(page, node, "towns.csv", "город\tкод\nОмск\t1".encode("cp1251"))
-    reader.get_by_label("Encoding").select_option(label="Cyrillic")
     expect(reader.locator("td")).to_have_text(["Омск", "1"])
+    expect(reader.get_by_label("Encoding")).to_have_value("windows-1251")
+    reader.get_by_label("Encoding").select_option(label="Western")
+    expect(reader.locator("td")).to_have_text(["Îìñê", "1"])
     page.go_back()
     expect(reader).to_be_hidden()
+
+
+@pytest.mark.sampled(group="short")
+def test_old_table_is_legible_on_a_japanese_page_without_the_detector(new_context: NewContext, node: Node) -> None:
+    page = visit(new_context(locale="ja-JP").pages[0], node)
+    page.route("**/jschardet.min.js", lambda route: route.abort())
+    reader = opened(page, node, "stock.csv", "果物,箱\r\n桃,3\r\nみかん,8\r\n".encode("shift_jis"))
+    expect(reader.locator("td")).to_have_text(["桃", "3", "みかん", "8"])
+
+
+def found(reader: Locator, query: str, status: str) -> Locator:
+    reader.page.keyboard.press("Control+f")
+    reader.page.keyboard.insert_text(query)
+    reader.page.keyboard.press("Enter")
+    expect(reader.get_by_role("search").get_by_role("status")).to_have_text(status)
+    return reader.locator(".reader-hits button")
+
+
+@pytest.mark.sampled(group="medium")
+def test_search_finds_lines_rows_and_pages_in_all_parts(page: Page, node: Node) -> None:
+    lines = [f"{n:099}" for n in range(1, 20_001)]
+    lines[2], lines[14_999] = "Disk (a) is full", "the disk (a) is still full"
+    reader = opened(page, node, "app.log", "\n".join(lines).encode())
+    expect(reader).to_contain_text("Part 1 of 4")
+    hits = found(reader, "disk (A)", "2 matches")
+    expect(hits).to_have_text(["Line 3 Disk (a) is full", "Line 15,000 the disk (a) is still full"])
+    looks_right(page)
+    hits.last.click()
+    expect(reader.locator("pre mark")).to_be_in_viewport()
+    expect(reader.locator(".reader-hit")).to_have_text(lines[14_999])
+    reader.get_by_role("button", name="All matches").click()
+    expect(hits.last).to_be_focused()
+    found(reader, "000", "First 200 matches")
+    reader.get_by_role("button", name="Show more").click()
+    expect(hits).to_have_count(400)
+
+    table = "n,note\n" + "".join(f'{n},"{"word " * 40}\nend of {n}."\n' for n in range(2, 500))
+    reader = opened(page, node, "notes.csv", table.encode())
+    found(reader, "end of 480.", "1 match").filter(has_text="Row 480").click()
+    expect(reader.locator(".reader-hit td").first).to_have_text("480")
+
+    reader = opened(page, node, "plan.pdf", pdf(12))
+    found(reader, "no such words", "Nothing found.")
+    page.keyboard.press("Tab")
+    found(reader, "chapter 11", "1 match").filter(has_text="Page 11").click()
+    expect(reader.locator(".pdf-match")).to_have_text("Chapter 11.")
+    expect(reader.locator(".pdf-match")).to_be_in_viewport()
+
+
+@pytest.mark.sampled(group="short")
+def test_pdf_is_drawn_without_the_functions_that_the_oldest_supported_browsers_lack(page: Page, node: Node) -> None:
+    def with_old_functions(route: Route) -> None:
+        answer = route.fetch()
+        route.fulfill(response=answer, body=OLD_BROWSER + answer.text())
+
+    page.context.route("**/polyfills-*.mjs", with_old_functions)
+    page.add_init_script(OLD_BROWSER)
+    page.reload()
+    reader = opened(page, node, "plan.pdf", pdf(1))
+    expect(reader).to_contain_text("Chapter 1.")
+    wait_for("a drawn page", lambda: reader.locator("canvas").first.evaluate(IS_RED), 20)
+    assert "native" not in page.workers[-1].evaluate("String(Promise.withResolvers)")
 
 
 @pytest.mark.deep

@@ -1,6 +1,9 @@
 // Cuts a text file into parts that can be read by themselves, and finds their encoding. No DOM.
 
-export const PART_BYTES = 64 * 1024;
+export const TEXT_PART_BYTES = 512 * 1024;
+/** A table costs a browser far more than its text. */
+export const TABLE_PART_BYTES = 64 * 1024;
+const AHEAD_BYTES = 1024 * 1024;
 /** How many bytes a part may exceed its size by, to finish its last line. */
 export const OVERLAP_BYTES = 4 * 1024;
 
@@ -29,16 +32,30 @@ function boundary(bytes, utf16) {
   return step * (units.indexOf(10) + 1 || units.indexOf(13) + 1 || Math.max(0, units.findIndex(beginsCharacter)));
 }
 
-/** @param {number} size */
-export const partsIn = (size) => Math.max(1, Math.ceil((size - OVERLAP_BYTES) / PART_BYTES));
+/** @typedef {Pick<import("./reader.js").Host, "size" | "read">} RemoteFile */
+
+/** @param {number} size @param {number} partBytes */
+export const partsIn = (size, partBytes) => Math.max(1, Math.ceil((size - OVERLAP_BYTES) / partBytes));
+
+/** Returns the file for reading from start to end, which then takes few requests. @param {RemoteFile} file @returns {RemoteFile} */
+export function readingAhead({ size, read }) {
+  let [from, bytes] = [0, /** @type {Uint8Array} */ (new Uint8Array())];
+  return {
+    size,
+    async read(start, end) {
+      if (start < from || Math.min(end, size) > from + bytes.length) [from, bytes] = [start, await read(start, Math.max(end, start + AHEAD_BYTES + OVERLAP_BYTES))];
+      return bytes.subarray(start - from, end - from);
+    },
+  };
+}
 
 /**
  * Resolves to the bytes of one part. All parts together are the file.
- * @param {Pick<import("./reader.js").Host, "size" | "read">} file @param {number} part @param {string} utf16
+ * @param {RemoteFile} file @param {number} part @param {number} partBytes @param {string} utf16
  */
-export async function readPart({ size, read }, part, utf16) {
-  const bytes = await read(part * PART_BYTES, (part + 1) * PART_BYTES + OVERLAP_BYTES);
-  const end = part === partsIn(size) - 1 ? bytes.length : PART_BYTES + boundary(bytes.subarray(PART_BYTES), utf16);
+export async function readPart({ size, read }, part, partBytes, utf16) {
+  const bytes = await read(part * partBytes, (part + 1) * partBytes + OVERLAP_BYTES);
+  const end = part === partsIn(size, partBytes) - 1 ? bytes.length : partBytes + boundary(bytes.subarray(partBytes), utf16);
   return bytes.subarray(part && boundary(bytes, utf16), end);
 }
 

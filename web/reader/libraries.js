@@ -1,9 +1,11 @@
-// Loads pdf.js and Papa Parse from the page's node. scripts/vendor_readers.py keeps their versions here up to date.
+// Loads pdf.js, Papa Parse and jschardet from the page's node. scripts/vendor_readers.py keeps their versions here up to date.
 
 import { t } from "../text/i18n.js";
+import { addPolyfills } from "./polyfills.js";
 
 export const PDFJS = "web/libraries/pdfjs-dist-6.5.438/";
 const PAPA = "web/libraries/papaparse-5.7.2/";
+const JSCHARDET = "web/libraries/jschardet-4.1.0/";
 
 const globals = /** @type {any} */ (globalThis);
 // The page's CSP lets only a policy name a script. This one is private, and sees only the addresses in this file.
@@ -26,5 +28,9 @@ async function load(name, url, type) {
 }
 
 export const loadPapa = () => load(/* untranslated */ "Papa", `${PAPA}papaparse.min.js`, "");
-export const loadPdfjs = () => load("pdfjsLib", `${PDFJS}legacy/build/pdf.min.mjs`, "module");
-export const startPdfWorker = () => new Worker(trusted(`${PDFJS}legacy/build/pdf.worker.min.mjs`), { type: "module" });
+export const loadDetector = () => load("jschardet", `${JSCHARDET}dist/jschardet.min.js`, "");
+export function loadPdfjs() {
+  addPolyfills();
+  return load("pdfjsLib", `${PDFJS}legacy/build/pdf.min.mjs`, "module");
+}
+export const startPdfWorker = () => new Worker(trusted(`${PDFJS}worker-780ec255.mjs`), { type: "module" });

@@ -5,6 +5,7 @@ import { t } from "../text/i18n.js";
 import { element } from "../ui/element.js";
 import { html } from "../ui/render.js";
 import { loadPdfjs, notLoaded, PDFJS, startPdfWorker } from "./libraries.js";
+import { excerptOf } from "./search.js";
 
 /** @typedef {import("./reader.js").Host} Host */
 
@@ -47,8 +48,34 @@ function load(pdfjs, { size, read, signal, fail }) {
   return task.promise;
 }
 
-/** Draws a page into `sheet`, and frees it when `signal` is aborted. @param {any} pdfjs @param {any} pdf @param {HTMLElement} sheet @param {AbortSignal} signal */
-async function drawPage(pdfjs, pdf, sheet, signal) {
+/** Marks the pieces of a page's text that a match touches. @param {HTMLElement[]} pieces @param {RegExp} pattern */
+function markMatches(pieces, pattern) {
+  let [next, start] = [0, 0];
+  const texts = pieces.map(({ textContent }) => textContent ?? "");
+  for (const { index, 0: found } of texts.join("").matchAll(new RegExp(pattern, "giu"))) {
+    for (; next < pieces.length && start < index + found.length; start += texts[next++].length) {
+      if (start + texts[next].length > index) pieces[next].classList.add("pdf-match");
+    }
+  }
+}
+
+/** @param {any} pdf @param {RegExp} pattern @returns {import("./search.js").Hits} */
+async function* search(pdf, pattern) {
+  for (let number = 1; number <= pdf.numPages; number++) {
+    /** @type {{ items: { str: string, hasEOL: boolean }[] }} A damaged page has no text. */
+    const { items } = await pdf.getPage(number).then((/** @type {any} */ page) => page.getTextContent()).catch(() => ({ items: [] }));
+    const text = items.map(({ str, hasEOL }) => (hasEOL ? `${str} ` : str)).join("");
+    const [place, part] = [t("Page {number}", { number }), Math.floor((number - 1) / PART_PAGES)];
+    for (const { index } of text.matchAll(new RegExp(pattern, "giu"))) yield { place, excerpt: excerptOf(text, index), part, index: number, pattern };
+    yield null;
+  }
+}
+
+/**
+ * Draws a page into `sheet`, and frees it when `signal` is aborted.
+ * @param {any} pdfjs @param {any} pdf @param {HTMLElement} sheet @param {AbortSignal} signal @param {RegExp} [pattern] What to mark.
+ */
+async function drawPage(pdfjs, pdf, sheet, signal, pattern) {
   const page = await pdf.getPage(Number(sheet.dataset.page));
   signal.throwIfAborted();
   const { width, height } = page.getViewport({ scale: 1 });
@@ -74,6 +101,11 @@ async function drawPage(pdfjs, pdf, sheet, signal) {
   await Promise.all([drawing.promise, text.render()]);
   // As a bare number, a size can follow the sheet's width.
   for (const { style } of text.textDivs) style.setProperty("--font-height", parseFloat(style.getPropertyValue("--font-height")));
+  if (!pattern) return;
+  markMatches(text.textDivs, pattern);
+  // Only once: the page is drawn again whenever it comes back into view.
+  if (sheet.classList.contains("reader-hit")) sheet.querySelector(".pdf-match")?.scrollIntoView({ block: "center" });
+  sheet.classList.remove("reader-hit");
 }
 
 /** @param {Host} host @returns {Promise<import("./reader.js").Content>} */
@@ -87,6 +119,8 @@ export async function openPdf(host) {
   const sheets = element("div", { className: "pdf" });
   /** @type {Map<Element, AbortController>} */
   const drawn = new Map();
+  /** @type {RegExp | undefined} */
+  let sought;
 
   /** @param {Element} sheet @param {boolean} isNear */
   function update(sheet, isNear) {
@@ -95,7 +129,7 @@ export async function openPdf(host) {
     if (!isNear) return;
     const drawing = new AbortController();
     drawn.set(sheet, drawing);
-    drawPage(pdfjs, pdf, /** @type {HTMLElement} */ (sheet), drawing.signal).catch(() => {
+    drawPage(pdfjs, pdf, /** @type {HTMLElement} */ (sheet), drawing.signal, sought).catch(() => {
       if (!drawing.signal.aborted) sheet.replaceChildren(element("p", { className: "reader-note", role: "alert", text: /* Translators: A page of a PDF. */ t("This page cannot be read.") }));
     });
   }
@@ -120,10 +154,12 @@ export async function openPdf(host) {
   return {
     parts: Math.ceil(pdf.numPages / PART_PAGES),
     controls: () => html`<button type="button" @click=${zoom}>${t("Zoom in")}</button>`,
-    async view(part) {
+    search: (pattern) => search(pdf, pattern),
+    async view(part, hit) {
       clear();
+      sought = hit?.pattern;
       for (let page = part * PART_PAGES + 1; page <= Math.min(pdf.numPages, (part + 1) * PART_PAGES); page++) {
-        const sheet = element("div", { "data-page": page });
+        const sheet = element("div", { "data-page": page, className: page === hit?.index ? "reader-hit" : "" });
         sheet.style.aspectRatio = `${width} / ${height}`;
         sheets.append(element("small", { text: t("Page {number} of {total}", { number: page, total: pdf.numPages }) }), sheet);
         near.observe(sheet);

@@ -8,6 +8,7 @@ import { errorText } from "../text/words.js";
 import { icon } from "../ui/icons.js";
 import { html, render } from "../ui/render.js";
 import { openPdf } from "./pdf.js";
+import { patternOf, Search } from "./search.js";
 import { openText } from "./text.js";
 
 /**
@@ -21,10 +22,15 @@ import { openText } from "./text.js";
  *
  * @typedef {object} Content An opened file.
  * @property {number} parts The number of parts that it is shown in.
- * @property {(part: number) => Promise<unknown>} view Loads a part, and resolves to what shows it.
+ * @property {(part: number, hit?: Hit) => Promise<unknown>} view Loads a part, and resolves to what shows it, with the class `reader-hit` at the hit.
+ * @property {(pattern: RegExp) => import("./search.js").Hits} search
  * @property {() => unknown} controls Returns the buttons below the content.
  * @property {boolean} [isSequential] A part can be shown only after the one before it.
+ *
+ * @typedef {import("./search.js").Hit} Hit
  */
+
+const SEARCH_AFTER_MS = 400;
 
 export class Reader {
   #app;
@@ -40,6 +46,11 @@ export class Reader {
   #view = null;
   #part = 0;
   #turn = 0;
+  /** @type {Search | null} */
+  #search = null;
+  #showsHits = false;
+  #opened = -1; // the index of the hit that was opened last
+  #searchTimer = 0;
 
   /**
    * @param {import("../app.js").App} app @param {HTMLDialogElement} dialog
@@ -60,11 +71,21 @@ export class Reader {
   open(link) {
     const dialog = this.#dialog;
     const removals = new MutationObserver(() => link.isConnected || dialog.close());
+    // The browser's own search would see only the part that is shown.
+    const pressed = (/** @type {KeyboardEvent} */ event) => {
+      const field = dialog.querySelector("input");
+      if (event.key !== "f" || !(event.ctrlKey || event.metaKey) || !field || event.target === field) return;
+      event.preventDefault();
+      field.focus();
+      field.select();
+    };
     const closed = () => {
       // The event comes late, so it may be that of the file before.
       if (!dialog.open) render(null, dialog);
       else if (dialog.dataset.hash === this.#file.Hash) return;
       dialog.removeEventListener("close", closed);
+      dialog.removeEventListener("keydown", pressed);
+      this.#endSearch();
       removals.disconnect();
       this.#isOpen = false;
       this.#attempt.abort();
@@ -72,6 +93,7 @@ export class Reader {
     };
     removals.observe(document.body, { childList: true, subtree: true });
     dialog.addEventListener("close", closed);
+    dialog.addEventListener("keydown", pressed);
     dialog.setAttribute("aria-label", shownName(this.#file));
     dialog.dataset.hash = this.#file.Hash;
     this.#load();
@@ -88,7 +110,7 @@ export class Reader {
       size: this.#file.Size,
       read: (start, end) => this.#read(start, Math.min(end, this.#file.Size), signal),
       signal,
-      show: (part = this.#part) => this.#show(part),
+      show: (part = this.#part) => signal.aborted || this.#show(part),
       fail: (problem) => signal.aborted || this.#fail(problem),
     };
     const content = await (this.#format === "pdf" ? openPdf(host) : openText(host, this.#format === "table")).catch(host.fail);
@@ -103,23 +125,83 @@ export class Reader {
     return new Uint8Array(await (await this.#app.chat.download(this.#file, { range: [start, end], signal })).arrayBuffer());
   }
 
-  /** @param {number} part */
-  async #show(part, atEnd = false) {
+  /** @param {number} part @param {{ atEnd?: boolean, hit?: Hit }} where */
+  async #show(part, { atEnd = false, hit } = {}) {
     const [turn, { signal }] = [++this.#turn, this.#attempt];
     const isCurrent = () => turn === this.#turn && !signal.aborted;
-    [this.#part, this.#view] = [part, null];
+    [this.#part, this.#view, this.#showsHits] = [part, null, false];
     this.#draw();
-    const view = await this.#content?.view(part).catch((problem) => isCurrent() && this.#fail(problem));
+    const view = await this.#content?.view(part, hit).catch((problem) => isCurrent() && this.#fail(problem));
     if (!isCurrent()) return;
     this.#view = view;
     this.#draw();
     this.#stage.scrollTo(0, atEnd ? this.#stage.scrollHeight : 0);
+    const place = this.#stage.querySelector(".reader-hit");
+    (place?.querySelector("mark") ?? place)?.scrollIntoView({ block: this.#format === "pdf" ? "start" : "center" });
+  }
+
+  #endSearch() {
+    clearTimeout(this.#searchTimer);
+    this.#search?.end();
+    this.#search = null;
+  }
+
+  /** Lists the places that have these words. Without any, it shows the file again. @param {string} query */
+  #find(query) {
+    this.#endSearch();
+    if (!this.#content) return;
+    if (!query.trim()) return this.#showsHits ? this.#show(this.#part) : this.#draw();
+    const search = (this.#search = new Search(this.#content.search(patternOf(query)), () => search === this.#search && this.#draw()));
+    this.#extend(search);
+    this.#showHits();
+  }
+
+  /** @param {Search} search */
+  #extend(search) {
+    search.extend().catch((problem) => search === this.#search && this.#fail(problem));
+  }
+
+  /** @param {number} [index] The hit that gets the focus. */
+  #showHits(index = -1) {
+    this.#showsHits = true;
+    this.#draw();
+    this.#stage.scrollTo(0, 0);
+    this.#stage.querySelectorAll("button")[index]?.focus();
+  }
+
+  /** @param {Search} search */
+  #hitsView(search) {
+    const open = (/** @type {Hit} */ hit) => {
+      this.#opened = search.hits.indexOf(hit);
+      this.#show(hit.part, { hit });
+    };
+    return search.view(open, () => this.#extend(search));
+  }
+
+  #searchBar() {
+    const search = this.#search;
+    const typed = (/** @type {{ target: HTMLInputElement }} */ { target }) => {
+      clearTimeout(this.#searchTimer);
+      this.#searchTimer = setTimeout(() => this.#find(target.value), SEARCH_AFTER_MS);
+    };
+    const submit = (/** @type {any} */ event) => {
+      event.preventDefault();
+      this.#find(event.target.elements[0].value);
+    };
+    return html`
+      <form class="reader-search" role="search" @submit=${submit}>
+        <input type="search" dir="auto" maxlength="200" autocomplete="off" aria-label=${t("Search in this file")}
+          placeholder=${t("Search in this file")} @input=${typed} />
+        <span role="status">${this.#showsHits && search?.status}</span>
+        ${search && !this.#showsHits && html`<button type="button" @click=${() => this.#showHits(this.#opened)}>${t("All matches")}</button>`}
+      </form>`;
   }
 
   /** @param {unknown} problem */
   #fail(problem) {
     this.#attempt.abort();
     this.#content = null;
+    this.#endSearch();
     this.#view = html`
       <div class="reader-note">
         <p role="alert">${errorText(problem)}</p>
@@ -139,7 +221,7 @@ export class Reader {
     const button = (label, part, sign) => {
       const isOff = part < 0 || part >= parts || part === at || !this.#view;
       return html`<button class=${sign && "icon-button"} type="button" aria-label=${label} aria-disabled=${isOff}
-        @click=${() => isOff || this.#show(part, !sign && part > 0)}>${sign ? icon(sign) : label}</button>`;
+        @click=${() => isOff || this.#show(part, { atEnd: !sign && part > 0 })}>${sign ? icon(sign) : label}</button>`;
     };
     return parts > 1 && html`
       <div>
@@ -152,6 +234,7 @@ export class Reader {
   #draw() {
     if (!this.#isOpen) return;
     const [file, content, dialog] = [this.#file, this.#content, this.#dialog];
+    const hits = this.#showsHits && this.#search && this.#hitsView(this.#search);
     render(html`
       <div class="viewer-bar">
         ${fileLabel(file, this.#source.failure || undefined)}
@@ -159,10 +242,11 @@ export class Reader {
           @click=${(/** @type {Event} */ event) => this.#source.download(event, this.#app.store.other)}>${icon("download")}</a>
         <button class="icon-button" type="button" aria-label=${t("Close")} title=${t("Close")} @click=${() => dialog.close()}>${icon("close")}</button>
       </div>
+      ${content && this.#searchBar()}
       <div class="reader-stage" role="region" aria-label=${t("Content")} tabindex="0" autofocus>
-        ${this.#view ?? html`<p class="reader-note" role="status">${t("Loading…")}</p>`}
+        ${hits || (this.#view ?? html`<p class="reader-note" role="status">${t("Loading…")}</p>`)}
       </div>
-      <div class="reader-controls">${content && [this.#pager(content), content.controls()]}</div>`, dialog);
+      <div class="reader-controls">${content && !hits && [this.#pager(content), content.controls()]}</div>`, dialog);
     if (!dialog.contains(document.activeElement)) this.#stage.focus();
   }
 }

@@ -1,6 +1,6 @@
 // Reads a CSV as spreadsheets save it, part by part. No DOM.
 
-import { PART_BYTES } from "./decoding.js";
+import { TABLE_PART_BYTES } from "./decoding.js";
 
 /** @typedef {{ title: string, header: string[], body: string[][] }} Rows `title`: the lines above the header. */
 
@@ -49,7 +49,7 @@ export class Table {
     const { data, errors, meta } = new this.#papa.Parser({ delimiter: this.#delimiter, newline: "\n" }).parse(input, 0, !isLast);
     const rows = /** @type {string[][]} */ (data).filter((row) => filled(row).length);
     const rest = (this.#carried[part + 1] = input.slice(meta.cursor));
-    if (errors.length || rest.length > PART_BYTES || rows.some((row) => row.length > COLUMNS_MAX)) return null;
+    if (errors.length || rest.length > TABLE_PART_BYTES || rows.some((row) => row.length > COLUMNS_MAX)) return null;
     if (part) return { title: "", header: this.#header, body: rows };
     const at = Math.max(0, rows.slice(0, SAMPLE_ROWS).findIndex((row) => filled(row.slice(1)).length));
     this.#header = rows[at] ?? [];

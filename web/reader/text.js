@@ -1,57 +1,98 @@
 // A text file in the reader, as lines or as a table.
 
-import { t, tc } from "../text/i18n.js";
+import { language, t } from "../text/i18n.js";
+import { numberText } from "../text/units.js";
 import { html } from "../ui/render.js";
-import { decoded, isBinary, isUtf8, partsIn, readPart, utf16Of } from "./decoding.js";
-import { loadPapa } from "./libraries.js";
+import { decoded, isBinary, isUtf8, partsIn, readingAhead, readPart, TABLE_PART_BYTES, TEXT_PART_BYTES, utf16Of } from "./decoding.js";
+import { ENCODINGS, likeliestEncoding, usualEncoding } from "./encodings.js";
+import { loadDetector, loadPapa } from "./libraries.js";
+import { excerptOf, marked } from "./search.js";
 import { Table } from "./table.js";
 
+/** @typedef {import("./search.js").Hit} Hit @typedef {import("./reader.js").Host} Host */
+
 const HEAD_BYTES = 1024;
-/** The encodings that the user can choose for a file that is not Unicode. Its bytes do not tell which is right. */
-const ENCODINGS = {
-  "windows-1252": tc("encoding", "Western"),
-  macintosh: tc("encoding", "Western (Mac)"),
-  "windows-1250": tc("encoding", "Central European"),
-  "windows-1257": tc("encoding", "Baltic"),
-  "windows-1251": tc("encoding", "Cyrillic"),
-  "windows-1253": tc("encoding", "Greek"),
-  "windows-1254": tc("encoding", "Turkish"),
-  "windows-1255": tc("encoding", "Hebrew"),
-  "windows-1256": tc("encoding", "Arabic"),
-  "windows-874": tc("encoding", "Thai"),
-  "windows-1258": tc("encoding", "Vietnamese"),
-  shift_jis: tc("encoding", "Japanese"),
-  "euc-kr": tc("encoding", "Korean"),
-  gb18030: tc("encoding", "Simplified Chinese"),
-  big5: tc("encoding", "Traditional Chinese"),
-  "utf-8": "UTF-8",
-};
+/** How long a file waits for the detector of encodings, which is large. Then it is shown in the reader's usual encoding first. */
+const DETECTOR_PATIENCE_MS = 1500;
 
 const note = (/** @type {string} */ text) => html`<p class="reader-note" role="status">${text}</p>`;
 const cellClass = (/** @type {string} */ cell) => (/^[-+]?\d[\d.,]*%?$/.test(cell) ? "number" : null);
 
-/** @param {import("./table.js").Rows} rows */
-const tableView = ({ title, header, body }) => html`
+/** @param {import("./table.js").Rows} rows @param {Hit} [hit] Its index 0 is the header. */
+const tableView = ({ title, header, body }, hit) => html`
   ${title && html`<pre>${title}</pre>`}
   <table>
     <thead><tr>${header.map((cell, n) => (cell.trim() ? html`<th scope="col" class=${cellClass(body[0]?.[n])}>${cell}</th>` : html`<td></td>`))}</tr></thead>
-    <tbody>${body.map((row) => html`<tr>${row.map((cell) => html`<td class=${cellClass(cell)}>${cell}</td>`)}</tr>`)}</tbody>
+    <tbody>${body.map((row, n) => html`<tr class=${hit?.index === n + 1 && "reader-hit"}>${row.map((cell) =>
+      html`<td class=${cellClass(cell)}>${hit?.index === n + 1 ? marked(cell, hit.pattern) : cell}</td>`)}</tr>`)}</tbody>
   </table>`;
 
-/** @param {import("./reader.js").Host} host @param {boolean} isTable @returns {Promise<import("./reader.js").Content>} */
+/** @param {string} text @param {Hit} [hit] */
+function linesView(text, hit) {
+  if (!hit) return html`<pre>${text}</pre>`;
+  const lines = text.split("\n");
+  const [above, below] = [[...lines.slice(0, hit.index), ""], ["", ...lines.slice(hit.index + 1)]].map((each) => each.join("\n"));
+  return html`<pre>${above}<span class="reader-hit">${marked(lines[hit.index] ?? "", hit.pattern)}</span>${below}</pre>`;
+}
+
+/** The encoding of those parts of a file that are not Unicode. */
+class LegacyEncoding {
+  name = ""; // empty until there was such a part
+  #isChosen = false;
+  /** @type {Promise<unknown> | null} */
+  #guessed = null;
+  #changed;
+
+  /** @param {() => void} changed */
+  constructor(changed) {
+    this.#changed = changed;
+  }
+
+  /** @param {Uint8Array} bytes */
+  async of(bytes) {
+    await (this.#guessed ??= this.#guess(bytes));
+    return this.name;
+  }
+
+  /** @param {Uint8Array} bytes */
+  async #guess(bytes) {
+    const usual = usualEncoding([language, ...navigator.languages]);
+    const detected = loadDetector().then((detector) => likeliestEncoding(detector, bytes, usual)).catch(() => usual);
+    this.name = await Promise.race([detected, new Promise((resolve) => setTimeout(resolve, DETECTOR_PATIENCE_MS, usual))]);
+    detected.then((name) => this.#isChosen || name === this.name || this.#choose(name));
+  }
+
+  /** @param {string} name */
+  #choose(name) {
+    [this.name, this.#isChosen] = [name, true];
+    this.#changed();
+  }
+
+  view() {
+    return this.name && html`<label>${t("Encoding")}
+      <select @change=${(/** @type {{ target: HTMLSelectElement }} */ { target }) => this.#choose(target.value)}>
+        ${Object.entries(ENCODINGS).map(([name, [label]]) => html`<option value=${name} .selected=${name === this.name}>${label}</option>`)}
+      </select></label>`;
+  }
+}
+
+/** @param {Host} host @param {boolean} isTable @returns {Promise<import("./reader.js").Content>} */
 export async function openText(host, isTable) {
   const [head, papa] = await Promise.all([host.read(0, HEAD_BYTES), isTable && loadPapa()]);
-  const [utf16, parts, table] = [utf16Of(head), partsIn(host.size), new Table(papa)];
+  const partBytes = isTable ? TABLE_PART_BYTES : TEXT_PART_BYTES;
+  const [utf16, parts, table] = [utf16Of(head), partsIn(host.size, partBytes), new Table(papa)];
   let showsTable = isTable;
-  let encoding = ""; // of the parts that are not Unicode, once there was one
+  const showAgain = () => host.show(showsTable ? 0 : undefined);
+  const legacy = new LegacyEncoding(showAgain);
 
+  /** @param {Pick<Host, "size" | "read">} file @param {number} part */
+  async function textOf(file, part) {
+    const bytes = await readPart(file, part, partBytes, utf16);
+    return decoded(bytes, utf16 || (isUtf8(bytes) ? "utf-8" : await legacy.of(bytes)));
+  }
   const toggle = () => {
     showsTable = !showsTable;
-    host.show(showsTable ? 0 : undefined);
-  };
-  const choose = (/** @type {{ target: HTMLSelectElement }} */ { target }) => {
-    encoding = target.value;
-    host.show(showsTable ? 0 : undefined);
+    showAgain();
   };
   return {
     parts,
@@ -60,20 +101,39 @@ export async function openText(host, isTable) {
     },
     controls: () => [
       isTable && html`<button type="button" @click=${toggle}>${showsTable ? t("Show as text") : t("Show as a table")}</button>`,
-      encoding && html`<label>${t("Encoding")} <select @change=${choose}>
-        ${Object.entries(ENCODINGS).map(([name, label]) => html`<option value=${name}>${label}</option>`)}
-      </select></label>`,
+      legacy.view(),
     ],
-    async view(part) {
-      const bytes = await readPart(host, part, utf16);
-      const text = decoded(bytes, utf16 || (isUtf8(bytes) ? "utf-8" : (encoding ||= "windows-1252")));
+    async view(part, hit) {
+      if (hit) showsTable = Boolean(hit.isRow);
+      const text = await textOf(host, part);
       if (!text) return note(t("This file is empty."));
       if (isBinary(text)) return note(t("This is not text that the chat can show. Download the file to open it in another program."));
-      if (!showsTable) return html`<pre>${text}</pre>`;
+      if (!showsTable) return linesView(text, hit);
       const rows = table.rowsOf(text, part, part === parts - 1);
-      if (rows) return tableView(rows);
+      if (rows) return tableView(rows, hit);
       showsTable = false;
       return html`${note(/* Translators: Of a CSV file. "Quotes" are quotation marks. */ t("Shown as text, because its quotes do not match or a row is too long for a table."))}<pre>${text}</pre>`;
+    },
+    async *search(pattern) {
+      const file = readingAhead(host);
+      let [isRow, firstLine, firstRow] = [showsTable, 1, 1];
+      for (let part = 0; part < parts; part++) {
+        const text = await textOf(file, part);
+        const rows = isRow && table.rowsOf(text, part, part === parts - 1);
+        const lines = text.split("\n");
+        const entries = rows ? [part ? [] : [rows.title, ...rows.header].filter(Boolean), ...rows.body].map((row) => row.join(" · ")) : lines;
+        isRow = Boolean(rows);
+        for (const [index, entry] of entries.entries()) {
+          const at = entry.search(pattern);
+          if (at < 0) continue;
+          const number = numberText(index + (isRow ? firstRow : firstLine));
+          const place = isRow ? /* Translators: Of a table. */ t("Row {number}", { number }) : t("Line {number}", { number });
+          yield { place, excerpt: excerptOf(entry, at), part, index, pattern, isRow };
+        }
+        firstLine += lines.length - 1;
+        firstRow += entries.length - 1;
+        yield null;
+      }
     },
   };
 }
