@@ -737,6 +737,8 @@ export type File = {
   PreviewSize?: number;
   Thumbnail?: string;
   ThumbnailSize?: number;
+  DurationMs?: number;
+  Waveform?: number[];
 };
 
 export type FormerDomain = {

@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 
 import pytest
-from playwright.sync_api import Page, Request, expect
+from playwright.sync_api import Locator, Page, Request, expect
 
 from tests.browser.looks import looks_right
 from tests.browser.photos import post_photos
-from tests.support.browser.page import open_room
+from tests.support.browser.page import enter, open_room
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.files import PNG, Person
 from tests.support.stand_ins.website import png
@@ -109,3 +109,50 @@ def test_slow_download_defers_pictures_of_its_size_for_some_minutes(page: Page, 
     for room in ("general", "photos"):
         open_room(page, room)
     expect(page.get_by_alt_text("300004.png")).to_have_js_property("naturalWidth", 40)
+
+
+# Two outlined boxes and a line, on a transparent ground. Noise makes it large enough for a preview and a thumbnail.
+DIAGRAM = """async ([ink, width, height, type, isNoisy]) => {
+  const pen = new OffscreenCanvas(width, height).getContext("2d");
+  if (isNoisy) {
+    const noise = new ImageData(width - 200, height - 400);
+    for (let at = 0; at < noise.data.length; at++) noise.data[at] = at % 4 === 3 ? 255 : Math.random() * 255;
+    pen.putImageData(noise, 100, 300);
+  }
+  Object.assign(pen, { strokeStyle: ink, lineWidth: 3 });
+  for (const x of [40, 400]) pen.strokeRect(x, 40, 200, 200);
+  pen.strokeRect(240, 140, 160, 0);
+  const clipboardData = new DataTransfer();
+  clipboardData.items.add(new File([await pen.canvas.convertToBlob()], `${ink}.png`, { type }));
+  document.getElementById("message").dispatchEvent(new ClipboardEvent("paste", { clipboardData }));
+}"""
+
+
+def post_diagram(page: Page, ink: str, size: tuple[int, int], kind: str = "image/png", noisy: bool = False) -> Locator:
+    page.evaluate(DIAGRAM, [ink, *size, kind, noisy])
+    expect(page.locator('[data-upload="done"]')).to_be_visible()
+    enter(page, "", "Ada")
+    return page.locator("[data-id] .file-picture").get_by_alt_text(f"{ink}.png")
+
+
+@pytest.mark.sampled(group="short")
+def test_transparent_diagram_gets_a_ground_on_which_its_lines_show(page: Page, node: Node) -> None:
+    for ink, ground in (("black", "rgb(255, 255, 255)"), ("white", "rgb(36, 38, 47)")):
+        picture = post_diagram(page, ink, (640, 280))
+        expect(picture).to_have_css("background-color", ground)
+        picture.click()
+        expect(page.locator("#viewer img")).to_have_css("background-color", ground)
+        page.keyboard.press("Escape")
+    named_like_a_photo = post_diagram(page, "navy", (640, 280), "image/jpeg")
+    expect(named_like_a_photo).to_have_css("background-color", "rgb(255, 255, 255)")
+
+
+@pytest.mark.sampled(group="short")
+def test_tall_screenshot_shows_its_top_and_keeps_its_width_in_the_viewer(page: Page, node: Node) -> None:
+    thumbnail = post_diagram(page, "black", (640, 2600), noisy=True)
+    expect(thumbnail).to_have_css("width", "200px")
+    expect(thumbnail).not_to_have_js_property("naturalWidth", 0)
+    assert thumbnail.evaluate("image => image.naturalHeight / image.naturalWidth") == pytest.approx(1.5, abs=0.02)
+    thumbnail.click()
+    expect(page.locator("#viewer img")).to_have_js_property("naturalWidth", 640)
+    expect(page.locator("#viewer img")).to_have_css("height", "2600px")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from playwright.sync_api import Locator, Page, expect
 
@@ -51,9 +53,19 @@ def test_voice_note_is_discarded_or_heard_and_sent(phone: Page, node: Node) -> N
     expect_released(phone)
     looks_right(phone)
     phone.keyboard.press("Enter")
-    assert 0 < phone.locator("[data-id] audio").evaluate("audio => audio.play().then(() => audio.duration)") < 600
+    note = phone.locator("[data-id]").get_by_role("group", name="Voice note")
+    expect(note).to_have_text(re.compile(r"^\s*0:(?!00)\d\d\s*1×\s*$"))
+    assert note.locator("audio").evaluate("audio => audio.readyState") == 0
     ((file,),) = (message["Files"] for message in node.history("general"))
     assert file["Type"] in ("audio/mp4", "audio/webm")
+    assert len(file["Waveform"]) == 32
+    note.get_by_role("button", name="Play").tap()
+    note.get_by_role("button", name="Speed").tap()
+    expect(note.locator("audio")).to_have_js_property("ended", True)
+    expect(note.locator("audio")).to_have_js_property("playbackRate", 1.5)
+    note.get_by_role("slider").press("ArrowRight")
+    assert note.locator("audio").evaluate("audio => audio.currentTime") > 0.5
+    looks_right(phone)
     phone.fill("#message", "a")
     expect(phone.locator("#record")).to_be_hidden()
 

@@ -69,7 +69,7 @@ test("a tab waits for the bytes of a file that another has just attached, but no
   const blobs = { get: async (id) => bytes.get(id), ids: async () => [], remove() {} };
   const chat = { on() {}, entries: [], upload: async () => ({ Hash: "a1" }) };
   let changed = () => {};
-  const unsent = new UnsentFiles({ owner: 7, on() {}, changed: () => changed() }, chat, blobs, async () => ({}));
+  const unsent = new UnsentFiles({ owner: 7, on() {}, changed: () => changed() }, chat, blobs, { examine: async () => ({}) });
   const outcome = (Local) => new Promise((resolve) => {
     const upload = unsent.uploadOf({ Local, Name: "plan.txt", Type: "text/plain" });
     changed = () => upload.state !== "sending" && resolve(upload.state);

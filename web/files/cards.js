@@ -7,11 +7,12 @@ import { iconButton } from "../ui/controls.js";
 import { icon } from "../ui/icons.js";
 import { html } from "../ui/render.js";
 import { shownName } from "./kinds.js";
+import { signOf } from "./signs.js";
 
 export const fileLabel = (file, note = sizeText(file.Size)) =>
   html`<span class="file-label"><bdi title=${shownName(file)}>${shownName(file)}</bdi><small>${note}</small></span>`;
 
-export const fileSign = (name) => html`<span class="file-sign">${icon(name)}</span>`;
+export const fileSign = (file) => html`<span class="file-sign" data-sign=${signOf(file)}>${icon(signOf(file))}</span>`;
 
 export const fileButton = (sign, label, run) => iconButton({ sign, label, run });
 
@@ -28,7 +29,7 @@ export function unsentCard(file, upload, buttons = null) {
   const { state, thumbnail, progress } = upload;
   return html`
     <li class="file-card" data-upload=${state}>
-      ${thumbnail ? html`<img class="file-sign" src=${thumbnail} alt=${file.Alt ?? ""} />` : fileSign("file")}
+      ${thumbnail ? html`<img class="file-sign" src=${thumbnail} alt=${file.Alt ?? ""} />` : fileSign(file)}
       ${fileLabel(file, statusOf(file, upload))}
       ${state === "failed" && fileButton("retry", t("Upload {file} again", { file: shownName(file) }), () => upload.start())}
       ${buttons}

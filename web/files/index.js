@@ -4,9 +4,9 @@ import { DRAFT_FILES } from "../state/draft-marks.js";
 import { storedAs } from "../state/storage.js";
 import { StoredBlobs } from "./blobs.js";
 import { lazyDialogs } from "./lazy-dialogs.js";
+import { lazyPictures } from "./lazy-pictures.js";
 import { defineFileList } from "./list.js";
 import { defineQueuedPicture } from "./picture-queue.js";
-import { examine } from "./previews.js";
 import { UnsentFiles } from "./unsent.js";
 
 // One rule for each person reaches every avatar without a redraw. The browser loads only the pictures that it shows.
@@ -17,7 +17,7 @@ const avatarRule = (base) => ([name, hash]) => /* untranslated */ `.avatar[data-
 
 export function mountFiles(app) {
   const { store, chat } = app;
-  const unsent = new UnsentFiles(store, chat, new StoredBlobs(), examine);
+  const unsent = new UnsentFiles(store, chat, new StoredBlobs(), lazyPictures(app));
   const avatarStyles = new CSSStyleSheet();
   document.adoptedStyleSheets = [avatarStyles];
   app.files = { unsent, ...lazyDialogs(app), maxUpload: Infinity, avatars: new Map() };

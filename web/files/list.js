@@ -4,9 +4,10 @@ import { slots } from "../slots.js";
 import { t } from "../text/i18n.js";
 import { soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
+import { loader, preload } from "../ui/on-demand.js";
 import { html, keyed, render } from "../ui/render.js";
 import { fileLabel, fileSign, unsentCard } from "./cards.js";
-import { boxOf, kindOf, shownName } from "./kinds.js";
+import { boxOf, isTall, kindOf, shownName } from "./kinds.js";
 import { queuedPicture } from "./picture-queue.js";
 import { filePath, Source } from "./source.js";
 
@@ -30,19 +31,20 @@ const opening = (show) => (event) => {
   show(event.currentTarget);
 };
 
+const downloadButton = (file, { app, source, tabIndex }) => html`
+  <a class="icon-button" href="${filePath(file)}?download=true" download=${file.Name} tabindex=${tabIndex}
+    aria-label=${t("Download {file}", { file: shownName(file) })} title=${t("Download")}
+    @click=${(event) => source(file).download(event, app.store.other)}>${icon("download")}</a>`;
+
 function documentView(file, context) {
   const show = slots.fileOpeners.first(file);
   if (!show) return rowView(file, context);
-  const { app, source, tabIndex } = context;
-  const whole = source(file);
-  const download = (event) => whole.download(event, app.store.other);
   return html`
     <div class="file-card file-document">
-      <a href=${filePath(file)} aria-haspopup="dialog" tabindex=${tabIndex} @click=${opening(show)}>
-        ${fileSign("file")}${fileLabel(file, whole.failure || undefined)}
+      <a href=${filePath(file)} aria-haspopup="dialog" tabindex=${context.tabIndex} @click=${opening(show)}>
+        ${fileSign(file)}${fileLabel(file, context.source(file).failure || undefined)}
       </a>
-      <a class="icon-button" href="${filePath(file)}?download=true" download=${file.Name} tabindex=${tabIndex}
-        aria-label=${t("Download {file}", { file: shownName(file) })} title=${t("Download")} @click=${download}>${icon("download")}</a>
+      ${downloadButton(file, context)}
     </div>`;
 }
 
@@ -51,7 +53,7 @@ function rowView(file, { app, source, tabIndex }) {
   return html`
     <a class="file-card" href="${filePath(file)}?download=true" download=${file.Name} tabindex=${tabIndex}
       @click=${(event) => whole.download(event, app.store.other)}>
-      ${fileSign("file")}${fileLabel(file, whole.failure || undefined)}${icon("download")}
+      ${fileSign(file)}${fileLabel(file, whole.failure || undefined)}${icon("download")}
     </a>`;
 }
 
@@ -63,7 +65,7 @@ function pictureView(file, { app, source, tabIndex, measure, isGrid }) {
     app.files.showPicture(link);
   };
   return html`
-    <a class="file-box file-picture" href=${filePath(file)} .style=${isGrid ? "" : boxStyle(file)} .file=${file} tabindex=${tabIndex}
+    <a class="file-box file-picture ${isTall(measured.get(file.Hash) ?? file) && "tall"}" href=${filePath(file)} .style=${isGrid ? "" : boxStyle(file)} .file=${file} tabindex=${tabIndex}
       aria-haspopup="dialog" @click=${opening(show)}>
       ${small.failure ? fileLabel(file, small.failure) : queuedPicture(small, file.Alt || shownName(file), loaded)}
     </a>`;
@@ -83,17 +85,24 @@ function videoView(file, context) {
     ${rowView(file, context)}`;
 }
 
+let player = null;
+const loadPlayer = loader(async () => (player = await import("./player.js")));
+
+// Until the player is loaded, a row of its size stands in.
 function audioView(file, context) {
+  if (!player) {
+    loadPlayer().then(() => player && context.redraw());
+    return rowView(file, context);
+  }
   const whole = context.source(file);
-  return html`
-    <audio controls preload="none" aria-label=${file.Alt || shownName(file)} tabindex=${context.tabIndex}
-      src=${whole.url} @error=${() => whole.recover()}></audio>
-    ${rowView(file, context)}`;
+  const { url, failure } = whole;
+  return player.playerView({ file, url, failure, recover: () => whole.recover(), tabIndex: context.tabIndex, button: downloadButton(file, context) });
 }
 
 const VIEWS = { picture: pictureView, video: videoView, audio: audioView, other: documentView };
 
 export function defineFileList(app) {
+  preload(app, loadPlayer);
   customElements.define("file-list", class extends HTMLElement {
     #content;
     #sources = new Map();
@@ -144,7 +153,7 @@ export function defineFileList(app) {
       const { files, tabIndex } = this.#content;
       const pictures = files.filter((file) => !file.Local && kindOf(file) === "picture");
       const tiles = pictures.length > 1 ? pictures : [];
-      const context = { app, tabIndex, isGrid: tiles.length > 0, source: this.#source, measure: this.#measure };
+      const context = { app, tabIndex, isGrid: tiles.length > 0, source: this.#source, measure: this.#measure, redraw: this.#drawSoon };
       const view = (file) =>
         file.Local ? unsentCard(file, app.files.unsent.uploadOf(file)) : html`<li>${VIEWS[kindOf(file)](file, context)}</li>`;
       const list = (shown, kind) => shown.length > 0 && html`

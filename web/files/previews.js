@@ -1,13 +1,16 @@
 // Makes smaller pictures in the browser, as servers decode none. A canvas holds only pixels, so they carry no location.
 
 import { t } from "../text/i18n.js";
-import { fitted } from "./kinds.js";
+import { mayMove } from "./animation.js";
+import { groundOf } from "./ground.js";
 
 const PREVIEW_PX = 1600;
+const NARROW_PX = 720; // a long picture keeps so much of its short side, or its text would be lost
+const LONG_PX = 16_000; // WebP holds no more
 const SQUARE_PX = 256;
 const QUALITY = 0.82;
 const SMALL_BYTES = 256 * 1024; // a preview would save little
-const ANIMATION_BYTES = 4 * 1024 * 1024; // a larger GIF moves only in the viewer
+const ANIMATION_BYTES = 4 * 1024 * 1024; // a larger one moves only in the viewer
 const VIDEO_PATIENCE_MS = 5000;
 
 // `place`: where the source goes, as for `drawImage`.
@@ -42,20 +45,28 @@ export async function withDecoded(tag, blob, use) {
   }
 }
 
-function needsPreview({ type, size }, side) {
-  if (type === "image/gif") return size > ANIMATION_BYTES;
-  return !/^image\/(png|webp)$/.test(type) || size > SMALL_BYTES || side > PREVIEW_PX;
+export function previewSize(width, height) {
+  const [short, long] = [Math.min(width, height), Math.max(width, height)];
+  const scale = Math.min(1, LONG_PX / long, Math.max(PREVIEW_PX / long, NARROW_PX / short));
+  return [width, height].map((side) => Math.max(1, Math.round(side * scale)));
+}
+
+async function needsPreview(blob, isLarge) {
+  if (await mayMove(blob)) return blob.size > ANIMATION_BYTES;
+  return !/^image\/(png|webp)$/.test(blob.type) || blob.size > SMALL_BYTES || isLarge;
 }
 
 // { Width, Height, preview: a Blob or null }; empty for what is no picture or video, or cannot be read.
 export async function examine(blob) {
   const tag = { image: "img", video: "video" }[/^(image|video)\/(?!svg)/.exec(blob.type)?.[1]];
   if (!tag) return {};
-  const opaque = tag === "video" || /jpeg|hei[cf]/.test(blob.type);
   return withDecoded(tag, blob, async (media, Width, Height) => {
     if (!Width || !Height) return {};
-    const wanted = needsPreview(blob, Math.max(Width, Height));
-    return { Width, Height, preview: wanted ? await encode(media, fitted(Width, Height, PREVIEW_PX), { opaque }) : null };
+    const size = previewSize(Width, Height);
+    if (!(await needsPreview(blob, size[0] < Width))) return { Width, Height, preview: null };
+    // A sticker in HEIC, or a PNG that is named like a photo, would turn black where it is transparent.
+    const opaque = tag === "video" || (/jpeg|hei[cf]/.test(blob.type) && !groundOf(media));
+    return { Width, Height, preview: await encode(media, size, { opaque }) };
   }).catch(() => ({}));
 }
 

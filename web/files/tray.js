@@ -79,9 +79,9 @@ export class Tray {
     const { unsent } = this.#files;
     const [place, owner] = [this.#place(), unsent.owner];
     const isShown = () => form.isConnected && place === this.#place() && owner === unsent.owner;
-    const attach = (blob) => unsent.setDraft(place, [...unsent.draft(place, owner), unsent.add(blob, {}, owner)], owner);
-    const send = (blob) => {
-      attach(blob);
+    const attach = (blob, more) => unsent.setDraft(place, [...unsent.draft(place, owner), unsent.add(blob, more, owner)], owner);
+    const send = (blob, more) => {
+      attach(blob, more);
       if (isShown()) form.requestSubmit();
     };
     return { isShown, attach, send };

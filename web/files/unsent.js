@@ -5,7 +5,6 @@
 
 import { DRAFT_FILES } from "../state/draft-marks.js";
 import { names, read, write } from "../state/storage.js";
-import { takesThumbnails, thumbnailOf } from "./thumbnail.js";
 import { Upload } from "./upload.js";
 
 const UPLOADS_AT_ONCE = 2; // browsers allow six connections to a server, and the chat needs some
@@ -40,14 +39,14 @@ export class UnsentFiles {
   #unstoredBytes = new Set(); // IDs
   #unstoredDrafts = new Map(); // what localStorage refused
 
-  // blobs: StoredBlobs. examine(blob): as in previews.js.
-  constructor(store, chat, blobs, examine) {
+  // blobs: StoredBlobs. The functions are those of lazy-pictures.js.
+  constructor(store, chat, blobs, { examine, shrink, takesThumbnails }) {
     [this.#store, this.#chat, this.#blobs] = [store, chat, blobs];
     // A decoded photo takes 50 MB and more.
     const [decoding, sending] = [limiter(1), limiter(UPLOADS_AT_ONCE)];
     this.#io = {
       examine: (blob) => decoding(() => examine(blob)),
-      shrink: async (preview) => (await takesThumbnails(chat)) && decoding(() => thumbnailOf(preview)),
+      shrink: async (preview) => (await takesThumbnails()) && decoding(() => shrink(preview)),
       upload: (blob, options) => sending(() => {
         options.signal.throwIfAborted();
         return chat.upload(blob, options);

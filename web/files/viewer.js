@@ -6,7 +6,7 @@ import { element } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed, render } from "../ui/render.js";
 import { fileButton, fileLabel } from "./cards.js";
-import { isCommonPicture, shownName } from "./kinds.js";
+import { isCommonPicture, isTall, shownName } from "./kinds.js";
 import { filePath, Source } from "./source.js";
 
 const SWIPE_PX = 60;
@@ -50,6 +50,7 @@ export class Viewer {
     this.#sources = [true, false].map((preview) => new Source(this.#app.chat, link.file, { preview, thumbnail: preview && !link.file.Preview && !isCommonPicture(link.file), changed }));
     [this.#link, this.#zoomed] = [link, false];
     this.#draw();
+    this.#dialog.querySelector(".viewer-stage").scrollTo(0, 0);
     if (this.#dialog.open) return;
     this.#dialog.showModal();
     this.#removals.observe(document.body, { childList: true, subtree: true });
@@ -81,7 +82,7 @@ export class Viewer {
     const close = () => this.#dialog.close();
     const standIn = file.Thumbnail && this.#link.querySelector("img")?.src;
     const picture = () => html`<img class=${standIn && "standing-in"} .style=${standIn ? /* untranslated */ `--thumbnail: url("${standIn}")` : ""}
-      src=${source.url} alt=${file.Alt || shownName(file)} @error=${() => source.recover(this.#shown.signal)}
+      .file=${file} src=${source.url} alt=${file.Alt || shownName(file)} @error=${() => source.recover(this.#shown.signal)}
       @load=${({ target }) => target.classList.add("loaded")} />`;
     // Translators: Which picture is shown: "2 of 5".
     const position = t("{number} of {total}", { number: links.indexOf(this.#link) + 1, total: links.length });
@@ -97,7 +98,7 @@ export class Viewer {
           title=${t("Download")} @click=${(event) => whole.download(event, this.#app.store.other)}>${icon("download")}</a>
         ${fileButton("close", t("Close"), close)}
       </div>
-      <div class="viewer-stage ${this.#zoomed && "zoomed"}" tabindex="0" autofocus
+      <div class="viewer-stage ${this.#zoomed && "zoomed"} ${isTall(file) && "tall"}" tabindex="0" autofocus
         @click=${({ target }) => (target.matches("img") ? this.#toggleZoom() : close())}
         @touchstart=${({ touches }) => (this.#touchX = touches.length === 1 ? touches[0].clientX : null)}
         @touchend=${(event) => this.#onTouchEnd(event)}>

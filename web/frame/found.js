@@ -77,7 +77,7 @@ export const personOption = ({ store, openDirect }, name) => ({
 
 // The whole result is one control, so a file is no link here.
 const fileView = (chat, file) => html`<span class="file-card">
-  ${file.Thumbnail || file.Preview ? html`<span class="file-sign">${smallPicture(chat, file)}</span>` : fileSign("file")}
+  ${file.Thumbnail || file.Preview ? html`<span class="file-sign">${smallPicture(chat, file)}</span>` : fileSign(file)}
   ${fileLabel(file)}
 </span>`;
 

@@ -110,7 +110,11 @@ export class Reader {
       size: this.#file.Size,
       read: (start, end) => this.#read(start, Math.min(end, this.#file.Size), signal),
       signal,
-      show: (part = this.#part) => signal.aborted || this.#show(part),
+      show: (part = this.#part) => {
+        if (signal.aborted) return;
+        this.#endSearch(); // Its hits are those of another encoding or view.
+        this.#show(part);
+      },
       fail: (problem) => signal.aborted || this.#fail(problem),
     };
     const content = await (this.#format === "pdf" ? openPdf(host) : openText(host, this.#format === "table")).catch(host.fail);

@@ -17,6 +17,7 @@ function radial(times, corners) {
 }
 
 const BELL = "M4.5 17h15L18 14v-4a6 6 0 0 0-12 0v4zM10 20.5h4";
+const SHEET = "M6 3h8l5 5v13H6zM14 3v5h5";
 const PATHS = {
   archive: "M3.5 5h17v4h-17zM5 9v10h14V9M10 13h4",
   at: `${circle(12, 12, 3.5)}M15.5 8.5V13a2.75 2.75 0 0 0 5.5 0v-1a9 9 0 1 0-4 7.5`,
@@ -35,7 +36,7 @@ const PATHS = {
   download: "M12 4v11M7 10.5l5 5 5-5M5 20h14",
   edit: "M4 20l1-5L16 4l4 4L9 19zM13.5 6.5l4 4",
   eye: `M2.5 12C7 4.5 17 4.5 21.5 12 17 19.5 7 19.5 2.5 12z${circle(12, 12, 2.5)}`,
-  file: "M6 3h8l5 5v13H6zM14 3v5h5",
+  file: SHEET,
   filter: "M4 7h16M7 12h10M10 17h4",
   format: "M2.5 18L8 5.5 13.5 18M4.5 14h7M21 11v7" + circle(18, 15, 3),
   forward: "M15 5l5 5-5 5M20 10h-9a7 7 0 0 0-7 7v2",
@@ -43,6 +44,7 @@ const PATHS = {
   globe: `${circle(12, 12, 9)}h18M12 3q-8 9 0 18q8-9 0-18`,
   hash: "M10.5 4l-3 16M16.5 4l-3 16M5 9h15M4 15h15",
   help: `${circle(12, 12, 9)}M9.5 9.5a2.5 2.5 0 1 1 2.5 2.5v1.5M12 16.5v.5`,
+  image: "M4 5h16v14H4zM4 16l5-5 7 8M15 9.5h1",
   inbox: "M3.5 13L6 5h12l2.5 8v6h-17zM3.5 13h5l1.5 2.5h4l1.5-2.5h5",
   italic: "M10 5h8M6 19h8M14 5l-4 14",
   leave: "M10 4H5v16h5M10 12h10M16 8l4 4-4 4",
@@ -52,6 +54,7 @@ const PATHS = {
   menu: "M4 6.5h16M4 12h16M4 17.5h16",
   microphone: "M9 6a3 3 0 0 1 6 0v5a3 3 0 0 1-6 0zM5.5 11a6.5 6.5 0 0 0 13 0M12 17.5V21",
   more: circle(5, 12, 0.75) + circle(12, 12, 0.75) + circle(19, 12, 0.75),
+  pdf: `${SHEET}M10 18v-6h3a2 2 0 0 1 0 4h-3`,
   pin: "M8 3.5h8M9.5 3.5V10L6 15h12l-3.5-5V3.5M12 15v6",
   next: "M9 5l7 7-7 7",
   plus: "M12 5v14M5 12h14",
@@ -68,6 +71,8 @@ const PATHS = {
   sort: "M4 7h16M4 12h11M4 17h6",
   star: radial(5, [[0, 9.5], [36, 4.7]]),
   struck: "M4 12h16M16.5 7c-2-3.5-9-2.5-9 1q0 1 1 2M7 17c2.5 3.5 10 2.5 9.5-2",
+  table: "M4 5h16v14H4zM4 10h16M4 14.5h16M10 5v14",
+  text: `${SHEET}M9 13h7M9 17h5`,
   thread: "M4 4.5h16v12h-9l-4 4v-4H4zM8 9h8M8 12.5h5",
   trash: "M4 7h16M9 7V4h6v3M6 7l1 13h10l1-13M10 11v5M14 11v5",
   unread: `M12 6H4v13h15v-6M8 11h4M8 15h7${circle(18.5, 6.5, 2.5)}`,

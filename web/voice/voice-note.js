@@ -2,16 +2,16 @@
 // Only "Discard" loses a recording. Closed in any other way, it stays in the draft where it was begun.
 
 import { Dialog } from "../dialogs/dialog.js";
+import { clock, playerView } from "../files/player.js";
 import { t } from "../text/i18n.js";
 import { icon } from "../ui/icons.js";
 import { html } from "../ui/render.js";
 import { BYTES_PER_SECOND_MAX, record } from "./recorder.js";
+import { measure } from "./waveform.js";
 
-/** @typedef {{ isShown(): boolean, attach(file: File): void, send(file: File): void }} Draft The draft that gets the recording. */
+/** @typedef {{ isShown(): boolean, attach(file: File, members: object): void, send(file: File, members: object): void }} Draft The draft that gets the recording. */
 
 const SECONDS_MAX = 10 * 60;
-
-const clock = (/** @type {number} */ seconds) => `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
 
 /** One attempt at a recording. */
 class Take {
@@ -19,6 +19,8 @@ class Take {
   /** @type {number | null} The recording's length so far. Null until the microphone is on. */
   seconds = null;
   url = "";
+  /** @type {{ DurationMs?: number, Waveform?: number[] }} */
+  sound = {};
   problem = "";
 
   /** @param {Draft} draft @param {number} secondsMax @param {() => void} changed */
@@ -39,6 +41,7 @@ class Take {
     };
     const file = await record(this.stop.signal, tick).catch(({ message }) => void (this.problem = message));
     clearTimeout(timer);
+    if (file) this.sound = await measure(file, this.seconds ?? 0);
     if (file) this.url = URL.createObjectURL(file);
     else this.problem ||= t("Nothing was recorded.");
     changed();
@@ -79,18 +82,18 @@ export class VoiceNote {
     take.stop.abort();
     const file = await take.file;
     URL.revokeObjectURL(take.url);
-    if (file && fate !== "discard") take.draft[fate](file);
+    if (file && fate !== "discard") take.draft[fate](file, take.sound);
   }
 
   /** Returns what the dialog shows now, and its main button. @param {Take} take */
-  #step({ problem, url, seconds, secondsMax, draft, stop }) {
+  #step({ problem, url, sound, seconds, secondsMax, draft, stop }) {
     if (problem) return { body: html`<p class="bad" role="alert">${problem}</p>`, label: t("Try again"), run: () => this.begin(draft) };
     if (seconds === null) return { body: html`<p class="help">${t("Waiting for the microphone…")}</p>`, label: t("Stop") };
     // Translators: is under way
     const timer = html`<p class="recording" role="timer" aria-label=${t("Recording")}>${icon("microphone")}${clock(seconds)}</p>`;
     if (!url) return { body: timer, label: t("Stop"), run: () => stop.abort() };
     const player = html`
-      <audio controls aria-label=${t("Your recording")} src=${url}></audio>
+      ${playerView({ url, file: { Name: t("Your recording"), Alt: t("Your recording"), Size: 0, ...sound } })}
       ${seconds >= secondsMax && html`<p class="help" role="alert">${t("The recording stopped at the limit of {duration}.", { duration: clock(secondsMax) })}</p>`}`;
     // A double click on "Stop" must not send it unheard.
     return { body: player, label: t("Send"), run: (/** @type {MouseEvent} */ { detail }) => detail > 1 || this.#end("send") };

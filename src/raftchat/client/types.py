@@ -9,7 +9,7 @@ from typing import Any
 
 _FILE_MEMBERS = (
     *("Hash", "Name", "Type", "Size", "Alt", "Width", "Height"),
-    *("Preview", "PreviewSize", "Thumbnail", "ThumbnailSize"),
+    *("Preview", "PreviewSize", "Thumbnail", "ThumbnailSize", "DurationMs", "Waveform"),
 )
 
 Layout = Sequence[Mapping[str, Any]]
@@ -34,6 +34,10 @@ class File:
     thumbnail: str | None = None
     """The hash of a picture of about 20 KB, for lists of messages."""
     thumbnail_size_bytes: int | None = None
+    duration_ms: int | None = None
+    """The length of a sound."""
+    waveform: Sequence[int] | None = field(default=None, hash=False)
+    """The loudness of up to 100 equal stretches, from 0 to 100. The page shows such a file as a voice note."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> File:

@@ -247,7 +247,7 @@ def _picked(given: dict[str, Any], names: tuple[str, ...]) -> dict[str, Any]:
 
 
 def _file(given: dict[str, Any]) -> dict[str, Any]:
-    file: dict[str, Any] = {name: given[name] for name in ("Hash", "Width", "Height") if name in given}
+    file = _picked(given, ("Hash", "Width", "Height", "DurationMs", "Waveform"))
     file |= {name: text(given.get(name)) for name in ("Path", "PreviewPath", "ThumbnailPath", "Type", "Alt")}
     return {**file, "Name": text(given.get("Name")) or os.path.basename(file["Path"])}
 

@@ -339,6 +339,8 @@ class SlackReader:
             found["Missing"] = _ABSENT[mode]
         elif mode == "snippet" and file.get("preview"):
             found["Excerpt"] = fenced(text(file["preview"]).replace("\r\n", "\n"))
+        if file.get("subtype") == "slack_audio":
+            found |= {"DurationMs": file.get("duration_ms"), "Waveform": file.get("audio_wave_samples")}
         return found | {"Width": file.get("original_w"), "Height": file.get("original_h")}
 
     def _aliases(self, event: dict[str, Any], author: str) -> Iterator[Item]:

@@ -18,6 +18,7 @@ import orjson
 
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import RENDITIONS, SIGNATURE_BYTES, attachment, chosen_by_client, picture_type
+from raftchat.chat.files.sound import sound_of
 from raftchat.datadir.file_store import FileStore
 from raftchat.import_export.link_previews import checked_preview
 from raftchat.import_export.model import (
@@ -173,7 +174,7 @@ class Staging:
         for name in RENDITIONS:
             if (path := given.get(f"{name}Path")) and type(smaller := self._stored(source, reader, path)) is tuple:
                 file[name], file[f"{name}Size"] = smaller
-        return file | {"ID": given.get("ID")}
+        return {**file, **sound_of(given), "ID": given.get("ID")}
 
     def _stored(self, source: int, reader: Reader, path: str, id: str | None = None) -> tuple[str, int] | str:
         """Digest and size, or why the file is missing."""

@@ -38,6 +38,7 @@ from raftchat.chat.conversation.commands import pin, react
 from raftchat.chat.feature_level import FIRST, KNOWN, raise_level
 from raftchat.chat.files import commands as files
 from raftchat.chat.files.attachments import THUMBNAIL_LEVEL, attachment
+from raftchat.chat.files.sound import SOUND_LEVEL
 from raftchat.chat.hooks import commands as hooks
 from raftchat.chat.links import requests as preview_requests
 from raftchat.chat.links.state import SetLinkPreviews
@@ -200,6 +201,8 @@ class FullStory(Story):
         file = attachment(pick("123") * 64, TEXT, 10) | pick(({}, {"Preview": "4" * 64, "PreviewSize": 3}))
         if "Preview" in file and level >= THUMBNAIL_LEVEL:
             file |= {"Thumbnail": "5" * 64, "ThumbnailSize": 2}
+        elif level >= SOUND_LEVEL:
+            file |= {"DurationMs": 1500, "Waveform": [0, 100]}
         reply = {"ReplyTo": message, "Thread": self.state.conversation.root_of(self.key, message)}
         hook = {"Hook": {"ID": self._one_of(self.state.hooks.by_id)}}
         options = [reply, {"Mentions": [self._name(self.other)]}, {"Files": [file]}, hook] * (level >= MEMBERS_LEVEL)

@@ -134,6 +134,14 @@ def test_canvases_and_lists_come_as_files_or_are_named(tmp_path):
     assert named == ["Plan (F1)", "Handbook (F2)", "Tasks (F3)"]
 
 
+def test_audio_clip_becomes_a_voice_note_and_an_uploaded_song_does_not(tmp_path):
+    song = {"id": "F1", "name": "a.m4a", "duration_ms": 3000, "audio_wave_samples": [4, 90]}
+    files = [song, song | {"subtype": "slack_audio"}]
+    out = Outcome(tmp_path, slack(tmp_path, said(1, "", files=files), more={"__uploads/F1/a.m4a": b"sound"}))
+    sounds = [(file.get("DurationMs"), file.get("Waveform")) for file in out.messages[0]["Files"]]
+    assert sounds == [(None, None), (3000, [4, 90])]
+
+
 def test_the_token_of_the_export_reaches_no_message(tmp_path):
     file = {"name": "plan", "is_external": True, "url_private": "https://example.org/a?b=c&t=xoxe-1-2f"}
     out = Outcome(tmp_path, slack(tmp_path, said(1, "", files=[file])))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from raftchat.chat.files.attachments import ALT_MAX_BYTES, ATTACHMENTS_MAX, DIGEST_PATTERN, NAME_MAX_BYTES, PIXELS_MAX
+from raftchat.chat.files.sound import DURATION_MAX_MS, LOUDNESS_MAX, WAVEFORM_BARS_MAX
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
 
@@ -23,11 +24,19 @@ FILE = api.shape(
     PreviewSize=_SIZE,
     Thumbnail=HASH | {"description": "Like `Preview`, but of about 20 KB, for lists of messages."},
     ThumbnailSize=_SIZE,
+    DurationMs={"type": "integer", "minimum": 1, "maximum": DURATION_MAX_MS, "description": "The length of a sound."},
+    Waveform={
+        "type": "array",
+        "items": {"type": "integer", "minimum": 0, "maximum": LOUDNESS_MAX},
+        "maxItems": WAVEFORM_BARS_MAX,
+        "description": "The loudness of equal stretches of a sound. The page shows such a file as a voice note.",
+    },
 )
 GIVEN_FILES: Json = {
     "description": (
         f"An array of at most {ATTACHMENTS_MAX} files that the account uploaded within a day, or may read. Each is a"
-        " hash, or an object with `Hash` and any of `Name`, `Alt`, `Width`, `Height`, `Preview`, `Thumbnail`."
+        " hash, or an object with `Hash` and any of `Name`, `Alt`, `Width`, `Height`, `Preview`, `Thumbnail`,"
+        " `DurationMs`, `Waveform`. The last two are ignored if they are invalid, and during an upgrade to 0.6."
         " With files, `Message` may be empty or missing. A value without any hash is ignored."
     )
 }

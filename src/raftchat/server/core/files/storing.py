@@ -19,6 +19,7 @@ from raftchat.chat.files.attachments import (
 )
 from raftchat.chat.files.commands import LEVEL
 from raftchat.chat.files.references import REFERENCES_MAX
+from raftchat.chat.files.sound import SOUND_LEVEL, sound_of
 from raftchat.chat.files.uploads import GUESTS
 from raftchat.common.units import format_size
 from raftchat.ipc.file_requests import Holding
@@ -44,6 +45,9 @@ async def named_files(services: Services, session: Session | None, key: bytes, g
         files = [_resolved(services, session, chosen_by_client(each)) for each in given]
     except Refused as refused:
         raise refused_body(refused) from None
+    if services.replica.state.level >= SOUND_LEVEL:
+        for file, each in zip(files, given, strict=True):
+            file.update(sound_of(each) if type(each) is dict else {})
     require_file_limits(services, key, files)
     await store_on_majority(services, named=sizes_of(files))
     return files

@@ -1,0 +1,21 @@
+// The ways to the code that reads a picture's pixels, which is no part of the first load.
+
+import { loader, preload } from "../ui/on-demand.js";
+
+const POSTED = ".file-picture img, .file-sign img, img.file-sign, .viewer-stage img, .described";
+
+/** Gives transparent pictures a ground, and returns what prepares an upload's smaller pictures. @param {import("../app.js").App} app */
+export function lazyPictures(app) {
+  const [loadGround, loadPreviews] = [loader(() => import("./ground.js")), loader(() => import("./thumbnail.js"))];
+  preload(app, loadGround);
+  preload(app, loadPreviews);
+  document.addEventListener("load", ({ target }) => {
+    if (target instanceof HTMLImageElement && target.matches(POSTED)) loadGround().then((loaded) => loaded?.setGround(target));
+  }, true);
+  // Without that code, a picture is sent as it is.
+  return {
+    examine: async (/** @type {Blob} */ blob) => (await loadPreviews())?.examine(blob) ?? {},
+    shrink: async (/** @type {Blob} */ preview) => (await loadPreviews())?.thumbnailOf(preview),
+    takesThumbnails: async () => (await loadPreviews())?.takesThumbnails(app.chat),
+  };
+}
