@@ -12,9 +12,9 @@ export function lazyPictures(app) {
   document.addEventListener("load", ({ target }) => {
     if (target instanceof HTMLImageElement && target.matches(POSTED)) loadGround().then((loaded) => loaded?.setGround(target));
   }, true);
-  // Without that code, a picture is sent as it is.
+  // Each resolves to undefined while that code cannot be loaded.
   return {
-    examine: async (/** @type {Blob} */ blob) => (await loadPreviews())?.examine(blob) ?? {},
+    examine: async (/** @type {Blob} */ blob) => (await loadPreviews())?.examine(blob),
     shrink: async (/** @type {Blob} */ preview) => (await loadPreviews())?.thumbnailOf(preview),
     takesThumbnails: async () => (await loadPreviews())?.takesThumbnails(app.chat),
   };

@@ -39,11 +39,13 @@ export class Upload {
     // If it cannot be read, its upload fails too, and says so.
     const cleaned = isPicture ? await withoutLocation(original).catch(() => null) : null;
     const blob = file.KeepsLocation ? original : (cleaned ?? original);
-    const { preview, ...size } = await this.#io.examine(blob);
-    Object.assign(this, { located: cleaned && original, isUnreadable: isPicture && !size.Width });
+    const examined = await this.#io.examine(blob);
+    const { preview, ...size } = examined ?? {};
+    Object.assign(this, { located: cleaned && original, isUnreadable: Boolean(examined) && isPicture && !size.Width });
     const shown = preview ?? (size.Width && isCommonPicture(file) && blob);
     this.#set({ size, thumbnail: shown ? URL.createObjectURL(shown) : "" });
-    return { blob, preview };
+    // Offline, the code that examines may be missing. Each attempt to send then asks for it again.
+    return { blob, preview, again: !examined && (() => this.#prepare(file, original)) };
   }
 
   #set(change) {
@@ -72,6 +74,7 @@ export class Upload {
   }
 
   async #send(signal) {
+    this.#prepared = this.#prepared.then((prepared) => (prepared.again ? prepared.again() : prepared));
     const { blob, preview } = await this.#prepared;
     if (!blob) throw new Error(LOST);
     const { upload, shrink } = this.#io;
