@@ -27,6 +27,7 @@ REFUSING = {
     "join_tokens.TOKENS_MAX": "join tokens of the last day; a further one ends the oldest",
     "domain.RETIRED_MAX": "replaced certificates that can still be revoked; a further one displaces the oldest",
     "team.invite.INVITES_MAX": "invites that are valid at a time",
+    "team.default_rooms.ROOMS_MAX": "default rooms",
     "team.groups.GROUPS_MAX": "groups",
     "team.groups.USERS_MAX": "people in one group",
     "team.invite.MEMBER_INVITES_MAX": "valid invites of one member",

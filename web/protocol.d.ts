@@ -193,6 +193,7 @@ export type Answers = {
     "team/calls": CallService;
     "team/certificates": Certificates;
     "team/check": Record<string, unknown>;
+    "team/default-rooms": DefaultRooms;
     "team/dns": DnsReport;
     "team/emoji": Emoji[];
     "team/factors": FactorRuleStatus;
@@ -334,6 +335,7 @@ export type Answers = {
     "rooms/{}/topic": Topic;
     "team/assistants": AssistantSettings;
     "team/calls": CallService;
+    "team/default-rooms": DefaultRooms;
     "team/devices": Team;
     "team/emoji/{}": Emoji;
     "team/factors": FactorRuleStatus;
@@ -592,6 +594,11 @@ export type ConfirmedTotp = {
 export type Decision = {
   ID: number;
   Notify: boolean | null;
+};
+
+export type DefaultRooms = {
+  Rooms: string[] | null;
+  Skipped: string[];
 };
 
 export type DeletedFrame = {
@@ -964,6 +971,7 @@ export type LinkFacts = {
   MayClose?: boolean;
   External?: boolean;
   Until?: string;
+  DefaultRooms?: string[];
 };
 
 export type LinkPreview = {

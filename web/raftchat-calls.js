@@ -185,6 +185,15 @@ export class Calls {
     return this.#call("PUT", "team/devices", { KeepOnDevices: keep });
   }
 
+  defaultRooms() {
+    return this.#call("GET", "team/default-rooms");
+  }
+
+  /** Chooses the public rooms in which new people start. @param {string[] | null} rooms Null: all of them. */
+  setDefaultRooms(rooms) {
+    return this.#call("PUT", "team/default-rooms", { Rooms: rooms });
+  }
+
   memberRights() {
     return this.#call("GET", "team/member-rights");
   }

@@ -37,7 +37,20 @@ def test_an_administrator_and_a_colleague_get_in(new_context: NewContext, new_cl
     enter(ada, "Welcome")
     expect(ada).to_have_title("general · Acme")
 
+    for room in ("news", "ops"):
+        asked(node, "PUT", f"/rooms/{room}", token_of(node, "Ada"), {"Create": True}).raise_for_status()
     open_page(ada, "team")
+    defaults = ada.locator("#default-rooms")
+    expect(defaults.get_by_label("general")).to_be_checked()
+    defaults.get_by_label("news").check()
+    defaults.get_by_role("button", name="Apply").click()
+    expect(defaults).to_contain_text("Saved.")
+    expect(ada.locator("#team-keep")).to_be_checked()
+    ada.uncheck("#team-keep")
+    ada.locator("#team-devices").get_by_role("button", name="Apply").click()
+    expect(ada.locator("#team-devices")).to_contain_text("Saved.")
+    expect(ada.locator("#team-keep")).not_to_be_checked()
+    assert node.get("/team/profile").json()["KeepOnDevices"] is False
     ada.get_by_role("button", name="Revoke").click()
     expect(ada.locator("#invites li")).to_have_count(0)
     ada.get_by_role("button", name="Invite people").click()
@@ -57,6 +70,7 @@ def test_an_administrator_and_a_colleague_get_in(new_context: NewContext, new_cl
     looks_right(bob)
     sign_up(bob, "invite", "Bob")
     expect(bob.locator(".message .text")).to_have_text(["Welcome"])
+    expect(bob.locator("#rooms [data-room] .name")).to_have_text(["general", "news"])
     sign_up(late, "invite", "Carol")
     expect(late.get_by_role("alert")).to_contain_text("used up")
 

@@ -30,6 +30,7 @@ from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.rooms.trash import ExpireRoom, RestoreRoom, TrashRoom
 from raftchat.chat.team import commands as team
 from raftchat.chat.team import devices, member_rights
+from raftchat.chat.team.default_rooms import SetDefaultRooms
 from tests.support.chat.assistant_commands import about_assistants
 from tests.support.reference_log.log import pack
 
@@ -189,6 +190,11 @@ class RoomClient(Client):
                 dismissals.Dismiss(LOCAL_ADMIN, random.choice(dismissals.DISMISSIBLE)).command(),
             ],
             [SetWriting(account, random.choice(("markdown", "slack"))).command()],
+            [
+                SetDefaultRooms(LOCAL_ADMIN, random.choice((None, [self._room()]))).command(),
+                team.invite(newcomer, 20_000, 1, [], By(LOCAL_ADMIN, "::1")),
+                team.accept(newcomer, newcomer, "hash", "::1"),
+            ],
             [devices.SetKeepOnDevices(LOCAL_ADMIN, random.random() < 0.5).command()],
         )
         switches = member_rights.SetSwitches(LOCAL_ADMIN, *(random.random() < 0.8 for _ in range(3)))

@@ -59,6 +59,7 @@ from raftchat.chat.state import ChatState
 from raftchat.chat.takeovers import TakeOver
 from raftchat.chat.team import commands as team
 from raftchat.chat.team.calls import set_calls
+from raftchat.chat.team.default_rooms import SetDefaultRooms
 from raftchat.chat.team.devices import SetKeepOnDevices
 from raftchat.chat.team.emoji import SetEmoji
 from raftchat.chat.team.groups import set_group
@@ -145,7 +146,7 @@ COMMANDS += (SetPresent("chat.example").command(),)
 COMMANDS += (TakeOver(1, 1, 2, 100, 1000).command(), CreateToken("b" * 64, 10).command())
 COMMANDS += (TakeTurn(Claim(1, "start", "ticket"), 0).command(), NoteOffsite([1], []).command())
 COMMANDS += (ChangeBot(BOT, http=Http(RequestUrls("https://bot.example")), by=9, address="::1").command(),)
-COMMANDS += (SetKeepOnDevices(9, False).command(),)
+COMMANDS += (SetKeepOnDevices(9, False).command(), SetDefaultRooms(9, []).command())
 ONLY_ROWS = ["saved", "threads"]
 STATELESS = ["clock", "restores", "time_corrections"]
 NO_BOTS = dict.fromkeys(("Bots", "BotPasses", "BotPlaces", "BotEndpoints"))

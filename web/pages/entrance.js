@@ -10,6 +10,7 @@ import { updateEntry } from "../ui/back.js";
 import { hasMouse, permalink } from "../ui/element.js";
 import { Form, NAME, NEW_PASSWORD, passwordMismatch, REPEAT_PASSWORD } from "../ui/form.js";
 import { html } from "../ui/render.js";
+import { startNewTeamIn } from "../team/first-room.js";
 import { logo, teamName } from "../team/brand.js";
 import { closedChoice } from "../team/closed.js";
 
@@ -81,7 +82,8 @@ class LinkPage {
   }
 
   async #submit(values) {
-    const [room = "general"] = this.#facts.Rooms;
+    const { Rooms, DefaultRooms = [] } = this.#facts;
+    const [room = "general"] = Rooms.length || DefaultRooms.includes("general") ? Rooms : DefaultRooms;
     let getIn = () => this.#promote(this.chosen(values));
     if (!this.#promotes) {
       const given = { user: cleanName(values.user), password: values.password };
@@ -194,13 +196,16 @@ export class SetupPage extends LinkPage {
   async arrived({ team, ...answers }) {
     const { store, session, chat, notice, invite } = this.app;
     // Else the first room could have no topic, and would leave the list. If this fails, its first message creates it.
-    if (!store.rooms.has(store.room)) session.createRoom(store.room).catch(() => {});
+    const { room } = store;
+    const created = store.rooms.has(room) || session.createRoom(room).catch(() => {});
     try {
       store.setTeam(await chat.team.rename(team));
     } catch (problem) {
       notice(sentences(t("The team's name was not saved."), errorText(problem), t("You can set it under Team in the main menu.")));
     }
     for (const question of slots.setupQuestions.items) await question.save(answers);
+    await created;
+    await startNewTeamIn(this.app, room);
     invite({ withDefaults: true });
   }
 }

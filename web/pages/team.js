@@ -8,6 +8,7 @@ import { Form } from "../ui/form.js";
 import { html } from "../ui/render.js";
 import { logo, teamName } from "../team/brand.js";
 import { closedChoice } from "../team/closed.js";
+import { DefaultRooms } from "../team/default-rooms.js";
 import { devicesSection } from "../team/devices.js";
 import { InviteList } from "../team/invite-list.js";
 
@@ -16,6 +17,7 @@ export class TeamPage {
   #profile;
   #access;
   #devices;
+  #rooms;
   #list;
 
   constructor(app, draw) {
@@ -23,11 +25,13 @@ export class TeamPage {
     this.#profile = new Form("team-profile", draw);
     this.#access = new Form("team-access", draw);
     this.#devices = new Form("team-devices", draw);
+    this.#rooms = new DefaultRooms(app, draw);
     this.#list = new InviteList(app, draw, "team");
     store.on("team", draw);
   }
 
   enter() {
+    this.#rooms.enter();
     return this.#list.enter();
   }
 
@@ -35,6 +39,7 @@ export class TeamPage {
     this.#profile.reset();
     this.#access.reset();
     this.#devices.reset();
+    this.#rooms.leave();
     this.#list.leave();
   }
 
@@ -47,6 +52,7 @@ export class TeamPage {
       ${this.#profileView()}
       ${this.#accessView()}
       <section>${this.#list.view()}</section>
+      ${this.#rooms.view()}
       ${devicesSection(this.#app, this.#devices)}`;
   }
 

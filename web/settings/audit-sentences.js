@@ -150,6 +150,8 @@ const WORDINGS = {
     tx("{actor} asked to set the service for calls to {url}.", { actor, url: of }),
     tx("{actor} asked to turn calls off.", { actor }),
   ),
+  "set default rooms": ({ actor }) => tx("{actor} chose the rooms in which new people start.", { actor }),
+  "remove default rooms": ({ actor }) => tx("{actor} let new people start in all public rooms.", { actor }),
   "keep on devices on": ({ actor }) => tx("{actor} allowed keeping messages on people's devices.", { actor }),
   "keep on devices off": ({ actor }) => tx("{actor} forbade keeping messages on people's devices.", { actor }),
   "turn oauth on": ({ actor }) => tx("{actor} asked to turn OAuth for assistants on.", { actor }),

@@ -61,7 +61,7 @@ export class NewInvite {
       name: "new-invite",
       title: t("Invite people"),
       yes: t("Create link"),
-      fields: (form) => fieldsView(form, store, inviteExternal),
+      fields: (form) => fieldsView(form, store, inviteExternal, () => this.#request.dialog.close()),
       send: ({ expires, uses, address = ownAddress().href, ...checked }) => {
         const rooms = Object.keys(checked).map((name) => name.slice(ROOM.length));
         return chat.team.invite({ expiresIn: expires, uses: Number(uses) || null, rooms, address, qr: true });
@@ -116,7 +116,7 @@ function whoMayJoinText(uses, role, time) {
   return tn("{count} person with this link can create an account until {time}.", "{count} people with this link can create an account until {time}.", uses, { time });
 }
 
-function fieldsView(form, store, inviteExternal) {
+function fieldsView(form, store, inviteExternal, close) {
   const select = (name, label, options, chosen) => form.labelled({ name, label }, ({ id }) => html`
     <select id=${id} name=${name}>
       ${Object.entries(options).map(([value, text]) =>
@@ -128,7 +128,8 @@ function fieldsView(form, store, inviteExternal) {
   return html`
     <p class="help">${provider?.isOnly
       ? t("The link leads to single sign-on, which alone decides who gets in. Add people to private rooms once they have joined.")
-      : t("People open the link, choose a name and a password, and see all public rooms.")}</p>
+      : t("People open the link, choose a name and a password, and see all public rooms.")}
+      <a href="#//team" ?hidden=${isMember} @click=${close}>${t("Choose the rooms in which they start")}</a></p>
     <button id="to-invite-external" type="button" ?hidden=${isMember} @click=${inviteExternal}>${t("Invite an external person instead")}</button>
     ${select("expires", /* Translators: Labels a choice of durations. */ t("Valid for"), isMember ? MEMBER_LIFETIMES : LIFETIMES, "7d")}
     ${select("uses", t("Number of people"), isMember ? MEMBER_USES : USES, isMember ? "1" : "0")}

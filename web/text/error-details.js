@@ -32,7 +32,7 @@ const DETAILS = [
   [/^A poll needs (\d+) to (\d+) options/, (min, max) => t("Number of options: {min} to {max}.", { min, max })],
 
   [/^(?:The team has|You have(?: added)?|You already have|This (?:account|room) has|The limit of) (\d[\d,]*) /, atMost],
-  [/at most (\d[\d,]*) (?:keywords|files|names|other people|strings|words, phrases)/, atMost],
+  [/at most (\d[\d,]*) (?:keywords|default rooms|files|names|other people|strings|words, phrases)/, atMost],
   [/^Write the URL like (\S+): /, (example) => t("Write it like {example}.", { example })],
   [/^(?:Address|Contact) must be like (\S+?),? /, (example) => t("Write it like {example}.", { example })],
   [/^The body is the new member's peer URL, as (\S+\d)/, (example) => t("Write it like {example}.", { example })],

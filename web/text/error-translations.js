@@ -133,7 +133,7 @@ const SUMMARIES = {
   oauth_request_invalid: t("The assistant’s request for access is not valid."),
 
   too_many_posts: t("You are doing this too often. Try again in a moment."),
-  ...shared(["too_many_accounts", "too_many_bots", "too_many_emoji", "too_many_groups", "too_many_members", "too_many_topics", "too_many_files"],
+  ...shared(["too_many_accounts", "too_many_bots", "too_many_default_rooms", "too_many_emoji", "too_many_groups", "too_many_members", "too_many_topics", "too_many_files"],
     t("The team has reached its limit, so no more can be added.")),
   ...shared(["too_many_hooks", "too_many_private_rooms", "too_many_records", "too_many_keywords", "rooms_too_many", "files_too_many"],
     t("The limit has been reached, so no more can be added.")),

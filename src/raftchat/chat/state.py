@@ -79,6 +79,7 @@ from raftchat.chat.schedule.clock import Clock
 from raftchat.chat.schedule.schedule import Schedule
 from raftchat.chat.takeovers import Takeovers
 from raftchat.chat.team.calls import Calls
+from raftchat.chat.team.default_rooms import DefaultRooms
 from raftchat.chat.team.devices import Devices
 from raftchat.chat.team.emoji import TeamEmoji
 from raftchat.chat.team.groups import Groups
@@ -163,6 +164,7 @@ class ChatState:
     restart_turns: RestartTurns
     time_corrections: TimeCorrections
     devices: Devices
+    default_rooms: DefaultRooms
 
     def __init__(self) -> None:
         self.applied_index = 0

@@ -34,7 +34,7 @@ from raftchat.client.schedule import Repeat, RoomReminder, Scheduled
 from raftchat.client.search import Found
 from raftchat.client.stream import Stream
 from raftchat.client.sync import SyncClient, SyncStream
-from raftchat.client.team import Invite, TeamProfile
+from raftchat.client.team import DefaultRooms, Invite, TeamProfile
 from raftchat.client.timing import Backoff, Clock, LoopClock
 from raftchat.client.types import (
     Access,
@@ -88,6 +88,7 @@ __all__ = [
     "Client",
     "ClientError",
     "Clock",
+    "DefaultRooms",
     "Deleted",
     "Delivery",
     "Device",

@@ -358,6 +358,8 @@ class SyncClient:
     rename_team = _call(Client.rename_team)
     set_closed = _call(Client.set_closed)
     set_keep_on_devices = _call(Client.set_keep_on_devices)
+    default_rooms = _call(Client.default_rooms)
+    set_default_rooms = _call(Client.set_default_rooms)
     register = _call(Client.register)
     check_link = _call(Client.check_link)
     set_up_team = _call(Client.set_up_team)

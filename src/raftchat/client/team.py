@@ -23,6 +23,14 @@ class TeamProfile:
 
 
 @dataclass(frozen=True, slots=True)
+class DefaultRooms:
+    rooms: tuple[str, ...] | None
+    """The rooms in which new people start. None: all public rooms."""
+    skipped: tuple[str, ...]
+    """Those of `rooms` that nobody joins now, because they are archived or deleted."""
+
+
+@dataclass(frozen=True, slots=True)
 class Invite:
     id: int
     url: str | None
@@ -70,6 +78,15 @@ class TeamCalls(Connection):
     async def set_keep_on_devices(self, keep: bool) -> None:
         """Allow or forbid that the web client keeps recent messages on people's devices."""
         await self._request("PUT", "/team/devices", json={"KeepOnDevices": keep})
+
+    async def default_rooms(self) -> DefaultRooms:
+        """Return the rooms in which new people start. For administrators."""
+        value = await self._get("/team/default-rooms")
+        return DefaultRooms(None if value["Rooms"] is None else tuple(value["Rooms"]), tuple(value["Skipped"]))
+
+    async def set_default_rooms(self, rooms: Sequence[str] | None) -> None:
+        """Choose the public rooms in which new people start. None: all of them. Existing members keep their rooms."""
+        await self._request("PUT", "/team/default-rooms", json={"Rooms": None if rooms is None else names(rooms)})
 
     async def register(
         self,

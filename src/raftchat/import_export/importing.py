@@ -31,6 +31,7 @@ from raftchat.datadir.file_store import FileStore
 from raftchat.datadir.files import make_directory_durably
 from raftchat.datadir.segment_files import new_segment_id
 from raftchat.import_export.archive import DAMAGED, IMPORTABLE, Archive
+from raftchat.import_export.default_rooms import add_default_rooms
 from raftchat.import_export.extras import Extras
 from raftchat.import_export.formats import require_format
 from raftchat.import_export.gaps import Incomplete, gaps_in
@@ -283,6 +284,7 @@ def _write_log(
         Extras(new, staging, roster, history, lose).add_all()
         add_member_rights(new, staging, roster, lose, is_single=is_single)
         roster.finish(retention=is_single, closed=plan.closed)
+        add_default_rooms(new, staging, roster, lose)
         new.apply()
     identity.store(str(work), identity.bootstrap(1, plan.urls, new.digest.hexdigest()))
     return losses, links.with_address

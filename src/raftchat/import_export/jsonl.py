@@ -130,6 +130,8 @@ def _head(line: dict[str, Any]) -> Iterator[Item]:
     team.barred_sign_ons = convert(line.get("BarredSignOns", []), list[Digest])
     team.assistants_oauth = line.get("AssistantsOAuth") is True
     team.keep_on_devices = not line.get("NotOnDevices")
+    if "DefaultRooms" in line:
+        team.default_rooms = convert(line["DefaultRooms"]["Rooms"], list[str])
     team.push = line.get("Push")
     team.link_previews = line.get("LinkPreviews")
     team.member_rights = line.get("MemberRights")

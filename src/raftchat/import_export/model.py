@@ -65,6 +65,8 @@ class Team:
     call_url: str = ""
     assistants_oauth: bool = False
     keep_on_devices: bool = True
+    default_rooms: list[str] | None = None
+    """The refs of the rooms in which new people start. None: all public rooms."""
     require_factor: str = ""
     barred_sign_ons: list[str] = field(default_factory=list)
     """As `SignOn.barred`."""

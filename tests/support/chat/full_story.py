@@ -60,6 +60,7 @@ from raftchat.chat.takeovers import TakeOver
 from raftchat.chat.team import commands as team
 from raftchat.chat.team import member_rights
 from raftchat.chat.team.calls import SetCalls
+from raftchat.chat.team.default_rooms import SetDefaultRooms
 from raftchat.chat.team.devices import SetKeepOnDevices
 from raftchat.chat.team.emoji import SetEmoji
 from raftchat.chat.team.groups import set_group
@@ -494,6 +495,8 @@ class FullStory(Story):
             SetEmoji(pick("ab"), pick((None, (pick("12") * 64, 10)))).command(),
             *[previews.command()] * (self.state.level >= 5),
             SetCalls(pick(("", URL))).command(),
+            *[SetDefaultRooms(self.by.account, pick((None, [], *[[self.key.decode()]] * 4))).command()]
+            * (self.state.level >= 6),
             *[SetKeepOnDevices(self.by.account, pick((True, False))).command()] * (self.state.level >= 6),
             *[profiles.set_profile(self.account, status=pick((None, "", "a", "b")), status_until_ms=now_ms + 1)] * 2,
             quiet.SetQuiet(self.account, quiet_days=pick((0, 96))).command(),

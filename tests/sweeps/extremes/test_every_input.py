@@ -51,6 +51,7 @@ BODIES = {
     "put /me/threads/{room}/{id}": {"Following": True},
     "post /rooms/{room}/polls": {"Options": ["yes", "no"]},
     "put /rooms/{room}/settings": {"Title": "Hall"},
+    "put /team/default-rooms": {"Rooms": ["hall"]},
     "put /team/profile": {"Name": "Team"},
     "put /users/{user}/profile": {"Title": "chief"},
     "post /hooks/{id}/{secret}": {"text": "hello"},

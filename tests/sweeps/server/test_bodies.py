@@ -71,6 +71,7 @@ BODIES: dict[tuple[str, str], Any] = {
     ("post", "/me/assistants"): {"Request": ""},
     ("post", "/me/assistants/check"): {"Request": ""},
     ("put", "/team/devices"): {"KeepOnDevices": True},
+    ("put", "/team/default-rooms"): {"Rooms": []},
     ("put", "/team/calls"): {"URL": ""},
     ("put", "/me/activity"): {"Active": True},
     ("post", "/me/devices"): {"endpoint": "https://push.example.org/a", "keys": {"p256dh": POINT, "auth": "A" * 22}},

@@ -15,6 +15,7 @@ RELEASED_NAMES = {"let_in", "take_out", "conversation", "social", "files", "hook
 CALLS = {name for name in dir(Client) if not name.startswith("_")} - RELEASED_NAMES
 ARGUMENTS: dict[str, list[Any]] = {
     "Sequence[str]": [["a", "b"]],
+    "Sequence[str] | None": [["a"], None],
     "str": ["🙂"],
     "int": [7],
     "Literal['markdown', 'slack']": ["slack"],

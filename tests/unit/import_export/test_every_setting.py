@@ -126,7 +126,7 @@ SETTINGS = {
     "SetGroup.name,accounts": (Reported("file of the export that nothing refers to"), LACKS),
     "SetSwitches.rooms,invites,emoji": (LACKS, Reported("permissions of a role")),
     "ImportEmojiOwner.name SetCalls.template SetOAuth.is_on RequireFactor.required": both(LACKS),
-    "SetKeepOnDevices.is_on": both(LACKS),
+    "SetKeepOnDevices.is_on SetDefaultRooms.rooms": both(LACKS),
     "SetLinkPreviews.key,on,allowed SetPolicy.on,contact,allowed": both(LACKS),
 }
 NO_SETTINGS = """

@@ -65,6 +65,12 @@ class ExternalChanged(NamedTuple):
     account: int
 
 
+class BecameMember(NamedTuple):
+    """An event: an external person became a member or an administrator."""
+
+    account: int
+
+
 class Externals(Part):
     member = "Externals"
     unaffected_by = (MessageDeleted, MessagesRemoved, Restored)
@@ -152,6 +158,8 @@ class Externals(Part):
         if account.is_external != (account.id in self.rooms):
             if self.rooms.pop(account.id, None) is None:
                 self.rooms[account.id] = set()
+            else:
+                state.tell(BecameMember(account.id))
             self._journal.note(ExternalChanged(account.id))
 
     @on(Left)

@@ -150,7 +150,8 @@ class Left(NamedTuple):
 class MyRooms(TablePart, RecordRows):
     """An account has joined every room that is older than its first record, until it leaves it.
 
-    A bot has joined the later ones too: its program does not browse rooms. One that must be invited has joined none.
+    A bot has joined the later ones too: its program does not browse rooms. One that must be invited has joined none,
+    and neither has a person who started in the team's default rooms.
     """
 
     member = "MyRooms"
@@ -162,7 +163,7 @@ class MyRooms(TablePart, RecordRows):
         TablePart.__init__(self, journal, table, dead)
         RecordRows.__init__(self, table)
         self.first_record: dict[int, int] = {}
-        """By account ID: the index of the entry that made its first record. A bot has one of two extremes."""
+        """By account ID: the index of the entry that made its first record, or one of two extremes."""
         self.appeared: dict[bytes, int] = {}
         """By room key: the index at which the room appeared. Rooms that are older than all records are left out."""
         self.created: dict[bytes, int] = {}
@@ -184,6 +185,10 @@ class MyRooms(TablePart, RecordRows):
         if first is None:
             return _JOINED
         return self.stored(account, key) or (_JOINED if self.appeared.get(key, 0) < first else _NOT_JOINED)
+
+    def start_in_no_room(self, account: int) -> None:
+        """From now on, the account has joined only the rooms for which a stored record says so."""
+        self.first_record[account] = _BEFORE_ALL_ROOMS
 
     def has_space(self, account: int, key: bytes) -> bool:
         """Whether this record is stored or can be."""

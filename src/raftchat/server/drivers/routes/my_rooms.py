@@ -76,7 +76,7 @@ class MyRoomChange(Shape):
         "Until the account first changes a record, it counts as having joined all rooms. From then on, it has joined"
         " the rooms that existed at that moment, and joins a newer room by choice, by writing in it, or by being"
         " mentioned there by name. `@here` and `@all` reach only those who have joined. Leaving a room also leaves its"
-        " threads.\n\n"
+        " threads. An account that started in the team's default rooms has joined only those at first.\n\n"
         f"The counts cover a room's newest {EXAMINED_MAX:,} messages. Each record is at least as new as"
         " `X-Raft-Index`. A token that is limited to rooms gets only those."
     ),

@@ -84,6 +84,8 @@ ACTS = [
     ("POST /team/health/dismiss", {"Code": "off_since_restore"}, "dismiss", {"Code": "off_since_restore"}),
     ("PUT /team/assistants", {"OAuth": True}, "turn oauth", {"OAuth": True}),
     ("PUT /team/devices", {"KeepOnDevices": False}, "keep on devices off", {"KeepOnDevices": False}),
+    ("PUT /team/default-rooms", {"Rooms": ["hall"]}, "set default rooms", {"Rooms": ["hall"]}),
+    ("PUT /team/default-rooms", {"Rooms": None}, "remove default rooms", None),
     ("PUT /team/calls", {"URL": CALLS}, "set calls", {"URL": CALLS}),
     ("PUT /team/push", {"On": False}, "turn pushes", {"On": False}),
     ("PUT /team/push", {"Contact": "mailto:it@example.org"}, "set push contact", {"Contact": "mailto:it@example.org"}),

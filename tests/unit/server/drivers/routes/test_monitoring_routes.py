@@ -482,6 +482,8 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/me/assistants", "post"): [("/me/assistants", b"", 401)],
         ("/me/assistants/check", "post"): [("/me/assistants/check", b"", 401)],
         ("/team/devices", "put"): [("/team/devices", b"{", 400)],
+        ("/team/default-rooms", "get"): [("/team/default-rooms", b"", 200)],
+        ("/team/default-rooms", "put"): [("/team/default-rooms", b"{", 400)],
         ("/team/calls", "get"): [("/team/calls", b"", 200)],
         ("/team/calls", "put"): [("/team/calls", b"{", 400)],
         ("/rooms/{room}/polls", "post"): [("/rooms/a/polls", b"", 401)],

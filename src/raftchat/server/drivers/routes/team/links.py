@@ -51,6 +51,10 @@ class LinkFacts(Shape):
     ] = UNSET
     external: Annotated[bool | UnsetType, Rule("Only if the invite creates external accounts.")] = UNSET
     until: EndOfAccess = UNSET
+    default_rooms: Annotated[
+        list[str] | UnsetType,
+        Rule("Only if the team has chosen some: the rooms that a new member joins besides `Rooms`."),
+    ] = UNSET
 
 
 async def announce_setup(services: Services, url: str) -> None:
@@ -117,8 +121,11 @@ async def _check_link(services: Services, request: Request) -> Response:
         may_close = services.replica.state.level >= CLOSED_LEVEL
         return json_response(services, LinkFacts("", [], may_close))
     by, until = inviter(services, invite), end_of_access(invite.until_ms)
-    rooms = invite.open_rooms(services.replica.state)
-    return json_response(services, LinkFacts(by, rooms, external=invite.external or UNSET, until=until))
+    state = services.replica.state
+    facts = LinkFacts(by, invite.open_rooms(state), external=invite.external or UNSET, until=until)
+    if state.default_rooms and not invite.external:
+        facts.default_rooms = state.default_rooms.in_effect(state)
+    return json_response(services, facts)
 
 
 async def register_by_link(
