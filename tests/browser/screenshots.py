@@ -68,7 +68,7 @@ def walk(browser: Browser, node: SimpleNamespace, screen: str, folder: Path) -> 
         shoot(page, folder / f"login-{screen}")
         log_in(page, node, "ben")
         open_page(page, "inbox")
-        page.wait_for_selector("#inbox .thread-start")
+        page.wait_for_selector("#inbox .conversation")
         shoot(page, folder / f"inbox-{screen}")
         open_room(page, "engineering")
         page.wait_for_selector(".code-keyword")

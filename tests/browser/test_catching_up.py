@@ -49,7 +49,7 @@ def test_conversations_are_answered_in_place_and_leave_when_done(morning, node):
     mention = morning.say("general", "@Ada look")
     open_page(page, "inbox")
     room, thread, direct = map(morning.card, ("general", "Thread in general", "Bob"))
-    texts = ["Lunch?", "Yes", "@Ada look", "Who is on call?", "I am", "until six"]
+    texts = ["@Ada look", "Lunch?", "Yes", "Who is on call?", "I am", "until six"]
     expect(page.locator("#inbox .text")).to_have_text(texts)
     expect(thread.locator(".divider + .message")).to_contain_text("I am")
     assert_accessible(page)
@@ -72,9 +72,9 @@ def test_conversations_are_answered_in_place_and_leave_when_done(morning, node):
     expect(direct.locator(".text").last).to_have_text("When?")
     page.keyboard.type("noon")
     expect(direct.get_by_role("textbox")).to_have_value("At noon")
-    expect(page.locator("#inbox h2")).to_have_text(["Bob", "general", "Thread in general"])
-    for _ in range(3):
-        page.get_by_role("button", name="Done").last.press("Enter")
+    expect(page.locator("#inbox h2")).to_have_text(["general", "Bob", "Thread in general"])
+    for card in (thread, room, direct):
+        card.get_by_role("button", name="Done").press("Enter")
     expect(page.get_by_text("Nothing new for you")).to_be_visible()
     wait_for("all is read", lambda: not unread(ada))
     page.get_by_role("button", name="Undo").click()
@@ -135,32 +135,62 @@ def test_messages_keep_their_actions_and_go_with_their_room(morning):
     expect(page.locator(f'#log [data-id="{morning.question}"]')).to_be_in_viewport()
 
 
+@pytest.mark.sampled(group="short")
+def test_a_dozen_conversations_fit_on_a_screen_and_open_in_place(morning):
+    page, ada = morning.page, morning.ada
+    page.set_viewport_size({"width": 1280, "height": 720})
+    ids = [morning.say(f"room-{n}", f"@Ada look at **{n}**") for n in range(11)] + [morning.say(morning.direct, "psst")]
+    requests = []
+    expect(page.locator("#to-inbox .unread")).to_have_text("12")
+    page.on("request", lambda request: requests.append(request.url))
+    open_page(page, "inbox")
+    rows, direct = page.locator(".conversation"), morning.card("Bob")
+    expect(rows).to_have_count(12)
+    expect(rows.first.locator(".peek")).to_have_text("Bob @Ada look at 10")
+    expect(rows.last).to_be_in_viewport(ratio=1)
+    assert not [url for url in requests if "around=" in url], "a closed row loads no messages"
+    assert_accessible(page)
+
+    rows.nth(10).locator(".peek").focus()
+    for key in ("ArrowDown", "Enter"):
+        page.keyboard.press(key)
+    direct.get_by_role("textbox").fill("half a")
+    direct.get_by_role("button", expanded=True).click()
+    expect(page.locator("#inbox textarea")).to_have_count(0)
+    direct.get_by_role("button", name="psst").click()
+    expect(direct.get_by_role("textbox")).to_have_value("half a")
+    assert unread(ada) == ids[::-1], "looking marks nothing"
+    morning.card("room-0").get_by_role("button", name="Done").click()
+    wait_for("a closed row is done", lambda: unread(ada) == ids[:0:-1])
+
+
 @pytest.mark.deep
-def test_many_conversations_come_ten_at_a_time(morning):
+def test_all_unread_conversations_come_at_once_and_read_ones_in_steps(morning):
     page = morning.page
-    for n in range(12):
+    for n in range(27):
         morning.say(f"room-{n}", "@Ada look")
     for _ in range(120):
         morning.say(morning.direct, "and")
     open_page(page, "inbox")
     expect(morning.card("Bob")).to_contain_text("120 new")
-    for shown in ("#inbox-unread", "#inbox-all"):
-        page.click(shown)
-        expect(page.locator(".conversation")).to_have_count(10)
-        page.click("#inbox-more")
-        expect(page.locator(".conversation")).to_have_count(13)
-        expect(page.locator("#inbox-more")).to_be_hidden()
+    expect(page.locator(".conversation")).to_have_count(28)
+    page.click("#inbox-all")
+    expect(page.locator(".conversation")).to_have_count(25)
+    page.click("#inbox-more")
+    expect(page.locator(".conversation")).to_have_count(28)
+    expect(page.locator("#inbox-more")).to_be_hidden()
 
 
 @pytest.mark.deep
 def test_an_answer_reads_also_where_older_items_are_not_loaded(morning):
     for n in range(110):
-        morning.say(f"room-{n % 11}", "@Ada look")
+        morning.say(f"room-{n % 30}", "@Ada look")
     morning.ada("POST", "/me/read")
     morning.say(morning.direct, "Lunch?")
     open_page(morning.page, "inbox")
     morning.page.click("#inbox-all")
-    expect(morning.page.locator(".conversation")).to_have_count(10)
+    expect(morning.page.locator(".conversation")).to_have_count(25)
+    morning.card("Bob").get_by_role("button", name="Lunch?").click()
     morning.card("Bob").get_by_role("textbox").press_sequentially("Yes\n")
     wait_for("it is read", lambda: not unread(morning.ada))
 

@@ -109,8 +109,8 @@ def test_the_inbox_lists_counts_and_marks_without_a_request_for_each_message(
 
     page.press("#to-inbox", "Enter")
     texts = page.locator("#inbox .text")
-    expect(texts).to_have_text(["psst", "@all lunch", "Who is on call?", "I am"])
-    expect(page.locator("#inbox h2")).to_have_text(["Ben", "ops", "Thread in ops"])
+    expect(texts).to_have_text(["@all lunch", "psst", "Who is on call?", "I am"])
+    expect(page.locator("#inbox h2")).to_have_text(["ops", "Ben", "Thread in ops"])
     assert_accessible(page)
     page.locator("#inbox a").first.focus()
     for key in ("ArrowDown", "ArrowDown", "Enter"):
@@ -127,7 +127,7 @@ def test_the_inbox_lists_counts_and_marks_without_a_request_for_each_message(
     say("ops", "@Ada one more")
     expect(texts).to_have_text(["@all lunch", "@Ada one more", "psst"])
     page.click("#inbox-unread")
-    expect(texts).to_have_text(["psst", "@Ada one more"])
+    expect(texts).to_have_text(["@Ada one more", "psst"])
     page.click("#inbox-read")
     expect(page.get_by_text("Nothing new for you")).to_be_visible()
     expect_inbox(page, 0)

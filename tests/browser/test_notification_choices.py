@@ -69,7 +69,7 @@ def test_choices_notify_and_follow_the_account_to_a_second_browser(new_context, 
 
 
 @pytest.mark.sampled(group="short")
-def test_inbox_lists_direct_messages_first_counts_a_thread_once_and_done_leaves_the_room(new_context, node):
+def test_inbox_lists_mentions_first_counts_a_thread_once_and_done_leaves_the_room(new_context, node):
     register(node, "Bob")
     page = as_ada(new_context().pages[0], node)
     ada, bob = device(node, "Ada"), device(node, "Bob")
@@ -83,13 +83,13 @@ def test_inbox_lists_direct_messages_first_counts_a_thread_once_and_done_leaves_
     page.goto(node.url)
     open_page(page, "inbox")
     titles, badge = page.locator("#inbox h2"), page.locator("#to-inbox .unread")
-    expect(titles).to_have_text(["Bob", "ops", "Thread in ops"])
+    expect(titles).to_have_text(["ops", "Bob", "Thread in ops"])
     expect(badge).to_have_text("3")
 
-    page.get_by_role("button", name="Done").nth(1).press("Enter")
+    page.get_by_role("button", name="Done").first.press("Enter")
     expect(titles).to_have_text(["Bob", "Thread in ops"])
     expect(badge).to_have_text("2")
     expect(room_link(page, "ops")).to_have_accessible_name("ops, 21 unread")
     page.get_by_role("button", name="Undo").press("Enter")
-    expect(titles).to_have_text(["Bob", "ops", "Thread in ops"])
+    expect(titles).to_have_text(["ops", "Bob", "Thread in ops"])
     expect(room_link(page, "ops")).to_have_accessible_name("ops, 21 unread, 1 mention")

@@ -5,7 +5,7 @@ import { test } from "node:test";
 
 import { badgeCount, isBold } from "../../web/frame/rooms.js";
 import { urgentCount } from "../../web/frame/tab.js";
-import { byUrgency, conversationsOf } from "../../web/inbox/conversations.js";
+import { byUrgency, conversationsOf, leadOf } from "../../web/inbox/conversations.js";
 import { Listing } from "../../web/inbox/listing.js";
 import { Attention, IDLE_MS } from "../../web/state/attention.js";
 import { Inbox } from "../../web/state/inbox.js";
@@ -134,6 +134,13 @@ test("the inbox's page finds a direct message behind more replies than it loads"
   await listing.refresh();
   await listing.extend(10);
   assert.deepEqual(byUrgency(conversationsOf(listing.items.values())).map(({ room }) => room), ["dm", "r"]);
+});
+
+test("an old mention comes before eleven direct conversations, and stands for its room", () => {
+  const direct = Array.from({ length: 11 }, (_, n) => ({ RoomName: `dm-${n}`, Post: ID(10 + n), Reason: "direct" }));
+  const inRoom = ["mention", "mention", "keyword"].map((Reason, n) => ({ RoomName: "r", Post: ID(3 + n), Reason }));
+  const [first, second] = byUrgency(conversationsOf([...direct, ...inRoom]));
+  assert.deepEqual([first.room, leadOf(first.items), second.room], ["r", inRoom[1], "dm-10"]);
 });
 
 const named = (n) => ({ ...ID(n, "ben"), Mentions: ["me"] });

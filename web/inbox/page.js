@@ -12,7 +12,9 @@ import { Card } from "./card.js";
 import { byUrgency, conversationsOf } from "./conversations.js";
 import { Listing } from "./listing.js";
 
-const STEP = 10; // conversations; each costs a request
+const STEP = 25; // conversations
+const UNREAD_STEP = 100; // Their items are loaded anyway.
+const OPEN_MAX = 3; // So few conversations fit on a screen, and so begin open.
 const PAUSE_MS = 1000; // between requests, however fast messages come
 
 /** @typedef {import("./conversations.js").Item} Item */
@@ -24,7 +26,7 @@ export class InboxPage {
   #listing = null;
   /** @type {Map<string, Card>} From top to bottom. A card keeps its place, because somebody may be typing in it. */
   #cards = new Map();
-  #limit = STEP;
+  #limit = 0;
   #waitingCount = 0; // conversations without a card
   #isLoaded = false;
   #onlyUnread = true;
@@ -51,7 +53,7 @@ export class InboxPage {
     const updateSoon = soon(() => this.#listing && this.#update());
     store.on("inbox", () => this.#listing && this.#refresh());
     chat.on("reset", () => this.#listing && this.enter());
-    for (const topic of ["rooms", "threads"]) store.on(topic, () => this.#listing && updateSoon());
+    for (const topic of ["rooms", "threads", "people", "presence"]) store.on(topic, () => this.#listing && updateSoon());
     store.on("amended", (/** @type {{ id: number, message: Item["Post"] | null }} */ { id, message }) => {
       if (this.#listing?.amend(id, message)) this.#update();
     });
@@ -73,8 +75,12 @@ export class InboxPage {
   leave() {
     for (const card of this.#cards.values()) card.destroy();
     this.#cards = new Map();
-    [this.#listing, this.#isLoaded, this.#limit, this.#error, this.#note] = [null, false, STEP, "", null];
+    [this.#listing, this.#isLoaded, this.#limit, this.#error, this.#note] = [null, false, this.#step, "", null];
     this.#draw();
+  }
+
+  get #step() {
+    return this.#onlyUnread ? UNREAD_STEP : STEP;
   }
 
   /** @param {(listing: Listing) => Promise<void>} read */
@@ -102,7 +108,7 @@ export class InboxPage {
     const listed = (this.#onlyUnread ? byUrgency(all) : all)
       .filter(({ key, items }) => !this.#onlyUnread || items.some(this.#host.isUnread) || isInUse(before.get(key)));
     const shown = listed.filter(({ key }, n) => n < this.#limit || before.has(key));
-    const cards = new Map(shown.map((each) => [each.key, before.get(each.key) ?? new Card(this.#app, each, this.#host)]));
+    const cards = new Map(shown.map((each) => [each.key, before.get(each.key) ?? new Card(this.#app, each, this.#host, listed.length <= OPEN_MAX)]));
     for (const conversation of shown) before.get(conversation.key)?.update(conversation);
     for (const [key, card] of before) if (!cards.has(key)) card.destroy();
     // The cards that were there keep their order, and new ones come between them.
@@ -138,7 +144,7 @@ export class InboxPage {
 
   async #more() {
     const at = this.#cards.size;
-    this.#limit = at + STEP;
+    this.#limit = at + this.#step;
     await this.#read((listing) => listing.extend(this.#limit));
     [...this.#cards.values()][at]?.focus();
   }
@@ -159,7 +165,7 @@ export class InboxPage {
     if (!step || event.altKey || !target.closest(".conversation > header")) return;
     event.preventDefault();
     const cards = [...this.#cards.values()];
-    cards[cards.findIndex(({ root }) => root.contains(target)) + step]?.focus();
+    cards[cards.findIndex(({ root }) => root.contains(target)) + step]?.focus(target.closest(".peek") ? ".peek" : "a");
   }
 
   #emptyView() {
