@@ -58,9 +58,11 @@ def test_conversations_are_answered_in_place_and_leave_when_done(morning, node):
     thread.get_by_role("textbox").press_sequentially("Thanks\n")
     expect(thread.locator("[data-id] .text").last).to_have_text("Thanks")
     assert morning.last("general").items() >= {"Thread": morning.question, "ThreadOnly": True}.items()
+    room.evaluate("card => card.scrollIntoView()")
     room.get_by_role("textbox", name="Reply to Bob in #general").press_sequentially("Se")
     morning.say("general", "@Ada and this")
     expect(room).to_contain_text("2 new")
+    expect(room.locator(".text", has_text="and this")).to_be_in_viewport()
     page.keyboard.type("en\n")
     expect(room.locator("[data-id] .text")).to_have_text(["@Ada look", "@Ada and this", "Seen"])
     assert morning.last("general")["ReplyTo"] == mention

@@ -112,6 +112,7 @@ export class CardBody {
 
   #answered() {
     this.#card.isAnswered = true;
+    this.#noteSeen(this.#onScreen.takeRecords()); // A mention may have come since the last frame.
     if (!this.#timeline.hasUnseen) this.#card.finish(this.#card.lastItem.Post.ID).catch(this.#host.fail);
   }
 

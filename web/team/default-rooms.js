@@ -8,6 +8,8 @@ import { html, keyed } from "../ui/render.js";
 
 const FILTER_FROM = 12; // rooms
 
+const keepFromSubmitting = (/** @type {KeyboardEvent} */ event) => event.key === "Enter" && event.preventDefault();
+
 export class DefaultRooms {
   #app;
   #draw;
@@ -89,7 +91,8 @@ export class DefaultRooms {
     };
     const count = this.#ticked.size;
     return html`
-      ${all.length >= FILTER_FROM && searchField("default-rooms-filter", t("Find a room"), this.#filter, filter)}
+      ${all.length >= FILTER_FROM && html`<div @keydown=${keepFromSubmitting}>
+        ${searchField("default-rooms-filter", t("Find a room"), this.#filter, filter)}</div>`}
       <fieldset class="invite-rooms" id="default-rooms-list">
         <legend>${count ? tn("{count} room chosen", "{count} rooms chosen", count) : t("No room is chosen, so new people start in none.")}</legend>
         ${keyed(shown, String, (/** @type {string} */ name) => html`<label class="form-check">

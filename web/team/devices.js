@@ -12,7 +12,7 @@ export function devicesSection({ store, chat }, form) {
   return html`<section>
     <h2>${t("Messages on devices")}</h2>
     ${form.view(save, html`
-      <div class="form-field">
+      <div>
         <label class="form-check">
           <input id="team-keep" name="keep" type="checkbox" .checked=${store.team.KeepOnDevices} aria-describedby="team-keep-hint" />${t("Keep recent messages on people's devices, so that the chat opens at once and can be read without a network")}
         </label>
