@@ -60,6 +60,10 @@ export class RoomView {
   #isPartial = false; // only the rows in view are drawn
   #placedTop = 0; // scrollTop when the page last placed the view
   #drawSoon = soon(() => this.#lifetime.signal.aborted || this.#draw());
+  #drawRestSoon = soon(() => {
+    this.#isPartial = false;
+    if (!this.#lifetime.signal.aborted) this.#draw();
+  });
 
   // Becomes the first child of `parent`. Options: `prefix` for element IDs, `label` for screen readers, `composer` for
   // edits and quotes, and `empty()`, which is shown in a room without messages.
@@ -217,10 +221,7 @@ export class RoomView {
     if (show === "end") this.#scrollToEnd();
     else this.#scrollToRow(this.#rowFrom(show.id), show.offset);
     this.#isPartial = true;
-    this.#timers.partial = setTimeout(() => {
-      this.#isPartial = false;
-      this.#draw();
-    });
+    this.#drawRestSoon();
     return true;
   }
 

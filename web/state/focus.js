@@ -96,7 +96,7 @@ export class Focus {
     const Show = { Rooms: rooms.sort(), People: [...this.#people] };
     const text = JSON.stringify(Show);
     if (text === this.#sent || this.#takesAll) return;
-    const fits = Show.Rooms.length <= ROOMS_MAX && Show.People.length <= PEOPLE_MAX && new Blob([text]).size < FRAME_MAX_BYTES;
+    const fits = Show.Rooms.length <= ROOMS_MAX && Show.People.length <= PEOPLE_MAX && new TextEncoder().encode(text).length < FRAME_MAX_BYTES;
     if (!fits) this.#shed();
     else if (this.#chat.sendFrame("Focus", { Show })) this.#sent = text;
   }
