@@ -6,7 +6,7 @@ import { test } from "node:test";
 process.env.TZ = "UTC";
 const { fieldValue } = await import("../../web/text/times.js");
 const { ENGLISH_EXAMPLES, parseReminder, splitRoom } = await import("../../web/text/reminder.js");
-const { loadGrammar, TABLES } = await import("../../web/later/time-tables/index.js");
+const { loadGrammar, TABLES } = await import("../../web/text/time-tables/index.js");
 
 const WEDNESDAY = new Date("2027-03-10T10:00Z");
 const ROOMS = [["ops", "開発"], ["hall", "hall"]];

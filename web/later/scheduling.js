@@ -9,7 +9,7 @@ import { isolated, language, sentences, t, tc } from "../text/i18n.js";
 import { byName } from "../text/names.js";
 import { ENGLISH_EXAMPLES, parseReminder, splitRoom } from "../text/reminder.js";
 import { whenText } from "../text/when-text.js";
-import { loadGrammar } from "./time-tables/index.js";
+import { loadGrammar } from "../text/time-tables/index.js";
 import { hideSnackbar, snackbar } from "../ui/snackbar.js";
 import { chosenDialect, dialectNamed, forEditing } from "../writing/dialect.js";
 import { RepeatFields, repeatText } from "./repeat.js";

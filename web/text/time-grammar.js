@@ -1,4 +1,4 @@
-// Finds phrases for a time in a language other than English, by that language's table in web/later/time-tables/.
+// Finds phrases for a time in a language other than English, by that language's table in web/text/time-tables/.
 // time-phrases.js then works out the time, as it does for English.
 
 import { clockOf, dateOf, daysAfter, daysOf, nextDayOfMonth, NOWHEN } from "./time-phrases.js";

@@ -1,6 +1,6 @@
 // Times in Russian, for /remind.
 
-/** @type {import("../../text/time-grammar.js").Table} */
+/** @type {import("../time-grammar.js").Table} */
 export const table = /* untranslated */ {
   locales: ["ru"],
   examples: ["мне завтра в 9 утра позвонить Анне", "здесь каждый понедельник в 10:00 планёрка"],

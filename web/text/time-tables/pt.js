@@ -1,6 +1,6 @@
 // Times in Brazilian Portuguese, for /remind.
 
-/** @type {import("../../text/time-grammar.js").Table} */
+/** @type {import("../time-grammar.js").Table} */
 export const table = /* untranslated */ {
   locales: ["pt-BR"],
   examples: ["me ligar para a Ana amanhã às 9h", "aqui toda segunda às 10h revisar as tarefas"],

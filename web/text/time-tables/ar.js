@@ -1,6 +1,6 @@
 // Times in Arabic, for /remind.
 
-/** @type {import("../../text/time-grammar.js").Table} */
+/** @type {import("../time-grammar.js").Table} */
 export const table = /* untranslated */ {
   locales: ["ar-EG", "ar-SY"],
   examples: ["ذكرني غدًا الساعة 9 صباحًا أن أتصل بأحمد", "هنا كل اثنين الساعة 10 اجتماع الفريق"],

@@ -1,6 +1,6 @@
 // Times in Simplified Chinese, for /remind.
 
-/** @type {import("../../text/time-grammar.js").Table} */
+/** @type {import("../time-grammar.js").Table} */
 export const table = /* untranslated */ {
   locales: ["zh-Hans"],
   examples: ["我明天上午9点给小王打电话", "这里每周一上午10点开例会"],

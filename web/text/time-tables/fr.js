@@ -1,6 +1,6 @@
 // Times in French, for /remind.
 
-/** @type {import("../../text/time-grammar.js").Table} */
+/** @type {import("../time-grammar.js").Table} */
 export const table = /* untranslated */ {
   locales: ["fr"],
   examples: ["moi d’appeler Anne demain à 9h", "ici tous les lundis à 10h point d’équipe"],

@@ -1,6 +1,6 @@
 // Times in Japanese, for /remind.
 
-/** @type {import("../../text/time-grammar.js").Table} */
+/** @type {import("../time-grammar.js").Table} */
 export const table = /* untranslated */ {
   locales: ["ja"],
   examples: ["明日の9時に田中さんに電話", "ここに毎週月曜日の10時に定例会議"],

@@ -1,6 +1,6 @@
 // Times in German, for /remind.
 
-/** @type {import("../../text/time-grammar.js").Table} */
+/** @type {import("../time-grammar.js").Table} */
 export const table = /* untranslated */ {
   locales: ["de", "de-AT"],
   examples: ["mich morgen um 9 Uhr Anna anrufen", "hier jeden Montag um 10 Uhr Teamrunde"],

@@ -1,6 +1,6 @@
 // Times in Spanish, for /remind.
 
-/** @type {import("../../text/time-grammar.js").Table} */
+/** @type {import("../time-grammar.js").Table} */
 export const table = /* untranslated */ {
   locales: ["es"],
   examples: ["me llamar a Ana mañana a las 9", "aquí todos los lunes a las 10 revisar las tareas"],

@@ -1,8 +1,8 @@
 // The languages in which /remind takes times, besides English. text/time-grammar.js describes their tables.
 
-import { TimeGrammar } from "../../text/time-grammar.js";
+import { TimeGrammar } from "../time-grammar.js";
 
-/** @type {Record<string, (() => Promise<{ table: import("../../text/time-grammar.js").Table }>) | undefined>} */
+/** @type {Record<string, (() => Promise<{ table: import("../time-grammar.js").Table }>) | undefined>} */
 export const TABLES = {
   ar: () => import("./ar.js"),
   de: () => import("./de.js"),
