@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import AsyncIterator, Mapping, Sequence
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import date, datetime
 from typing import Any, Literal
 
 from raftchat.client.addresses import AddressCalls
@@ -16,7 +16,7 @@ from raftchat.client.types import File, time_text
 class Repeat:
     """When a reminder comes, such as `Repeat("week", "09:00", days=("monday", "friday"))`."""
 
-    every: Literal["day", "week", "month"]
+    every: Literal["day", "week", "month", "year", "days", "weeks", "months"]
     time: str
     time_zone: str | None = None
     """An IANA time zone, or None for the account's current one."""
@@ -24,14 +24,25 @@ class Repeat:
     day: int | None = None
     """The day of the month. A shorter month takes its last day."""
     not_before: datetime | None = None
+    week: int | None = None
+    """In place of `day`: the first to fourth of `days` in the month, or -1 for the last."""
+    month: int | None = None
+    interval: int | None = None
+    """How many `days`, `weeks` or `months`."""
+    start: date | None = None
+    """The date from which the interval is counted, or None for the next one that fits."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Repeat:
-        return cls(value["Every"], value["Time"], value["TimeZone"], tuple(value.get("Days", ())), value.get("Day"))
+        own = value["Every"], value["Time"], value["TimeZone"], tuple(value.get("Days", ())), value.get("Day")
+        start = date.fromisoformat(value["Start"]) if "Start" in value else None
+        return cls(*own, None, value.get("Week"), value.get("Month"), value.get("Interval"), start)
 
     def to_json(self) -> dict[str, Any]:
         days = {"Days": self.days or None, "Day": self.day, "From": self.not_before and time_text(self.not_before)}
-        return only_given({"Every": self.every, "Time": self.time, "TimeZone": self.time_zone, **days})
+        start = self.start and self.start.isoformat()
+        rich = {"Week": self.week, "Month": self.month, "Interval": self.interval, "Start": start}
+        return only_given({"Every": self.every, "Time": self.time, "TimeZone": self.time_zone, **days, **rich})
 
 
 def _repeat_in(value: Mapping[str, Any]) -> Repeat | None:

@@ -47,11 +47,17 @@ class When(NamedTuple):
     """The clock reading from which `at_ms` was computed, or 0 if a person chose that time."""
 
 
-def first_time(services: Services, repeat: Repeat, from_ms: int = 0) -> When:
-    """Return the rule's first occurrence that lies in the future, and not before `from_ms`."""
+def first_time(services: Services, repeat: Repeat, from_ms: int = 0, *, is_start: bool = False) -> When:
+    """Return the rule's first occurrence that lies in the future, and not before `from_ms`.
+
+    With `is_start`, the rule's interval is counted anew from there.
+    """
     now_ms = max(services.replica.due_time_ms, services.time_ms())
+    after_ms = max(now_ms, from_ms - 1)
+    if is_start:
+        repeat = repeat.starting_after(after_ms)
     # Only the day, because a request that is repeated with its idempotency key must make the same command.
-    return When(repeat.next_ms(max(now_ms, from_ms - 1)), repeat, now_ms - now_ms % _DAY_MS)
+    return When(repeat.next_ms(after_ms), repeat, now_ms - now_ms % _DAY_MS)
 
 
 async def schedule_message(

@@ -11,7 +11,7 @@ from starlette.requests import Request
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.accounts.profile_texts import fitted_time_zone
 from raftchat.chat.attention.quiet import DAYS, TIME_OF_DAY
-from raftchat.chat.schedule.repeat import LEVEL, Every, Repeat, Weekday
+from raftchat.chat.schedule.repeat import INTERVAL_MAX, LEVEL, START_PATTERN, Every, Repeat, Week, Weekday
 from raftchat.server.core.actions.scheduling import NOTE_MAX_CHARACTERS, When, first_time
 from raftchat.server.core.http.body import read_object
 from raftchat.server.core.http.problems import Kind, Problem, declare
@@ -20,11 +20,14 @@ from raftchat.server.core.http.times import FUTURE, time_ms_of
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.request import own_time_ms
 
+_ANY_START = "2000-01-01"
+"""Stands in until `first_time` has found the start."""
+
 declare("repeat_invalid", Kind(422, False, "`Repeat` is malformed, or this item cannot repeat."))
 
 
 class RepeatShape(Shape):
-    every: Every
+    every: Annotated[Every, Rule("The plurals need `Interval`. They, `year` and `Week` need version 0.6.0.")]
     time: Annotated[
         str,
         Rule(
@@ -34,10 +37,27 @@ class RepeatShape(Shape):
         ),
     ]
     time_zone: Annotated[str | UnsetType, Rule("Such as Europe/Berlin. Without it, that of the account.")] = UNSET
-    days: Annotated[Annotated[list[Weekday], Meta(max_length=len(DAYS))] | UnsetType, Rule("With `week`.")] = UNSET
+    days: Annotated[
+        Annotated[list[Weekday], Meta(max_length=len(DAYS))] | UnsetType, Rule("With `week`, `weeks` or `Week`.")
+    ] = UNSET
     day: Annotated[
         Annotated[int, Meta(ge=1, le=31)] | UnsetType,
-        Rule("The day of the month, with `month`. A shorter month takes its last day."),
+        Rule("The day of the month, with `month`, `months` or `year`. A shorter month takes its last day."),
+    ] = UNSET
+    week: Annotated[
+        Week | UnsetType, Rule("In place of `Day`: the first to fourth of `Days` in the month, or -1 for the last.")
+    ] = UNSET
+    month: Annotated[Annotated[int, Meta(ge=1, le=12)] | UnsetType, Rule("With `year`.")] = UNSET
+    interval: Annotated[
+        Annotated[int, Meta(ge=2, le=INTERVAL_MAX)] | UnsetType, Rule("How many `days`, `weeks` or `months`.")
+    ] = UNSET
+    start: Annotated[
+        str | UnsetType,
+        Rule(
+            "With `Interval`: the date from which that is counted. Weeks begin on Monday. Without it, the next date"
+            " that fits.",
+            schema={"pattern": f"^{START_PATTERN}$"},
+        ),
     ] = UNSET
 
 
@@ -83,8 +103,9 @@ async def read_when(
     await services.wait_current()
     await services.require_level(LEVEL)
     rule = _checked(new, new.time_zone or services.replica.state.profiles.of(session.account.id).time_zone)
+    await services.require_level(rule.level)
     from_ms = 0 if new.from_ is UNSET else time_ms_of("From", new.from_, rule.time_zone, services.time_ms())
-    return first_time(services, rule, from_ms)
+    return first_time(services, rule, from_ms, is_start=bool(new.interval and not new.start))
 
 
 def _checked(new: NewRepeat, time_zone: str) -> Repeat:
@@ -93,6 +114,10 @@ def _checked(new: NewRepeat, time_zone: str) -> Repeat:
             raise ValueError("Time must be a time of day such as 09:00")
         if not (time_zone := fitted_time_zone(time_zone)):
             raise ValueError("TimeZone must be the name of an IANA time zone, such as Europe/Berlin")
-        return Repeat(new.every, new.time, time_zone, tuple(sorted(set(new.days or ()), key=DAYS.index)), new.day or 0)
+        if new.start and not re.fullmatch(START_PATTERN, new.start):
+            raise ValueError("Start must be a date such as 2027-04-01")
+        days = tuple(sorted(set(new.days or ()), key=DAYS.index)), new.day or 0, new.week or None, new.month or 0
+        start = new.start or (_ANY_START if new.interval else None)
+        return Repeat(new.every, new.time, time_zone, *days, new.interval or 0, start)
     except ValueError as error:
         raise Problem("repeat_invalid", f"In Repeat: {error}.") from None
