@@ -6,7 +6,7 @@ import { coalesced } from "./coalesce.js";
 import { isMentioned } from "./mentions.js";
 import { followPreferences, hasKeyword, isSilenced, preferencesOf } from "./preferences.js";
 import { isUnsupported } from "./room-changes.js";
-import { isDirect } from "./room-settings.js";
+import { isDirect, isNoteToSelf } from "./room-settings.js";
 
 const COUNT_MAX = 100; // as on the server
 const KEPT_MAX = 2 * COUNT_MAX;
@@ -190,7 +190,7 @@ export class Inbox {
   /** @param {Item} item */
   #belongs(item) {
     const [{ account }, { room, message, isFollowed }] = [this.#store, item];
-    if (!account || message.ID < account.ID || message.User === account.User) return false;
+    if (!account || message.ID < account.ID || (message.User === account.User && !isNoteToSelf(this.#store, room, message))) return false;
     if (isSilenced(this.#store, room, message, item.passedMute)) return false;
     const isMeant = isFollowed || (!message.ThreadOnly && this.#isAddressed(item));
     return isMeant && !this.#threads.isRead(room, message);

@@ -31,6 +31,12 @@ export function followSettings(store, chat) {
 /** Its name tells it before its record has arrived. @param {string} name @param {{ direct?: unknown }} [room] */
 export const isDirect = (name, room) => Boolean(room?.direct) || /^dm-[0-9a-f]{24}$/.test(name);
 
+/**
+ * Whether a message was scheduled into one's own notes. It is the only own message that arrives unread (chat/attention/rule.py).
+ * @param {Store} store @param {string} name @param {{ Scheduled?: number, ThreadOnly?: boolean }} message
+ */
+export const isNoteToSelf = (store, name, { Scheduled, ThreadOnly }) => Boolean(Scheduled) && !ThreadOnly && store.rooms.get(name)?.direct?.length === 1;
+
 /** @type {WeakMap<object, { version: string, counts: Map<string, number> }>} */
 const labelCounts = new WeakMap();
 

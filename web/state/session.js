@@ -10,6 +10,7 @@ import { isUnsupported } from "./room-changes.js";
 import { reader } from "./reading.js";
 import { RoomCache } from "./room-cache.js";
 import { RoomList } from "./room-list.js";
+import { isNoteToSelf } from "./room-settings.js";
 import { Timeline } from "./timeline.js";
 import { Unread } from "./unread.js";
 import { errorText } from "../text/words.js";
@@ -312,7 +313,7 @@ export class Session {
       (each) => each.room === room && each.text === message.Message && each.user === message.User && !each.seen,
     );
     // The user may have written it in another tab or browser, or under an earlier name.
-    const own = this.#posted.delete(message.ID) || Boolean(entry) || (message.User === store.name && store.name !== "");
+    const own = this.#posted.delete(message.ID) || Boolean(entry) || (message.User === store.name && store.name !== "" && !isNoteToSelf(store, room, message));
     // First, so that a listener that throws leaves no hole in the room.
     for (const { history } of this.#showing(room)) history.arrive(message, own);
     this.cache.arrive(room, message, own);

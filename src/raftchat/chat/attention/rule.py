@@ -39,7 +39,7 @@ def reason_for(
     state: ChatState, keywords: Keywords, account: Account, key: bytes, message_id: int, fields: Fields
 ) -> Reason | None:
     """Why a message is meant for the account; None if it is not."""
-    if message_id < account.id or fields["User"] == account.name:
+    if message_id < account.id or (fields["User"] == account.name and not is_note_to_self(state, key, fields)):
         return None
     record = state.my_rooms.record(account.id, key)
     notify = notify_in(state, account.id, key, record)
@@ -61,6 +61,11 @@ def reason_for(
         if place.follows(message_id):
             return Reason.REPLY
     return Reason.ROOM if notify == "all" and is_joined else None
+
+
+def is_note_to_self(state: ChatState, key: bytes, fields: Fields) -> bool:
+    """Whether a message was scheduled into its writer's notes. It is the only own message that arrives unread."""
+    return "Scheduled" in fields and "ThreadOnly" not in fields and state.directs.is_notes(key)
 
 
 def notify_in(state: ChatState, account: int, key: bytes, record: Record) -> str:

@@ -11,7 +11,7 @@ from collections.abc import Collection
 from typing import NamedTuple
 
 from raftchat.chat.accounts.accounts import Account
-from raftchat.chat.attention.rule import has_joined, hears_keywords
+from raftchat.chat.attention.rule import has_joined, hears_keywords, is_note_to_self
 from raftchat.chat.rooms.room import Room
 from raftchat.log.authors import NAME_BITS
 from raftchat.server.core.services.feature import Feature
@@ -26,6 +26,8 @@ log = logging.getLogger(__name__)
 UNREAD_MAX = 1_000
 EXAMINED_MAX = 20_000
 """Messages per room, own and deleted ones included. A bot that never reads must not cost its whole history."""
+NOTES_EXAMINED_MAX = 100
+"""The newest messages of one's notes that are searched for scheduled ones. Each is read from the log."""
 
 
 class Unread(NamedTuple):
@@ -77,6 +79,10 @@ class UnreadCounts(Feature):
                             first_id = _first_counted(tail, last_id, name, account.id) if counted[3] else floor
                             ids = await self._by_keyword(account, key, tail, first_id, last_id, slices)
                             unread = Unread(unread.messages, unread.mentions + len(ids), unread.last_personal, ids)
+                        if state.directs.is_notes(key):
+                            unread = unread._replace(
+                                messages=unread.messages + self._notes_to_self(key, floor, last_id)
+                            )
                         if state.threads.last_shared.get(key, 0) >= floor and not counted[3]:
                             unread = self._less_seen_in_threads(unread, account, key, tail, floor - 1)
                         break
@@ -87,6 +93,12 @@ class UnreadCounts(Feature):
                 return unread._replace(messages=max(1, unread.messages)), tail
             await slices.pause_if_due()
         return unread, tail
+
+    def _notes_to_self(self, key: bytes, floor: int, last_id: int) -> int:
+        """Count the messages in a range that were scheduled into these notes. The tail takes them for read."""
+        replica = self._replica
+        ids = replica.reader.below(key, last_id + 1, NOTES_EXAMINED_MAX, floor)
+        return sum(is_note_to_self(replica.state, key, replica.stored_fields(key, each) or {}) for each in ids)
 
     async def _by_keyword(
         self, account: Account, key: bytes, tail: Tail, floor: int, last_id: int, slices: TimeSlices

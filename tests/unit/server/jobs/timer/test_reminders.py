@@ -3,8 +3,10 @@
 import asyncio
 from datetime import UTC, datetime, timedelta, timezone
 
+import msgspec
 import pytest
 
+from raftchat import client
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms.settings import ChangeSettings
@@ -189,7 +191,7 @@ def test_reminders_of_somebody_who_is_gone_are_not_posted(desk, end):
 
 def test_bad_rules_and_too_many_reminders_are_refused_with_the_reason(desk, monkeypatch):
     for wrong, reason in (
-        ({"Every": "year"}, "Every must be day, month or week"),
+        ({"Every": "hour"}, "Every must be day, days"),
         ({"Every": "week", "Days": []}, "Days is needed"),
         ({"Every": "month", "Day": 32}, "1 to 31"),
         ({"Day": 3}, "allowed only then"),
@@ -209,3 +211,83 @@ def test_bad_rules_and_too_many_reminders_are_refused_with_the_reason(desk, monk
 def test_new_reminders_wait_for_the_upgrade(desk):
     once = desk.ask("POST", OF_ROOM, desk.yan, {"Message": "m", "At": "2030-01-01T00:00Z"})
     assert {each.json()["code"] for each in (once, desk.add(OWN))} == {"upgrade_pending"}
+
+
+@pytest.mark.parametrize(
+    ("rule", "days"),
+    [
+        ({"Every": "days", "Interval": 3, "Start": "2027-02-26"}, "2027-02-26 2027-03-01 2027-03-04"),
+        (
+            {"Every": "weeks", "Interval": 2, "Days": ["monday", "friday"], "Start": "2027-12-22"},
+            "2027-12-24 2028-01-03 2028-01-07 2028-01-17",
+        ),
+        ({"Every": "months", "Interval": 3, "Day": 31, "Start": "2027-08-01"}, "2027-08-31 2027-11-30 2028-02-29"),
+        ({"Every": "month", "Week": 1, "Days": ["tuesday"]}, "2027-01-05 2027-02-02 2027-03-02 2027-04-06"),
+        ({"Every": "month", "Week": -1, "Days": ["sunday"]}, "2027-01-31 2027-02-28 2027-03-28 2027-04-25"),
+        ({"Every": "year", "Month": 2, "Day": 29}, "2027-02-28 2028-02-29 2029-02-28"),
+        ({"Every": "year", "Month": 11, "Week": 4, "Days": ["thursday"]}, "2027-11-25 2028-11-23"),
+    ],
+)
+def test_rule_with_an_interval_a_weekday_of_the_month_or_a_month_comes_on_these_days(rule, days):
+    rule, times = msgspec.convert(NOON | rule, Repeat), [ms(f"{each}T12:00Z") for each in days.split()]
+    assert [rule.next_ms(each) for each in (ms("2027-01-01T00:00Z"), *times[:-1])] == times
+
+
+@pytest.mark.parametrize("desk", [6], indirect=True)
+def test_interval_counts_from_the_first_time_and_keeps_its_rhythm_through_downtime_and_changes(desk):
+    id = desk.ask("POST", OWN, desk.yan, {"Message": "bins", "Repeat": NOON | {"Every": "days", "Interval": 3}}).json()[
+        "ID"
+    ]
+    assert [len(desk.on_day(number)) for number in (1, 2, 4, 11.5)] == [1, 1, 2, 3]
+    (listed,) = desk.ask("GET", "/me/scheduled", desk.yan).json()
+    assert client.Repeat.from_json(listed["Repeat"]).to_json() == listed["Repeat"]
+    desk.change(id, Repeat=listed["Repeat"] | {"Time": "18:00"}).raise_for_status()
+    assert desk.next_days() == [13.25]
+
+
+@pytest.mark.parametrize("desk", [6], indirect=True)
+def test_rule_whose_fields_do_not_fit_together_is_refused(desk):
+    for rule in (
+        {"Interval": 2},
+        {"Start": "2027-04-01"},
+        {"Week": 1, "Days": ["monday"]},
+        {"Every": "days"},
+        {"Every": "days", "Interval": 2, "Start": "2027-02-30"},
+        {"Every": "days", "Interval": 2, "Start": "9999-01-01"},
+        {"Every": "month", "Week": 1},
+        {"Every": "month", "Week": 5, "Days": ["monday"]},
+        {"Every": "month", "Week": 1, "Days": ["monday"], "Day": 1},
+        {"Every": "year", "Day": 1},
+        {"Every": "year", "Month": 4, "Day": 31},
+    ):
+        answer = desk.ask("POST", OWN, desk.yan, {"Message": "x", "Repeat": NOON | rule})
+        assert answer.json().get("code") == "repeat_invalid", rule
+
+
+def test_rule_that_an_older_node_cannot_parse_waits_for_the_upgrade(desk):
+    for rule in (
+        {"Every": "days", "Interval": 2},
+        {"Every": "month", "Week": 1, "Days": ["monday"]},
+        {"Every": "year", "Month": 4, "Day": 1},
+    ):
+        answer = desk.ask("POST", OWN, desk.yan, {"Message": "x", "Repeat": NOON | rule})
+        assert answer.json().get("code") == "upgrade_pending", rule
+
+
+def test_only_a_message_that_was_scheduled_into_the_own_notes_arrives_unread(desk):
+    notes = desk.ask("POST", "/direct", desk.yan, {"Users": ["yan"]}).json()["Name"]
+    for room in (notes, NAME):
+        later = {"RoomName": room, "Message": "later", "At": datetime.fromtimestamp(day(1) / 1000, UTC).isoformat()}
+        desk.ask("POST", "/me/scheduled", desk.yan, later).raise_for_status()
+
+    def unread():
+        counts = {each["Name"]: each["Unread"] for each in desk.ask("GET", "/me/rooms", desk.yan).json()}
+        inbox = desk.ask("GET", "/me/inbox?unread=true", desk.yan).json()
+        return counts[notes], [(each["RoomName"], each["Post"]["Message"]) for each in inbox]
+
+    desk.on_day(1)
+    desk.ask("POST", f"/{notes}", desk.yan, {"Message": "typed", "User": "yan"}).raise_for_status()
+    last = desk.state.rooms[notes.encode()].last_id
+    assert unread() == (1, [(notes, "later")])
+    desk.ask("PUT", f"/me/rooms/{notes}", desk.yan, {"ReadID": last}).raise_for_status()
+    assert unread() == (0, [])
