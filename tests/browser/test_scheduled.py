@@ -8,7 +8,7 @@ from playwright.sync_api import expect
 
 from tests.browser.looks import assert_accessible
 from tests.browser.messages import Colleague, as_ada, choose, row
-from tests.support.browser.page import create_room, open_main_menu, open_page
+from tests.support.browser.page import create_room, enter, open_main_menu, open_page
 from tests.support.nodes.people import device
 
 
@@ -163,6 +163,11 @@ def test_reminders_of_a_note_and_of_a_message_reach_the_inbox(new_context, node)
     expect(page.locator("#inbox .linked-text")).to_have_text("Can you sign this?")
     expect(page.locator("#inbox")).to_contain_text("water the plants")
     assert node.texts("general") == ["Can you sign this?"]
+    for number in range(2):
+        page.locator("#inbox").get_by_role("button", name="Snooze").nth(number).click()
+        page.get_by_role("button", name="In 20 minutes").click()
+        expect(page.locator("dialog[open]")).to_have_count(0)
+    assert {each.get("SavedID") or each["Message"] for each in scheduled(ada)} == {question, "water the plants"}
 
 
 @pytest.mark.sampled(group="short")
@@ -241,3 +246,31 @@ def test_a_status_and_a_pause_have_an_end(new_context, node):
     page.keyboard.press("Enter")
     expect(page.locator(".foot .quiet")).to_contain_text("Paused until")
     assert ada("GET", "/me/settings").json()["PausedUntil"].startswith(until)
+
+
+@pytest.mark.sampled(group="short")
+def test_a_guessed_rule_is_checked_and_changed_in_the_dialog(new_context, node):
+    page = as_ada(new_context(timezone_id="Africa/Cairo").pages[0], node)
+    enter(page, "/remind me to put out the bins every 2 weeks starting Monday")
+    expect(page.locator("dialog[open]")).to_contain_text("The time below is a guess.")
+    expect(page.locator("#when-rule")).to_contain_text("Every 2 weeks (Monday) at 9:00")
+    page.select_option("#when-repeat", "weekday")
+    expect(page.locator("#when-rule")).to_contain_text("Sunday")
+    page.select_option("#when-repeat", "month")
+    page.select_option("#when-week", "-1")
+    assert_accessible(page)
+    page.get_by_role("button", name="Set reminder").click()
+    expect(page.locator("#snackbar")).to_contain_text("Every 2 months (last Monday)")
+    (rule,) = (each["Repeat"] for each in scheduled(device(node, "Ada")))
+    assert (rule["Every"], rule["Interval"], rule["Week"], rule["Days"]) == ("months", 2, -1, ["monday"])
+
+
+@pytest.mark.sampled(group="short")
+def test_a_message_that_was_scheduled_into_the_notes_arrives_unread(new_context, node):
+    Colleague(node, "Bob").say("hello")
+    page, ada = as_ada(new_context().pages[0], node), device(node, "Ada")
+    notes, at = ada("POST", "/direct", Users=["Ada"]).json()["Name"], datetime.now(UTC) + timedelta(seconds=2)
+    ada("POST", "/me/scheduled", RoomName=notes, Message="buy milk", At=at.isoformat())
+    expect(page.locator("#to-inbox")).to_contain_text("1", timeout=15_000)
+    open_page(page, "inbox")
+    expect(page.locator("#inbox")).to_contain_text("buy milk")

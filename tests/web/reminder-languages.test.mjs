@@ -1,4 +1,4 @@
-// /remind in the languages that have a table: the whole time is understood, or none is offered.
+// /remind in the languages that have a table: the whole time is understood, or the user is asked.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -14,7 +14,8 @@ const cells = (table = "") => table.trim().split(/\s*[|\n]\s*/).map((cell) => ce
 
 function read(typed, grammar) {
   const { note, at, repeat, isUnclear } = parseReminder(typed, WEDNESDAY, grammar);
-  const rule = repeat && `${repeat.Days?.map((day) => day.slice(0, 2)).join("") ?? repeat.Day ?? "daily"} ${repeat.Time}`;
+  const { Every, Interval, Month, Week, Days, Day = "daily", Time } = repeat ?? {};
+  const rule = repeat && [Interval && Interval + Every[0], Month && `${Month}.`, Week && `#${Week}`, Days?.map((day) => day.slice(0, 2)).join("") ?? Day, Time].filter(Boolean).join(" ");
   return [typed, isUnclear ? "unclear" : rule ?? (fieldValue(at).slice(5).replace("T", " ") || "none"), note];
 }
 
@@ -28,7 +29,7 @@ const CASES = {
       am 1.4. um 9 = 04-01 09:00 | am Montag, den 15. März = 03-15 09:00 | nächste Woche Dienstag = 03-16 09:00 | um 9 am Freitag = 03-12 09:00
       jeden Morgen = daily 09:00 | montags und freitags um 8 = mofr 08:00 | werktags 17 Uhr = motuwethfr 17:00 | jeden Monat am 1. = 1 09:00`,
     unclear: `heute Morgen | bis Freitag | bis 14:00 | nächsten Freitag | morgen um 6 | um 8 | viertel drei | um fünf vor halb drei | am 31. April
-      jeden zweiten Montag | morgen nach dem Essen | an Ostern um 14 Uhr | morgen 9 Uhr New Yorker Zeit | Fr 14:00 | täglich außer sonntags
+      morgen nach dem Essen | an Ostern um 14 Uhr | morgen 9 Uhr New Yorker Zeit | Fr 14:00 | täglich außer sonntags
       morgen 9-10 Uhr | morgen at 3pm | morgen um 9 pm | im Mai um 14 Uhr | heute Nacht um 2 | morgen um 9 EST | Freitg um 14 Uhr
       morgen um dreizehn | morgen zum Frühstück | Ende nächster Woche`,
     whole: `mich morgen an die Miete = 03-11 09:00 = die Miete | Anna morgen um 9 anrufen = 03-11 09:00 = Anna anrufen | Guten Morgen sagen = none
@@ -41,8 +42,8 @@ const CASES = {
       esta noche = 03-10 20:00 | a la una menos cuarto = 03-10 12:45 | el viernes a las cinco y media = 03-12 17:30 | mañana 9 p. m. = 03-11 21:00
       el 1 de abril al mediodía = 04-01 12:00 | el 1/4 = 04-01 09:00 | el lunes que viene = 03-15 09:00 | el viernes 19 = 03-19 09:00
       cada mañana = daily 09:00 | los lunes y sábados = mosa 09:00 | de lunes a viernes a las 8 = motuwethfr 08:00 | el 5 de cada mes = 5 09:00`,
-    unclear: `esta mañana | antes de las 9am | el lunes pasado | cada dos días | mañana a las 9 y pico | mañana a las 9 hora de Madrid
-      en ocho días | el 15 a las 11 | mañana después de comer | el primer lunes de cada mes | el viernes 18
+    unclear: `esta mañana | antes de las 9am | el lunes pasado | mañana a las 9 y pico | mañana a las 9 hora de Madrid
+      en ocho días | el 15 a las 11 | mañana después de comer | el viernes 18
       mañana a eso de las 5 | a finales de la próxima semana`,
     whole: "recuérdame mañana que hay cena = 03-11 09:00 = hay cena | la reunión de mañana = unclear | llamar a las 3 empresas = unclear | llamar a Domingo = unclear",
   },
@@ -52,7 +53,7 @@ const CASES = {
       cet après-midi = 03-10 15:00 | ce soir à 8h = 03-10 20:00 | vendredi 9h = 03-12 09:00 | lundi prochain à midi et demi = 03-15 12:30
       le 1er avril à trois heures moins le quart = 04-01 14:45 | le lundi 15 mars = 03-15 09:00 | le 15 à 9h = 03-15 09:00
       tous les soirs = daily 18:00 | tous les mardis et jeudis à 9h15 = tuth 09:15 | le dernier jour de chaque mois = 31 09:00`,
-    unclear: "demain à 9 | le lundi | lundi en huit | un lundi sur deux | demain à 5h | avant demain | d'ici vendredi | demain à 9h heure de Paris | demain en fin de matinée | à Noël à 9h",
+    unclear: "demain à 9 | le lundi | lundi en huit | demain à 5h | avant demain | d'ici vendredi | demain à 9h heure de Paris | demain en fin de matinée | à Noël à 9h",
     whole: "moi de payer demain = 03-11 09:00 = payer | mon rapport = none | demain à 9h un café = 03-11 09:00 = un café | réserver 8h = unclear | mettre à jour demain = 03-11 09:00",
   },
   pt: {
@@ -60,7 +61,7 @@ const CASES = {
     times: `daqui a duas horas = 03-10 12:00 | amanhã de manhã = 03-11 09:00 | depois de amanhã às 14h30 = 03-12 14:30 | hoje à noite = 03-10 20:00
       segunda = 03-15 09:00 | na sexta-feira às 3 da tarde = 03-12 15:00 | ao meio-dia e meia = 03-10 12:30 | dia 1º de abril = 04-01 09:00
       terça da semana que vem = 03-16 09:00 | todo dia às 8 = daily 08:00 | todo dia 8 = 8 09:00 | às segundas e quartas-feiras = mowe 09:00`,
-    unclear: "amanhã lá pelas 5 | até sexta | sexta passada | amanhã às 5h | amanhã depois do almoço | no quinto dia útil | amanhã às 9 horário de Brasília | a cada 2 dias | semana que vem no domingo",
+    unclear: "amanhã lá pelas 5 | até sexta | sexta passada | amanhã às 5h | amanhã depois do almoço | no quinto dia útil | amanhã às 9 horário de Brasília | semana que vem no domingo",
     whole: "me lembre de pedir a segunda via amanhã = 03-11 09:00 = pedir a segunda via | olhar na segunda gaveta = unclear | rever as 3 propostas = unclear",
   },
   ru: {
@@ -69,7 +70,7 @@ const CASES = {
       в 7 вечера = 03-10 19:00 | завтра вечером = 03-11 18:00 | послезавтра в полтретьего = 03-12 14:30 | во вторник в 9 = 03-16 09:00
       1 мая в 10:30 = 05-01 10:30 | на следующей неделе в среду = 03-17 09:00 | каждое утро = daily 09:00 | по средам и пятницам = wefr 09:00
       по будням в 9 = motuwethfr 09:00 | 5 числа каждого месяца = 5 09:00`,
-    unclear: "завтра к 5 | до завтра | завтра в 9 по Москве | в прошлую пятницу | завтра после обеда | сегодня в 2 ночи | каждую вторую среду | двадцать первого мая | в мае в 11 | 01.04 в 11",
+    unclear: "завтра к 5 | до завтра | завтра в 9 по Москве | в прошлую пятницу | завтра после обеда | сегодня в 2 ночи | двадцать первого мая | в мае в 11 | 01.04 в 11",
     whole: "мне завтра купить завтрак = 03-11 09:00 = купить завтрак | программа вечера = unclear | завтра в 3 кабинет = unclear | обновить тестовую среду = unclear",
   },
   ja: {
@@ -77,7 +78,7 @@ const CASES = {
     times: `３０分後に = 03-10 10:30 | 1時間半後 = 03-10 11:30 | 三日後 = 03-13 09:00 | 明日の朝 = 03-11 09:00 | 明後日の午後三時半に = 03-12 15:30
       今夜9時 = 03-10 21:00 | 来週の金曜日１４：３０に = 03-19 14:30 | 再来週月曜 = 03-22 09:00 | 4月1日（木）9時5分 = 04-01 09:05 | 4/1 10時 = 04-01 10:00
       毎朝8時に = daily 08:00 | 毎週月曜日と木曜日の10時に = moth 10:00 | 毎週月水金の9時 = mowefr 09:00 | 平日17時 = motuwethfr 17:00 | 毎月末 = 31 09:00`,
-    unclear: "明日ランチ後に | 明日までに | 先週の金曜日 | 隔週月曜日 | 第2月曜日 | 来月1日の9時 | 明日9時10分前 | 3時間 | 給料日の11時に | 日本時間11時 | 明日25時 | 明日6時 | 来週の日曜日 | 明日9時〜10時",
+    unclear: "明日ランチ後に | 明日までに | 先週の金曜日 | 第2月曜日 | 来月1日の9時 | 明日9時10分前 | 3時間 | 給料日の11時に | 日本時間11時 | 明日25時 | 明日6時 | 来週の日曜日 | 明日9時〜10時",
     whole: `私に資料を明日9時に送る = 03-11 09:00 = 資料を送る | 明日の会議 = unclear | 明日香さんに電話 = none | 明日一時停止 = 03-11 09:00 = 一時停止
       毎週水やり = unclear | 毎週月曜日水やり = mo 09:00 = 水やり | 明日9時に朝礼をリマインドして = 03-11 09:00 = 朝礼`,
   },
@@ -96,9 +97,27 @@ const CASES = {
       غداً الساعة ٣:٣٠ م = 03-11 15:30 | بعد غد = 03-12 09:00 | غدا بعد الظهر = 03-11 15:00 | مساء الغد = 03-11 18:00 | في ١ نيسان = 04-01 09:00
       يوم الإثنين الساعة الثامنة والنصف مساءً = 03-15 20:30 | الساعة الثانية عشرة = 03-10 12:00 | 1 ابريل = 04-01 09:00
       كل يوم الساعة ۸ = daily 08:00 | كل أحد وخميس = thsu 09:00 | يوم 5 من كل شهر = 5 09:00`,
-    unclear: "غدا عند 5 | قبل الخميس | الخميس الماضي | كل يومين | غدا الساعة 9 بتوقيت مكة | غدا بعد المغرب | 1 رمضان الساعة 11 | الساعة 11 وثلث | الأسبوع القادم",
+    unclear: "غدا عند 5 | قبل الخميس | الخميس الماضي | غدا الساعة 9 بتوقيت مكة | غدا بعد المغرب | 1 رمضان الساعة 11 | الساعة 11 وثلث",
     whole: "ذكّرني غدًا أن أطلب الغداء = 03-11 09:00 = أطلب الغداء | قل صباح الخير = none",
   },
+};
+// Sentences with the times of SENTENCE_TIMES. The last one is guessed.
+const SENTENCE_TIMES = ["03-10 10:30", "fr 16:00", "2w mo 09:00", "3d daily 09:00", "#1 tu 09:00", "4. 1 09:00", "unclear"];
+const SENTENCES = {
+  de: `prüfe PR 12 in 30 Minuten | meine Stunden jeden Freitag um 16 Uhr einreichen | Müll jeden zweiten Montag | gießen alle 3 Tage
+    Plan jeden ersten Dienstag im Monat | Miete jährlich am 1. April | zahlen bis Freitag`,
+  es: `revisar el PR 12 en 30 minutos | enviar mis horas cada viernes a las 16:00 | basura cada dos semanas el lunes | regar cada 3 días
+    plan el primer martes de cada mes | pagar cada año el 1 de abril | pagar para el viernes`,
+  fr: `relire la PR 12 dans 30 minutes | saisir mes heures tous les vendredis à 16h | poubelles un lundi sur deux | arroser tous les 3 jours
+    plan le premier mardi du mois | payer chaque année le 1er avril | payer avant vendredi`,
+  pt: `revisar o PR 12 em 30 minutos | enviar minhas horas toda sexta às 16h | lixo a cada duas semanas na segunda | regar a cada 3 dias
+    plano na primeira terça-feira de cada mês | pagar todo ano em 1 de abril | pagar até sexta`,
+  ru: `проверить PR 12 через 30 минут | сдать часы каждую пятницу в 16:00 | мусор раз в две недели по понедельникам | полить каждые 3 дня
+    план в первый вторник месяца | платить ежегодно 1 апреля | в пятницу или позже заплатить`,
+  ja: "PR 12を30分後にレビュー | 毎週金曜日の16時に勤務時間を提出 | 隔週月曜日にゴミ出し | 3日ごとに水やり | 毎月第1火曜日に計画 | 毎年4月1日に更新 | 金曜日までに支払う",
+  zh: "30分钟后审查PR 12 | 每周五16点提交工时 | 每两周周一倒垃圾 | 每3天浇花 | 每月第一个周二开会 | 每年4月1日续费 | 周五之前付款",
+  ar: `مراجعة PR 12 بعد 30 دقيقة | تسليم الساعات كل جمعة الساعة 16:00 | القمامة كل أسبوعين يوم الاثنين | السقي كل 3 أيام
+    التخطيط أول ثلاثاء من كل شهر | التجديد كل سنة في 1 أبريل | الدفع قبل الجمعة`,
 };
 const ENGLISH = `me to tag an issue tomorrow at 3pm = 03-11 15:00 = tag an issue | pay at 14:00 = 03-10 14:00 = pay | me in 5 min to pay = 03-10 10:05 = pay
   pay every Mon at 9 am = mo 09:00 = pay | pay 2027-04-01 14:00 = 04-01 14:00 = pay | pay before 14:00 = unclear | tag an issue tomorrow = 03-11 09:00`;
@@ -109,8 +128,13 @@ for (const language of Object.keys(TABLES)) {
   const check = (rows) => assert.deepEqual(rows.map((row) => read(row[0], grammar).slice(0, row.length).join(" = ")).filter((got, n) => got !== rows[n].join(" = ")), []);
 
   test(`${language}: a time is read before and after the note`, () => check(cells(times).flatMap(([words, time]) => around(words).map((typed) => [typed, time, note]))));
-  test(`${language}: a partly understood time is not offered, and stays in the note`, () => check(cells(unclear).flat().flatMap(around).map((typed) => [typed, "unclear", typed])));
+  test(`${language}: a partly understood time is called unclear, and stays in the note`, () => check(cells(unclear).flat().flatMap(around).map((typed) => [typed, "unclear", typed])));
   test(`${language}: words of the note are not taken for a time`, () => check(cells(whole)));
+  test(`${language}: plain sentences and longer cycles are read, and an unclear time is guessed`, () => {
+    const sentences = cells(SENTENCES[language]).flat();
+    check(sentences.map((typed, n) => [typed, SENTENCE_TIMES[n]]));
+    assert.equal(fieldValue(parseReminder(sentences.at(-1), WEDNESDAY, grammar).at), "2027-03-12T09:00");
+  });
   test(`${language}: English is understood too`, () => check(cells(ENGLISH)));
 }
 

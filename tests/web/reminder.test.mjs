@@ -1,16 +1,17 @@
-// What follows /remind: the whole time is understood, or none is offered.
+// What follows /remind: the time is understood, or guessed, or not offered.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
 process.env.TZ = "Europe/Berlin";
-const { fieldValue } = await import("../../web/text/times.js");
+const { fieldValue, nextWeek } = await import("../../web/text/times.js");
 const { parseReminder, splitRoom } = await import("../../web/text/reminder.js");
 
 // The clocks go forward in the coming night.
 const SATURDAY = new Date("2027-03-27T18:00+01:00");
 const rows = (table) => table.trim().split(/\s*\n\s*/).map((row) => row.split(/ *\| */));
 const offered = (typed, now) => fieldValue(parseReminder(typed, now).at);
+const ruleText = (repeat) => ["Every", "Interval", "Start", "Month", "Week", "Days", "Day", "Time"].flatMap((name) => repeat[name]?.toString() ?? []).join(" ");
 
 test("usual English reminders are split into a note and a time", () => {
   for (const [typed, note, time] of rows(`
@@ -67,6 +68,13 @@ test("usual English reminders are split into a note and a time", () => {
     me to send Monday's weekly report tomorrow | send Monday's weekly report | 2027-03-28T09:00
     me to say "see you on Friday at 5" tomorrow | say "see you on Friday at 5" | 2027-03-28T09:00
     me to review PR 4711 in 2 hours | review PR 4711 | 2027-03-27T20:00
+    review PR 1234 in 30 minutes | review PR 1234 | 2027-03-27T18:30
+    book room 12 tomorrow at 3pm | book room 12 | 2027-03-28T15:00
+    do this tomorrow | do this | 2027-03-28T09:00
+    log the hours on Friday | log the hours | 2027-04-02T09:00
+    prepare the Monday meeting tomorrow at 9 | prepare the Monday meeting | 2027-03-28T09:00
+    move my 3pm call in 10 minutes | move my 3pm call | 2027-03-27T18:10
+    ask about the 2 week sprint in an hour | ask about the 2 week sprint | 2027-03-27T19:00
     me to turn the heating on at 7pm | turn the heating on | 2027-03-27T19:00
     me to buy sun cream tomorrow | buy sun cream | 2027-03-28T09:00
     me to thank every customer on Monday | thank every customer | 2027-03-29T09:00`)) {
@@ -85,10 +93,24 @@ test("usual English repetitions are split into a note and a rule", () => {
     standup every Thu, Sun and Monday at 10:15 | standup | week monday,thursday,sunday 10:15
     bins on Tuesdays and Fridays | bins | week tuesday,friday 09:00
     send the daily report weekly on Saturday at noon | send the daily report | week saturday 12:00
+    submit my hours every Friday at 16:00 | submit my hours | week friday 16:00
+    standup every Mon to Fri at 9 | standup | week monday,tuesday,wednesday,thursday,friday 09:00
+    stretch weekly | stretch | week saturday 09:00
+    stretch every 2 days | stretch | days 2 09:00
+    bins every 14 days | bins | weeks 2 2027-03-27 saturday 09:00
+    bins every second Monday | bins | weeks 2 monday 09:00
+    bins fortnightly on Tuesday | bins | weeks 2 tuesday 09:00
+    bins every other week on Monday and Thursday at 8 | bins | weeks 2 monday,thursday 08:00
+    plan on the first Tuesday of every month at 10 | plan | month 1 tuesday 10:00
+    plan every second Monday of the month | plan | month 2 monday 09:00
+    plan every 3 months on the last Friday | plan | months 3 -1 friday 09:00
+    report quarterly | report | months 3 2027-03-27 27 09:00
+    renew yearly on 1 April | renew | year 4 1 09:00
+    renew every May 3rd at noon | renew | year 5 3 12:00
     pay on the 1st of every month | pay | month 1 09:00
     pay every month on the last day at 4pm | pay | month 31 16:00`)) {
     const { note, at, repeat = {} } = parseReminder(typed, SATURDAY);
-    assert.deepEqual([note, Object.values(repeat).join(" "), at], [...expected, undefined], typed);
+    assert.deepEqual([note, ruleText(repeat), at], [...expected, undefined], typed);
   }
 });
 
@@ -102,11 +124,11 @@ const UNCLEAR = {
   "a zone": `call at 9am PST | call tomorrow at 9am Berlin time | tomorrow at 9am utc call | tomorrow at 9am London | call at 9am in Tokyo
     call 2027-04-01T09:00Z | call at 14:00 +02:00 | tomorrow at 9am my time | call, EST, at 9am | at 9am new york time call
     tomorrow at 9am singapore | tomorrow at 9am india standard time call`,
-  "a repetition that no rule has": `stretch every 2 days | stretch weekly | pay monthly at 9 | pills twice daily | pills 3 times daily
-    standup every day except Friday | every day at 9 to run until the launch | standup every Mon to Fri at 9 | pills every day at 9 and 21
-    pay on the 32nd of every month | plan on the first Monday of every month | bins on alternate Mondays | standup every Monday at 9 UTC
-    bins every Friday at midnight | standup every Monday tomorrow | every day to run for 2 weeks | daily standup at 9 | bins every second Monday
-    standup every other week on Monday | standup Monday and Thursday at 9 | standup Mon-Fri at 9 | stretch daily starting tomorrow
+  "a repetition that no rule has": `pills twice daily | pills 3 times daily
+    standup every day except Friday | every day at 9 to run until the launch | pills every day at 9 and 21
+    pay on the 32nd of every month | bins on alternate Mondays | standup every Monday at 9 UTC
+    bins every Friday at midnight | standup every Monday tomorrow | every day to run for 2 weeks | daily standup at 9
+    standup Monday and Thursday at 9 | standup Mon-Fri at 9 | stretch daily starting tomorrow
     weekly to stretch on Monday`,
   "an ambiguous date or hour": "wake at 6:30 | pay on 1/4 at 9am | pay 1/4/2027 | pay on 1.4. at 9am | pay 04-01 at 9am | pay on Friday at midnight | pay on 13/4/27",
   "an impossible time": `pay on 31 April at 9am | pay on 29 February 2029 | pay 2027-13-01 | meet at 25 | meet at 13pm | meet at 9:75
@@ -123,19 +145,59 @@ const UNCLEAR = {
 };
 
 for (const [kind, table] of Object.entries(UNCLEAR)) {
-  test(`no time is offered for ${kind}, and the note keeps every word`, () => {
-    for (const typed of rows(table).flat()) assert.deepEqual(parseReminder(`me to ${typed}`, SATURDAY), { note: typed, isUnclear: true }, typed);
+  test(`the user is asked about ${kind}, and the note keeps every word`, () => {
+    for (const typed of rows(table).flat()) {
+      const { note, isUnclear } = parseReminder(`me to ${typed}`, SATURDAY);
+      assert.deepEqual([note, isUnclear], [typed, true]);
+    }
   });
 }
+
+test("an unclear time is offered in its best reading", () => {
+  for (const [typed, expected] of rows(`
+    pay by Friday | 2027-04-02T09:00
+    tomorrow to call Bob at 5pm | 2027-03-28T17:00
+    buy a birthday cake at 7pm | 2027-03-27T19:00
+    check tomorrow if it works | 2027-03-28T09:00
+    send weekly report tomorrow | 2027-03-28T09:00
+    wake at 6:30 | 2027-03-28T06:30
+    pay on Friday at midnight | 2027-04-03T00:00
+    pay on 5/4 | 2027-05-04T09:00
+    daily standup at 10 | day 10:00
+    bins every 2 weeks starting Monday | weeks 2 monday 09:00`)) {
+    const { at, repeat, isUnclear } = parseReminder(typed, SATURDAY);
+    assert.deepEqual([repeat ? ruleText(repeat) : fieldValue(at), isUnclear], [expected, true], typed);
+  }
+});
+
+test("nothing is offered that would only look right: in another zone, on an unknown day, or at an impossible time", () => {
+  const others = "pay in April at 9am | zahlen am Freitag at 9 | pay on 31 April at 9am | run today at 9am | stretch every 2 hours | pay every 99 days";
+  for (const typed of rows(`${UNCLEAR["a zone"]} | ${others}`).flat()) assert.deepEqual(parseReminder(typed, SATURDAY), { note: typed, isUnclear: true }, typed);
+});
+
+test("working days, and the day on which next week begins, are those of the time zone's country", (t) => {
+  t.after(() => (process.env.TZ = "Europe/Berlin"));
+  for (const [zone, days, next] of [
+    ["Africa/Cairo", "monday,tuesday,wednesday,thursday,sunday", "2027-03-14"],
+    ["Asia/Tehran", "monday,tuesday,wednesday,saturday,sunday", "2027-03-13"],
+    ["America/Sao_Paulo", "monday,tuesday,wednesday,thursday,friday", "2027-03-15"],
+  ]) {
+    process.env.TZ = zone;
+    const wednesday = new Date("2027-03-10T12:00Z");
+    assert.equal(String(parseReminder("standup every weekday", wednesday).repeat.Days), days);
+    assert.deepEqual([offered("plan next week", wednesday), fieldValue(nextWeek(wednesday))], Array(2).fill(`${next}T09:00`));
+  }
+});
 
 test("a note without a time is not called unclear", () => {
   for (const note of ["melons", "watch the sun", "upgrade to 3.11.2", ""]) assert.deepEqual(parseReminder(note, SATURDAY), { note, isUnclear: false });
 });
 
-test("'next Friday' is ambiguous, so no time is offered, while this week still has a Friday", () => {
+test("'next Friday' is only a guess while this week still has a Friday", () => {
   const monday = new Date("2027-03-29T10:00+02:00");
   const times = ["next Friday", "Friday", "Friday next week", "next Monday"].map((typed) => offered(typed, monday));
-  assert.deepEqual(times, ["", "2027-04-02T09:00", "2027-04-09T09:00", "2027-04-05T09:00"]);
+  assert.equal(parseReminder("next Friday", monday).isUnclear, true);
+  assert.deepEqual(times, ["2027-04-09T09:00", "2027-04-02T09:00", "2027-04-09T09:00", "2027-04-05T09:00"]);
 });
 
 test("days count on the calendar and hours on the clock when daylight saving ends", () => {
@@ -147,4 +209,21 @@ test("dates count across the end of a year, and a month that lacks the day has n
   const times = ["on 2 January", "on the 5th", "in 1 month", "in 2 months"].map((typed) => offered(typed, new Date("2027-12-31T10:00+01:00")));
   assert.deepEqual(times, ["2028-01-02T09:00", "2028-01-05T09:00", "2028-01-31T09:00", ""]);
   assert.equal(offered("on 30 December", new Date("2028-01-02T10:00+01:00")), "");
+});
+
+test("/dnd takes a span or an end, and only guesses if words are left over", async () => {
+  const { pauseEnd } = await import("../../web/text/pause-end.js");
+  for (const [typed, time, sure] of rows(`
+    30 | 2027-03-27T18:30 | sure
+    for 2 hours | 2027-03-27T20:00 | sure
+    1h | 2027-03-27T19:00 | sure
+    until 19:30 | 2027-03-27T19:30 | sure
+    until 3 | 2027-03-28T15:00 | sure
+    tomorrow | 2027-03-28T09:00 | sure
+    until Monday or so | 2027-03-29T09:00 | guess
+    a while | | guess
+    0 | | guess`)) {
+    const { at, isSure } = pauseEnd(typed, SATURDAY);
+    assert.deepEqual([fieldValue(at), isSure], [time, sure === "sure"], typed);
+  }
 });

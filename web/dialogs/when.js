@@ -19,6 +19,7 @@ import { Dialog } from "./dialog.js";
  * @property {{ rule?: object, errors: object | false, view(form: Form): unknown }} [repeat] Further fields. While they give a
  *   rule, no time is asked for, and `save` gets NOW.
  * @property {Date} [at] The time so far. `save` gets this very object if it stays.
+ * @property {[string, Date][]} [choices] In place of the usual suggested times.
  * @property {boolean} [offersNow] Then `save` may get NOW.
  * @property {string} [focus] Selects the control that gets it first.
  * @property {(at: Date, text: string, room: string) => Promise<unknown>} save Throws Problem.
@@ -101,7 +102,7 @@ const dialog = new Dialog({ name: "when", aboutID: null, view });
 export function askWhen({ store, notice }, question) {
   // The next person at this browser must not see it.
   if (!asked) store.on("owner", () => dialog.close());
-  asked = { ...question, choices: quickTimes(), failed: notice };
+  asked = { choices: quickTimes(), ...question, failed: notice };
   if (question.offersNow) asked.choices.unshift([t("Now"), NOW]);
   form.reset();
   dialog.show(question.focus || /* untranslated */ "textarea, .choices button");

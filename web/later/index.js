@@ -27,6 +27,10 @@ export function mountLater(app) {
   slots.messageActions.add((room, message) => [
     store.account && { label: t("Remind me"), icon: "clock", run: () => use((dialogs) => dialogs.remindOfMessage(app, room, message)) },
   ], 10);
+  // The note follows the heading. The notice of a failure has no alarm clock.
+  slots.messageParts.add((message, tabIndex) => message.Scheduled && store.account && (message.Reminder || /^⏰ .*\n./.test(message.Message ?? "")) && html`
+    <button class="snooze" type="button" tabindex=${tabIndex} aria-haspopup="dialog"
+      @click=${() => use((dialogs) => dialogs.snooze(app, message))}>${icon("clock")}${/* Translators: A verb: to be reminded again later. */ t("Snooze")}</button>`);
   const useList = onDemand(app, async () => new (await import("./room-reminders.js")).RoomReminders(app));
   slots.roomActions.add((room) => [
     store.account && !isExternal(store.account) && { label: t("Reminders"), icon: "clock", run: () => useList((list) => list.show(room)) },

@@ -1,88 +1,111 @@
-// How a reminder repeats: in words, and as the fields of the dialog that asks for its time.
+// How a reminder repeats, as the fields of the dialog that asks for its time.
 
-import { isolated, listText, locale, t } from "../text/i18n.js";
-import { DAYS, WORKDAYS } from "../text/times.js";
+import { listText, t } from "../text/i18n.js";
+import { INTERVAL_MAX, NTHS } from "../text/time-phrases.js";
+import { DAYS, ownZone, workdays } from "../text/workdays.js";
 import { html } from "../ui/render.js";
+import { dateName, dayName, isOnWorkdays, LAST_DAY, nthText, repeatText } from "./repeat-text.js";
 
 /** @typedef {import("../protocol.js").Repeat} Repeat */
 /** @typedef {import("../dialogs/when.js").Control} Control */
+/** @typedef {import("../ui/form.js").Form} Form */
 
-const CHOICES = { "": t("Does not repeat"), day: t("Every day"), weekday: t("Every weekday"), week: t("Every week, on chosen days"), month: t("Every month") };
-const LAST_DAY = 31;
-const clock = new Intl.DateTimeFormat(locale, { timeStyle: "short", timeZone: "UTC" });
-
-const ownZone = () => new Intl.DateTimeFormat().resolvedOptions().timeZone;
-/** 2001 began on a Monday. @param {typeof DAYS[number]} day @param {"long" | "short"} weekday */
-const dayName = (day, weekday = "long") => new Date(2001, 0, 1 + DAYS.indexOf(day)).toLocaleDateString(locale, { weekday });
-const choiceOf = (/** @type {Repeat} */ { Every, Days }) => (String(Days) === String(WORKDAYS) ? "weekday" : Every);
-
-/** Returns the rule in words, such as "Every weekday at 9:00". It names a time zone that is not this browser's. @param {Repeat} repeat */
-export function repeatText(repeat) {
-  const { Days = [], Day = LAST_DAY, Time, TimeZone = ownZone() } = repeat;
-  const time = clock.format(new Date(`2000-01-01T${Time}Z`));
-  const rule = {
-    day: t("Every day at {time}", { time }),
-    weekday: t("Every weekday at {time}", { time }),
-    // Translators: {days} is one or more weekdays in their dictionary form. If that does not fit, write "Weekly ({days}) at {time}".
-    week: t("Every {days} at {time}", { days: listText(Days.map((day) => dayName(day))), time }),
-    month: Day === LAST_DAY ? t("Every month on the last day at {time}", { time }) : t("Every month on day {number} at {time}", { number: Day, time }),
-  }[choiceOf(repeat)];
-  return TimeZone === ownZone() ? rule : `${rule} (${isolated(TimeZone.replaceAll("_", " "))})`;
-}
+const CHOICES = { "": t("Does not repeat"), day: t("Daily"), weekday: t("Every weekday"), week: t("Weekly"), month: t("Monthly"), year: t("Yearly") };
+/** @type {Record<string, string | undefined>} */
+const INTERVALS = { day: t("Interval in days"), week: t("Interval in weeks"), month: t("Interval in months") };
+const MONTHS = Array.from({ length: 12 }, (_, n) => n + 1);
 
 export class RepeatFields {
-  /** @type {keyof typeof CHOICES} */
-  #choice;
+  /** The fields' values, by their names. `week` is "0" for a day that is given by its number. */
+  #values;
   #days;
-  #day;
-  #time;
   #zone;
   isChanged = false;
 
   /** @param {Repeat} [repeat] The rule so far. @param {Date} [at] Without one, the fields begin with this day and time. */
   constructor(repeat, at) {
-    const start = at ?? new Date();
-    this.#choice = repeat ? choiceOf(repeat) : "";
-    this.#days = new Set(repeat?.Days ?? [DAYS[(start.getDay() + 6) % 7]]);
-    this.#day = repeat?.Day ?? start.getDate();
-    this.#time = repeat?.Time ?? at?.toTimeString().slice(0, 5) ?? "09:00";
+    const first = at ?? new Date();
+    const days = repeat?.Days ?? [DAYS[(first.getDay() + 6) % 7]];
+    this.#values = {
+      repeat: !repeat ? "" : isOnWorkdays(repeat) ? "weekday" : repeat.Every.replace(/s$/, ""),
+      interval: String(repeat?.Interval ?? 1),
+      start: repeat?.Start ?? "",
+      month: String(repeat?.Month ?? first.getMonth() + 1),
+      week: String(repeat?.Week ?? 0),
+      weekday: days[0],
+      day: String(repeat?.Day ?? first.getDate()),
+      time: repeat?.Time ?? at?.toTimeString().slice(0, 5) ?? "09:00",
+    };
+    this.#days = new Set(days);
     this.#zone = repeat?.TimeZone ?? ownZone();
+  }
+
+  get #hasInterval() {
+    return this.#values.repeat in INTERVALS && Number(this.#values.interval) > 1;
   }
 
   /** @returns {Repeat | undefined} */
   get rule() {
-    const [choice, time] = [this.#choice, { Time: this.#time, TimeZone: this.#zone }];
-    if (choice === "weekday") return { Every: "week", Days: WORKDAYS, ...time };
-    if (choice === "week") return { Every: choice, Days: DAYS.filter((day) => this.#days.has(day)), ...time };
-    return choice ? { Every: choice, ...(choice === "month" && { Day: this.#day }), ...time } : undefined;
+    const { repeat, interval, start, month, week, weekday, day, time } = this.#values;
+    const inMonth = Number(week) ? { Week: Number(week), Days: [weekday] } : { Day: Number(day) };
+    const days = {
+      day: {},
+      weekday: { Every: "week", Days: workdays(this.#zone) },
+      week: { Days: DAYS.filter((each) => this.#days.has(each)) },
+      month: inMonth,
+      year: { Month: Number(month), ...inMonth },
+    }[repeat];
+    const spaced = this.#hasInterval && { Every: `${repeat}s`, Interval: Number(interval), ...(start && { Start: start }) };
+    return days && /** @type {Repeat} */ ({ Every: repeat, ...days, ...spaced, Time: time, TimeZone: this.#zone });
   }
 
   get errors() {
-    return this.rule?.Days?.length === 0 && { repeat: t("Choose at least one day.") };
+    const { Days, Day, Month } = this.rule ?? {};
+    if (Days?.length === 0) return { repeat: t("Choose at least one day.") };
+    return Boolean(Month && Day) && new Date(2000, Number(Month) - 1, Day).getDate() !== Day && { day: t("That month has no such day.") };
   }
 
-  /** @param {import("../ui/form.js").Form} form */
+  /** @param {Form} form */
   view(form) {
-    const edit = (/** @type {(value: any) => unknown} */ take) => (/** @type {any} */ { target }) => {
-      take(target.value);
+    const values = this.#values;
+    const changed = () => {
       this.isChanged = true;
       form.setStatus("");
     };
-    /** @param {string} name @param {string} label @param {string} hint @param {(control: Control) => unknown} control */
-    const field = (name, label, hint, control) => form.labelled({ name, label, hint, codes: null }, control);
-    return html`
-      ${field("repeat", t("Repeat"), "", ({ id, invalid, noteID }) => html`
-        <select id=${id} name="repeat" aria-invalid=${invalid} aria-describedby=${noteID} @change=${edit((value) => (this.#choice = value))}>
-          ${Object.entries(CHOICES).map(([value, label]) => html`<option value=${value} ?selected=${value === this.#choice}>${label}</option>`)}
-        </select>`)}
-      ${this.#choice === "week" && html`<div class="repeat-days" role="group" aria-label=${t("Days of the week")}>${DAYS.map((day) => html`
+    const edit = (/** @type {any} */ { target: { name, value } }) => {
+      Object.assign(values, { [name]: name === "time" ? value || values.time : value });
+      changed();
+    };
+    /** @param {keyof typeof values} name @param {string} label @param {[string | number, string][]} options */
+    const select = (name, label, options) => form.labelled({ name, label, hint: "", codes: null }, (/** @type {Control} */ { id, invalid, noteID }) => html`
+      <select id=${id} name=${name} aria-invalid=${invalid} aria-describedby=${noteID} @change=${edit}>
+        ${options.map(([value, text]) => html`<option value=${value} ?selected=${String(value) === values[name]}>${text}</option>`)}
+      </select>`);
+    /** @param {keyof typeof values} name @param {string} label @param {{ type?: string, max?: number, hint?: string }} more */
+    const input = (name, label, { type = "number", max, hint = "" }) => form.labelled({ name, label, hint, codes: null }, (/** @type {Control} */ { id, invalid, noteID }) => html`
+      <input id=${id} name=${name} type=${type} min=${max ? 1 : null} max=${max ?? null} ?required=${type !== "date"} value=${values[name]}
+        aria-invalid=${invalid} aria-describedby=${noteID} @input=${edit} />`);
+    const toggle = (/** @type {typeof DAYS[number]} */ day) => () => {
+      if (!this.#days.delete(day)) this.#days.add(day);
+      changed();
+    };
+    const [{ repeat }, { rule }, isByWeekday] = [values, this, values.week !== "0"];
+    const [interval, isByMonth] = [INTERVALS[repeat], repeat === "month" || repeat === "year"];
+    /** @type {[number, string][]} */
+    const weeks = [[0, t("by its number")], ...NTHS.map((week) => /** @type {[number, string]} */ ([week, nthText(week, dayName(values.weekday))]))];
+    return html`<div class="repeat-fields">
+      ${select("repeat", t("Repeat"), Object.entries(CHOICES))}
+      ${interval && input("interval", interval, { max: INTERVAL_MAX })}
+      ${repeat === "year" && select("month", t("Month"), MONTHS.map((month) => [month, dateName(month)]))}
+      ${repeat === "week" && html`<div class="repeat-days" role="group" aria-label=${t("Days of the week")}>${DAYS.map((day) => html`
         <label class="form-check"><input type="checkbox" aria-label=${dayName(day)} .checked=${this.#days.has(day)}
-          @change=${edit(() => this.#days.delete(day) || this.#days.add(day))} />${dayName(day, "short")}</label>`)}</div>`}
-      ${this.#choice === "month" && field("day", t("Day of the month"), t("In a shorter month, the last day is used."), ({ id, invalid, noteID }) => html`
-        <input id=${id} name="day" type="number" min="1" max=${LAST_DAY} required value=${this.#day} aria-invalid=${invalid}
-          aria-describedby=${noteID} @input=${edit((value) => (this.#day = Number(value)))} />`)}
-      ${this.#choice && field("time", t("Time"), t("Time zone: {zone}", { zone: this.#zone.replaceAll("_", " ") }), ({ id, invalid, noteID }) => html`
-        <input id=${id} name="time" type="time" required value=${this.#time} aria-invalid=${invalid}
-          aria-describedby=${noteID} @input=${edit((value) => (this.#time = value || this.#time))} />`)}`;
+          @change=${toggle(day)} />${dayName(day, "short")}</label>`)}</div>`}
+      ${isByMonth && select("week", t("Which day"), weeks)}
+      ${isByMonth && isByWeekday && select("weekday", t("Day of the week"), DAYS.map((day) => [day, dayName(day)]))}
+      ${isByMonth && !isByWeekday && input("day", t("Day of the month"), { max: LAST_DAY, hint: Number(values.day) > 28 ? t("In a shorter month, the last day is used.") : "" })}
+      ${repeat && input("time", t("Time"), { type: "time", hint: t("Time zone: {zone}", { zone: this.#zone.replaceAll("_", " ") }) })}
+      ${this.#hasInterval && input("start", t("Counted from"), { type: "date", hint: t("If empty, from the next day that fits.") })}
+    </div>
+    ${rule && !this.errors && html`<p id="when-rule">${repeat === "weekday" ? listText(workdays(this.#zone).map((day) => dayName(day))) : repeatText(rule)}</p>`}`;
   }
 }

@@ -10,7 +10,7 @@ import { Form } from "../ui/form.js";
 import { icon } from "../ui/icons.js";
 import { nameView } from "../ui/person-name.js";
 import { html, keyed } from "../ui/render.js";
-import { repeatText } from "./repeat.js";
+import { repeatText } from "./repeat-text.js";
 import { remindRoom } from "./scheduling.js";
 
 /** @typedef {import("../protocol.js").RoomReminder} Reminder */

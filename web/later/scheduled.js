@@ -15,7 +15,7 @@ import { permalink } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
 import { snackbar } from "../ui/snackbar.js";
-import { repeatText } from "./repeat.js";
+import { repeatText } from "./repeat-text.js";
 import { changeItem, hasLostPlace, remindOfNote } from "./scheduling.js";
 
 const SHOWN_MAX = 200;

@@ -8,11 +8,13 @@ import { excerpt } from "../text/excerpt.js";
 import { isolated, language, sentences, t, tc } from "../text/i18n.js";
 import { byName } from "../text/names.js";
 import { ENGLISH_EXAMPLES, parseReminder, splitRoom } from "../text/reminder.js";
-import { whenText } from "../text/when-text.js";
 import { loadGrammar } from "../text/time-tables/index.js";
+import { inMinutes, quickTimes } from "../text/times.js";
+import { whenText } from "../text/when-text.js";
 import { hideSnackbar, snackbar } from "../ui/snackbar.js";
 import { chosenDialect, dialectNamed, forEditing } from "../writing/dialect.js";
-import { RepeatFields, repeatText } from "./repeat.js";
+import { RepeatFields } from "./repeat.js";
+import { repeatText } from "./repeat-text.js";
 
 /** @typedef {import("../app.js").App} App */
 /** @typedef {import("../protocol.js").Scheduled} Item */
@@ -107,12 +109,12 @@ export function remindRoom(app, chosen, typed = "", done = undefined) {
     namesOther && (typed.trim()[0] !== "#"
       ? t("To remind somebody else, choose a room or a direct message that you share.")
       : t("That is not one of your rooms. Please choose who gets the reminder.")),
-    isUnclear && t("The time is unclear or has passed. Please choose it below."),
+    isUnclear && (at || understood ? t("The time below is a guess. Please check it.") : t("The time is unclear or has passed. Please choose it below.")),
     // Translators: {example} is a whole command, in your language if the command understands it.
     !at && !understood && t("You can also type it like this: {example}", { example: /* untranslated */ `/remind ${isolated(example)}` }),
   );
   // After words that were not understood, a second Enter must not choose something else.
-  const focus = note && (namesOther ? "select" : at || understood ? "button.yes" : isUnclear ? "input" : /* untranslated */ ".choices button");
+  const focus = note && (namesOther ? "select" : isUnclear ? "#when-at, #when-time" : at || understood ? "button.yes" : /* untranslated */ ".choices button");
   const rooms = { chosen, titles: roomChoices(app, chosen || app.store.room), label: tc("who gets a reminder", "For"), none: t("Only you"), hint: t("A room's reminder is posted there in your name.") };
   askWhen(app, { title: t("New reminder"), yes: t("Set reminder"), about, text: { label: tc("text of a reminder", "Note"), value: note }, rooms, repeat, at, focus, save });
 }
@@ -124,6 +126,19 @@ export function remindOfMessage(app, room, message) {
     confirm(app, t("Message saved and reminder set: {when}", { when: whenText(remindAt) }));
   };
   askWhen(app, { title: t("Remind me"), yes: t("Remind me"), about: t("“{text}”", { text: excerpt(message, 120) }), save });
+}
+
+/** Sets a reminder that has come once more. A repeating one goes on as before. @param {App} app @param {Partial<import("../protocol.js").Message>} reminder */
+export function snooze(app, { Message = "", Reminder }) {
+  const [state, text] = [{ key: randomKey() }, Message.replace(/^.*\n?/, "")];
+  const save = async (/** @type {Date} */ at) => {
+    if (Reminder) await app.chat.save({ room: Reminder.RoomName, id: Reminder.ID, remindAt: at });
+    else await once(state, (key) => app.chat.remind({ text, at, key }));
+    confirm(app, t("Reminder set: {when}", { when: whenText(at) }));
+  };
+  /** @type {[string, Date][]} */
+  const choices = [[t("In 20 minutes"), inMinutes(20)], ...quickTimes()];
+  askWhen(app, { title: t("Snooze"), yes: t("Snooze"), about: text && t("“{text}”", { text: excerpt({ Message: text }, 120) }), choices, save });
 }
 
 /** Whether the item's room or thread is gone, so that its writer must choose another room. @param {Item} item */

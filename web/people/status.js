@@ -1,13 +1,15 @@
-// The dialog in which people set their status, and when it ends.
+// The dialog in which people set their status, and when it ends, and the command /status.
 
 import { Dialog } from "../dialogs/dialog.js";
 import { skippedTime, timeField } from "../dialogs/when.js";
 import { people } from "../state/people.js";
 import { t } from "../text/i18n.js";
 import { cleanName } from "../text/names.js";
-import { inDays, inMinutes, nextMonday } from "../text/times.js";
+import { inDays, inMinutes, nextWeek } from "../text/times.js";
+import { errorText } from "../text/words.js";
 import { Form } from "../ui/form.js";
 import { html } from "../ui/render.js";
+import { snackbar } from "../ui/snackbar.js";
 import { withEmoji } from "../writing/emoji-codes.js";
 
 /** @type {[string, () => Date][]} */
@@ -16,7 +18,7 @@ const CHOICES = [
   [`🍽️ ${t("At lunch")}`, () => inMinutes(45)],
   [`🏠 ${t("Working remotely")}`, () => inDays(1, 0)],
   [`🤒 ${t("Out sick")}`, () => inDays(1, 0)],
-  [`🌴 ${t("On holiday")}`, nextMonday],
+  [`🌴 ${t("On holiday")}`, nextWeek],
 ];
 
 /** @type {import("../app.js").App} */
@@ -70,4 +72,21 @@ export function showStatus(given) {
   offered = { text: Status, until: StatusUntil ? new Date(StatusUntil) : null };
   form.reset();
   dialog.show("input");
+}
+
+/** Sets the status that follows /status. Without one, it opens the dialog. @param {import("../app.js").App} given @param {string} typed @param {() => void} done */
+export async function runCommand(given, typed, done) {
+  const text = cleanName(typed);
+  if (!text) {
+    done();
+    return showStatus(given);
+  }
+  try {
+    const status = /^(?:clear|off)$/i.test(text) ? "" : await withEmoji(text);
+    given.peopleFeed.show(await given.chat.setProfile({ status }));
+    done();
+    return snackbar(status ? t("Your status is now “{status}”.", { status }) : t("Your status was removed."), { label: t("Edit"), run: given.editStatus });
+  } catch (problem) {
+    return given.notice(errorText(problem));
+  }
 }

@@ -1,9 +1,9 @@
 // Finds phrases for a time in a language other than English, by that language's table in web/text/time-tables/.
 // time-phrases.js then works out the time, as it does for English.
 
-import { clockOf, dateOf, daysAfter, daysOf, nextDayOfMonth, NOWHEN } from "./time-phrases.js";
+import { clockOf, dateOf, daysAfter, daysOf, nextDayOfMonth, NOWHEN, NTHS } from "./time-phrases.js";
 import { isNearly } from "./time-words.js";
-import { DAYS, WORKDAYS } from "./times.js";
+import { DAYS, workdays } from "./workdays.js";
 
 /** @typedef {import("./time-phrases.js").Said} Said */
 /**
@@ -19,7 +19,8 @@ import { DAYS, WORKDAYS } from "./times.js";
  * @property {string} [which]
  * @property {number} [week]
  * @property {number} [day] Of the month.
- * @property {"day" | "weekday" | "week" | "month"} [every]
+ * @property {"day" | "workday" | "weekday" | "week" | "month"} [every] "weekday" is Monday to Friday in any country.
+ * @property {boolean} [isCycle] Then `count` and `unit` say how often it repeats.
  * @property {boolean} [isDigital] Then 3 may well mean the night, so the user is asked.
  * @property {boolean} [isOpen] Its last word may belong to what follows: "в 5 кабинет", "na segunda gaveta".
  * @property {boolean} [isWeak] Alone, it is as likely an ordinary word: "segunda", "一点".
@@ -33,6 +34,7 @@ import { DAYS, WORKDAYS } from "./times.js";
  * @property {[string, Meaning?][]} forms The parts of a phrase, with slots such as {hour}. The longest match counts, then the first.
  * @property {string} units A list, in the order of UNITS.
  * @property {string} [numbers] A list, in the order of NUMBERS. Without it, the language has Chinese numerals and no spaces.
+ * @property {string} ordinals For {nth}: a list from the first to the fourth, and the last.
  * @property {string} [weekdays] A list from Monday on, if Intl's are not enough.
  * @property {Record<string, string>} periods By the keys of time-phrases.js.
  * @property {number} afternoonUntil Up to this, a bare hour means the afternoon. From there to 6, the user is asked.
@@ -49,6 +51,7 @@ import { DAYS, WORKDAYS } from "./times.js";
  * @property {string} before Changes the meaning of a phrase that follows it.
  * @property {string} after Changes the meaning of the phrase before it.
  * @property {string} vague Speaks of a time, wherever it stands.
+ * @property {string} zone Names a time zone, wherever it stands.
  * @property {string} otherHour May name a time of day.
  * @property {string} otherDay May name a day, or limit a repetition.
  */
@@ -119,7 +122,7 @@ export class TimeGrammar {
       count: `[0-9]{1,4}(?:[.,]5)?|${number}`, unit: table.units.replaceAll(",", "|"),
       hour: `[0-9]{1,2}|${number}`, minute: `[0-9]{2}|[0-9](?= ?(?:分|min))|${number}`, to: `[0-9]{1,2}|${number}`, half: "[ap]",
       day: `[0-9]{1,2}|${number}`, mm: `[0-9]{1,2}|${HAN}{1,2}`, month: this.#months.join("|"), year: "[0-9]{4}",
-      period: Object.values(table.periods).join("|"), weekday, weekdays: `${weekday}s?(?:(?:, ?|${table.and})${weekday}s?){0,6}`,
+      nth: table.ordinals.replaceAll(",", "|"), period: Object.values(table.periods).join("|"), weekday, weekdays: `${weekday}s?(?:(?:, ?|${table.and})${weekday}s?){0,6}`,
     };
     const [start, end] = numbers ? [String.raw`(?<![\p{L}\d])(?:${clitic})?`, String.raw`(?![\p{L}\d])`] : ["", ""];
     /** @param {string} source @param {string} flags */
@@ -129,6 +132,8 @@ export class TimeGrammar {
     const timeWords = numbers ? `{unit}|{weekday}s?|${namesOf(locales, "month", ["long"]).join("|")}` : "{count} ?{unit}";
     this.#patterns = {
       ordinary: compile(`${start}(?:${ordinary})${end}`, "g"),
+      hours: compile(numbers ? `(?<!(?:[0-9]|${start}(?:${number})) ?)${start}(?:${table.units.split(",").slice(0, 2).join("|")})${end}` : "(?!)", "g"),
+      zone: compile(`${start}(?:${table.zone})${end}`),
       me: compile(`^ ?(?:${table.me})${numbers ? "(?:[,:]? |$)" : "[, ]*"}`),
       here: compile(`^(?:${table.here})${numbers ? "(?= |$)" : ""}`),
       particle: compile(`^ ?(?:${particle})`),
@@ -138,13 +143,13 @@ export class TimeGrammar {
       before: compile(`(?:${start}(?:${table.before})|(?<![#0-9a-z])[0-9]{1,2}[.o]?(?: ?-)?|${start}(?:${number})|[~百千]) ?$`),
       // The word for one is an article too.
       after: compile(`^,? ?(?:(?:${table.after}|${this.#numbers.slice(numbers ? 1 : 0).join("|")})${end}|[~(+]|[-–:.]? ?[0-9])`),
-      vague: compile(`${start}(?:${table.vague}|${timeWords}|{period})${end}`),
+      vague: compile(`${start}(?:${table.vague}|${table.zone}|${timeWords}|{period})${end}`),
       otherHour: compile(`${start}(?:${[table.otherHour, ...this.#numbers.slice(1)].join("|")}${numbers ? "|[012]?[0-9](?:[03]0)?" : ""})${end}`),
       otherDay: compile(`${start}(?:${table.otherDay})${end}`),
     };
   }
 
-  /** @param {"before" | "after" | "closes" | "otherHour"} kind @param {string} text */
+  /** @param {"before" | "after" | "closes" | "otherHour" | "zone"} kind @param {string} text */
   has(kind, text) {
     return this.#patterns[kind].test(fold(kind === "before" ? text.trimEnd().slice(-BESIDE_MAX) : text).folded);
   }
@@ -162,10 +167,13 @@ export class TimeGrammar {
     return this.#patterns.otherDay.test(folded) || folded.split(/[ ,.]/).some((typed) => this.#dayWords.some((word) => isNearly(typed, word)));
   }
 
-  /** Blanks the words that only look like a time. The length stays. @param {string} text */
-  masked(text) {
+  /**
+   * Blanks the words that only look like a time, or "hours" and "minutes" without a number. The length stays.
+   * @param {string} text @param {"ordinary" | "hours"} kind
+   */
+  masked(text, kind = "ordinary") {
     const [{ folded, places }, characters] = [fold(text), text.split("")];
-    for (const { 0: words, index } of folded.matchAll(this.#patterns.ordinary)) characters.fill("_", places[index], places[index + words.length]);
+    for (const { 0: words, index } of folded.matchAll(this.#patterns[kind])) characters.fill("_", places[index], places[index + words.length]);
     return characters.join("");
   }
 
@@ -216,14 +224,17 @@ export class TimeGrammar {
 
   /** @param {Record<string, string>} slots @param {Meaning} meaning @param {Date} now @returns {Said} */
   #read(slots, meaning, now) {
-    const { units, periods } = this.table;
+    const { units, periods, ordinals } = this.table;
     const unit = slots.unit ? UNITS[indexIn(units.split(","), slots.unit)] : meaning.unit;
     const count = (this.#number(slots.count) ?? meaning.count ?? 1) + (meaning.plus ?? 0);
-    if (unit === "minute" || unit === "hour") return { minutes: count * (unit === "hour" ? 60 : 1) + (this.#number(slots.minute) ?? 0) };
-    if (unit) return Number.isInteger(count) ? daysOf(`${count} ${unit}`, now) : { day: NOWHEN };
+    const cycle = meaning.isCycle && unit ? { unit, interval: count } : undefined;
+    if (!cycle && (unit === "minute" || unit === "hour")) return { minutes: count * (unit === "hour" ? 60 : 1) + (this.#number(slots.minute) ?? 0) };
+    if (!cycle && unit) return Number.isInteger(count) ? daysOf(`${count} ${unit}`, now) : { day: NOWHEN };
     const said = {
       period: slots.period ? Object.keys(periods)[indexIn(Object.values(periods), slots.period)] : meaning.period,
       weekday: slots.weekday && (indexIn(this.#weekdays, slots.weekday) + 1) % 7,
+      cycle,
+      nth: slots.nth && NTHS[indexIn(ordinals.split(","), slots.nth)],
       which: meaning.which,
       week: meaning.week,
       clock: this.#clock(slots, meaning),
@@ -256,6 +267,6 @@ export class TimeGrammar {
     if (every === "day") return { repeat: { Every: every } };
     // Word by word, because 月曜日 ends with the sign for Sunday.
     const named = slots.weekdays?.match(new RegExp(plain(this.#weekdays.join("|")), "gu"))?.map((word) => indexIn(this.#weekdays, word));
-    return { repeat: { Every: "week", Days: named ? DAYS.filter((_, n) => named.includes(n)) : WORKDAYS } };
+    return { repeat: { Every: "week", Days: named ? DAYS.filter((_, n) => named.includes(n)) : every === "workday" ? workdays() : DAYS.slice(0, 5) } };
   }
 }

@@ -1,20 +1,26 @@
 // Finds English phrases for a time in a text, such as "on 1 April at 9am", and works out the time in this browser's zone.
-// A phrase is a row of parts. One that is impossible, has passed or can be read in two ways has no time.
+// A phrase is a row of parts. One that is impossible or has passed has no time. One that can be read in two ways has only a guess.
 
-import { DAYS, inMinutes, MORNING_HOUR, WORKDAYS } from "./times.js";
+import { locale } from "./i18n.js";
+import { fieldValue, inMinutes, MORNING_HOUR } from "./times.js";
+import { DAYS, firstWorkday, workdays } from "./workdays.js";
 
 /**
  * What the parts of a phrase say. Each field may be given once.
  * @typedef {object} Said
  * @property {number} [minutes] From now.
  * @property {Date} [day] Its noon, which every day has.
+ * @property {Date} [likelyDay] Stands in for a `day` that can be read in two ways.
  * @property {number} [weekday] From 0 for Sunday.
  * @property {string} [which] The word before the weekday: "this", "next", "coming" or "".
  * @property {number} [week] 0 for this week, 1 for the next.
  * @property {{ hour: number, minute: number, isExact: boolean, isDigital?: boolean }} [clock] Unless it is exact, it may be 12 hours later.
  * @property {string} [period] A key of PERIODS.
- * @property {Omit<import("../protocol.js").Repeat, "Time">} [repeat]
+ * @property {Rule} [repeat]
+ * @property {{ unit: string, interval: number }} [cycle] A repetition whose day the other fields give, or else today does.
+ * @property {number} [nth] Which `weekday` of the month it is: 1 to 4, or -1 for the last.
  */
+/** @typedef {Omit<import("../protocol.js").Repeat, "Time">} Rule */
 /** @typedef {{ start: number, end: number, parts: Said[] }} Phrase */
 
 export const WEEKDAY = "(?:(?:sun|mon|tues|wednes|thurs|fri|satur)day|sun|mon|tues?|wed|thu(?:rs?)?|fri|sat)";
@@ -44,6 +50,13 @@ const AND = "(?:,? and |, | & )";
 const PLURAL_DAY = "(?:sun|mon|tues|wednes|thurs|fri|satur)days";
 const MONTH_DAY = String.raw`the (?:(3[01]|[12]\d|[1-9])(?:st|nd|rd|th)|last day)`;
 const NO_ADJECTIVE = String.raw`(?<!(?:\b(?:the|an?|my|our|your)|['’]s)\s+)`; // as in "the daily report"
+const WEEKDAY_LIST = `${WEEKDAY}s?(?:${AND}${WEEKDAY}s?){0,6}`;
+const NTH = "(first|1st|second|2nd|third|3rd|fourth|4th|last)";
+const EVERY_NTH = String.raw`${EVERY} (other|second|2nd|third|3rd|fourth|4th|\d\d?|${COUNTS.join("|")})`;
+/** @type {Record<string, [string, number] | undefined>} */
+const CYCLES = { weekly: ["week", 1], biweekly: ["week", 2], fortnightly: ["week", 2], monthly: ["month", 1], quarterly: ["month", 3], yearly: ["year", 1], annually: ["year", 1] };
+export const NTHS = [1, 2, 3, 4, -1];
+export const INTERVAL_MAX = 52;
 export const NOWHEN = new Date(NaN);
 
 /** @param {string} text */
@@ -99,21 +112,44 @@ const weekly = ([words]) => ({ repeat: { Every: "week", Days: DAYS.filter((day) 
 /** @param {string[]} found @returns {Said} */
 const monthly = ([, day = "31"]) => ({ repeat: { Every: "month", Day: Number(day) } });
 
-/** 13/4 and 4/13 are the same day, but nobody knows which 1/4 is. @param {string[]} found @param {Date} now @returns {Said} */
+/** @param {string} word "other", "third", "3rd", "three" or "3". */
+const ordinalOf = (word) => ({ first: 1, other: 2, second: 2, third: 3, fourth: 4, last: -1 })[word] ?? NUMBERS.get(word) ?? parseInt(word);
+
+/** @param {string} unit @param {number} interval @param {string} [weekdays] @returns {Said} */
+const cycleOf = (unit, interval, weekdays) => ({ cycle: { unit, interval }, ...(weekdays && weekly([weekdays])) });
+
+/** @param {string[]} found @returns {Said} */
+const nthWeekday = ([, nth, name]) => ({ nth: ordinalOf(nth), weekday: WEEKDAYS.indexOf(name.slice(0, 3)) });
+
+/** 13/4 and 4/13 are the same day, but 1/4 is guessed by the locale. @param {string[]} found @param {Date} now @returns {Said} */
 function slashedDate([, one, two, year], now) {
-  const [month, day] = Number(one) > 12 ? [two, one] : [one, two];
-  return { day: Number(day) > 12 || Number(day) === Number(month) ? dateOf(year, Number(month) - 1, day, now) : NOWHEN };
+  const isClear = Number(one) > 12 || Number(two) > 12 || Number(one) === Number(two);
+  const first = new Intl.DateTimeFormat(locale).formatToParts(now).find(({ type }) => type === "day" || type === "month");
+  const [month, day] = (isClear ? Number(one) > 12 : first?.type === "day") ? [two, one] : [one, two];
+  const date = dateOf(year, Number(month) - 1, day, now);
+  return isClear ? { day: date } : { day: NOWHEN, likelyDay: date };
 }
 
 /** @type {[string, (found: string[], now: Date) => Said][]} Where several match, the first counts. */
 const FORMS = /* untranslated */ [
   [`${EVERY} day|${NO_ADJECTIVE}(?:everyday|daily)`, () => ({ repeat: { Every: "day" } })],
   [`${EVERY} (morning|afternoon|evening|night)`, ([, period]) => ({ repeat: { Every: "day" }, period })],
-  [`${EVERY} weekday|(?:on )?weekdays`, () => ({ repeat: { Every: "week", Days: WORKDAYS } })],
-  [`(?:(?:${EVERY} week|${NO_ADJECTIVE}weekly) on|${EVERY}) ${WEEKDAY}s?(?:${AND}${WEEKDAY}s?){0,6}`, weekly],
+  [`${EVERY} (?:week|work|working |business )day|(?:on )?(?:week|work)days|on (?:working|business) days`, () => ({ repeat: { Every: "week", Days: workdays() } })],
+  [`${EVERY} (?:mon|monday)(?: to | through |-)(?:fri|friday)`, () => ({ repeat: { Every: "week", Days: DAYS.slice(0, 5) } })],
+  [`(?:(?:on )?(?:the )?|${EVERY} )${NTH} (${WEEKDAY}) (?:of|in) (?:the|every|each) month`, (found) => ({ ...cycleOf("month", 1), ...nthWeekday(found) })],
+  [`${EVERY} (first|1st|last) (${WEEKDAY})`, (found) => ({ ...cycleOf("month", 1), ...nthWeekday(found) })],
+  [`on the ${NTH} (${WEEKDAY})`, nthWeekday],
+  [`${EVERY_NTH} (?:weeks? on )?(${WEEKDAY_LIST})`, ([, count, days]) => cycleOf("week", ordinalOf(count), days)],
+  [`${EVERY_NTH} (day|week|month)s?`, ([, count, unit]) => cycleOf(unit, ordinalOf(count))],
+  [`(?:(?:${EVERY} week|${NO_ADJECTIVE}weekly) on|${EVERY}) ${WEEKDAY_LIST}`, weekly],
   [`(?:on )?${PLURAL_DAY}(?:${AND}${PLURAL_DAY}){0,6}`, weekly],
   [`(?:${EVERY} month|${NO_ADJECTIVE}monthly) on ${MONTH_DAY}`, monthly],
   [`(?:on )?${MONTH_DAY} (?:of )?${EVERY} month`, monthly],
+  [`${EVERY} (?:(week|month|year)|(fortnight)|quarter)`, ([, unit, two]) => (unit ? cycleOf(unit, 1) : two ? cycleOf("week", 2) : cycleOf("month", 3))],
+  [`${NO_ADJECTIVE}(?:${Object.keys(CYCLES).join("|")})(?! (?!(?:on|at|to|starting|from)\\b)[a-z])`, ([word]) => cycleOf(...(CYCLES[word] ?? ["", 0]))],
+  [`${EVERY} (?=${ORDINAL} (?:of )?${MONTH}|${MONTH} \\d)(?:${ORDINAL} (?:of )?)?(${MONTH})(?: ${ORDINAL})?`, ([, , one, month, two], now) => (
+    { ...cycleOf("year", 1), day: dateOf(undefined, MONTHS.indexOf(month.slice(0, 3)), one ?? two, now) }
+  )],
   [`in (${SHORT_SPAN})(?: from now)?|(${SHORT_SPAN}) from now`, ([, one, two]) => minutesOf(one ?? two)],
   [`in (${LONG_SPAN})(?: from (?:now|today))?|(${LONG_SPAN}) from (?:now|today)`, ([, one, two], now) => daysOf(one ?? two, now)],
   ["(?:the )?day after tomorrow", (_, now) => ({ day: daysAfter(now, 2) })],
@@ -166,53 +202,87 @@ export function phrasesIn(text, now) {
   return phrases;
 }
 
-/** The day that is named, or undefined. Weeks begin on Monday. @param {Said} said @param {Date} now */
-function dayIn({ day, weekday, which, week }, now) {
+/** What the parts say together, or undefined if they say something twice. @param {Said[]} parts */
+function joined(parts) {
+  /** @type {Said} */
+  const said = Object.assign({}, ...parts);
+  return parts.flatMap(Object.keys).length > Object.keys(said).length ? undefined : said;
+}
+
+/** The day that is named, or undefined. A week begins with its first working day. @param {Said} said @param {Date} now @param {boolean} guesses */
+function dayIn({ day: sureDay, likelyDay, weekday, which, week }, now, guesses) {
+  const [day, first] = [(guesses && likelyDay) || sureDay, firstWorkday()];
   if (day) return week === undefined && (weekday ?? day.getDay()) === day.getDay() ? day : NOWHEN;
-  const sinceMonday = (/** @type {number} */ number) => (number + 6) % 7;
-  const inThisWeek = sinceMonday(weekday ?? 1) - sinceMonday(now.getDay());
+  const sinceFirst = (/** @type {number} */ number) => (number + 7 - first) % 7;
+  const inThisWeek = sinceFirst(weekday ?? first) - sinceFirst(now.getDay());
   if (week !== undefined) return week || weekday !== undefined ? daysAfter(now, inThisWeek + 7 * week) : NOWHEN;
   if (weekday === undefined) return undefined;
   // On a Monday, people disagree whether "next Friday" is in 4 days or in 11.
-  if (which === "next" && inThisWeek > 0) return NOWHEN;
+  if (which === "next" && inThisWeek > 0) return guesses ? daysAfter(now, inThisWeek + 7) : NOWHEN;
   return daysAfter(now, inThisWeek > 0 || (!inThisWeek && which === "this") ? inThisWeek : inThisWeek + 7);
 }
 
-/** The hour that is meant, from 0 to 24. NaN if it is impossible or ambiguous. @param {Said} said */
-function hourIn({ clock, period }) {
+/** The hour that is meant, from 0 to 24. NaN if it is impossible or ambiguous. @param {Said} said @param {boolean} guesses */
+function hourIn({ clock, period }, guesses) {
   const [usual, first, last] = period ? PERIODS[period] : [MORNING_HOUR, 0, 24];
   if (!clock) return usual;
   // Nobody means "at 3" in the night, but people both get up and dine at 6:30.
-  if (!clock.isExact && !period && clock.hour === 6 && clock.minute) return NaN;
+  if (!clock.isExact && !period && clock.hour === 6 && clock.minute) return guesses ? clock.hour : NaN;
   const hours = clock.isExact ? [clock.hour] : !period && clock.hour < 7 ? [clock.hour + 12] : [clock.hour, clock.hour + 12];
   return hours.find((hour) => hour >= first && hour <= last) ?? NaN;
 }
 
-/** The time, if the phrase names exactly one and it lies ahead. @param {Phrase} phrase @param {Date} now */
-export function timeOf({ parts }, now) {
-  /** @type {Said} */
-  const said = Object.assign({}, ...parts);
-  if (said.repeat || parts.flatMap(Object.keys).length > Object.keys(said).length) return undefined;
+/** The time, if the phrase names exactly one and it lies ahead. If it `guesses`, the likelier of two. @param {Pick<Phrase, "parts">} phrase @param {Date} now */
+export function timeOf({ parts }, now, guesses = false) {
+  const said = joined(parts);
+  if (!said || said.repeat || said.cycle || said.nth) return undefined;
   if (said.minutes !== undefined) return parts.length === 1 && said.minutes ? inMinutes(said.minutes, now) : undefined;
-  const [day, hour, minute] = [dayIn(said, now), hourIn(said), said.clock?.minute ?? 0];
+  const [day, hour, minute] = [dayIn(said, now, guesses), hourIn(said, guesses), said.clock?.minute ?? 0];
   // "Friday at midnight" may be its start or its end.
-  if (hour === 24 && day && !said.period && +day !== +daysAfter(now, 0)) return undefined;
+  if (!guesses && hour === 24 && day && !said.period && +day !== +daysAfter(now, 0)) return undefined;
   const on = (/** @type {Date} */ date) => new Date(date.getFullYear(), date.getMonth(), date.getDate(), hour, minute);
   const at = on(day ?? daysAfter(now, on(now) > now ? 0 : 1));
   // The clocks skip an hour when daylight saving begins.
   return at > now && at.getHours() === hour % 24 && at.getMinutes() === minute ? at : undefined;
 }
 
-/** The rule, if the phrase is one repetition, with at most a time of day. @param {Phrase} phrase */
-export function repeatOf(phrase) {
-  /** @type {Said} */
-  const said = Object.assign({}, ...phrase.parts);
-  const [hour, minute] = [hourIn(said), said.clock?.minute ?? 0];
-  if (!said.repeat || namesDay(phrase) || phrase.parts.flatMap(Object.keys).length > Object.keys(said).length) return undefined;
-  return hour < 24 ? { ...said.repeat, Time: [hour, minute].map((part) => String(part).padStart(2, "0")).join(":") } : undefined;
+/** The days of a cycle's unit on which it comes, or undefined if what was said does not fit that unit. @param {string} unit @param {Said} said @param {Date} now */
+function daysInUnit(unit, { repeat, day, weekday, nth }, now) {
+  const on = day ?? now;
+  const Days = [DAYS[((weekday ?? on.getDay()) + 6) % 7]];
+  if (Number.isNaN(+on) || (day && (weekday ?? day.getDay()) !== day.getDay())) return undefined;
+  if (repeat) return repeat.Every === unit && weekday === undefined ? repeat : undefined;
+  if (nth) return unit === "month" ? { Week: nth, Days } : undefined;
+  if (weekday !== undefined && !day && unit !== "week") return undefined;
+  return { day: {}, week: { Days }, month: { Day: on.getDate() }, year: { Month: on.getMonth() + 1, Day: on.getDate() } }[unit];
 }
 
-/** @param {Phrase} phrase */
+/** @param {NonNullable<Said["cycle"]>} cycle @param {Said} said @param {Date} now */
+function ruleOf(cycle, said, now) {
+  const isWeeks = cycle.unit === "day" && cycle.interval % 7 === 0;
+  const [unit, interval] = isWeeks ? ["week", cycle.interval / 7] : [cycle.unit, cycle.interval];
+  const days = daysInUnit(unit, said, now);
+  if (!days || said.which || "week" in said || "minutes" in said || !Number.isInteger(interval)) return undefined;
+  if (interval === 1) return said.day && (unit === "day" || unit === "week") ? undefined : /** @type {Rule} */ ({ Every: unit, ...days });
+  if (interval < 1 || interval > INTERVAL_MAX || unit === "year") return undefined;
+  // Without a start, the server takes the next day that fits.
+  const start = said.day ?? (unit === "day" || said.repeat || "weekday" in said ? null : now);
+  return /** @type {Rule} */ ({ ...days, Every: `${unit}s`, Interval: interval, ...(start && { Start: fieldValue(start).slice(0, 10) }) });
+}
+
+/** The rule, if the phrase is one repetition. `guesses` as in `timeOf`. @param {Pick<Phrase, "parts">} phrase @param {Date} now */
+export function repeatOf(phrase, now, guesses = false) {
+  const said = joined(phrase.parts);
+  if (!said) return undefined;
+  const rule = said.cycle ? ruleOf(said.cycle, said, now) : !namesDay(phrase) && said.repeat;
+  const [hour, minute] = [hourIn(said, guesses), said.clock?.minute ?? 0];
+  return rule && hour < 24 ? { ...rule, Time: [hour, minute].map((part) => String(part).padStart(2, "0")).join(":") } : undefined;
+}
+
+/** Whether it is a span from now, such as "in 30 minutes", to which no other word can add. @param {Phrase} phrase */
+export const isSpan = ({ parts }) => parts.some((said) => "minutes" in said);
+
+/** @param {Pick<Phrase, "parts">} phrase */
 export const namesDay = ({ parts }) => parts.some((said) => "day" in said || "weekday" in said || "week" in said || "minutes" in said);
 
 /** @param {Phrase} phrase */

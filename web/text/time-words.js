@@ -1,5 +1,5 @@
-// Tells whether the words around a phrase for a time may belong to it. It errs towards yes: asking costs one click, and a
-// wrong guess costs the reminder.
+// Tells whether the words around a phrase for a time may belong to it. It errs towards yes: then the time is
+// offered as a guess, and the user is asked to check it.
 
 import { COUNTS, MONTH, WEEKDAY } from "./time-phrases.js";
 
@@ -15,7 +15,7 @@ const ANYWHERE = anyWord(
   "(?:sun|mon|tues|wednes|thurs|fri|satur)days?|today|tomorrow|tonight|yesterday|noon|midnight|o['’]?clock|eo[dwmy]|utc|gmt",
   `(?<!(?:the|an?|my|our|your|['’]s) )(?:${REPEATED})`, // but "the weekly report"
   "at (?:dawn|dusk|sunrise|sunset|breakfast|lunch(?:time)?|dinner|bedtime)|in (?:spring|summer|autumn|fall|winter|q[1-4]|a (?:few|couple))",
-  String.raw`(?:every|each|next|last|this|following|per|other|in|of|the|an?|\d+|${COUNTS.join("|")}) ?${UNIT}`,
+  String.raw`(?:every|each|next|last|this|following|per|other|in|of|the(?! (?:hours|minutes))|an?|\d+|${COUNTS.join("|")}) ?${UNIT}`,
   String.raw`(?:every|each) \S+ ${UNIT}|(?:every|each) (?:morning|afternoon|evening|night|${WEEKDAY})`,
   String.raw`(?:in|of|on|next|early|mid|late|\d\w{0,3}\.?)[ -]?${MONTH}|${MONTH}\.? \d+|in 20\d\d|on the \d+\w*`,
   String.raw`\d+(?:[:.]\d\d)? ?(?:[ap]\.?m|h|uhr)|\d\d?[:h]\d\d`,
@@ -28,6 +28,11 @@ const BESIDE = anyWord(
   "before|after|until|till?|by|from|since|between|within|for|of|or|and|not|except|around|ish|the|a|an",
   String.raw`\d\d?(?:st|nd|rd|th)?|[012]\d\d\d|\d[03]0`,
 );
+// A phrase that begins with one of these is changed by few words before it: not by "PR 1234", "my hours" or "do this".
+const OWN_START = /^(?:in|at|on|every|each|today|tonight|tomorrow)\b/i;
+const HARMLESS_BEFORE = new RegExp(String.raw`^(?:this|first|time|local|(?:minute|hour|second)s?|#?\d{1,4})$`, "i");
+const BEFORE_NUMBER = /^(?:at|by|around|about|to|past|until|till|before|after|from|on|the|half|\d+|)$/i;
+const NAMED_ZONE = new RegExp(String.raw`\b(?:utc|gmt|[ecmp][sd]t|cest?|cet|[bijk]st|msk|brt|mes?z|pacific|eastern|timezone)\b|\d ?[ap]?m? \+\d\d|\d ?[ap]?m? (?:\S+ ){1,3}time\b`, "i");
 // A day that is named in another way: "on payday at 9" is not the next 9 o'clock.
 const OTHER_DAY = anyWord(String.raw`(?:on|in) \d+|\p{L}*days?|christmas|xmas|easter|eve|thanksgiving|halloween|weekend|week|month|when|once|after|before|tom+or+ow|tmr|tmw|2morrow`);
 const LIMITING = anyWord(String.raw`until|till?|through|during|while|except|excluding|unless|but|only|starting|beginning|ending|twice|times|\d+x|alternat\w+|odd|even|most|weekends`);
@@ -80,12 +85,24 @@ export function speaksOfTime(text) {
 /** Whether this word, right before or after a phrase, may change its meaning. @param {string} word */
 export const mayQualify = (word) => !/["”`]$|^["“`]|:\/\//.test(word) && BESIDE.test(word);
 
-/** Whether a text begins with a place or a time zone: "in Tokyo", "singapore", "india standard time". @param {string} text */
-export function beginsWithZone(text) {
-  const start = `${wordsOf(text.slice(0, 100)).join("_")}_`;
-  const isCity = Intl.supportedValuesOf("timeZone").some((zone) => start.startsWith(`${zone.split("/").at(-1)?.toLowerCase()}_`));
-  return isCity || /^(?:in|on|at)_|^(?:[^_]+_){1,2}time_/.test(start);
+/** Whether the end of a text may change the meaning of the phrase after it. @param {string} before @param {string} phrase */
+export function mayQualifyNext(before, phrase) {
+  const [last = "", earlier = ""] = before.trim().split(/\s+/).reverse();
+  const isHarmless = OWN_START.test(phrase) && HARMLESS_BEFORE.test(last) && !(/\d/.test(last) && BEFORE_NUMBER.test(earlier));
+  return !isHarmless && mayQualify(last);
 }
+
+/** @param {string} text */
+const startOf = (text) => `${wordsOf(text.slice(0, 100)).join("_")}_`;
+
+/** @param {string} start */
+const isCity = (start) => Intl.supportedValuesOf("timeZone").some((zone) => start.startsWith(`${zone.split("/").at(-1)?.toLowerCase()}_`));
+
+/** Whether a text begins with a place or a time zone: "in Tokyo", "singapore", "india standard time". @param {string} text */
+export const beginsWithZone = (text) => isCity(startOf(text)) || /^(?:in|on|at)_|^(?:[^_]+_){1,2}time_/.test(startOf(text));
+
+/** Whether a text surely names a time zone, or a city `after` its time. @param {string} text @param {string} after */
+export const namesZone = (text, after) => NAMED_ZONE.test(text.replace(/\s+/g, " ")) || isCity(startOf(after).replace(/^in_/, ""));
 
 /** Whether a text may limit a repetition: "until the launch", "three times". @param {string} text */
 export const mayLimit = (text) => LIMITING.test(text);

@@ -1,12 +1,9 @@
 // Times ahead, in this browser's time zone. Days are counted on the calendar, so daylight saving moves no hour.
 
 import { t } from "./i18n.js";
+import { firstWorkday } from "./workdays.js";
 
 export const MORNING_HOUR = 9;
-const MONDAY = 1;
-/** The days of the week, as the API names them. */
-export const DAYS = /** @type {const} */ (["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"]);
-export const WORKDAYS = DAYS.slice(0, 5);
 
 /** @param {number} minutes */
 export const inMinutes = (minutes, now = new Date()) => new Date(Math.ceil(now.getTime() / 60_000 + minutes) * 60_000);
@@ -14,7 +11,8 @@ export const inMinutes = (minutes, now = new Date()) => new Date(Math.ceil(now.g
 /** @param {number} days @param {number} hour */
 export const inDays = (days, hour = MORNING_HOUR, now = new Date()) => new Date(now.getFullYear(), now.getMonth(), now.getDate() + days, hour);
 
-export const nextMonday = (now = new Date()) => inDays(((MONDAY - now.getDay() + 6) % 7) + 1, MORNING_HOUR, now);
+/** The morning on which the next working week begins. */
+export const nextWeek = (now = new Date()) => inDays(((firstWorkday() - now.getDay() + 6) % 7) + 1, MORNING_HOUR, now);
 
 /** @returns {[string, Date][]} */
 export function quickTimes(now = new Date()) {
@@ -22,7 +20,7 @@ export function quickTimes(now = new Date()) {
   return [
     [t("In 1 hour"), inMinutes(60, now)],
     isEarly ? [t("This morning"), inDays(0, MORNING_HOUR, now)] : [t("Tomorrow"), inDays(1, MORNING_HOUR, now)],
-    [t("Next week"), nextMonday(now)],
+    [t("Next week"), nextWeek(now)],
   ];
 }
 
