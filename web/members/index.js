@@ -1,8 +1,9 @@
-// The feature "members": the team's switches for what members may do, and a member's own invite links.
+// The feature "members": the team's switches for what members may do, a member's own invite links, and /invite.
 
 import { slots } from "../slots.js";
 import { memberMay } from "../state/member-rights.js";
 import { t } from "../text/i18n.js";
+import { onDemand } from "../ui/on-demand.js";
 
 /** @param {import("../app.js").App} app */
 export function mountMembers(app) {
@@ -13,6 +14,10 @@ export function mountMembers(app) {
     switches = MemberRights;
     store.changed("member-rights");
     store.changed("rows"); // An empty room offers to invite people.
+  });
+  const useInvite = onDemand(app, () => import("./invite-command.js"));
+  slots.slashCommands.add({
+    name: "/invite", icon: "users", note: t("Add people"), run: (text, done, { room }) => useInvite(({ invite }) => invite(app, text, done, room)),
   });
   slots.memberRights.add((right) => switches[right]);
   slots.pages.add({

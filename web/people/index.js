@@ -33,5 +33,6 @@ export function mountPeople(app) {
   slots.sidebarOffers.add(mountZoneOffer(app));
   mountWelcome(app);
   slots.mainMenu.add(() => [store.account && { label: t("Set a status"), icon: "smile", id: "to-status", run: app.editStatus }]);
+  slots.slashCommands.add({ name: "/status", icon: "smile", note: t("Set a status"), run: (text, done) => useStatus(({ runCommand }) => runCommand(app, text, done)) });
   slots.headerNotes.add((room) => partnerView(people.get(partnerOf(store, room))));
 }

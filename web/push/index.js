@@ -7,7 +7,7 @@ import { write } from "../state/storage.js";
 import { t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { permalink } from "../ui/element.js";
-import { atFirstUse } from "../ui/on-demand.js";
+import { atFirstUse, onDemand } from "../ui/on-demand.js";
 import { html } from "../ui/render.js";
 import { reportActivity } from "./activity.js";
 import { Device } from "./device.js";
@@ -72,6 +72,8 @@ export function mountPush(app) {
   slots.sidebarOffers.add(mountOffer(app, device, () => turnOn().catch(report)), 10);
   slots.accountNotes.add(() => quiet.summary && html`<small class="quiet">${quiet.summary}</small>`);
   slots.accountButtons.add(() => quiet.button(notice));
+  const useDnd = onDemand(app, () => import("./dnd-command.js"));
+  slots.slashCommands.add({ name: "/dnd", icon: "bell-off", note: t("Pause notifications"), run: (text, done) => useDnd(({ dnd }) => dnd(app, quiet, text, done)) });
   slots.quietTimes.add(() => quiet.isQuiet());
   slots.notifiers.add((notification) => {
     if (device.isOn) device.show(notification);
