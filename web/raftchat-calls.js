@@ -249,6 +249,11 @@ export class Calls {
     return this.#postOnce(`${roomPath(room)}/polls`, key, { Question: question, Options: options, Multiple: multiple, ReplyTo: replyTo, ThreadOnly: threadOnly });
   }
 
+  /** Ends the voting, or reopens it. @param {{ room: string, id: number, closed?: boolean }} poll */
+  closePoll({ room, id, closed = true }) {
+    return this.#call("PUT", `${roomPath(room)}/polls/${part(id)}`, { Closed: closed });
+  }
+
   // ---- sections; `setMyRoom` with `Section` creates and fills them
 
   sections() {

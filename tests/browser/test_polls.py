@@ -88,3 +88,27 @@ def test_dialog_closes_when_the_login_ends(new_context, node, command):
     expect(page.locator("dialog[open]")).to_be_visible()
     device(node, "root")("DELETE", "/users/Ada/sessions")
     expect(page.locator("dialog[open]")).to_have_count(0)
+
+
+@pytest.mark.sampled(group="short")
+def test_vote_waits_offline_and_a_closed_poll_takes_none(new_context, node):
+    Colleague(node, "Bob").say("hello")
+    context = new_context()
+    page = as_ada(context.pages[0], node)
+    id = device(node, "Ada")("POST", "/rooms/general/polls", Question="Lunch?", Options=["Pizza", "Soup"]).json()["ID"]
+    poll, options = page.locator(".poll"), page.locator(".poll button")
+    expect(options).to_have_count(2)
+    context.set_offline(True)
+    options.first.click()
+    options.last.click()
+    expect(options).to_have_text(["Pizza 0", "Soup 1"])
+    expect(poll).to_contain_text("Your vote is sent as soon as")
+    looks_right(page)
+    context.set_offline(False)
+    expect(poll).not_to_contain_text("Your vote is sent as soon as", timeout=15_000)
+    choose(row(page, id), "Close poll")
+    expect(poll).to_contain_text("Voting has ended")
+    expect(options.first).to_be_disabled()
+    assert [each["Emoji"] for each in node.history("general")[-1]["Reactions"]] == ["2️⃣"]
+    choose(row(page, id), "Reopen poll")
+    expect(options.first).to_be_enabled()

@@ -15,7 +15,7 @@ import orjson
 from raftchat.chat.apply import apply_command
 from raftchat.chat.commands import KIND_POST
 from raftchat.chat.conversation import polls
-from raftchat.chat.conversation.commands import LEVEL, pin, react
+from raftchat.chat.conversation.commands import LEVEL, React, pin
 from raftchat.chat.conversation.store import Changed
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.messages.rendering import name_json
@@ -57,17 +57,18 @@ class ConversationClient(Fault):
         nodes = [node for node in simulation.up() if node.maintenance.state.level >= LEVEL]
         messages = [post for post in simulation.clients.posts if post.outcome == "ok"][-6:]
         if nodes and messages and simulation.account_client.accounts:
-            has_polls = any(node.maintenance.state.level >= polls.LEVEL for node in nodes)
-            batch = [self._about(self.random.choice(messages), has_polls) for _ in range(3)]
+            level = max(node.maintenance.state.level for node in nodes)
+            batch = [self._about(self.random.choice(messages), level) for _ in range(3)]
             simulation.clients._send(self.random.choice(nodes).id, batch)
 
-    def _about(self, message: Post, has_polls: bool) -> Post:
+    def _about(self, message: Post, level: int) -> Post:
         random, posts = self.random, self.simulation.clients.posts
         by, on, chance = random.choice(self.simulation.account_client.accounts), random.random() < 0.7, random.random()
         if chance < 0.6:
             emoji, other = random.choice(("👍🎉", "🎉👍"))
-            replaces = (other,) if has_polls and on and chance < 0.3 else ()
-            return Post(0, record=pack(*react(message.room, message.index, by, emoji, on, replaces)))
+            replaces = (other,) if level >= polls.LEVEL and on and chance < 0.3 else ()
+            open_at = message.index if level >= polls.CLOSING_LEVEL and chance < 0.2 else 0
+            return Post(0, record=pack(*React(message.index, by, on, emoji, replaces, open_at).command(message.room)))
         if chance < 0.8:
             return Post(0, record=pack(*pin(message.room, message.index, by, on)))
         root = orjson.loads(b"{%b}" % message.value).get("Thread", message.index)

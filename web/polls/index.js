@@ -1,15 +1,18 @@
-// The feature "polls": the ways to create one, and its card. A vote is a reaction with its option's emoji.
+// The feature "polls": the ways to create and close one, and its card. A vote is a reaction with its option's emoji.
 
 import { slots } from "../slots.js";
+import { messageRights } from "../state/rights.js";
 import { postRefusal } from "../state/room-settings.js";
 import { t } from "../text/i18n.js";
+import { errorText } from "../text/words.js";
 import { iconButton } from "../ui/controls.js";
 import { onDemand } from "../ui/on-demand.js";
 import { pollView } from "./card.js";
+import { Votes } from "./votes.js";
 
 /** @param {import("../app.js").App} app */
 export function mountPolls(app) {
-  const { store } = app;
+  const [{ store, chat }, votes] = [app, new Votes(app)];
   const use = onDemand(app, async () => new (await import("./new-poll.js")).NewPoll(app), { preloads: true });
   /** @type {import("./new-poll.js").NewPoll["show"]} */
   const create = (...given) => use((dialog) => dialog.show(...given));
@@ -23,6 +26,15 @@ export function mountPolls(app) {
     const run = () => draft.handOver(({ post, done }) => create(post, "", done));
     return !draft.prefix && iconButton({ id: "to-poll", sign: "poll", label, hidden: !store.account || draft.isSendable, run });
   }, 40);
-  slots.messageBodies.add(pollView);
+  slots.liveMessages.add((message) => votes.shown(message));
+  slots.messageBodies.add((message, tabIndex, actions) => pollView(message, tabIndex, actions, votes));
+  slots.messageActions.add((room, { ID: id, Poll, ...message }) => {
+    const closed = !Poll?.Closed;
+    const run = () => chat.closePoll({ room, id, closed }).catch((problem) => app.notice(errorText(problem.code === "not_found" ? { code: "upgrade_pending" } : problem)));
+    // Whoever may delete a poll may close it.
+    const { account, auth, name, rooms } = store;
+    const may = Poll && account && !rooms.get(room)?.archived && messageRights({ account, auth, name, rooms, room, guestAdmin: "" }, { ID: id, ...message }).delete;
+    return [may && { label: closed ? t("Close poll") : t("Reopen poll"), icon: "poll", run }];
+  }, 5);
   slots.shownReactions.add(({ Poll }, emoji) => Poll?.Options.some(({ Emoji }) => Emoji === emoji));
 }

@@ -29,6 +29,10 @@ export class MessageActions {
     this.#composer = composer;
   }
 
+  get room() {
+    return this.#timeline.room;
+  }
+
   get #isArchived() {
     return roomOf(this.#app.store, this.#timeline.room).archived;
   }

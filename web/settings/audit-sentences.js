@@ -94,6 +94,8 @@ const WORDINGS = {
   "remove room": ({ actor, of }) => tx("{actor} asked to delete the room {room} permanently.", { actor, room: of }),
   "remove room at end of its time in trash": ({ of }) => tx("The deleted room {room} was removed permanently, because nobody restored it.", { room: of }),
   "remove room from trash by retention": ({ of }) => tx("The deleted room {room} was removed permanently by a retention limit.", { room: of }),
+  "close poll": ({ actor, last, start }) => tx("{actor} asked to close poll {number} in the room {room}.", { actor, number: last, room: start }),
+  "reopen poll": ({ actor, last, start }) => tx("{actor} asked to reopen poll {number} in the room {room}.", { actor, number: last, room: start }),
   "delete message": ({ actor, last, start }) => tx("{actor} asked to delete message {number} in the room {room}.", { actor, number: last, room: start }),
   "set retention": ({ actor, of }) => firstComplete(
     tx("{actor} asked to set retention limits for the room {room}.", { actor, room: of }),

@@ -51,7 +51,7 @@ export class Conversation {
     this.#queues.set(id, done);
     const why = await done;
     if (this.#queues.get(id) === done) this.#queues.delete(id);
-    if (!why && this.#store.connection.name !== "open") await this.#fetchResult(room, id);
+    if (!why && this.#store.connection.name !== "open") await this.fetchResult(room, id);
     return why;
   }
 
@@ -70,7 +70,7 @@ export class Conversation {
   }
 
   // Behind a proxy without WebSockets, no frame tells the result.
-  async #fetchResult(room, id) {
+  async fetchResult(room, id) {
     const page = await this.#chat.messages(room, { after: id - 1 }, 1).catch(() => null);
     // A stream that has opened meanwhile may know better.
     if (page?.messages[0]?.ID !== id || this.#store.connection.name === "open") return;

@@ -68,6 +68,7 @@ const COMPLETE = {
   ...shared(["room_dot", "user_dot"],
     t("A name cannot be “.” or “..”.")),
   message_empty: t("The message is empty."),
+  poll_closed: t("This poll is closed. Its votes cannot change."),
   poll_not_editable: t("A poll cannot be edited. Delete it, and post a new one."),
   section_not_found: t("This section no longer exists. It may have been removed on another device."),
   section_exists: t("You already have a section with this name."),

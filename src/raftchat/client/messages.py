@@ -145,6 +145,10 @@ class MessageCalls(AddressCalls):
         response = await self._request("POST", f"{path}/polls", json=body, key=self._key(key))
         return int(response.json()["ID"])
 
+    async def close_poll(self, room: str, message_id: int, *, closed: bool = True) -> None:
+        """End the voting in a poll, or reopen it. For its author, the room's owners and administrators."""
+        await self._request("PUT", f"{await self._room_path(room)}/polls/{int(message_id)}", json={"Closed": closed})
+
     async def edit(
         self, room: str, message_id: int, text: str, *, key: str | None = None, layout: Layout = ()
     ) -> datetime:

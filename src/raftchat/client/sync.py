@@ -205,6 +205,7 @@ class SyncClient:
     history = _each(Client.history)
     message_at = _call(Client.message_at)
     post_poll = _call(Client.post_poll)
+    close_poll = _call(Client.close_poll)
     react = _call(Client.react)
     unreact = _call(Client.unreact)
     pin = _call(Client.pin)

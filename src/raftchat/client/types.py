@@ -105,7 +105,7 @@ class Message:
     link_preview: Mapping[str, Any] | None = field(default=None, hash=False)
     """`URL`, `Host` and `Title` of a link in the text, and perhaps `Description` and `Picture`."""
     poll: Mapping[str, Any] | None = field(default=None, hash=False)
-    """A poll's `Question`, `Options` and `Multiple`. Each option has its `Text`, and the `Emoji` that votes for it."""
+    """`Question`, `Options`, `Multiple`, and perhaps `Closed`. An option has a `Text`, and the `Emoji` of its votes."""
     bot: bool = False
     """A bot's account posted it. To avoid loops, a bot should not answer a message with `bot` or `hook`."""
     by_assistant: bool = False

@@ -34,7 +34,7 @@ from raftchat.chat.bots import answers, bot_endpoints, bot_passes, bot_places, b
 from raftchat.chat.bots.options import Options
 from raftchat.chat.commands import KIND_MEMBERSHIP, KIND_NOOP, KIND_POST, Command
 from raftchat.chat.conversation import polls
-from raftchat.chat.conversation.commands import pin, react
+from raftchat.chat.conversation.commands import React, pin, react
 from raftchat.chat.feature_level import FIRST, KNOWN, raise_level
 from raftchat.chat.files import commands as files
 from raftchat.chat.files.attachments import THUMBNAIL_LEVEL, attachment
@@ -53,7 +53,7 @@ from raftchat.chat.rooms.record_rows import NOTIFY, ONLY_MENTIONS
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.schedule import commands as schedule
 from raftchat.chat.schedule.clock import Tick
-from raftchat.chat.schedule.repeat import Repeat
+from raftchat.chat.schedule.repeat import RICH_LEVEL, Repeat
 from raftchat.chat.schedule.rows import Item
 from raftchat.chat.state import COMMANDS
 from raftchat.chat.takeovers import TakeOver
@@ -218,6 +218,8 @@ class FullStory(Story):
         return [
             Command(KIND_POST, self.key, encode_post(self._name(self.account), TEXT, {"Poll": poll.to_member()})),
             react(self.key, message, self.account, emoji, replaces=polls.replaced_by(poll, emoji)),
+            *[React(message, self.account, True, emoji, open_at=message).command(self.key)]
+            * (self.state.level >= polls.CLOSING_LEVEL),
         ]
 
     def _link_preview(self):
@@ -462,6 +464,8 @@ class FullStory(Story):
         if state.level >= 5:
             content.link_preview = pick(({}, self._link_preview()))
         rule = Repeat("week", "09:00", "Europe/Berlin", ("monday",))
+        if self.state.level >= RICH_LEVEL and self.random.random() < 0.5:
+            rule = Repeat("months", "09:00", "Europe/Berlin", ("monday",), week=-1, interval=2, start="2027-04-01")
         note = schedule.Content(TEXT, repeat=pick((rule, rule, None)))
         repeating = [
             *(schedule.Add(self.account, at_ms, note, 0, bool(room), now_ms).command(room) for room in (key, b"")),

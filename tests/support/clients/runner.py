@@ -42,6 +42,7 @@ CALLS = {
     "download": download,
     "click": lambda chat, id, **given: chat.click(message_id=id, **given),
     "edit": lambda chat, id, **given: chat.edit(message_id=id, **given),
+    "close_poll": lambda chat, id, **given: chat.close_poll(message_id=id, **given),
     "react": lambda chat, id, **given: chat.react(message_id=id, **given),
     "schedule": lambda chat, **given: chat.schedule(at=datetime.now(UTC) + timedelta(days=1), **given),
     "scheduled": lambda chat: [each.room for each in chat.scheduled()],

@@ -7,7 +7,8 @@
   - {who: eve, call: search, with: {query: secret}, gives: []}
   - {who: ada, call: edit, with: {room: "@bob", id: $secret, text: another secret}}
   - {who: bob, call: react, with: {room: "@ada", id: $secret, emoji: 👍}}
-  - {who: ada, call: post_poll, with: {room: "@bob", question: "When?", options: [now, later]}}
+  - {who: ada, call: post_poll, with: {room: "@bob", question: "When?", options: [now, later]}, keep: poll}
+  - {who: ada, call: close_poll, with: {room: "@bob", id: $poll}}
   - {who: ada, call: schedule, with: {room: "@bob", text: a later secret}}
   - {who: ada, call: resolve_room, with: {address: "@bob"}, keep: direct}
   - {who: ada, call: scheduled, gives: [$direct]}
@@ -17,7 +18,7 @@
   - who: bob
     call: messages
     with: {room: $direct}
-    gives: [{Message: another secret, Reactions: [{Emoji: 👍}]}, {Poll: {Question: "When?"}}, {Message: live}]
+    gives: [{Message: another secret, Reactions: [{Emoji: 👍}]}, {Poll: {Question: "When?", Closed: true}}, {Message: live}]
 
 "the forms of @name that a node refuses as a room are direct messages too":
   - {who: ada, call: post, with: {room: " @eve ", text: one}}

@@ -62,6 +62,7 @@ BODIES: dict[tuple[str, str], Any] = {
     ("put", "/team/link-previews"): {"On": False},
     ("post", "/me/link-previews"): {"URL": ""},
     ("post", "/rooms/{room}/polls"): {"Question": "grün", "Options": ["a", "b"]},
+    ("put", "/rooms/{room}/polls/{id}"): {"Closed": True},
     ("put", "/team/member-rights"): {"Rooms": False},
     ("put", "/me/writing"): {"Marks": "slack"},
     ("post", "/team/health/dismiss"): {"Code": "off_since_restore"},

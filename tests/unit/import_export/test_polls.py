@@ -27,6 +27,11 @@ def test_import_keeps_a_poll_with_as_many_votes_as_it_allows(tmp_path, multiple,
     assert (message["Poll"], [each["Users"] for each in message["Reactions"]]) == (poll, [pizza, ["bob"]])
 
 
+def test_import_keeps_a_closed_poll_with_its_votes(tmp_path):
+    (message,) = moved(tmp_path, poll := LUNCH | {"Closed": True}).messages
+    assert (message["Poll"], len(message["Reactions"])) == (poll, 2)
+
+
 @pytest.mark.parametrize("options", [[], [1, 2], LUNCH["Options"][::-1]])
 def test_malformed_poll_is_reported_and_imported_as_text(tmp_path, options):
     outcome = moved(tmp_path, LUNCH | {"Options": options})

@@ -35,6 +35,8 @@ class React(Requested):
     """Not checked with `is_emoji`: later versions may accept more."""
     replaces: tuple[Filled, ...] = ()
     """The emoji whose reactions by this account go when this one is added. It needs `polls.LEVEL`."""
+    open_at: Natural = 0
+    """Of a vote: an index at which its poll was open. A later edit has closed it. It needs `polls.CLOSING_LEVEL`."""
 
     def __post_init__(self) -> None:
         if len(self.emoji.encode()) > EMOJI_SIZE_MAX_BYTES:

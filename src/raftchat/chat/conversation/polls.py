@@ -1,6 +1,7 @@
 """Polls: the member `Poll` of a message, its limits, and the text that stands for it.
 
 Each option has an emoji, and a vote is a reaction with that emoji. So polls have no state of their own.
+To close or reopen a poll is the only edit that it can get.
 """
 
 from __future__ import annotations
@@ -18,6 +19,8 @@ from raftchat.chat.values import Value
 
 LEVEL = 5
 """The feature level of a post's `Poll` and of a reaction's `Replaces`."""
+CLOSING_LEVEL = 6
+"""The feature level of a poll's `Closed` and of a reaction's `OpenAt`."""
 OPTION_EMOJI = (*(f"{digit}\ufe0f\u20e3" for digit in range(1, 10)), "🔟")
 OPTIONS_MIN, OPTIONS_MAX = 2, len(OPTION_EMOJI)
 QUESTION_MAX_CHARACTERS = 300
@@ -41,6 +44,7 @@ class Poll(Value):
     question: str
     options: list[Option]
     multiple: bool
+    closed: bool = False
 
     def to_member(self) -> dict[str, Any]:
         member: dict[str, Any] = msgspec.to_builtins(self)

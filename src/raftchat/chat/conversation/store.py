@@ -196,6 +196,10 @@ class Conversation(TablePart):
             return "room_archived"
         if self.is_done(entry.key, toggle):
             return None
+        if isinstance(toggle, React) and toggle.open_at:
+            edit = state.changes.of(toggle.id)
+            if edit is not None and edit.entry > toggle.open_at:
+                return "poll_closed"
         refusal = self._change(entry.key, toggle, entry.index)
         if refusal is None and isinstance(toggle, React):
             changed, user = Changed(2 * entry.index, toggle.id, entry.key), state.accounts.by_id[toggle.by].name

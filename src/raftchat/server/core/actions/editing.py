@@ -10,15 +10,18 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from functools import partial
 
+from msgspec.structs import replace
+
 from raftchat.chat.accounts.account_commands import LOOPBACK
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.commands import Command, delete_message, edit_message, parse_change
+from raftchat.chat.conversation import polls
 from raftchat.chat.errors import Refused
 from raftchat.chat.links.preview import if_linked
 from raftchat.chat.links.requests import EndPreviewRequest
 from raftchat.chat.messages.keys import key_after
 from raftchat.ipc.outcome import Failure, Posted
-from raftchat.server.core.access.administration import room_manager
+from raftchat.server.core.access.administration import Manager, room_manager
 from raftchat.server.core.access.commits import commit_change, outcome_of
 from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.rights import auth_open, login_required, require_room, require_unarchived
@@ -77,6 +80,35 @@ async def remove_link_preview(services: Services, writer: Writer, room: bytes, m
         kept = found.members | dict.fromkeys(("LinkPreview", "EditedAt", "Streaming"))
         command = edit_command(services, session, room, found, session.account.id, Draft(found.text, "", kept))
         await _commit(services, session, command, None)
+
+
+async def close_poll(services: Services, writer: Writer, room: bytes, message_id: int, *, closed: bool) -> None:
+    """Close or reopen a poll as its author, an owner of its room, or an administrator. Raises Problem."""
+    session = logged_in(writer)
+    found = await find_message(services, writer, room, message_id, level=polls.CLOSING_LEVEL)
+    if found is None or (poll := polls.poll_in(found.members)) is None:
+        raise Problem("message_not_found", "This room has no poll with this ID.")
+    require_unarchived(services, room)
+    manager = None if _is_author(services, session, found) else await _poll_manager(services, writer, room)
+    if poll.closed == closed:
+        return
+    if manager:
+        await manager.audit(services, "close poll" if closed else "reopen poll", f"{room.decode()} {message_id}")
+    draft = Draft(found.text, "", {"Poll": replace(poll, closed=closed).to_member()})
+    command = edit_command(services, session, room, found, session.account.id, draft)
+    if await _commit(services, session, command, None, manager.principal(services) if manager else None) is None:
+        raise message_not_found(room, message_id)
+
+
+async def _poll_manager(services: Services, writer: Writer, room: bytes) -> Manager:
+    try:
+        return await room_manager(services, writer, room)
+    except Problem as problem:
+        if problem.code not in ("admin_only", "owner_only"):
+            raise
+        raise Problem(
+            "not_author", "Only its author, an owner of its room, or an administrator may close a poll."
+        ) from None
 
 
 def _editor(services: Services, writer: Writer, room: bytes) -> Session:

@@ -25,12 +25,17 @@ async def react(services: Services, writer: Writer, room: bytes, message_id: int
     if not (commands.is_emoji(emoji) or await _is_teams(services, emoji, may_be_removed=not on)):
         raise Problem("emoji_invalid", "A reaction is one emoji: the character, or :name: for one of the team's.")
     found = await find_message(services, writer, room, message_id, level=commands.LEVEL)
-    emoji, poll = usual_form(emoji), polls.poll_in(found.members) if found and on else None
+    emoji, poll = usual_form(emoji), polls.poll_in(found.members) if found else None
     options, conversation = polls.option_emoji(poll), services.replica.state.conversation
-    if options and emoji not in options and not conversation.has_room_for(room, message_id, [*options, emoji]):
+    if on and options and emoji not in options and not conversation.has_room_for(room, message_id, [*options, emoji]):
         raise refused_command("too_many_reactions")  # It would leave no room for an option's first vote.
-    command = commands.react(room, message_id, session.account.id, emoji, on, polls.replaced_by(poll, emoji))
-    return await _toggle(services, session, found, command)
+    reaction = commands.React(message_id, session.account.id, on, emoji, polls.replaced_by(poll, emoji) if on else ())
+    if poll and emoji in options:
+        if poll.closed and not conversation.is_done(room, reaction):
+            raise refused_command("poll_closed")
+        if services.replica.state.level >= polls.CLOSING_LEVEL:
+            reaction.open_at = services.replica.applied_index
+    return await _toggle(services, session, found, reaction.command(room))
 
 
 async def _is_teams(services: Services, code: str, *, may_be_removed: bool) -> bool:

@@ -177,6 +177,7 @@ KINDS = {
     "too_many_members": Kind(409, False, f"The cluster has reached its limit of private room members.{_OLD_LIMIT}"),
     "too_many_own_changes": Kind(409, False, f"You are at your limit of edited and deleted messages.{_OLD_LIMIT}"),
     "too_many_pins": Kind(409, False, "This room has reached its limit of pins: remove one first."),
+    "poll_closed": Kind(409, False, "This poll is closed. Its votes cannot change."),
     "too_many_reactions": Kind(
         409, False, f"This message has {EMOJI_PER_MESSAGE_MAX} different emoji, or has reached its limit of reactions."
     ),

@@ -64,7 +64,7 @@ def brief(post: Json, *, whole_text: bool = False) -> Json:
     if files := post.get("Files"):
         shown["Files"] = [{name: file[name] for name in FILE} for file in files]
     if poll := poll_in(post):
-        shown["Poll"] = "multiple choice" if poll.multiple else "single choice"
+        shown["Poll"] = ("multiple choice" if poll.multiple else "single choice") + (", closed" if poll.closed else "")
     options = option_emoji(poll)
     # Votes go first, so that the limit cuts off only other reactions.
     if reactions := sorted(post.get("Reactions", ()), key=lambda each: each["Emoji"] not in options):

@@ -78,7 +78,8 @@ def served_schemas() -> dict[str, Json]:
                     "items": api.shape({"Emoji": {"type": "string"}, "Text": {"type": "string"}}),
                 },
                 "Multiple": {"type": "boolean"},
-            }
+            },
+            Closed={"type": "boolean"},
         )
         | {"description": "A poll, which `Message` repeats as text. Its votes are the `Reactions` with these emoji."},
         "LinkPreview": {"type": "object", **api.ref("LinkPreview")},

@@ -1,4 +1,4 @@
-"""Posting a poll. Votes are reactions (`conversation.py`).
+"""Posting and closing a poll. Votes are reactions (`conversation.py`).
 
 It has a route of its own because an older node would ignore an unknown member of a post, and answer 201.
 """
@@ -13,7 +13,8 @@ from starlette.responses import Response
 from raftchat.chat.conversation import polls
 from raftchat.chat.errors import Refused
 from raftchat.server.core.access.identity import caller_of
-from raftchat.server.core.access.respond import json_response
+from raftchat.server.core.access.respond import json_response, no_content
+from raftchat.server.core.actions.editing import close_poll
 from raftchat.server.core.actions.message_fields import Draft
 from raftchat.server.core.actions.posting import post_draft
 from raftchat.server.core.actions.writing import admit
@@ -23,6 +24,7 @@ from raftchat.server.core.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.core.http.problems import refused_body
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
+from raftchat.server.drivers.routes.message_by_id import MESSAGE_ID, message_in_path
 from raftchat.server.drivers.routes.request import destination_of, own_session
 
 _QUESTION = Rule("Plain text. It mentions nobody.", schema={"minLength": 1, "maxLength": polls.QUESTION_MAX_CHARACTERS})
@@ -43,6 +45,10 @@ class NewPoll(Shape):
     multiple: Annotated[bool, Rule("Whether a person may vote for several options.")] = False
     reply_to: Annotated[api.Id | None, Rule("The message that the poll answers, as in a post.")] = None
     thread_only: Annotated[bool, Rule("With `ReplyTo`: the poll stays in its thread.")] = False
+
+
+class PollChange(Shape):
+    closed: Annotated[bool, Rule("`false` reopens the poll.")]
 
 
 class PostedPoll(Shape):
@@ -75,3 +81,22 @@ async def _post_poll(services: Services, request: Request) -> Response:
     reply = {"ReplyTo": new.reply_to, "ThreadOnly": new.thread_only}
     posted = await post_draft(services, writer, room, draft, reply, key)
     return json_response(services, PostedPoll(posted.id), status=201)
+
+
+@api.Route(
+    "PUT /rooms/{room}/polls/{id}",
+    "closePoll",
+    "Close a poll, or reopen it",
+    answers=api.COMMITTED,
+    errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
+    description="For its author, the room's owners and administrators. It is an edit that sets `Closed` in `Poll`."
+    " From then on, to give or take back a vote answers `poll_closed`.",
+    parameters=[MESSAGE_ID],
+    body=api.json_body(PollChange),
+)
+async def _close_poll(services: Services, request: Request) -> Response:
+    own_session(request)
+    writer, (room, message_id) = admit(services, caller_of(request.scope)), message_in_path(services, request)
+    change = await read_shape(request, services.config, PollChange)
+    await close_poll(services, writer, room, message_id, closed=change.closed)
+    return no_content(services)

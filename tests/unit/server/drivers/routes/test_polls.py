@@ -1,14 +1,16 @@
 """Polls and their votes, on one worker."""
 
+import asyncio
 from dataclasses import replace
 
 import pytest
 
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.conversation.commands import react
-from raftchat.chat.conversation.polls import LEVEL, OPTION_EMOJI
+from raftchat.chat.conversation.polls import CLOSING_LEVEL, LEVEL, OPTION_EMOJI
 from raftchat.chat.feature_level import raise_level
 from raftchat.client import Message
+from raftchat.server.core.actions import reacting
 from raftchat.server.core.services.fanout import reaction_frames
 from tests.support.chat.conversation import EMOJI
 from tests.support.server.people import FAST
@@ -206,3 +208,48 @@ def test_poll_is_refused_until_all_nodes_are_upgraded(tmp_path):
         team.commit(raise_level(LEVEL - 1))
         assert team.ask("POST", "/rooms/hall/polls", team.zoe, LUNCH).json()["code"] == "upgrade_pending"
         assert team.texts(room="hall") == []
+
+
+def close(team, token, poll, closed=True):
+    """Returns the code of the refusal, or None."""
+    answer = team.ask("PUT", f"/rooms/hall/polls/{poll}", token, {"Closed": closed})
+    return None if answer.is_success else answer.json()["code"]
+
+
+def test_closed_poll_keeps_its_votes_until_it_is_reopened(team):
+    poll = team.poll()
+    team.vote(team.yan, poll, ONE)
+    assert close(team, team.zoe, poll) == "upgrade_pending"
+    team.commit(raise_level(CLOSING_LEVEL))
+    assert [close(team, team.zoe, poll) for _ in range(2)] == [None, None]
+    assert team.served(poll).poll["Closed"] is True
+    assert [team.vote(team.yan, poll, TWO), team.vote(team.yan, poll, ONE, "DELETE")] == ["poll_closed"] * 2
+    assert team.vote(team.yan, poll, ONE) is None, "a repeated vote that was counted is no failure"
+    assert team.vote(team.yan, poll, "👍") is None
+    assert (team.served(poll).text, team.served(poll).votes) == (TEXT, {"Pizza": ("yan",), "Soup": ()})
+    assert [close(team, team.zoe, poll, closed=False), team.vote(team.yan, poll, TWO)] == [None, None]
+    assert "Closed" not in team.served(poll).poll
+
+
+def test_only_its_author_or_an_administrator_closes_a_poll_in_a_public_room(team):
+    team.commit(raise_level(CLOSING_LEVEL))
+    poll = team.poll()
+    team.ask("POST", "/hall", team.zoe, {"Message": "hi", "User": "zoe"}).raise_for_status()
+    text = team.state.rooms[b"hall"].last_id
+    assert [close(team, team.yan, poll), close(team, team.zoe, text)] == ["not_author", "message_not_found"]
+    assert close(team, ADMIN, poll) is None
+    assert (team.served(poll).user, team.served(poll).poll["Closed"]) == ("zoe", True)
+    assert "close poll" in team.ask("GET", "/team/audit", ADMIN).text
+
+
+def test_vote_that_the_closing_overtakes_is_refused(team, monkeypatch):
+    team.commit(raise_level(CLOSING_LEVEL))
+    poll, commit = team.poll(), reacting._commit
+
+    async def after_closing(*given):
+        assert await asyncio.to_thread(close, team, team.zoe, poll) is None
+        return await commit(*given)
+
+    monkeypatch.setattr(reacting, "_commit", after_closing)
+    assert team.vote(team.yan, poll, ONE) == "poll_closed"
+    assert team.served(poll).votes["Pizza"] == ()
