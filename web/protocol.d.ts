@@ -330,6 +330,7 @@ export type Answers = {
     "rooms/{}/messages/{}/reactions/{}": null;
     "rooms/{}/people/{}": null;
     "rooms/{}/pins/{}": null;
+    "rooms/{}/polls/{}": null;
     "rooms/{}/retention": RoomRetention | DryRun;
     "rooms/{}/settings": RoomSettings;
     "rooms/{}/topic": Topic;
@@ -1213,6 +1214,7 @@ export type Message = {
       Text: string;
     }[];
     Multiple: boolean;
+    Closed?: boolean;
   };
   LinkPreview?: LinkPreview;
   PreviewRequested?: string;
@@ -1619,11 +1621,15 @@ export type RemovedFrame = {
 };
 
 export type Repeat = {
-  Every: "day" | "month" | "week";
+  Every: "day" | "days" | "month" | "months" | "week" | "weeks" | "year";
   Time: string;
   TimeZone?: string;
   Days?: ("friday" | "monday" | "saturday" | "sunday" | "thursday" | "tuesday" | "wednesday")[];
   Day?: number;
+  Week?: -1 | 1 | 2 | 3 | 4;
+  Month?: number;
+  Interval?: number;
+  Start?: string;
 };
 
 export type ResetFacts = {
