@@ -36,6 +36,7 @@ REFUSING = {
     "team.member_rights.OWN_EMOJI_MAX": "emoji that one member has added",
     "team.emoji.EMOJI_MAX": "emoji of the team",
     "schedule.schedule.OWN_MAX": "scheduled messages and reminders of one account",
+    "schedule.repeat.INTERVAL_MAX": "days, weeks or months between the times of a reminder",
     "schedule.schedule.FOR_ROOM_MAX": "reminders for one room",
     "rooms.my_rooms.CREATED_MAX": "public rooms that were created in the web client or with `Create`",
     "rooms.sections.SECTIONS_MAX": "sections of one account",

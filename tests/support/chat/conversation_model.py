@@ -32,6 +32,8 @@ class Model:
             what = (said["ID"], said["Emoji"], said["By"]) if "Emoji" in said else (said["ID"], "", 0)
             if said["By"] not in (state.accounts.by_id if private is None else private.members):
                 return
+            if "OpenAt" in said and (edit := state.changes.of(said["ID"])) and edit.entry > said["OpenAt"]:
+                return
             if said["On"]:
                 for replaced in () if what in self._toggles else said.get("Replaces", ()):
                     self._toggles.pop((said["ID"], replaced, said["By"]), None)

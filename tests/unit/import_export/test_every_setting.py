@@ -138,8 +138,8 @@ NO_SETTINGS = """
     LinkByCode Unlink Bar BeginTotp ConfirmTotp RemoveTotp AddPasskey RemovePasskey SetRecoveryCodes SetLoginCode
     RemoveFactors ProveTotp ProveCode ProvePasskey GiveConsent IssueTokens EndReplayed SetKey AddDevice RemoveDevice
     SetPassword NoteProgress WarnDevices Change Cancel Stop Plan Fail
-    Mark.room Mark.invited_by Mark.posting Mark.added_by
     Message.PreviewRequested EndPreviewRequest
+    Mark.room Mark.invited_by Mark.posting Mark.added_by React.open_at
 """
 """The parts, commands and fields that run the cluster, a login or a hook. No other chat's export can have them."""
 WHO_AND_WHAT = {"session", "by", "address", "account", "id", "guards"}

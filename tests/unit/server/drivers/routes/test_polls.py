@@ -233,9 +233,7 @@ def test_closed_poll_keeps_its_votes_until_it_is_reopened(team):
 
 def test_only_its_author_or_an_administrator_closes_a_poll_in_a_public_room(team):
     team.commit(raise_level(CLOSING_LEVEL))
-    poll = team.poll()
-    team.ask("POST", "/hall", team.zoe, {"Message": "hi", "User": "zoe"}).raise_for_status()
-    text = team.state.rooms[b"hall"].last_id
+    poll, text = team.poll(), team.say("hall", "hi", user="zoe")
     assert [close(team, team.yan, poll), close(team, team.zoe, text)] == ["not_author", "message_not_found"]
     assert close(team, ADMIN, poll) is None
     assert (team.served(poll).user, team.served(poll).poll["Closed"]) == ("zoe", True)

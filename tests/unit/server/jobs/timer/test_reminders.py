@@ -286,8 +286,7 @@ def test_only_a_message_that_was_scheduled_into_the_own_notes_arrives_unread(des
         return counts[notes], [(each["RoomName"], each["Post"]["Message"]) for each in inbox]
 
     desk.on_day(1)
-    desk.ask("POST", f"/{notes}", desk.yan, {"Message": "typed", "User": "yan"}).raise_for_status()
-    last = desk.state.rooms[notes.encode()].last_id
+    last = desk.say(notes, "typed", user="yan")
     assert unread() == (1, [(notes, "later")])
     desk.ask("PUT", f"/me/rooms/{notes}", desk.yan, {"ReadID": last}).raise_for_status()
     assert unread() == (0, [])
