@@ -34,6 +34,7 @@ async function next(chat) {
 
 const CALLS = {
   post: async (chat, given) => (await chat.post(given)).ID,
+  post_poll: async (chat, given) => (await chat.postPoll(given)).ID,
   send: async (chat, given) => {
     const { ID, key, problem } = await chat.send(given);
     chat.discard(key);

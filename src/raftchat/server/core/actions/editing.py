@@ -104,7 +104,7 @@ async def _poll_manager(services: Services, writer: Writer, room: bytes) -> Mana
     try:
         return await room_manager(services, writer, room)
     except Problem as problem:
-        if problem.code not in ("admin_only", "owner_only"):
+        if problem.code not in ("admin_only", "owner_only", "loopback_only"):
             raise
         raise Problem(
             "not_author", "Only its author, an owner of its room, or an administrator may close a poll."
