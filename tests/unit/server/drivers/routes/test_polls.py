@@ -6,6 +6,7 @@ from dataclasses import replace
 import pytest
 
 from raftchat.chat.accounts import account_commands
+from raftchat.chat.accounts.account_commands import Role
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.conversation.polls import CLOSING_LEVEL, LEVEL, OPTION_EMOJI
 from raftchat.chat.feature_level import raise_level
@@ -235,9 +236,10 @@ def test_only_its_author_or_an_administrator_closes_a_poll_in_a_public_room(team
     team.commit(raise_level(CLOSING_LEVEL))
     poll, text = team.poll(), team.say("hall", "hi", user="zoe")
     assert [close(team, team.yan, poll), close(team, team.zoe, text)] == ["not_author", "message_not_found"]
-    assert close(team, ADMIN, poll) is None
+    team.commit(account_commands.set_role(team.account("yan"), Role.ADMIN, ADMIN))
+    assert close(team, team.yan, poll) is None
     assert (team.served(poll).user, team.served(poll).poll["Closed"]) == ("zoe", True)
-    assert "close poll" in team.ask("GET", "/team/audit", ADMIN).text
+    assert "close poll" in team.ask("GET", "/audit", team.yan).text
 
 
 def test_vote_that_the_closing_overtakes_is_refused(team, monkeypatch):
