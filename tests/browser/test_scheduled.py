@@ -274,3 +274,6 @@ def test_a_message_that_was_scheduled_into_the_notes_arrives_unread(new_context,
     expect(page.locator("#to-inbox")).to_contain_text("1", timeout=15_000)
     open_page(page, "inbox")
     expect(page.locator("#inbox")).to_contain_text("buy milk")
+    page.evaluate("room => (location.hash = `#/${room}`)", notes)
+    expect(page.locator("#log .divider")).to_have_count(1)
+    expect(page.locator("#to-inbox")).not_to_contain_text("1")

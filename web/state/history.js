@@ -5,6 +5,7 @@ import { t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { Placeholders } from "./placeholders.js";
 import { isInRoom, roomPage } from "./room-pages.js";
+import { isNoteToSelf } from "./room-settings.js";
 import { fills, StandIn } from "./stand-in.js";
 
 const PAGE = 60;
@@ -193,7 +194,7 @@ export class History {
     const { room, thread } = this.#timeline;
     const seenInRoom = thread ? this.#unread.mark(room) : 0;
     const isNew = (message) => message.ID > seen && !(isInRoom(message) && message.ID <= seenInRoom);
-    const first = messages.findIndex((message) => isNew(message) && message.User !== this.#store.name);
+    const first = messages.findIndex((message) => isNew(message) && (message.User !== this.#store.name || isNoteToSelf(this.#store, room, message)));
     if (first < 0 && !hasNewer) return null;
     this.#timeline.divider = Math.max(seen, messages[first - 1]?.ID ?? 0);
     return messages[first] ?? messages.find(({ ID }) => ID > seen);
