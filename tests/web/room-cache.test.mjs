@@ -161,6 +161,16 @@ test("what retention has removed leaves the cache", async () => {
   assert.deepEqual(ids(timeline), [3, 4, 5]);
 });
 
+test("an open room that was taken away while the stream was down loses its messages", async () => {
+  const { chat, session, timeline } = await live(3);
+  await session.open("ops");
+  session.closed();
+  chat.there.delete("ops");
+  session.opened({ Since: 4, Epoch: 1, Ready: true, Behind: true });
+  await settled();
+  assert.deepEqual([ids(timeline), session.cache.toStored()], [[], []]);
+});
+
 test("the cache keeps a bounded number of rooms and messages", async () => {
   const { chat, session } = await live(1);
   const rooms = range(1, 200).map((n) => `room-${n}`);

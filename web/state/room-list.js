@@ -133,7 +133,9 @@ export class RoomList {
       const inPage = new Set(page.rooms.map(({ Name }) => Name));
       // A room that was listed before, and would be in this page, is gone. Code points are how the server sorts.
       const isHere = (name) => byCodePoints(name, after) > 0 && (!page.more || byCodePoints(name, last) < 0);
-      for (const name of [...before, ...this.#restored.splice(0)]) if (!inPage.has(name) && isHere(name)) store.rooms.delete(name);
+      for (const name of [...before, ...this.#restored.splice(0)]) {
+        if (!inPage.has(name) && isHere(name) && store.rooms.delete(name)) store.changed("unlisted", name);
+      }
       if (!after) [this.index, this.isOnePage] = [page.index, !page.more];
       this.#take(page);
       const loaded = count + page.rooms.length;

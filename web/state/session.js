@@ -57,6 +57,8 @@ export class Session {
     const recount = new Recount(store, chat, { read, unread, list: this.#list });
     this.conversation = new Conversation(store, chat, { read, changed: (...change) => this.changed(...change) });
     this.#history = this.#attach(store.timeline);
+    // A resumed stream does not tell that a room was taken away meanwhile.
+    store.on("unlisted", (room) => this.missed([room], Infinity));
     for (const entry of chat.entries) store.outbox.set(entry.key, entry);
   }
 

@@ -73,7 +73,7 @@ export class Store {
   // - thread ({ thread, id }): a link has led to a reply that only its thread shows
   // - thread-unread ({ thread, readID }): its replies above that ID were marked as unread, here or elsewhere
   // - shown (room): some of its messages are on the screen, so the stream must bring their changes
-  // - cached: see room-cache.js
+  // - unlisted (room): the room list no longer has it; cached: see room-cache.js
   // - resolved (room): the open room exists under this similar name
   // - sidebar, header, rows, thread-shown: see slots.js
   // - logout: the user logged out; chosen: the user chose a room or page, perhaps the current one
