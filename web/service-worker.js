@@ -108,7 +108,8 @@ async function pageFor(event) {
   const renewed = fetched.then(async (page) => {
     const text = page.clone().text();
     await keep(page.clone(), isSingleNode);
-    if (!isVisit || page.status !== 200 || (await chosen) !== kept || (await text) === (await keptText)) return;
+    // A redirect differs too, as that of a proxy whose own login has ended.
+    if (!isVisit || page.status >= 500 || (await chosen) !== kept || (await text) === (await keptText)) return;
     (await worker.clients.get(event.resultingClientId))?.postMessage("outdated");
   });
   event.waitUntil(renewed.catch(() => {}));
