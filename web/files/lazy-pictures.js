@@ -2,7 +2,7 @@
 
 import { loader, preload } from "../ui/on-demand.js";
 
-const POSTED = ".file-picture img, .file-sign img, img.file-sign, .viewer-stage img, .described";
+const POSTED = /* untranslated */ ".file-picture img, .file-sign img, img.file-sign, .viewer-stage img, .described";
 
 /** Gives transparent pictures a ground, and returns what prepares an upload's smaller pictures. @param {import("../app.js").App} app */
 export function lazyPictures(app) {

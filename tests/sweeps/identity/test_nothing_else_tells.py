@@ -126,7 +126,7 @@ def walk_routes(company, token, room, user, text="hi"):
     body = {"Message": text, "Users": [user], "RoomName": room, "ID": id, "At": "2035-01-01T00:00Z"}
     body |= {"Topic": "t", "Title": "t", "Following": True, "Starred": True, "Create": True, "Command": "/secret"}
     body |= {"Password": PASSWORD, "Offer": "x", "Context": room, "URL": "", "DoneID": id, "Marks": "slack"}
-    body |= {"Question": text, "Options": ["yes", "no"], "Section": "own"}
+    body |= {"Question": text, "Options": ["yes", "no"], "Section": "own", "Sections": [], "Closed": True}
     texts = {"q": "hello", "at": "2001-01-01T00:00:00Z", "time": "2001-01-01T00:00:00Z", "ids": id}
     for route, _ in sorted(declared_routes(), key=lambda each: each[0].method != "GET"):
         path = re.sub(r"{(\w+)[^}]*}", lambda found: quote(str(values.get(found[1], "x"))), route.path)
