@@ -128,7 +128,7 @@ function fieldsView(form, store, inviteExternal, close) {
   return html`
     <p class="help">${provider?.isOnly
       ? t("The link leads to single sign-on, which alone decides who gets in. Add people to private rooms once they have joined.")
-      : t("People open the link, choose a name and a password, and see all public rooms.")}
+      : t("People open the link, choose a name and a password, and see all public rooms.")}${" "}
       <a href="#//team" ?hidden=${isMember} @click=${close}>${t("Choose the rooms in which they start")}</a></p>
     <button id="to-invite-external" type="button" ?hidden=${isMember} @click=${inviteExternal}>${t("Invite an external person instead")}</button>
     ${select("expires", /* Translators: Labels a choice of durations. */ t("Valid for"), isMember ? MEMBER_LIFETIMES : LIFETIMES, "7d")}
