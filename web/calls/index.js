@@ -7,19 +7,21 @@ import { postRefusal } from "../state/room-settings.js";
 import { t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { iconButton } from "../ui/controls.js";
+import { loader } from "../ui/on-demand.js";
 import { callOf, callView } from "./card.js";
-import { mountRinging } from "./ringing.js";
 
 /** @param {import("../app.js").App} app */
 export function mountCalls(app) {
   const { store, chat } = app;
   let [isOn, isStarting] = [false, false];
+  const loadRinging = loader(async () => (await import("./ringing.js")).mountRinging(app));
   chat.onFrame("calls", "Calls", ({ Calls }) => {
+    if (Calls.On) loadRinging();
     if (isOn === Calls.On) return;
     isOn = Calls.On;
     store.changed("header");
   });
-  mountRinging(app);
+  store.on("arrived", async (/** @type {any} */ arrival) => callOf(arrival.message) && (await loadRinging())?.(arrival));
 
   const start = async (/** @type {string} */ room) => {
     const explain = t("A link is posted to “{room}”, and the meeting opens in a new tab.", { room: titleOf(store, room) });

@@ -32,7 +32,7 @@ async function sound(signal) {
   await audio.close();
 }
 
-/** @param {import("../app.js").App} app */
+/** Returns the function that takes each arrived message. @param {import("../app.js").App} app */
 export function mountRinging(app) {
   const { store, chat } = app;
   const banner = app.find("main").appendChild(element("div", { id: "ringing", "aria-live": "assertive" }));
@@ -66,11 +66,11 @@ export function mountRinging(app) {
     else sound(signal);
   };
 
-  store.on("arrived", (/** @type {{ room: string, message: any, own: boolean }} */ { room, message, own }) => {
-    const [url, place] = [callOf(message), roomOf(store, room)];
-    if (url && !own && place.direct && !isMuted(place) && Date.now() - Date.parse(message.PostedAt) < FRESH_MS) ring(message, url);
-  });
   tabs?.addEventListener("message", ({ data }) => stop(data));
   chat.on("deleted", (room, id) => stop(id));
   store.on("owner", () => stop());
+  return (/** @type {{ room: string, message: any, own: boolean }} */ { room, message, own }) => {
+    const [url, place] = [callOf(message), roomOf(store, room)];
+    if (url && !own && place.direct && !isMuted(place) && Date.now() - Date.parse(message.PostedAt) < FRESH_MS) ring(message, url);
+  };
 }

@@ -21,7 +21,7 @@ import { html, render } from "../ui/render.js";
 import { mayPost, needsCheck, withNarrowMentions } from "../writing/before-sending.js";
 import { withClosedFence } from "../writing/code.js";
 import { asTyped, chosenDialect, dialectNamed, forEditing } from "../writing/dialect.js";
-import { Outsiders } from "../writing/outsiders.js";
+import { lazyOutsiders } from "../writing/lazy-outsiders.js";
 import { Toolbar } from "./toolbar.js";
 import { TEXT_MAX_BYTES, Writing } from "../writing/writing.js";
 import { Completion } from "./completion.js";
@@ -100,7 +100,7 @@ export class Composer {
       emoji: { toned, named: namedEmoji, load: emojiLabels.load },
     });
     this.#toolbar = new Toolbar(app.store, this.#writing, () => this.#draw());
-    this.#outsiders = new Outsiders(app, { draw: () => this.#draw(), focus: () => this.focus(), showError: (text) => this.showError(text) });
+    this.#outsiders = lazyOutsiders(app, { draw: () => this.#draw(), focus: () => this.focus(), showError: (text) => this.showError(text) });
     this.#parts = slots.composerParts.all({ prefix, draw: () => this.#draw(), focus: () => this.focus() });
     this.#timeline = timeline;
     this.#prefix = prefix;

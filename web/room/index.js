@@ -13,6 +13,7 @@ import { teamName } from "../team/brand.js";
 import { setupHint } from "../team/setup-hint.js";
 import { icon } from "../ui/icons.js";
 import { html, render } from "../ui/render.js";
+import { preloadOutsiders } from "../writing/lazy-outsiders.js";
 import { mountAnnouncer } from "./aloud.js";
 import { Composer } from "./composer.js";
 import { addToHeader } from "./header.js";
@@ -31,6 +32,7 @@ export function mountRoom(app) {
   const composerAt = (target) => (target.closest?.(".beside") && app.beside.composer) || composer;
   acceptDrops(app, composerAt);
   mountNextUnread(app);
+  preloadOutsiders(app);
   addToHeader(app);
 }
 
