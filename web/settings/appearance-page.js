@@ -1,6 +1,6 @@
 // How the chat looks in this browser.
 
-import { borrowedSwitch } from "../offline/borrowed.js";
+import { borrowedSwitch, isBorrowed } from "../offline/borrowed.js";
 import { read, write } from "../state/storage.js";
 import { t, tc } from "../text/i18n.js";
 import { html } from "../ui/render.js";
@@ -14,6 +14,7 @@ export class AppearancePage {
   constructor({ store }, draw) {
     this.#store = store;
     this.#draw = draw;
+    store.on("team", draw);
   }
 
   enter() {
@@ -50,7 +51,7 @@ export class AppearancePage {
       ${this.#choice("order", t("Order of rooms"), { name: t("By name"), activity: t("By activity") }, read("rooms.order", "name"), sort)}
       ${borrowed && html`<section>
         <h2>${t("Messages on this device")}</h2>
-        <p class="help">${t("This browser keeps your recent messages until you log out, so that you can read them without a network.")}</p>
+        <p class="help" ?hidden=${isBorrowed()}>${t("This browser keeps your recent messages until you log out, so that you can read them without a network.")}</p>
         ${borrowed}
       </section>`}`;
   }
