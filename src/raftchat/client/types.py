@@ -110,6 +110,8 @@ class Message:
     """A bot's account posted it. To avoid loops, a bot should not answer a message with `bot` or `hook`."""
     by_assistant: bool = False
     """An AI assistant posted it, in the name of `user`."""
+    preview_requested: str | None = None
+    """The link whose preview its author asked for. It stays if the link has none."""
 
     @property
     def votes(self) -> dict[str, tuple[str, ...]]:
@@ -141,6 +143,7 @@ class Message:
             call=value.get("Call"),
             poll=value.get("Poll"),
             link_preview=value.get("LinkPreview"),
+            preview_requested=value.get("PreviewRequested"),
             layout=tuple(value.get("Layout", ())),
             fallback=value.get("Fallback", False),
             source=value.get("Source"),
@@ -164,6 +167,7 @@ class Message:
             "Mentions": list(self.mentions),
             "Files": [file.to_json() for file in self.files],
             "LinkPreview": self.link_preview,
+            "PreviewRequested": self.preview_requested,
             "Hook": self.hook,
             "Scheduled": self.scheduled,
             "Reminder": self.reminder,
