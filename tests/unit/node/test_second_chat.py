@@ -34,6 +34,8 @@ KINDS_OF_A_USED_CHAT = {
     81,
     83,
     85,
+    *range(98, 101),
+    106,
 }
 
 

@@ -373,14 +373,14 @@ def test_an_entry_of_an_unknown_kind_ends_the_worker_and_is_named(
         worker.post("general", "hello")
 
         def append() -> None:
-            worker.raft.append(_log.pack(99, b"", b"from the future"))
+            worker.raft.append(_log.pack(200, b"", b"from the future"))
             worker.raft.commit()
 
         worker.call(append)
         worker._thread.join(10)
         assert isinstance(worker.error, UnknownKind)
-        assert (worker.error.kind, worker.error.index) == (99, 3)
-    assert "entry 3 is of kind 99" in caplog.text
+        assert (worker.error.kind, worker.error.index) == (200, 3)
+    assert "entry 3 is of kind 200" in caplog.text
 
 
 def test_a_worker_that_cannot_apply_answers_the_posts_that_wait(tmp_path: Path) -> None:
@@ -388,7 +388,7 @@ def test_a_worker_that_cannot_apply_answers_the_posts_that_wait(tmp_path: Path) 
     with Worker(tmp_path) as worker:
         worker.wait_serving()
         worker.raft.commit_at_once = False
-        worker.call(lambda: worker.raft.append(_log.pack(99, b"", b"")))
+        worker.call(lambda: worker.raft.append(_log.pack(200, b"", b"")))
         answer = later(lambda: worker.post("general", "hello"))
         wait_for("the proposal", lambda: worker.raft.proposals)
         worker.call(worker.raft.commit)

@@ -11,7 +11,7 @@ import pytest
 from raftchat.chat import apply
 from raftchat.chat.accounts.accounts import AccountChanged
 from raftchat.chat.audit.audit import Audited
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.feature_level import LevelRaised, raise_level
 from raftchat.chat.rooms.access import AccessChanged
 from raftchat.chat.rooms.topics import TopicChanged, set_topic
 from raftchat.chat.state import ChatState
@@ -81,6 +81,6 @@ def test_a_journal_holds_events_only_if_it_is_on_and_none_for_plain_posts(team: 
         team.worker.call(lambda: apply.advance(state, reader, state.applied_index + 1, team.state.applied_index))
         return set(map(type, state.journal.take()))
 
-    assert events() == ({AccessChanged, AccountChanged, Audited, TopicChanged} if is_on else set())
+    assert events() == ({AccessChanged, AccountChanged, Audited, LevelRaised, TopicChanged} if is_on else set())
     team.say("hall", "plain")
     assert not events()

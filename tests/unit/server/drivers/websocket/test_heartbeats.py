@@ -37,7 +37,7 @@ def test_no_heartbeat_names_what_a_worker_that_fails_has_not_sent(tmp_path: Path
     with running(tmp_path, config=Config(socket_heartbeat_ms=1)) as worker, watching(worker) as stream:
 
         def append() -> None:
-            worker.raft.append(record("a", "1") + _log.pack(99, b"", b"from the future"))
+            worker.raft.append(record("a", "1") + _log.pack(200, b"", b"from the future"))
             worker.raft.commit()
 
         worker.call(append)
