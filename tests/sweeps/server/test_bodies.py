@@ -126,7 +126,7 @@ REFUSED_LATER = {
     **dict.fromkeys(("/me/assistants", "/me/assistants/check"), "oauth_off"),
     "/me/link-previews": "link_previews_off",
     "/me/offers": "offer_ended",
-    "/rooms/{room}/polls/{id}": "upgrade_pending",
+    "/rooms/{room}/polls/{id}": "message_not_found",
     **dict.fromkeys(("/me/bots/{user}/shortcuts", "/me/bots/{user}/threads"), "not_offered"),
     "/rooms/{room}/messages/{id}/clicks": "not_offered",
 }
