@@ -110,7 +110,7 @@ def test_a_released_search_index_is_searched_until_it_is_rebuilt(new_cluster: Ca
     def is_rebuilt() -> bool:
         assert node.get("/search?q=*unch").json() == node.get("/search?q=lunch").json() != []
         with contextlib.suppress(FileNotFoundError):
-            return {path.read_bytes()[:1] for path in node.data_dir.glob("log/*.terms.idx")} == {b"\4"}
+            return {path.read_bytes()[:1] for path in node.data_dir.glob("log/*.terms.idx")} == {b"\5"}
         return False
 
     node = cluster.start()[1]
