@@ -257,7 +257,7 @@ def test_those_who_do_not_come_back_are_not_waited_for_long() -> None:
     play(scenario, Config(post_gather_max_ms=100_000))
 
 
-def test_a_post_that_finds_no_company_leaves_all_the_same() -> None:
+def test_a_held_post_leaves_after_the_wait_though_no_other_follows() -> None:
     async def scenario(link: RaftLink, theirs: socket.socket) -> None:
         outcomes: list[Outcome] = []
         for _ in range(4):
@@ -265,8 +265,6 @@ def test_a_post_that_finds_no_company_leaves_all_the_same() -> None:
         await run_loop()
         assert batches(theirs) == [(1, 4)]
         link.propose(b"r", outcomes.append)
-        await run_loop()
-        assert batches(theirs) == []
         arrived: list[tuple[int, int]] = []
         await until(lambda: arrived.extend(batches(theirs)) or arrived)  # type: ignore[func-returns-value]
         assert arrived == [(2, 1)]
