@@ -68,3 +68,13 @@ def test_a_page_that_does_not_arrive_whole_offers_a_way_on(new_context: NewConte
         notice.get_by_role("link", name="Reload").click()
         expect(page.locator(".message .text")).to_have_text(["hello"])
         expect(notice).to_have_count(0)
+
+    # A view is never drawn without its styles.
+    page.goto("about:blank")
+    page.route("**/assets/views.*", lambda route: route.abort())
+    page.goto(f"{node.url}/#//search")
+    again = page.locator("#search-page").get_by_role("button", name="Try again")
+    expect(again).to_be_visible()
+    page.unroute("**/assets/views.*")
+    again.click()
+    expect(page.locator("#search-text")).to_be_visible()

@@ -26,6 +26,8 @@ _IMAGE = r'"web/([\w/.-]+\.(?:svg|png))"'
 _OWN_FILE = r'"web/([\w/.-]+\.(?:svg|png|js))"'
 """In a script. A worker and what it loads are not linked, but copied as they are."""
 _CSS_REFERENCE = r"""@import\b|url\(["']?([^"')#]+)["']?\)"""
+_ON_DEMAND = r"(?s)/\* On demand \*/(.*?)(?:/\* End of on demand \*/|\Z)"
+"""Rules that only chunks need. They go into a second style sheet, which is loaded beside the first chunk."""
 
 # The prefetch script comes before the stylesheet, because a script after it would wait for the styles to load.
 _HEAD = """\
@@ -57,8 +59,11 @@ class _Bundler:
         self._assets: dict[str, bytes] = {}
 
     def run(self) -> dict[str, bytes]:
-        script = link(self._files, [*self._named(_SCRIPT), "loading/started.js"], self._chunk)
-        styles = "\n".join(map(self._stylesheet, [*self._named(_STYLESHEET), "loading/notice.css"]))
+        sheets = [*self._named(_STYLESHEET), "loading/notice.css"]
+        parts = [re.split(_ON_DEMAND, self._stylesheet(name)) for name in sheets]
+        styles, views = (minify_styles("".join(part for each in parts for part in each[n::2])) for n in (0, 1))
+        views_address = f"web/{self._add('views.css', views.encode())}"
+        script = link(self._files, [*self._named(_SCRIPT), "loading/started.js"], self._chunk, views_address)
         head = _HEAD.format(
             settings=html.escape(self._files["settings.json"].decode()),
             script=self._add("main.js", self._versioned(_OWN_FILE, script).encode()),
@@ -104,4 +109,4 @@ class _Bundler:
                 raise LinkError(name, source, reference.start(), f"cannot link '{reference[0]}'")
             return f'url("{self._copy(target).removeprefix(ASSETS)}")'
 
-        return minify_styles(re.sub(_CSS_REFERENCE, versioned, source))
+        return re.sub(_CSS_REFERENCE, versioned, source)

@@ -29,6 +29,7 @@ _IMPORT = r'import \{([^{}]*)\} from "(\.\.?/[^"\n]+)";'
 _DYNAMIC_IMPORT = r'import\("(\.\.?/[^"\n]+)"\)'
 _EXPORT_LIST = r"export \{([^{}]*)\};"
 _EXPORT = rf"export (?=(?:const|class|(?:async )?function\*?) ({_NAME}))"
+_SHARED_NAMES = rf"(?:im|ex)port \{{([^{{}}]*)\}}|{_EXPORT}"
 _KEYWORD = r"(?:import|export)(?<![\w$.#]......)(?![\w$:])"
 _TOP_LEVEL_AWAIT = r"(?m)^(?=\S)(?:(?!\basync\b).)*?(?<![\w$.])await\b"
 # No possessive repeats: Debian 12's Python 3.11.2 gets them wrong. The alternatives exclude each other instead.
@@ -39,6 +40,18 @@ _BEFORE_REGEX = (*"(,=:[!&|?{;>", "return", "case")
 """After anything else, a slash divides."""
 _LOADER = """\
 let $failures = 0;
+let $styled;
+function $style() {
+  return ($styled ??= $styles && new Promise((onload, reject) => {
+    const onerror = () => {
+      link.remove();
+      $styled = null;
+      reject(new Error(`cannot load ${$styles}`));
+    };
+    const link = Object.assign(document.createElement("link"), { rel: "stylesheet", href: $styles, onload, onerror });
+    document.head.append(link);
+  }));
+}
 async function $load(name) {
   // A browser remembers an address that has failed, so the next try needs another.
   const failed = (error) => {
@@ -47,7 +60,7 @@ async function $load(name) {
   };
   if ($modules[name]) return $modules[name];
   const load = (address) => address && import(address + ($failures ? `?${$failures}` : ""));
-  const [chunk] = await Promise.all([$chunks[name], globalThis.$prelude].map(load)).catch(failed);
+  const [chunk] = await Promise.all([...[$chunks[name], globalThis.$prelude].map(load), $style()]).catch(failed);
   chunk.default($modules, $load);
   return $modules[name];
 }
@@ -60,10 +73,16 @@ class LinkError(Exception):
         super().__init__(f"web/{file}:{line}: {reason}")
 
 
-def link(files: Mapping[str, bytes], entries: Iterable[str], publish: Callable[[str, str], str] | None = None) -> str:
+def link(
+    files: Mapping[str, bytes],
+    entries: Iterable[str],
+    publish: Callable[[str, str], str] | None = None,
+    styles: str = "",
+) -> str:
     """One script that runs `entries` in order, each after the modules it imports. Raises LinkError.
 
     `publish(name, chunk)` returns a chunk's address, relative to the script. Without it, `import()` is rejected.
+    `styles` is the address of a style sheet that each chunk waits for.
     """
     wanted: list[str] = []
     main = _Linker(files, {}, wanted if publish else None)
@@ -75,7 +94,8 @@ def link(files: Mapping[str, bytes], entries: Iterable[str], publish: Callable[[
             linker = _Linker(files, dict(main.linked), wanted)
             linker.add(name, ())
             chunks[name] = publish(name, f"export default ($modules, $load) => {{\n{linker.script()}}};\n")
-    loader = _Module("", f"const $modules = {{}};\nconst $chunks = {json.dumps(chunks)};\n{_LOADER}")
+    tables = f"const $modules = {{}};\nconst $chunks = {json.dumps(chunks)};\nconst $styles = {json.dumps(styles)};\n"
+    loader = _Module("", tables + _LOADER)
     return loader.minified() + main.script()
 
 
@@ -107,7 +127,7 @@ class _Module:
             pairs.append((found[1], found[2] or found[1]))
         return pairs
 
-    def minified(self, edits: Iterable[tuple[int, int, str]] = ()) -> str:
+    def minified(self, edits: Iterable[tuple[int, int, str]] = (), *, renames: bool = True) -> str:
         """Return the source, minified, with as many lines as before. An edit is a start, an end, and the new text."""
         source, code, literals, copied = self.source, [], [], 0
         for start, end, text in sorted((*edits, *self._texts)):
@@ -120,7 +140,8 @@ class _Module:
             else:
                 code.append("\n" * source.count("\n", start, end) or " ")
             copied = end
-        return minify_module("".join(code) + source[copied:], literals)
+        shared = re.findall(_NAME, " ".join(map("".join, re.findall(_SHARED_NAMES, self.code))))
+        return minify_module("".join(code) + source[copied:], literals, set(shared) if renames else None)
 
     def _without_text(self) -> str:
         """The source with spaces in place of comments, strings, template text and regular expressions."""
@@ -158,6 +179,8 @@ class _Linker:
         self._wanted = wanted
         self._shared: dict[str, tuple[str, str]] = {}
         """The imports that are declared once for the whole script: local name → module and exported name."""
+        self._renames = not linked
+        """Only the first load gets short variables, because that takes time at each start of a node."""
         self.linked = linked
         self._definitions: dict[str, str] = {}
         """For each module of this script, the expression that runs it once and gives its exports."""
@@ -194,7 +217,7 @@ class _Linker:
             edits.append((start, statement.end(), call))
         exports = ",".join(_property(public, local) for public, local in module.exports.items())
         # Line n of the file is n lines below this first one. Two chunks may have the same module.
-        body = f"{''.join(imports)}\n{module.minified(edits)}\nreturn{{{exports}}}"
+        body = f"{''.join(imports)}\n{module.minified(edits, renames=self._renames)}\nreturn{{{exports}}}"
         self._definitions[name] = f'$modules["{name}"]??=(()=>{{{body}}})()'
         self.linked[name] = module
         return module

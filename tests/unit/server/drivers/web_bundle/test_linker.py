@@ -53,14 +53,33 @@ def test_the_linked_script_does_what_the_modules_do(tmp_path: Path) -> None:
 SAME_TOKENS = """
 import { deepStrictEqual } from "node:assert";
 import { readFileSync } from "node:fs";
-import { tokenizer, tokTypes } from "acorn";
+import { parse, tokenizer, tokTypes } from "acorn";
+import { analyze } from "eslint-scope";
+
+// Numbers the variables, by the offsets of their names. Globals, exports and shorthand properties count by name.
+function variables(text) {
+  const options = { ecmaVersion: 2024, sourceType: "module", ranges: true };
+  const [tree, numbers] = [parse(text, options), new Map()];
+  analyze(tree, options).scopes.flatMap((scope) => scope.variables).forEach(({ identifiers, references }, n) => {
+    for (const { start } of [...identifiers, ...references.map(({ identifier }) => identifier)]) numbers.set(start, n);
+  });
+  (function keepNames(node) {
+    const declared = node.type === "ExportNamedDeclaration" && node.declaration;
+    for (const { id } of declared ? (declared.declarations ?? [declared]) : []) numbers.delete(id.start);
+    if (node.shorthand || /^(Im|Ex)portSpecifier$/.test(node.type)) numbers.delete(node.start);
+    for (const key in node) if (node[key] && typeof node[key] === "object") keepNames(node[key]);
+  })(tree);
+  return numbers;
+}
 
 function tokens(text, onComment) {
+  const numbers = variables(text);
   const found = [...tokenizer(text, { ecmaVersion: "latest", locations: true, onComment })];
   // A private name counts by the order of its first use.
   const names = [...new Set(found.filter(({ type }) => type === tokTypes.privateId).map(({ value }) => value))];
   return found.map(({ type, value, start, end, loc }) =>
-    `${loc.start.line} ${type === tokTypes.privateId ? `#${names.indexOf(value)}` : text.slice(start, end)}`);
+    `${loc.start.line} ${type === tokTypes.privateId ? `#${names.indexOf(value)}` :
+      numbers.has(start) ? `variable ${numbers.get(start)}` : text.slice(start, end)}`);
 }
 for (const [name, source, stripped] of JSON.parse(readFileSync(0))) {
   const comments = [];
@@ -73,7 +92,10 @@ for (const [name, source, stripped] of JSON.parse(readFileSync(0))) {
 
 @pytest.mark.slow
 def test_minifying_leaves_every_token_of_the_page_on_its_line() -> None:
-    """The linker only guesses whether a slash begins a regular expression. ESLint's parser knows."""
+    """The linker only guesses what is a regular expression, and what a variable. ESLint's parser knows.
+
+    If a global was renamed with a variable of its name, add that name to `_KEPT` in minify.py.
+    """
     paths = [path for path in (ROOT / "web").rglob("*.js") if path.parent.name != "vendor"]
     modules = [_Module(path.name, path.read_text()) for path in paths]
     modules.append(_Module("close.js", "a + +b - -c, /d/ in  e; typeof/* */f; /g/ / 2; 1 .h; i < !--j; k ? .5 : 1"))
@@ -172,6 +194,9 @@ def test_a_change_renames_the_assets_that_depend_on_it() -> None:
     for changed, expected in {"lib/a.js": {"main"}, "lock.svg": {"lock", "style"}, "settings.json": set()}.items():
         renamed = bundle({**files, changed: files[changed] + b"\n"}).keys() - bundle(files).keys()
         assert {Path(name).name.partition(".")[0] for name in renamed} == expected
+    marked = bundle({**files, "a.css": b"a{}/* On demand */b{}/* End of on demand */c{}/* On demand */d{}"})
+    sheets = {Path(name).name.partition(".")[0]: body for name, body in marked.items() if name.endswith(".css")}
+    assert sheets == {"style": b"a{}c{}", "views": b"b{}d{}"}
     for wrong in (b'\n@import "b.css";', b"\na { mask: url(none.svg) }"):
         with pytest.raises(LinkError, match=r"web/a\.css:2: cannot link"):
             bundle({**files, "a.css": wrong})
