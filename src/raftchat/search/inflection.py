@@ -68,9 +68,13 @@ _RUSSIAN: _Table = (
 )  # fmt: skip
 _OTHER_WORDS = frozenset(
     "news https lens goods means canvas atlas alias bias series species evening herring earring inning outing morning"  # noqa: SIM905
-    " ceiling wedding pudding marketing united wicked broken spoken chosen stolen threaten regimen".split()
+    " ceiling wedding pudding marketing united wicked broken spoken chosen stolen threaten regimen"
+    " does called calling telling eastern bereits etwas dans mais sans"
+    " andreas carlos christiane daniele frances james jonas juliane lucas marcos martine nicolas".split()
 )
-"""They only look like forms of "new", "http", "even" and so on."""
+"""Words and first names that only look like forms of "new", "http", "Luca" and so on."""
+_NOT_OF_NAMES = ("ed", "ing", "ов")
+"""These endings make other words of a name: "marked", "willing", "Иванов"."""
 _TEH_MARBUTA, _HEH = "\u0629", "\u0647"
 _ARABIC_PLURAL = "ات"
 _ARABIC_OWNERS = ("ي", "ك", "ه", "ها", "نا", "كم", "هم")
@@ -78,19 +82,23 @@ _USUAL_STARTS = ("", "ال", "وال", "بال", "لل", "و")
 """The starts that rarer forms get. All of them would double the size of the index."""
 
 
-def forms_of(word: str) -> set[str]:
-    """Return the word and its forms."""
+def forms_of(word: str, *, may_be_name: bool = False) -> set[str]:
+    """Return the word and its forms. What may be a name has no tenses."""
+    return {word, *(each for each in _forms(word) if not (may_be_name and each.endswith(_NOT_OF_NAMES)))}
+
+
+def _forms(word: str) -> set[str]:
     languages = languages_of(word)
     if not (languages and word.isalpha() and _WORD_MIN <= len(word) <= _WORD_MAX):
-        return {word}
+        return set()
     if languages == ("arabic",):
-        return {word, *_arabic_forms(word)}
+        return _arabic_forms(word)
     if not word.isascii():
-        return {word, *_by_table(_RUSSIAN, word)}
+        return _by_table(_RUSSIAN, word)
     forms = _by_table(_LATIN, word)
     if re.fullmatch(_DOUBLING, word) and not word.endswith(("er", "or", "en", "on")):
         forms |= {f"{word}{word[-1]}ed", f"{word}{word[-1]}ing"}
-    return {word, *(forms - _OTHER_WORDS)}
+    return forms - _OTHER_WORDS
 
 
 def singulars_of(word: str) -> set[str]:

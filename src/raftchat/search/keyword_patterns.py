@@ -33,6 +33,8 @@ class Pattern(NamedTuple):
     """The keyword in lower case if its signs matter, else empty. By its words alone, `C++` would match "plan C"."""
     spellings: tuple[bytes, ...] = ()
     """The phrases that count together with the forms of their last word. A pattern with a `literal` has none."""
+    may_be_name: bool = False
+    """The keyword begins with a capital."""
 
     @classmethod
     def exact(cls, keyword: str) -> Pattern:
@@ -42,7 +44,7 @@ class Pattern(NamedTuple):
         """Return the phrases of which a text must have one."""
         found = {self.words}
         for start, _, last in (each.decode().rstrip().rpartition(" ") for each in self.spellings):
-            found.update(f"{start} {form} ".encode() for form in forms_of(last))
+            found.update(f"{start} {form} ".encode() for form in forms_of(last, may_be_name=self.may_be_name))
         return found
 
 
@@ -61,7 +63,7 @@ def patterns_for(keyword: str, *, with_forms: bool = True) -> list[Pattern]:
         return [as_code, Pattern(words_of(shown))] if shown != typed and words_of(shown).strip() else [as_code]
     # Sharing the bytes of `words` saves memory.
     spellings = tuple(exact.words if each == exact.words else each for each in sorted(_spellings_of(keyword)))
-    return [Pattern(exact.words, "", spellings)]
+    return [Pattern(exact.words, "", spellings, keyword[0].isupper())]
 
 
 def _spellings_of(keyword: str) -> set[bytes]:

@@ -20,7 +20,7 @@ def checked_keywords(keywords: Sequence[str]) -> list[str]:
     if len(keywords) > KEYWORDS_MAX:
         advice = f"Remove {len(keywords) - KEYWORDS_MAX:,} of these {len(keywords):,}."
         raise Refused("too_many_keywords", f"You can have at most {KEYWORDS_MAX} keywords. {advice}")
-    distinct: dict[tuple[Pattern, ...], str] = {}
+    distinct: dict[tuple[tuple[bytes, str, bool], ...], str] = {}
     for keyword in (" ".join(each.split()) for each in keywords):
         if len(keyword) > KEYWORD_MAX_CHARACTERS:
             limit = f"{KEYWORD_MAX_CHARACTERS} characters"
@@ -30,9 +30,7 @@ def checked_keywords(keywords: Sequence[str]) -> list[str]:
         if "," in keyword:
             raise Refused("keyword_invalid", f"The keyword “{keyword}” has a comma. Give each keyword by itself.")
         # Spellings that differ only in case or accents are one keyword.
-        distinct.setdefault(
-            tuple(each._replace(spellings=each.spellings and (each.words,)) for each in patterns), keyword
-        )
+        distinct.setdefault(tuple((each.words, each.literal, bool(each.spellings)) for each in patterns), keyword)
     return list(distinct.values())
 
 
@@ -43,6 +41,7 @@ class KeywordIndex:
         self.preferences, self._level = preferences, level
         self._revision = 0, self.has_forms
         self._own: dict[int, tuple[Choices, bool, dict[Pattern, int]]] = {}
+        """Each account's choices and `has_forms` when its patterns were made, and those patterns."""
         self._owners: dict[Pattern, list[int]] = {}
         """The accounts that have a pattern, by the pattern without its `literal`."""
         self._signed: dict[bytes, Counter[Pattern]] = {}
