@@ -14,7 +14,7 @@ test("Slack's marks become Markdown's, and come back for an edit", () => {
   for (const typed of [
     "*a* _b_ ~c d~", "~*both*~ *_all_*", "*Note:* (*x*)", "- *a*\n> ~b~\n# *c*", "*see https://example.org/a*", "*`code`*", "*😀*",
     "*[a](https://example.org)*", "| *a* | b |\n|-|-|\n| c | ~d~ |", "*a*\n```\nb\n```\n*c*", "*@ada*",
-    "これは*重要*です", "*注意*してください", "まず*「保存」*を押し、*API*を呼ぶ", "这是*重要*的", "*중요*합니다", "นี่*สำคัญ*มาก",
+    "これは*重要*です", "*注意*してください", "まず*「保存」*を押し、*API*を呼ぶ", "这是*重要*的", "*중요*합니다", "นี่ *สำคัญ*มาก",
   ]) {
     const markdown = typed.replace(/[*~]/g, "$&$&");
     assert.equal(toMarkdown(typed), markdown);
@@ -28,6 +28,7 @@ test("code, links, paths, arithmetic and Markdown's own marks are not converted"
     "[*a*](https://example.org/-~b~-)", "<https://example.org/-*a*>", "~/a and ~/b", "~5 to ~10", "2*3*4", "a * b * c", "*.js, *.py", "* a\n* b",
     "*a\nb*", "\\*a\\* \\~b\\~", "**a** ~~b~~ ***c***", "HEAD~1 HEAD~", "*_*", "| *a | b* |\n|-|-|",
     "10時~12時と午後~夕方", "3個*4箱*5", "注*1と注*2", "対象は*.txtと*.mdです",
+    "縦*横*高さ", "高さ*幅*奥行きです", "长*宽*高", "가로*세로*높이", "张*三和李*四", "(縦+1)*横*高さ", "必須は*で、任意も*です",
   ]) assert.equal(toMarkdown(typed), typed);
 });
 

@@ -8,6 +8,24 @@ import { childrenOf, parsed } from "../text/markdown.js";
 const TAG = "\ufdd0"; // a noncharacter, which Unicode keeps for such internal uses
 // Thai, Japanese, Chinese and Korean put no space beside a star. A tilde in them is a range or a long vowel.
 const UNSPACED = /[\u0e00-\u0e7f\u3005-\u9fff\uac00-\ud7af\uff66-\uff9f]/;
+// There, bold begins only after these, and ends within its clause. Other stars multiply (縦*横*高さ) or mask a name (张*三).
+// The server's slack_text/marks.py has the same rule.
+const BEFORE_PHRASE = /[\s、。，：！？「はがをにでともへのず是请請]/;
+const CLAUSE_END = /[、。，]/;
+
+/** What a mark can do by Markdown's rules, and what it can do for a phrase without spaces. @param {string} text @param {number} at @param {string} mark */
+function rolesAt(text, at, mark) {
+  const [before, after] = [characterBefore(text, at) ?? " ", characterAt(text, at + mark.length) ?? " "];
+  const { opens, closes } = roles("*", before, after);
+  const opensPhrase = mark[0] === "*" && BEFORE_PHRASE.test(before) && roles("*", " ", after).opens;
+  return { opens, closes, opensPhrase, closesPhrase: closes || (UNSPACED.test(after) && roles("*", before, " ").closes) };
+}
+
+/** @param {string} text @param {Span} span */
+function isPair(text, { mark, open, close }) {
+  const [{ opens, opensPhrase }, { closes, closesPhrase }] = [rolesAt(text, open, mark), rolesAt(text, close, mark)];
+  return (opens && closes) || (opensPhrase && closesPhrase && !CLAUSE_END.test(text.slice(open, close)));
+}
 
 /** Pairs up the `wanted` marks within each line. The parser's tokens skip inline code, links and paths. @param {string} text @param {string[]} wanted */
 function pairsIn(text, wanted) {
@@ -19,15 +37,12 @@ function pairsIn(text, wanted) {
     if (url) tokens.lastIndex = index + trimURL(url).length;
     if (newline) opened.clear();
     if (!wanted.includes(mark)) continue;
-    const [before, after] = [characterBefore(text, index), characterAt(text, index + mark.length)];
-    const outside = (character = " ") => (mark[0] === "*" && UNSPACED.test(character) ? " " : character);
-    const [{ opens }, { closes }] = [roles("*", outside(before), after), roles("*", before, outside(after))];
-    if (closes && opened.has(mark)) {
-      const open = opened.get(mark);
+    const [{ opens, opensPhrase }, open] = [rolesAt(text, index, mark), opened.get(mark)];
+    if (open !== undefined && isPair(text, { mark, open, close: index })) {
       pairs.push({ mark, open, close: index });
       // Spans cannot overlap.
       for (const [other, at] of opened) if (at >= open) opened.delete(other);
-    } else if (opens) opened.set(mark, index);
+    } else if (opens || opensPhrase) opened.set(mark, index);
   }
   return pairs;
 }

@@ -14,7 +14,13 @@ _SOFT_HYPHEN = "\u00ad"
 _INVISIBLE = f"{_SOFT_HYPHEN}\u034f\u200b\u200c\u200d\u2060\ufeff"
 _SPACED = r"[^\W_\u0e00-\u0e7f\u3005-\u9fff\uac00-\ud7af\uff66-\uff9f]"
 """A letter or digit, but not of Thai, Japanese, Chinese or Korean, which put no space beside a star."""
-_BOLD = lazy_pattern(rf"(?<!{_SPACED})(?<![*/\\\u034f])\*(?![\s.])([^*\n]+)(?<![\s/])\*(?!{_SPACED}|\*)")
+_PHRASE_START = r"(?<![^\s、。\uff0c\uff1a\uff01\uff1f「はがをにでともへのず是请請])"
+"""After a space, punctuation or a particle. Other stars multiply (縦*横*高さ) or mask a name (张*三)."""
+_BOLD = lazy_pattern(
+    r"(?<![^\W_])(?<![*/\\\u034f])\*(?![\s.])([^*\n]+)(?<![\s/])\*(?![^\W_]|\*)"
+    rf"|{_PHRASE_START}\*(?![\s.])([^*\n、。\uff0c]+)(?<![\s/])\*(?!{_SPACED}|\*)"
+)
+"""Slack's own rule, or a part of a clause in a script without spaces. `web/marks/slack.js` has the same two rules."""
 _STRUCK = lazy_pattern(r"(?<![^\W_])(?<![~\u034f])~(?![\s/])([^~\n]+)(?<!\s)~(?![^\W_]|~)")
 _FIELD = rf"(?:[{_INVISIBLE}]?\*[{_INVISIBLE}]?|[0-9]{{1,4}})"
 _WILDCARDS = lazy_pattern(rf"(?<![\w*\\]){_FIELD}(?:[-:,/]{_FIELD}){{2,8}}(?: {_FIELD}(?:[-:,/]{_FIELD}){{1,8}})?")
@@ -38,9 +44,10 @@ def _wildcards(found: re.Match[str]) -> str:
 
 def _bold(found: re.Match[str]) -> str:
     # A zero-width space alone is no escape: senders also use it to make a part of a word bold.
-    words = found[1].strip(_INVISIBLE)
+    inside = found[1] or found[2]
+    words = inside.strip(_INVISIBLE)
     is_text = words != words.strip() or found.string.endswith(_SOFT_HYPHEN, 0, found.start())
-    return _escaped(found[0]) if is_text else f"**{found[1]}**"
+    return _escaped(found[0]) if is_text else f"**{inside}**"
 
 
 def _escaped(text: str) -> str:

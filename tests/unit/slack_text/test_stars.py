@@ -52,6 +52,21 @@ def test_bold_needs_no_spaces_in_a_script_without_them(text: str) -> None:
     assert markdown_of({"text": text}) == text.replace("*", "**")
 
 
-@pytest.mark.parametrize("text", ["10時~12時と午後~夕方", "3個*4箱*5", "注*1と注*2", "対象は*.txtと*.mdです"])
-def test_ranges_products_and_footnotes_in_japanese_stay_as_typed(text: str) -> None:
+@pytest.mark.parametrize(
+    "text",
+    [
+        "10時~12時と午後~夕方",
+        "3個*4箱*5",
+        "注*1と注*2",
+        "対象は*.txtと*.mdです",
+        "縦*横*高さ",
+        "高さ*幅*奥行きです",
+        "长*宽*高",
+        "가로*세로*높이",
+        "张*三和李*四",
+        "(縦+1)*横*高さ",
+        "必須は*で、任意も*です",
+    ],
+)
+def test_ranges_products_footnotes_and_masked_names_without_spaces_stay_as_typed(text: str) -> None:
     assert markdown_of({"text": text}) == text

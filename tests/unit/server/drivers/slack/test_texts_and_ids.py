@@ -124,3 +124,10 @@ def test_ids_never_change_since_programs_store_them() -> None:
     found = ids.channel_id(ChatState(), b"general"), ids.user_id(1234), ids.file_id(1234, 2), ids.team_id("cluster")
     assert found == ("C7YKB767I6P8", "U00000000YA", "F0000000YA2", "T08OW7I3T01")
     assert ts_of(1_234_567, 1_700_000_000_123, ChatState()) == "1700000000.134567"
+
+
+@pytest.mark.parametrize(
+    "text", ["これは*重要*です", "まず*「保存」*を押す", "*중요*합니다", "縦*横*高さ", "张*三和李*四"]
+)
+def test_stars_in_a_script_without_spaces_come_back_as_they_were_posted(text: str) -> None:
+    assert to_mrkdwn(markdown_of({"text": text}), NAMES) == text
