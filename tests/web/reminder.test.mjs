@@ -227,3 +227,20 @@ test("/dnd takes a span or an end, and only guesses if words are left over", asy
     assert.deepEqual([fieldValue(at), isSure], [time, sure === "sure"], typed);
   }
 });
+
+test("/dnd takes a span or an end in the page's language", async () => {
+  const [{ pauseEnd }, { loadGrammar }] = [await import("../../web/text/pause-end.js"), await import("../../web/text/time-tables/index.js")];
+  for (const [language, ...phrases] of [["de", "für 2 Stunden", "bis 20 Uhr"], ["ja", "2時間", "20時まで"]]) {
+    for (const typed of phrases) {
+      const { at, isSure } = pauseEnd(typed, SATURDAY, await loadGrammar(language));
+      assert.deepEqual([fieldValue(at), isSure], ["2027-03-27T20:00", true], typed);
+    }
+  }
+});
+
+test("/dnd off and /status clear are understood in English and in the page's language", async () => {
+  const { isWordFor } = await import("../../web/text/command-words.js");
+  const meaning = ([typed, language]) => ["off", "clear"].find((each) => isWordFor(each, typed, language));
+  const typed = [[" Off", "de"], ["aus", "de"], ["limpar", "pt-BR"], ["清除", "zh-Hans"], ["aus", "en"], ["clear skies", "en"]];
+  assert.deepEqual(typed.map(meaning), ["off", "off", "clear", "clear", undefined, undefined]);
+});

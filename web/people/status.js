@@ -3,7 +3,8 @@
 import { Dialog } from "../dialogs/dialog.js";
 import { skippedTime, timeField } from "../dialogs/when.js";
 import { people } from "../state/people.js";
-import { t } from "../text/i18n.js";
+import { isWordFor } from "../text/command-words.js";
+import { language, t } from "../text/i18n.js";
 import { cleanName } from "../text/names.js";
 import { inDays, inMinutes, nextWeek } from "../text/times.js";
 import { errorText } from "../text/words.js";
@@ -82,7 +83,7 @@ export async function runCommand(given, typed, done) {
     return showStatus(given);
   }
   try {
-    const status = /^(?:clear|off)$/i.test(text) ? "" : await withEmoji(text);
+    const status = isWordFor("clear", text, language) ? "" : await withEmoji(text);
     given.peopleFeed.show(await given.chat.setProfile({ status }));
     done();
     return snackbar(status ? t("Your status is now “{status}”.", { status }) : t("Your status was removed."), { label: t("Edit"), run: given.editStatus });
