@@ -4,7 +4,9 @@
 export const DAYS = /** @type {const} */ (["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"]);
 
 // The zones whose weekend is not Saturday and Sunday, by their cities. Not all browsers have Intl's data about weeks.
-const SUNDAY_TO_THURSDAY = /\/(?:Aden|Algiers|Amman|Baghdad|Bahrain|Cairo|Damascus|Dhaka|Gaza|Hebron|Jerusalem|Khartoum|Kuwait|Maldives|Muscat|Qatar|Riyadh|Tripoli)$/;
+// From weekData of CLDR 49 and zone.tab of tzdata 2025b; Dhaka, Djibouti and Maldives from the Python package holidays 0.111.
+// Where the weekend is a single day, the week's first five days count.
+const SUNDAY_TO_THURSDAY = /\/(?:Aden|Algiers|Amman|Baghdad|Bahrain|Cairo|Damascus|Dhaka|Djibouti|Jerusalem|Khartoum|Kuwait|Maldives|Muscat|Qatar|Riyadh|Tripoli)$/;
 const SATURDAY_TO_WEDNESDAY = /\/(?:Kabul|Tehran)$/;
 
 export const ownZone = () => new Intl.DateTimeFormat().resolvedOptions().timeZone;
