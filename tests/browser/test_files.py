@@ -179,6 +179,7 @@ def test_avatar_logo_and_files_after_a_failover(new_context: NewContext, new_clu
     with page.expect_response(DOWNLOADS) as avatar:
         choose(page, painted(page, "me.png", 300, 400), button="Add picture")
     assert avatar.value.ok
+    expect(page.locator("#account-facts .avatar")).to_have_css("background-color", "rgb(154, 160, 172)")
     open_page(page, "team")
     choose(page, painted(page, "logo.png", 400, 300), button="Add logo")
     expect(page.locator(".brand img")).to_have_js_property("naturalWidth", 256)

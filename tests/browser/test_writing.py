@@ -161,7 +161,13 @@ def test_a_typed_display_name_is_shown_once_and_a_namesake_is_offered(new_contex
     field = page.locator("#message")
     field.fill("@Priya Shah please look")
     expect(page.locator("#hint")).to_contain_text("@Priya Shah notifies Priya Nair.")
+    page.set_viewport_size({"width": 360, "height": 700})
     expect(page.get_by_role("button", name="Mention Priya Shah")).to_be_visible()
+    close_is_beside = """() => {
+      const [offer, close] = [...document.querySelectorAll("#hint button")].map((each) => each.getBoundingClientRect());
+      return close.top < offer.bottom;
+    }"""
+    page.wait_for_function(close_is_beside)
     field.fill("@Priya Nair please look")
     field.press("Enter")
     expect(last_text(page)).to_have_text("@Priya Nair please look")

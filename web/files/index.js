@@ -10,8 +10,9 @@ import { defineQueuedPicture } from "./picture-queue.js";
 import { UnsentFiles } from "./unsent.js";
 
 // One rule for each person reaches every avatar without a redraw. The browser loads only the pictures that it shows.
+// Black and white both show on this grey, where a picture is transparent.
 const avatarRule = (base) => ([name, hash]) => /* untranslated */ `.avatar[data-user="${CSS.escape(name)}"] {
-  background: url("${base}files/${hash}/avatar") center / cover var(--code);
+  background: url("${base}files/${hash}/avatar") center / cover #9aa0ac;
   color: transparent;
 }`;
 

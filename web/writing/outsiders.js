@@ -93,10 +93,12 @@ export class Outsiders {
       this.#host.focus();
       this.#show(room, []);
     };
-    return html`<p class="hint">
-      <span>${sentences(missedText(users.map(shownName), Boolean(role)), advice)}</span>
-      ${mayAdd && users.slice(0, OFFERED_MAX).map(offer)}
+    return html`<div class="hint">
+      <div>
+        <span>${sentences(missedText(users.map(shownName), Boolean(role)), advice)}</span>
+        ${mayAdd && users.slice(0, OFFERED_MAX).map(offer)}
+      </div>
       ${iconButton({ id: null, sign: "close", label: t("Dismiss"), run: dismiss })}
-    </p>`;
+    </div>`;
   }
 }

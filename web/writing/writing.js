@@ -312,12 +312,12 @@ export class Writing {
     };
     const offers = users.map((user) => button(/* Translators: A button. */ t("Mention {name}", { name: shownName(user) }), mention(user)));
     const why = notified ? t("{mention} notifies {name}.", { mention: typed, name: shownName(notified) }) : t("{mention} notifies nobody.", { mention: typed });
-    return hint(why, [offers, iconButton({ id: null, sign: "close", label: t("Leave it as it is"), run: keep })]);
+    return hint(why, offers, iconButton({ id: null, sign: "close", label: t("Leave it as it is"), run: keep }));
   }
 }
 
-/** @param {unknown} text @param {unknown} [buttons] */
-const hint = (text, buttons) => html`<p class="hint"><span>${text}</span>${buttons}</p>`;
+/** @param {unknown} text @param {unknown} [buttons] @param {unknown} [close] Stays beside them when they wrap. */
+const hint = (text, buttons, close) => html`<div class="hint"><div><span>${text}</span>${buttons}</div>${close}</div>`;
 
 /** A press leaves a phone's keyboard as it is. @param {string} label @param {() => void} run */
 const button = (label, run) =>
