@@ -105,6 +105,37 @@ class Client(
         `commands` adds `UsedCommand`: the bot then serves its slash commands in `rooms`.
         `late_previews` adds `Changed` for a message that gets its link's preview after it was posted.
         """
+        return self._new_stream(
+            rooms,
+            since,
+            epoch,
+            position_file,
+            heartbeat_s,
+            me=me,
+            conversation=conversation,
+            presence=presence,
+            saved=saved,
+            compact=compact,
+            settings=settings,
+            people=people,
+            threads=threads,
+            inbox=inbox,
+            ephemeral=ephemeral,
+            answers=answers,
+            clicks=clicks,
+            commands=commands,
+            late_previews=late_previews,
+        )
+
+    def _new_stream(
+        self,
+        rooms: Sequence[str],
+        since: int | None,
+        epoch: int | None,
+        position_file: str | os.PathLike[str] | None,
+        heartbeat_s: int | None,
+        **flags: bool,
+    ) -> Stream:
         backoff = Backoff(self._random)
         ask_account = self.me if self._headers else None
         file = None if position_file is None else PositionFile(position_file, rooms, ask_account)
@@ -122,22 +153,9 @@ class Client(
             probe=self._is_ready,
             on_silent=self._nodes.leave,
             headers=self._headers,
-            me=me,
-            conversation=conversation,
-            presence=presence,
-            saved=saved,
-            compact=compact,
-            settings=settings,
-            people=people,
-            threads=threads,
-            inbox=inbox,
-            ephemeral=ephemeral,
-            answers=answers,
-            clicks=clicks,
-            commands=commands,
-            late_previews=late_previews,
             catch_up=file is not None,
             heartbeat_s=heartbeat_s,
+            **flags,
         )
 
     # Released names. Programs use them, so they stay; the manual and `SyncClient` do not have them.
