@@ -41,7 +41,7 @@ ENGLISH_STARTS = (
     *("This passkey is", "The passkey", "This is not the JSON", "Another account has just taken this endpoint"),
     *("An administrator has just changed", "The chat's address cannot have a query"),
 )
-"""Single details of other codes that only a bug or a race causes."""
+"""How the details begin that may stay English although their code is not above. Only a bug or a race causes them."""
 FILLED = {
     "7 is too 7 7; null is no limit.": "MaxAge is too large: at most 7 seconds; null is no limit.",
     "This name, or one that looks like it, is taken. 7": "This name is taken. If it is yours, log in.",

@@ -36,7 +36,8 @@ class React(Requested):
     replaces: tuple[Filled, ...] = ()
     """The emoji whose reactions by this account go when this one is added. It needs `polls.LEVEL`."""
     open_at: Natural = 0
-    """Of a vote: an index at which its poll was open. A later edit has closed it. It needs `polls.CLOSING_LEVEL`."""
+    """For a vote, a log index at which its poll was open. The vote is refused if the poll was edited after that,
+    since only closing does so. It needs `polls.CLOSING_LEVEL`."""
 
     def __post_init__(self) -> None:
         if len(self.emoji.encode()) > EMOJI_SIZE_MAX_BYTES:

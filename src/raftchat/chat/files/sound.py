@@ -14,7 +14,7 @@ LOUDNESS_MAX = 100
 class Sound(TypedDict, total=False):
     DurationMs: int
     Waveform: list[int]
-    """The loudness of equal stretches. A file that has it is a voice note."""
+    """The loudness of each of the sound's equally long parts. A file with a waveform is shown as a voice note."""
 
 
 def sound_of(given: Mapping[str, Any]) -> Sound:

@@ -47,7 +47,7 @@ class Repeat(Value):
     day: Annotated[int, Meta(ge=0, le=31)] = 0
     """The day of the month. A shorter month takes its last day."""
     week: Omittable[Week] = None
-    """In place of `day`: which of the month's `days` it is."""
+    """Picks the first to fourth, or the last, of the weekdays `days` in the month. It replaces `day`."""
     month: Annotated[int, Meta(ge=0, le=12)] = 0
     interval: Annotated[int, Meta(ge=0, le=INTERVAL_MAX)] = 0
     start: Omittable[Annotated[str, Meta(pattern=rf"\A{START_PATTERN}\Z")]] = None
@@ -66,7 +66,9 @@ class Repeat(Value):
         if self.month and self.day > monthrange(2000, self.month)[1]:
             raise ValueError("that Month has no such Day")
         if self.interval == 1 or not (self.every != self._unit) == bool(self.interval) == bool(self.start):
-            raise ValueError("Interval, from 2 on, and Start belong to Every days, weeks or months")
+            raise ValueError(
+                "Interval (at least 2) is needed if Every is days, weeks or months; it and Start are allowed only then"
+            )
         try:
             date.fromisoformat(self.start or "2000-01-01")
         except ValueError:

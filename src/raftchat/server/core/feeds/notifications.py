@@ -29,7 +29,7 @@ class Keyword(Shape):
     after: Annotated[int, Rule("The keyword counts in messages with a higher ID.")]
     patterns: Annotated[
         list[KeywordPattern] | UnsetType,
-        Rule("What rings for it. Left out until all nodes know the forms of words: then only `Text` does."),
+        Rule("What rings for it. Left out until all nodes are upgraded. Without it, `Text` rings as it is written."),
     ] = UNSET
 
 
@@ -57,7 +57,7 @@ class NotificationsFeed(AccountEventFeed):
     def __init__(self, services: Services) -> None:
         super().__init__(services)
         self._told_without_forms: set[int] = set()
-        """The accounts whose keywords were sent before the cluster knew forms."""
+        """The accounts whose last frame lacks `Patterns`. They get a new one when the level reaches `FORMS_LEVEL`."""
         services.replica.subscribe(self._send_forms, self.stage, only=(LevelRaised,))
 
     def _send_forms(self, applied: Slice) -> None:
@@ -87,6 +87,7 @@ class NotificationsFeed(AccountEventFeed):
 
 
 def patterns_sent(keyword: str) -> list[KeywordPattern]:
+    """Return what rings for a keyword, in the form in which the page gets it."""
     return [
         KeywordPattern(sorted(phrase.decode().strip() for phrase in each.phrases()), each.literal)
         for each in patterns_for(keyword)

@@ -30,7 +30,7 @@ class KeywordHits:
 
     def __init__(self, last_id: int, has_forms: bool) -> None:
         self.has_forms = has_forms
-        """`KeywordIndex.has_forms` during the search."""
+        """Whether the search included the keywords' other forms. If that changes, it must be repeated."""
         self._floor, self._last_id = last_id + 1, last_id
         """The first and the last ID of the range that was searched."""
         self._ids: dict[Pattern, array[int]] = {}

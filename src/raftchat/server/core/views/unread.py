@@ -27,7 +27,7 @@ UNREAD_MAX = 1_000
 EXAMINED_MAX = 20_000
 """Messages per room, own and deleted ones included. A bot that never reads must not cost its whole history."""
 NOTES_EXAMINED_MAX = 100
-"""The newest messages of one's notes that are searched for scheduled ones. Each is read from the log."""
+"""How many of the newest messages in one's notes are checked for scheduled ones. Each costs a read of the log."""
 
 
 class Unread(NamedTuple):

@@ -21,7 +21,7 @@ from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.request import own_time_ms
 
 _ANY_START = "2000-01-01"
-"""Stands in until `first_time` has found the start."""
+"""A placeholder for a `Start` that was left out. `first_time` replaces it."""
 
 declare("repeat_invalid", Kind(422, False, "`Repeat` is malformed, or this item cannot repeat."))
 

@@ -10,7 +10,7 @@ from tests.support.web_layers import WEB
 
 def test_libraries_that_the_page_names_are_served_with_their_licences_and_nothing_else(worker: Worker) -> None:
     pdfjs, papa, detector = re.findall(r'"(web/libraries/.+)/"', (WEB / "reader/libraries.js").read_text())
-    licences = ((pdfjs, "Apache", "gzip"), (papa, "MIT", "identity"), (detector, "Permission", "gzip"))
+    licences = ((pdfjs, "Apache", "gzip"), (papa, "MIT", "identity"), (detector, "with or without fee", "gzip"))
     for folder, licence, encoding in licences:
         answer = worker.client.get(f"/{folder}/LICENSE", headers={"Accept-Encoding": encoding})
         assert licence in answer.text

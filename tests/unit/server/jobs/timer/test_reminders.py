@@ -290,3 +290,12 @@ def test_only_a_message_that_was_scheduled_into_the_own_notes_arrives_unread(des
     assert unread() == (1, [(notes, "later")])
     desk.ask("PUT", f"/me/rooms/{notes}", desk.yan, {"ReadID": last}).raise_for_status()
     assert unread() == (0, [])
+
+    later = {"RoomName": notes, "Message": "m", "At": datetime.fromtimestamp(day(2) / 1000, UTC).isoformat()}
+    for more in ({"ReplyTo": last, "ThreadOnly": True}, {}):
+        desk.ask("POST", "/me/scheduled", desk.yan, later | more).raise_for_status()
+    desk.on_day(2)
+    assert unread() == (1, [(notes, "m")]), "a reply that stays in its thread does not count"
+    (item,) = desk.ask("GET", "/me/inbox?unread=true", desk.yan).json()
+    desk.ask("DELETE", f"/rooms/{notes}/messages/{item['Post']['ID']}", desk.yan).raise_for_status()
+    assert unread() == (0, [])
