@@ -10,7 +10,10 @@ import { FakeChat, fakeStorage } from "./fakes.mjs";
 import { settled } from "./page.mjs";
 
 const stored = fakeStorage();
-beforeEach(() => stored.clear());
+beforeEach((t) => {
+  stored.clear();
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+});
 
 async function recounted(t) {
   t.mock.timers.tick(1000);
@@ -88,7 +91,6 @@ test("what the list of rooms knows before the stream tells it is counted all the
 });
 
 test("what came between the list of rooms and the stream is counted", async (t) => {
-  t.mock.timers.enable({ apis: ["setTimeout"] });
   const chat = new FakeChat();
   chat.post("here");
   const { session, badge } = await tab(chat);
@@ -101,7 +103,6 @@ test("what came between the list of rooms and the stream is counted", async (t) 
 });
 
 test("in a room that nobody has opened, what came after the first visit is unread, also after a reload", async (t) => {
-  t.mock.timers.enable({ apis: ["setTimeout"] });
   const chat = new FakeChat();
   chat.post("here");
   chat.post("old");

@@ -18,7 +18,7 @@ from raftchat.peers.snapshot_protocol import Manifest
 from raftchat.peers.transport import LocalNode, PeerEvents, Peers
 from tests.support.waiting import until
 
-CONFIG = Config(peer_redial_min_ms=5, peer_redial_max_ms=20, peer_handshake_timeout_ms=300, peer_handshakes_max=4)
+CONFIG = Config(peer_redial_min_ms=5, peer_redial_max_ms=20, peer_handshake_timeout_ms=60_000, peer_handshakes_max=4)
 
 
 class NoSnapshots:

@@ -13,6 +13,7 @@ import httpx2
 from websockets.asyncio.server import Server, ServerConnection, serve
 
 from raftchat.client import Client
+from tests.support.steady_loop import run_steadily
 
 AT = "2026-01-31T12:00:00.000Z"
 T = TypeVar("T")
@@ -116,4 +117,4 @@ async def node(*handlers: Handler) -> AsyncIterator[tuple[str, list[str]]]:
 
 
 def run(work: Coroutine[Any, Any, T]) -> T:
-    return asyncio.run(asyncio.wait_for(work, 60))
+    return run_steadily(asyncio.wait_for(work, 60))

@@ -6,6 +6,7 @@ import httpx2
 import pytest
 
 from raftchat.client import Client, failover
+from tests.support.steady_loop import run_steadily
 
 SHARED, FIRST, SECOND = (f"https://{name}chat.example" for name in ("", "n1.", "n2."))
 
@@ -34,7 +35,7 @@ def nodes_asked(given, *, ready, delays_s):
             await chat._learning
             await chat.trash()
 
-    asyncio.run(run())
+    run_steadily(run())
     return asked
 
 

@@ -12,6 +12,7 @@ from websockets.asyncio.server import ServerConnection
 
 from raftchat.client import Client, Unknown, Unreachable
 from raftchat.client.nodes import Nodes
+from tests.support.waiting import until
 from tests.unit.client.support import Ceiling, Clock, Rest, client, created, hello, node, problem, run
 
 Answer = Callable[[httpx2.Request], Coroutine[None, None, httpx2.Response]]
@@ -367,8 +368,8 @@ def test_a_stream_does_not_end_after_an_error_of_the_program() -> None:
         ):
             with pytest.raises(RuntimeError, match="thread"):
                 await anext(stream)
-            with pytest.raises(TimeoutError):
-                await asyncio.wait_for(anext(stream), 0.2)
-            assert len(asked) > 1
+            waiting = asyncio.ensure_future(anext(stream))
+            await until("it connects again", lambda: len(asked) > 1)
+            assert waiting.cancel(), "it has ended"
 
     run(work())

@@ -3,20 +3,13 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Coroutine
-from typing import Any, TypeVar
+from typing import Any
 
 import pytest
 from websockets.asyncio.server import ServerConnection
 
 from raftchat.client import Access, Arrival, Client, Event, Stream
-from tests.unit.client.support import Clock, hello, node, post
-
-T = TypeVar("T")
-
-
-def run(work: Coroutine[Any, Any, T]) -> T:
-    return asyncio.run(asyncio.wait_for(work, 30))
+from tests.unit.client.support import Clock, hello, node, post, run
 
 
 async def poll(stream: Stream, wait_s: float, times: int) -> Event | None:

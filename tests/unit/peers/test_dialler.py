@@ -13,6 +13,7 @@ from raftchat.peers import dialler, peer_port
 from raftchat.peers.connection import Outgoing
 from raftchat.peers.dialler import Dialler
 from raftchat.peers.peer_port import LoopbackWarning
+from tests.support.steady_loop import run_steadily
 
 
 class Unreachable:
@@ -70,7 +71,7 @@ def test_what_lasts_is_told_with_what_to_look_at(
         dials.stop()
 
     with caplog.at_level(logging.INFO):
-        asyncio.run(scenario())
+        run_steadily(scenario())
     first, later = caplog.records
     assert first.levelno == logging.INFO
     assert advice not in first.getMessage()

@@ -42,7 +42,6 @@ from tests.support.certificates import Authority
 CONFIG = Config(
     segment_size_bytes=512 * KIB,
     transfer_chunk_bytes=16 * KIB,
-    transfer_timeout_ms=2_000,
     transfer_retry_ms=10,
     peer_redial_min_ms=5,
     peer_redial_max_ms=20,

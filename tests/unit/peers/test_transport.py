@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import dataclasses
 import gc
 import logging
 import re
@@ -19,6 +18,7 @@ from raftchat.peers.codec import Forward, WireMessage, encode
 from raftchat.peers.handshake import Dialled
 from raftchat.raft.messages import AppendReply, TimeoutNow
 from tests.support.raft.transport import CONFIG, Node, listen, run, two, urls
+from tests.support.timing import limits
 from tests.support.waiting import until
 
 
@@ -182,13 +182,14 @@ def test_whoever_does_not_say_who_he_is_is_closed(caplog: pytest.LogCaptureFixtu
         node = Node(1, {1: "http://127.0.0.1:1"})
         await node.peers.start([mine])
         port = mine.getsockname()[1]
-        silent = [await asyncio.open_connection("127.0.0.1", port) for _ in range(10)]
-        began = asyncio.get_running_loop().time()
         # More than may shake hands at a time are closed at once, the others when their time is over.
-        for reader, writer in silent:
-            with contextlib.suppress(ConnectionResetError):
-                assert await reader.read() == b""
-            writer.close()
+        with limits(CONFIG, peer_handshake_timeout_ms=100):
+            silent = [await asyncio.open_connection("127.0.0.1", port) for _ in range(10)]
+            began = asyncio.get_running_loop().time()
+            for reader, writer in silent:
+                with contextlib.suppress(ConnectionResetError):
+                    assert await reader.read() == b""
+                writer.close()
         assert asyncio.get_running_loop().time() - began < 5
         assert not node.peers._all_incoming
         reader, writer = await asyncio.open_connection("127.0.0.1", port)
@@ -203,7 +204,7 @@ def test_whoever_does_not_say_who_he_is_is_closed(caplog: pytest.LogCaptureFixtu
 def test_more_than_may_shake_hands_at_a_time_are_closed_at_once() -> None:
     async def scenario() -> None:
         mine = listen()
-        node = Node(1, {1: "http://127.0.0.1:1"}, dataclasses.replace(CONFIG, peer_handshake_timeout_ms=60_000))
+        node = Node(1, {1: "http://127.0.0.1:1"})
         await node.peers.start([mine])
         silent = [await asyncio.open_connection("127.0.0.1", mine.getsockname()[1]) for _ in range(10)]
         await until("the rest closed", lambda: len(node.peers._all_incoming) == CONFIG.peer_handshakes_max)

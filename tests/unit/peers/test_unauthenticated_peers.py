@@ -22,6 +22,7 @@ from raftchat.peers.sealed_frames import opening, seal
 from raftchat.peers.security import PeerSecurity
 from raftchat.raft.messages import AppendReply, RequestVote, TimeoutNow
 from tests.support.raft.transport import CONFIG, Node, listen, run, two, urls
+from tests.support.timing import limits
 from tests.support.waiting import until
 
 KEYED, STRANGE = PeerSecurity(ClusterKeys([b"k" * 32])), PeerSecurity(ClusterKeys([b"s" * 32]))
@@ -286,7 +287,8 @@ def test_a_session_that_was_recorded_cannot_be_had_again(caplog: pytest.LogCaptu
         port = sockets[1].getsockname()[1]
         assert b" 101 " not in await exchange(port, *recorded[:2], b"".join(recorded[2:]))
         assert b" 101 " not in await exchange(port, b"".join(recorded[1:]))
-        assert b" 101 " not in await exchange(port, b"".join(recorded))
+        with limits(CONFIG, peer_handshake_timeout_ms=300):  # The node waits for an answer to its challenge.
+            assert b" 101 " not in await exchange(port, b"".join(recorded))
         assert node.got == []
         await node.peers.close()
 
@@ -333,7 +335,7 @@ def test_a_thousand_strangers_leave_nothing_behind(caplog: pytest.LogCaptureFixt
 @pytest.mark.slow
 def test_strangers_who_stay_do_not_keep_a_member_out() -> None:
     """They hold every place there is for who has not said who he is; a member that comes still gets in."""
-    config = replace(CONFIG, peer_handshake_timeout_ms=20_000, peer_handshakes_max=64)
+    config = replace(CONFIG, peer_handshakes_max=64)
 
     async def scenario() -> None:
         sockets = {1: listen(), 2: listen()}

@@ -64,7 +64,8 @@ class People(Team):
 
 
 @pytest.fixture
-def team(tmp_path: Path) -> Iterator[People]:
+def team(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[People]:
+    monkeypatch.setattr("raftchat.server.server._SWEEP_INTERVAL_S", 3600)  # Only `People.wait` is to tick.
     clock = Clock()
     with running(tmp_path, config=FAST, clock_s=clock) as worker:
         team = People(worker)

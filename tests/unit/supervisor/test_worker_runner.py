@@ -20,6 +20,7 @@ from raftchat.ipc import control
 from raftchat.ipc.child import ChildConfig
 from raftchat.supervisor import supervisor
 from raftchat.supervisor.supervisor import RAFT_MODULE, NodeSettings, Supervisor
+from tests.support.steady_loop import run_steadily
 
 DEADLINE_S = 10
 CONFIG = Config(
@@ -133,7 +134,7 @@ def run(scenario: Callable[[Supervisor, asyncio.Task[int]], Awaitable[None]], be
             return await running
 
     with tempfile.TemporaryDirectory() as directory, closing(DirectoryLock(directory)) as lock:
-        return asyncio.run(main(directory, lock.fd))
+        return run_steadily(main(directory, lock.fd))
 
 
 async def until_it_ends(node: Supervisor, running: asyncio.Task[int]) -> None:

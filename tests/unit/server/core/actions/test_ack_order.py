@@ -11,11 +11,11 @@ from websockets.sync.client import ClientConnection, connect
 
 from raftchat import _log
 from raftchat.chat.commands import delete_message, edit_message
-from raftchat.config import Config
 from raftchat.ipc.frames import Accepted
 from tests.support.server.fake_raft import TIME_MS, record
 from tests.support.server.sockets import watching
 from tests.support.server.worker import Worker, running
+from tests.support.timing import limits
 from tests.support.waiting import wait_for
 
 
@@ -129,11 +129,12 @@ def test_what_another_node_has_posted_before_waits_until_it_is_known_here(worker
 
 def test_a_node_that_is_behind_does_not_name_an_id_that_it_has_not_come_to(tmp_path: Path) -> None:
     """It is posted, and who asks again, there or elsewhere, is told so."""
-    with running(tmp_path, config=Config(request_timeout_ms=300)) as worker, watching(worker) as stream:
+    with running(tmp_path) as worker, watching(worker) as stream:
         number, _ = worker.call(lambda: worker.raft.append(record("a", "m")))
         worker.raft.known = Accepted(0, number, 0, TIME_MS)
-        post(stream, "a", "k")
-        answer = json.loads(stream.recv(timeout=10))
+        with limits(worker.config, request_timeout_ms=100):
+            post(stream, "a", "k")
+            answer = json.loads(stream.recv(timeout=10))
         assert (answer["Key"], answer["Error"]["code"]) == ("k", "outcome_unknown")
         assert answer["Error"]["retryable"]
         worker.call(worker.raft.commit)

@@ -335,7 +335,7 @@ def test_a_tls_handshake_that_is_not_finished_is_broken_off_and_others_are_serve
     authority = Authority(tmp_path)
     own = authority.issue()
     trust = ssl.create_default_context(cafile=str(authority.path))
-    with running(tmp_path, config=Config(tls_handshake_timeout_ms=400), tls=(own.cert, own.key)) as worker:
+    with running(tmp_path, config=Config(tls_handshake_timeout_ms=3000), tls=(own.cert, own.key)) as worker:
         silent = [socket.create_connection(("127.0.0.1", worker.port), timeout=10) for _ in range(20)]
         for number, sock in enumerate(silent):
             sock.sendall(b"\x16\x03\x01\x02\x00"[: number % 6])

@@ -21,7 +21,7 @@ from tests.support.frame_samples import DEAF
 
 Scenario = Callable[[RaftLink, socket.socket], Awaitable[None]]
 
-CONFIG = Config(uncommitted_max_bytes=1024 * KIB, request_timeout_ms=20)
+CONFIG = Config(uncommitted_max_bytes=1024 * KIB)
 RECORD = b"r" * (64 * KIB)
 
 

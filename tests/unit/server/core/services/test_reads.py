@@ -17,6 +17,7 @@ from raftchat.config import Config
 from tests.support.rest import links, problem, texts
 from tests.support.server.fake_raft import FakeRaft, record
 from tests.support.server.worker import Worker, running
+from tests.support.timing import limits
 from tests.support.waiting import later, wait_for
 
 
@@ -294,7 +295,8 @@ def test_a_round_that_is_not_answered_ends_as_no_leader(tmp_path: Path) -> None:
         worker.raft.answer_reads = False
         problem(worker.client.get("/rooms/general"), 503, "no_leader", retryable=True)
         worker.raft.answer_reads = True
-        assert worker.texts("general") == []
+        with limits(worker.config, request_timeout_ms=10_000):
+            assert worker.texts("general") == []
 
 
 @pytest.mark.parametrize("path", ["/rooms/general", "/rooms"])
@@ -355,11 +357,12 @@ def test_while_it_replays_a_worker_answers_nothing_empty_or_old(tmp_path: Path) 
         problem(worker.client.get("/rooms/general", params={"consistency": "local"}), 503, "not_ready", retryable=True)
         problem(worker.client.get("/rooms", params={"consistency": "local"}), 503, "not_ready", retryable=True)
         assert worker.raft.serving == 0
-        answer = later(lambda: worker.client.get("/rooms/general", params={"consistency": "local"}))
-        worker.call(worker.raft.say)  # type: ignore[attr-defined]
-        assert len(answer.result(30).json()) == 100
-        worker.wait_serving()
-        assert worker.client.get("/readyz").status_code == 200
+        with limits(worker.config, request_timeout_ms=10_000):
+            answer = later(lambda: worker.client.get("/rooms/general", params={"consistency": "local"}))
+            worker.call(worker.raft.say)  # type: ignore[attr-defined]
+            assert len(answer.result(30).json()) == 100
+            worker.wait_serving()
+            assert worker.client.get("/readyz").status_code == 200
 
 
 def test_an_entry_of_an_unknown_kind_ends_the_worker_and_is_named(

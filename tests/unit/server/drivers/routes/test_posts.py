@@ -18,6 +18,7 @@ from tests.support.plain import NO_TLS
 from tests.support.rest import problem
 from tests.support.server.fake_raft import TIME_MS, FakeRaft, record
 from tests.support.server.worker import Worker, running
+from tests.support.timing import limits
 from tests.support.waiting import later, wait_for
 
 
@@ -190,7 +191,8 @@ def test_a_post_that_is_not_decided_in_time_is_unknown(tmp_path: Path, accepted:
         # And the truth is told afterwards.
         if accepted:
             worker.call(worker.raft.commit)
-            assert worker.texts("general") == ["perhaps"]
+            with limits(worker.config, request_timeout_ms=10_000):
+                assert worker.texts("general") == ["perhaps"]
 
 
 def test_beyond_what_may_be_uncommitted_posts_are_refused(tmp_path: Path) -> None:

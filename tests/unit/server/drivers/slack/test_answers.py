@@ -20,6 +20,7 @@ from tests.support.blocks import actions, button, next_frame
 from tests.support.rest import problem
 from tests.support.server.slack_workspace import Workspace, error_of, running_workspace
 from tests.support.server.team import NAME
+from tests.support.timing import limits
 from tests.support.waiting import wait_for
 
 
@@ -137,12 +138,13 @@ def test_code_that_spans_pieces_stays_as_it_is(space: Workspace, fence: str) -> 
 
 
 def test_a_piece_or_a_beginning_that_may_have_been_added_is_not_called_safe_to_repeat(tmp_path: Path) -> None:
-    with running_workspace(tmp_path, leader_wait_max_ms=300) as space, pytest.MonkeyPatch.context() as monkeypatch:
+    with running_workspace(tmp_path) as space, pytest.MonkeyPatch.context() as monkeypatch:
         place = {"channel": space.hall, "ts": space.bot.chat_startStream(channel=space.hall, thread_ts=None)["ts"]}
         send = AnswerTails._send
         monkeypatch.setattr(AnswerTails, "_send", lambda tails, reply: reply.round[2] and send(tails, reply))
-        assert error_of(space.bot.chat_appendStream, **place, markdown_text="a") == "fatal_error"
-        assert error_of(space.bot.chat_startStream, channel=space.hall, thread_ts=None) == "fatal_error"
+        with limits(space.worker.config, leader_wait_max_ms=300):
+            assert error_of(space.bot.chat_appendStream, **place, markdown_text="a") == "fatal_error"
+            assert error_of(space.bot.chat_startStream, channel=space.hall, thread_ts=None) == "fatal_error"
 
 
 def test_an_answer_whose_tail_is_forgotten_ends_with_what_the_log_has_and_the_bot_is_told(space: Workspace) -> None:

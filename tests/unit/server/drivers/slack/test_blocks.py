@@ -12,6 +12,7 @@ import pytest
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.schedule.clock import Tick
 from raftchat.chat.team.groups import set_group
+from raftchat.server.core.services.services import Services
 from tests.support.blocks import actions, button, field, options, plain, section
 from tests.support.bots import make_bot
 from tests.support.server.slack_workspace import Workspace, error_of, running_workspace
@@ -358,11 +359,12 @@ def test_only_a_bot_has_controls(space: Workspace) -> None:
     assert refused.json()["code"] == "layout_invalid"
 
 
-def test_a_scheduled_message_keeps_its_buttons(space: Workspace) -> None:
+def test_a_scheduled_message_keeps_its_buttons(space: Workspace, monkeypatch: pytest.MonkeyPatch) -> None:
     arguments = {"channel": space.hall, "text": "x", "blocks": [actions(button("go"))]}
     assert error_of(space.bot.chat_scheduleMessage, **arguments, post_at=1) == "time_in_past"
-    at_s = int(time.time()) + 2
+    at_s = int(time.time()) + 60
     space.bot.chat_scheduleMessage(**arguments, post_at=at_s)
+    monkeypatch.setattr(Services, "time_ms", lambda _: at_s * 1000)
     space.worker.raft.time_ms = at_s * 1000
     space.commit(Tick().command())
     wait_for("it is posted", lambda: space.texts(space.made.token, "hall"))

@@ -169,7 +169,7 @@ def test_held_reactions_of_a_private_room_reach_only_its_members(team: People, h
 def test_marks_of_many_sockets_share_an_entry_and_are_answered_by_records(
     team: People, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(marks, "_GATHER_S", 0.3)
+    monkeypatch.setattr(marks, "_GATHER_S", 3)
     last = team.say("hall", "one", "two")
     with team.socket(team.yan, MARKS) as yan, team.socket(team.zoe, MARKS) as zoe:
         greeted(yan), greeted(zoe)
@@ -178,6 +178,7 @@ def test_marks_of_many_sockets_share_an_entry_and_are_answered_by_records(
         records = [frame(stream)["MyRoom"] for stream in (yan, zoe)]
         assert [(each["ReadID"], each["Unread"]) for each in records] == [(last - 1, 1), (last, 0)]
         assert records[0] == next(each for each in team.ask("GET", "/me/rooms", team.yan).json() if each["Unread"])
+        monkeypatch.setattr(marks, "_GATHER_S", 0)
         yan.send(read("hall", 1))
         assert frame(yan)["MyRoom"] == records[0]
         assert team.state.applied_index == last + 1

@@ -22,6 +22,7 @@ from raftchat.server.drivers.websocket.protocol import SocketProtocol
 from tests.support.server.fake_raft import FakeRaft, record
 from tests.support.server.sockets import closed, messages, silent_reader, watching
 from tests.support.server.worker import Worker, running
+from tests.support.timing import limits
 from tests.support.waiting import wait_for
 
 
@@ -61,8 +62,8 @@ def test_a_stream_that_comes_during_the_replay_waits_for_its_end(tmp_path: Path)
         held.append(raft.hello)
         raft.hello = lambda committed=None: None  # type: ignore[method-assign]
 
-    with Worker(tmp_path, config=Config(request_timeout_ms=300), prepare=before) as worker:
-        with pytest.raises(InvalidStatus) as caught:
+    with Worker(tmp_path, prepare=before) as worker:
+        with limits(worker.config, request_timeout_ms=100), pytest.raises(InvalidStatus) as caught:
             connect(f"ws://127.0.0.1:{worker.port}/ws")
         assert caught.value.response.status_code == 503
         assert json.loads(caught.value.response.body)["code"] == "not_ready"

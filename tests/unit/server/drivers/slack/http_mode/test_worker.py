@@ -247,7 +247,8 @@ def test_past_the_limit_of_retries_the_oldest_is_given_up_unless_the_program_fai
 def test_only_the_event_that_a_frozen_program_got_comes_as_a_retry(
     office: HttpOffice, program: HttpBot, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def freeze(request: Request) -> Reply:
+    def freeze(_: Request) -> Reply:
+        monkeypatch.setattr(request, "TIMEOUT_S", 15)  # Only this request is to time out.
         program.reply, program.proxy_reply = lambda request: Reply(), Reply(504)
         thawed.wait()
         return Reply()
@@ -257,7 +258,6 @@ def test_only_the_event_that_a_frozen_program_got_comes_as_a_retry(
     office.write("first")
     office.write("second")
     office.wait_state("failing", "504")
-    monkeypatch.setattr(request, "TIMEOUT_S", 15)
     thawed.set()
     program.proxy_reply = None
     wait_for("both events", lambda: len(program.got) == 3)
