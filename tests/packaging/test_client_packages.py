@@ -75,7 +75,8 @@ def test_the_installed_package_plays_the_scenarios(dist: Path, tmp_path: Path, l
         player(*runner, tmp_path, cluster.start()[1].url, ENVIRONMENT) as playing,
     ):
         for scenario in SCENARIOS:
-            playing.play(scenario)
+            if not (is_old and scenario.endswith("(unreleased)")):
+                playing.play(scenario)
 
 
 def install_npm_package(dist: Path, folder: Path, *more: str) -> None:

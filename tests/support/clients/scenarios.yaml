@@ -1,4 +1,5 @@
 # What both clients must do alike. `playing.py` explains a step.
+# A scenario whose name ends in "(unreleased)" is not played against the last release.
 
 "@name is the direct room, and no third person can read it":
   - {who: ada, call: post, with: {room: "@bob", text: a secret}, keep: secret}
@@ -7,8 +8,7 @@
   - {who: eve, call: search, with: {query: secret}, gives: []}
   - {who: ada, call: edit, with: {room: "@bob", id: $secret, text: another secret}}
   - {who: bob, call: react, with: {room: "@ada", id: $secret, emoji: 👍}}
-  - {who: ada, call: post_poll, with: {room: "@bob", question: "When?", options: [now, later]}, keep: poll}
-  - {who: ada, call: close_poll, with: {room: "@bob", id: $poll}}
+  - {who: ada, call: post_poll, with: {room: "@bob", question: "When?", options: [now, later]}}
   - {who: ada, call: schedule, with: {room: "@bob", text: a later secret}}
   - {who: ada, call: resolve_room, with: {address: "@bob"}, keep: direct}
   - {who: ada, call: scheduled, gives: [$direct]}
@@ -18,7 +18,12 @@
   - who: bob
     call: messages
     with: {room: $direct}
-    gives: [{Message: another secret, Reactions: [{Emoji: 👍}]}, {Poll: {Question: "When?", Closed: true}}, {Message: live}]
+    gives: [{Message: another secret, Reactions: [{Emoji: 👍}]}, {Poll: {Question: "When?"}}, {Message: live}]
+
+"a poll in a direct room can be closed (unreleased)":
+  - {who: bob, call: post_poll, with: {room: "@bob", question: "When?", options: [now, later]}, keep: poll}
+  - {who: bob, call: close_poll, with: {room: "@bob", id: $poll}}
+  - {who: bob, call: messages, with: {room: "@bob"}, gives: [{Poll: {Question: "When?", Closed: true}}]}
 
 "the forms of @name that a node refuses as a room are direct messages too":
   - {who: ada, call: post, with: {room: " @eve ", text: one}}
