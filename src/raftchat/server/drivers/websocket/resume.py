@@ -104,8 +104,9 @@ class Resume:
         replica, state = self._replica, self._replica.state
         source: FrameSource = replica.reader
         if state.changes:
-            since, detail = self._since, self._socket.conversation
-            source = EditedFrames(state.changes, replica.reader, replica.messages, self._rendering, since, detail)
+            # The last socket may have broken off after it skipped an edit, and before the late preview that stands in.
+            heard_until, detail = 0, self._socket.conversation
+            source = EditedFrames(state.changes, replica.reader, replica.messages, self._rendering, heard_until, detail)
         latest = list(filter(state.conversation.is_latest, changed))
         return ConversationFrames(source, latest, replica.message, self._rendering) if latest else source
 

@@ -267,8 +267,8 @@ class Replica(SliceLoop):
     def _message_frames(self, applied: Slice, detail: Detail) -> FrameSource:
         source: FrameSource = self.reader
         if applied.edits:
-            since = applied.first_index - 1
-            source = EditedFrames(self.state.changes, self.reader, self.messages, self._rendering, since, detail)
+            heard_until = applied.first_index - 1
+            source = EditedFrames(self.state.changes, self.reader, self.messages, self._rendering, heard_until, detail)
         if applied.all_events and (refused := applied.events(PostRefused)):
             source = FramesWithout(source, [post.id for post in refused])
         return source

@@ -45,11 +45,11 @@ class EditedFrames:
         reader: Reader,
         messages: Callable[[bytes, Sequence[int]], bytes],
         guard: Guard,
-        since: int,
+        heard_until: int,
         detail: Detail,
     ) -> None:
-        """`messages`: `Replica.messages`. `since`: the sockets know of all edits up to this entry."""
-        self._since = since
+        """`messages`: `Replica.messages`. `heard_until`: the sockets surely got all edits up to this entry."""
+        self._heard_until = heard_until
         self._with_late_previews = Detail.LATE_PREVIEWS in detail
         self._messages = messages
         self._guard = guard
@@ -103,10 +103,11 @@ class EditedFrames:
     def _field_for(self, message_id: int, edit_index: int) -> bytes | None:
         """Return the name of an edit's frame, or None if it has none.
 
-        An amendment is no edit. But it replaces the edit that it amends, so it is one for whoever has missed that.
+        A late preview is no edit. But if it follows one, that edit has no frame of its own any more, so the preview's
+        frame stands in for it.
         """
         (edit,) = self._reader.entries(edit_index, edit_index)
         amends = orjson.loads(edit.value).get("Amends", 0) if b'"Amends":' in edit.value else 0
-        if not amends or amends > max(message_id, self._since):
+        if not amends or amends > max(message_id, self._heard_until):
             return b"Edited"
         return b"Changed" if self._with_late_previews else None
