@@ -58,6 +58,10 @@ class MessagesRemoved(NamedTuple):
     last_id: int
     """No removed message has a higher ID."""
 
+    def includes(self, key: bytes, id: int) -> bool:
+        """Whether this message of this room is among them."""
+        return key == self.key and (self.below is None or id < self.below)
+
 
 class Budget(Struct):
     """How many rows a step of the vacuum may still change. It is false once they are spent.

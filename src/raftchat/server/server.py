@@ -161,30 +161,8 @@ class WorkerServer:
         self._signals: Signals = Signals(self._link, replica)
         self._sent: dict[str, int | float] = {}
         self._reported_indexes: set[int] = set()
-        focuses = Focuses(replica)
-        self._hub.readers = focuses.readers
         self._sums = sums or Sums()
-        self._services = services = Services(
-            config=config,
-            link=self._link,
-            replica=replica,
-            hub=self._hub,
-            focuses=focuses,
-            signals=self._signals,
-            visibility=Visibility(replica, config.auth),
-            searches=ReadQueue(config, counters, clock_s, config.searches_max, "search_busy"),
-            lists=ReadQueue(config, counters, clock_s, config.lists_max, "lists_busy"),
-            counters=counters,
-            faults=faults,
-            passwords=Passwords(config),
-            post_limit=PostLimit(config, clock_s),
-            slow_clients=SlowClients(config),
-            pack=pack,
-            room_of_segment=segment_decoder(config),
-            clock_s=clock_s,
-            time_ms=self._time.now_ms,
-            random_bytes=random_bytes,
-        )
+        self._services = services = self._make_services(counters, pack, clock_s, random_bytes)
         bots = HttpBots(services)
         self._sender = Sender(services, [OutgoingHooks(services), Devices(services), bots])
         if is_primary:
@@ -199,6 +177,38 @@ class WorkerServer:
         self._stopping = False
         self._snapshots = ""
         self._adopted_index = 0
+
+    def _make_services(
+        self,
+        counters: Counters,
+        pack: Callable[..., bytes],
+        clock_s: Callable[[], float],
+        random_bytes: Callable[[int], bytes],
+    ) -> Services:
+        config, replica = self._config, self._replica
+        focuses = Focuses(replica)
+        self._hub.readers = focuses.readers
+        return Services(
+            config=config,
+            link=self._link,
+            replica=replica,
+            hub=self._hub,
+            focuses=focuses,
+            signals=self._signals,
+            visibility=Visibility(replica, config.auth),
+            searches=ReadQueue(config, counters, clock_s, config.searches_max, "search_busy"),
+            lists=ReadQueue(config, counters, clock_s, config.lists_max, "lists_busy"),
+            counters=counters,
+            faults=self._faults,
+            passwords=Passwords(config),
+            post_limit=PostLimit(config, clock_s),
+            slow_clients=SlowClients(config),
+            pack=pack,
+            room_of_segment=segment_decoder(config),
+            clock_s=clock_s,
+            time_ms=self._time.now_ms,
+            random_bytes=random_bytes,
+        )
 
     def _listener(self) -> Listener:
         """The signals and the services need the link, so they are looked up late."""

@@ -12,7 +12,7 @@ from raftchat.config import Config
 
 
 @pytest.mark.parametrize(("amends", "last"), [(1, 2), (2, 3)], ids=["of the post", "of the edit"])
-def test_amendment_behind_an_edit_counts_only_if_it_amends_that_edit(amends: int, last: int) -> None:
+def test_salvage_ignores_a_late_preview_that_was_made_for_the_text_before_an_edit(amends: int, last: int) -> None:
     log = {
         1: Command(KIND_POST, b"a", b'"User":"u","Message":"old"'),
         2: edit_message(b"a", 1, 9, "u", "new", Config()),

@@ -102,9 +102,8 @@ class Answers(Part):
 
     @on(MessagesRemoved)
     def _forget_messages(self, state: ChatState, removed: MessagesRemoved) -> None:
-        for id in [id for id, answer in self.open.items() if answer.key == removed.key]:
-            if removed.below is None or id < removed.below:
-                del self.open[id]
+        for id in [id for id, answer in self.open.items() if removed.includes(answer.key, id)]:
+            del self.open[id]
 
     @on(MessageExported)
     def _export(self, state: ChatState, exported: MessageExported) -> None:

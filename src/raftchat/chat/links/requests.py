@@ -96,7 +96,10 @@ class PreviewRequests(Part):
 
     @on(MessageEdited)
     def _follow_edit(self, state: ChatState, edited: MessageEdited) -> None:
-        """An edit that was made before the card came, and is committed after it, lacks the card. So it asks again."""
+        """End the request, unless the edit repeats it.
+
+        An edit that was prepared before the card came, and is committed after it, drops the card. So it asks anew.
+        """
         if "PreviewRequested" not in orjson.loads(edited.entry.value):
             self.waiting.pop(edited.id, None)
         elif edited.id not in self.waiting:
@@ -112,9 +115,7 @@ class PreviewRequests(Part):
 
     @on(MessagesRemoved)
     def _forget_messages(self, state: ChatState, removed: MessagesRemoved) -> None:
-        for id in [id for id, request in self.waiting.items() if request.key == removed.key]:
-            if removed.below is None or id < removed.below:
-                del self.waiting[id]
+        self.waiting = {id: request for id, request in self.waiting.items() if not removed.includes(request.key, id)}
 
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:

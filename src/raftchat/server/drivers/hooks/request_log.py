@@ -69,7 +69,7 @@ class RequestLogs(Feature):
         worker, row = self._services.signals.worker, Row(result, detail, self._services.time_ms(), 1)
         before = self._logs.get(hook, {}).get(worker)
         log = WorkerLog(hook, worker, next(self._versions), _merged([*(before.rows if before else ()), row]))
-        self._keep([log])
+        self._store_newer([log])
         if hook in self._unsent:
             self._unsent[hook] = log
         else:
@@ -100,10 +100,10 @@ class RequestLogs(Feature):
             logs = convert(sent, list[WorkerLog])
         except ValidationError:
             return  # A newer version may have more results.
-        self._keep(logs)
+        self._store_newer(logs)
 
-    def _keep(self, logs: list[WorkerLog]) -> None:
-        """Store those that are newer than the known ones."""
+    def _store_newer(self, logs: list[WorkerLog]) -> None:
+        """Store each log that is newer than its known version. Above `LOGS_MAX`, the oldest go."""
         has_grown = False
         for log in logs:
             known = self._logs.setdefault(log.hook, {}).get(log.worker)
