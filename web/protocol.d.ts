@@ -1027,6 +1027,7 @@ export type Login = {
   Token: string;
   ExpiresAt: string;
   FactorRequired?: boolean;
+  StartRoom?: string;
 };
 
 export type LoginCode = {
@@ -1051,6 +1052,7 @@ export type Me = {
   Session: Session;
   Until?: string;
   FactorRequired?: boolean;
+  StartRoom?: string;
 };
 
 export type Member = {

@@ -1,5 +1,7 @@
 // Keeps the page right for an external person, and for somebody who becomes one or ceases to be one.
+// Also opens a default room for a member who is not in `general`.
 
+import { read, write } from "../state/storage.js";
 import { permalink } from "../ui/element.js";
 import { isExternal } from "../ui/external.js";
 
@@ -18,4 +20,10 @@ export function followOwnRole({ store }) {
     if (isExternal(store.account) && isLost && first) location.replace(permalink(first));
   };
   for (const topic of ["rooms", "room"]) store.on(topic, leaveDefaultRoom);
+  // Only once, because a later visit to that room is the person's choice.
+  store.on("page", () => {
+    const { ID, StartRoom } = store.account ?? {};
+    if (!StartRoom || store.page !== "room" || read(`started.${ID}`, false)) return;
+    if (write(`started.${ID}`, true) && location.hash === permalink("general")) location.replace(permalink(StartRoom));
+  });
 }

@@ -74,6 +74,31 @@ def set_settings(url: str, name: str, title: str | None, archived: bool | None, 
     output.echo(f"announcements: {'yes' if now['Announcements'] else 'no'}")
 
 
+@room.command(epilog=example("raft-chat room defaults general news", "raft-chat room defaults --all"))
+@api.url_option
+@click.argument("names", nargs=-1, metavar="[NAME]...")
+@click.option("--all", "is_all", is_flag=True, help="New people start in all public rooms.")
+@click.option("--none", "is_none", is_flag=True, help="New people start only in the rooms of their invite.")
+def defaults(url: str, names: tuple[str, ...], is_all: bool, is_none: bool) -> None:
+    """Show or replace the public rooms in which new people start.
+
+    For administrators. Those who are already members keep their rooms.
+    """
+    choices = bool(names) + is_all + is_none
+    if choices > 1:
+        raise click.UsageError("Give only one of: names of rooms, --all, --none.")
+    with api.exit_on_error():
+        change = {"Rooms": None if is_all else list(names)} if choices else None
+        answer = api.send(url, "/team/default-rooms", "PUT" if choices else "GET", change)
+        now = api.require_object(url, answer, "Rooms", "Skipped")
+    if now["Rooms"] is None:
+        output.echo("New people start in all public rooms.")
+        return
+    output.echo("New people start in the rooms of their invite" + (", and in:" if now["Rooms"] else "."))
+    for name in now["Rooms"]:
+        output.echo(f"  {name}" + " (archived or deleted, so nobody joins it)" * (name in now["Skipped"]))
+
+
 @room.command(epilog=example("raft-chat room private board"))
 @api.url_option
 @click.argument("name")

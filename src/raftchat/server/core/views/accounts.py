@@ -10,6 +10,7 @@ from raftchat.chat.accounts.account_commands import Role, SessionKind
 from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.accounts.grantors import UNKNOWN
 from raftchat.chat.accounts.logins import lacks_factor, login_of
+from raftchat.chat.rooms.visibility import is_in_room
 from raftchat.chat.state import ChatState
 from raftchat.server.core.http import api
 from raftchat.server.core.http.shape import Rule, Shape
@@ -101,10 +102,27 @@ def sessions_of(state: ChatState, account: Account, own: Session | None, now_ms:
     return sessions
 
 
+StartRoom = Annotated[
+    str | UnsetType, Rule("The default room to open first. Only if the account has joined one, but not `general`.")
+]
+
+
 class Me(AccountShape):
     session: SessionShape
     until: EndOfAccess = UNSET
     factor_required: FactorRequired = UNSET
+    start_room: StartRoom = UNSET
+
+
+def start_room_of(state: ChatState, session: Session) -> str | UnsetType:
+    """Return the default room that the page should open instead of `general`, if there is one."""
+    account = session.account
+    if not state.default_rooms or account.is_external or session.rooms is not None or lacks_factor(state, session):
+        return UNSET
+    if state.is_listed(b"general") and is_in_room(state, account.id, b"general"):
+        return UNSET
+    rooms = state.default_rooms.in_effect(state)
+    return next((name for name in rooms if is_in_room(state, account.id, name.encode())), UNSET)
 
 
 def me_of(state: ChatState, session: Session) -> Me:
@@ -114,6 +132,7 @@ def me_of(state: ChatState, session: Session) -> Me:
         session=SessionShape.of(login, login),
         until=end_of_access(session.account.until_ms),
         factor_required=lacks_factor(state, session) or UNSET,
+        start_room=start_room_of(state, session),
     )
 
 

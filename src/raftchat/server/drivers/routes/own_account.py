@@ -50,7 +50,16 @@ from raftchat.server.core.services.feature import Feature
 from raftchat.server.core.services.link.pending import rfc3339
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.web_sessions import together
-from raftchat.server.core.views.accounts import AccountShape, FactorRequired, Me, Token, UserName, me_of
+from raftchat.server.core.views.accounts import (
+    AccountShape,
+    FactorRequired,
+    Me,
+    StartRoom,
+    Token,
+    UserName,
+    me_of,
+    start_room_of,
+)
 from raftchat.server.drivers.routes.end_of_access import checked_end_ms
 from raftchat.server.drivers.routes.request import own_session, settle_read
 from raftchat.server.drivers.routes.second_factor import FactorCode, second_factor
@@ -90,6 +99,7 @@ class Login(AccountShape):
     token: Token
     expires_at: api.Time
     factor_required: FactorRequired = UNSET
+    start_room: StartRoom = UNSET
 
 
 class _Registrations(Feature):
@@ -200,6 +210,7 @@ def logged_in(services: Services, request: Request, login: tuple[str, Session]) 
     cookies = login_cookies(services, request.scope, token, services.config.session_age_ms // 1000)
     value = Login.of(session.account, token=token, expires_at=rfc3339(session.expires_ms).decode())
     value.factor_required = lacks_factor(services.replica.state, session) or UNSET
+    value.start_room = start_room_of(services.replica.state, session)
     return json_response(services, value, headers=cookies)
 
 

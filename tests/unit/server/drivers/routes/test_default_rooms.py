@@ -1,9 +1,11 @@
 """The rooms in which new people start, through REST on one worker. `tests/unit/chat` has the state's rules."""
 
 import pytest
+from click.testing import CliRunner
 
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.team.default_rooms import ROOMS_MAX
+from raftchat.cli import main
 from raftchat.client import DefaultRooms, SyncClient
 from tests.support.server.people import FAST
 from tests.support.server.team import Door, Team
@@ -42,6 +44,9 @@ def test_invited_person_starts_in_the_default_rooms_and_joins_others_by_posting(
     assert joined(door, cat) == ["news"]
     door.post(cat, room="ops").raise_for_status()
     assert joined(door, cat) == ["news", "ops"]
+    assert door.ask("GET", "/me", cat).json()["StartRoom"] == "news"
+    door.post(cat, room="general").raise_for_status()
+    assert "StartRoom" not in door.ask("GET", "/me", cat).json()
 
 
 @pytest.mark.slow
@@ -60,3 +65,22 @@ def test_only_administrators_choose_default_rooms_and_only_public_ones(door):
         assert ada.default_rooms() == DefaultRooms(("news", "ops"), ("ops",))
         ada.set_default_rooms(None)
         assert ada.default_rooms().rooms is None
+
+
+@pytest.mark.slow
+def test_command_shows_and_replaces_the_default_rooms(door):
+    def run(*arguments):
+        url = f"http://127.0.0.1:{door.worker.port}"
+        return CliRunner().invoke(
+            main, ["room", "defaults", *arguments, "--url", url], env={"RAFTCHAT_TOKEN": door.ada}
+        )
+
+    Team.commit(door, raise_level(6))
+    assert (
+        run("news", "ops").output
+        == run().output
+        == "New people start in the rooms of their invite, and in:\n  news\n  ops\n"
+    )
+    assert (run("nowhere").exit_code, run("news", "--all").exit_code) == (1, 2)
+    assert run("--none").output == "New people start in the rooms of their invite.\n"
+    assert run("--all").output == "New people start in all public rooms.\n"
