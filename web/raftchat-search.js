@@ -11,6 +11,7 @@ export const searchQuery = (q, page) => ({
   time_zone: new Intl.DateTimeFormat().resolvedOptions().timeZone ?? "",
   utc_offset: -new Date().getTimezoneOffset(),
   ...(page.match && { match: page.match }),
+  ...(page.linkTitles && { link_titles: true }),
   ...pageQuery(page),
 });
 

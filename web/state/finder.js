@@ -125,7 +125,7 @@ export class Finder {
     do {
       const options = { limit: PAGE, ...(this.order === "oldest" ? { order: "oldest", after: found.next } : { before: found.next }) };
       const list = query === SAVED ? chat.saved(options) : query === MENTIONS && chat.mentions(options);
-      const { results, next } = await (list || chat.search(query, { ...options, match }));
+      const { results, next } = await (list || chat.search(query, { ...options, match, linkTitles: true }));
       found.results.push(...results);
       found.next = next;
     } while (found.next && found.results.length < count && turn === this.#turn);

@@ -140,10 +140,10 @@ class Connection:
     async def _get(self, path: str, **params: Any) -> Any:
         return (await self._request("GET", path, params=params)).json()
 
-    async def _refuse_old_node(self, feature: str) -> None:
-        """Raise Refused if the node is older than 0.5.0. It would ignore the feature's fields, and report success."""
+    async def _refuse_old_node(self, feature: str, version: str = "0.5.0") -> None:
+        """Raise Refused if the node is older than `version`. It would ignore the feature's fields, and succeed."""
         try:
-            await self._get("/me/sections", consistency="local")
+            await self._get({"0.5.0": "/me/sections", "0.6.0": "/team/default-rooms"}[version], consistency="local")
         except Refused as refused:
             # Any other refusal comes from a node that has this route, or will meet the actual request too.
             if refused.problem.code == "not_found":

@@ -39,21 +39,26 @@ class SearchCalls(AddressCalls):
         time_zone: str | None = None,
         oldest_first: bool = False,
         match: Literal["exact", "similar", "fuzzy"] = "exact",
+        link_titles: bool = False,
     ) -> AsyncIterator[Found]:
         """The messages that match, newest first, such as `'deploy* -staging from:zoe'`. `before`: only lower IDs.
 
         Dates are days in `time_zone`, such as "Europe/Berlin". A node that does not know it uses the offset.
         `oldest_first` turns the order around. `match="similar"` also finds other forms of the words and compounds with
-        them, and `"fuzzy"` also allows a typo in each word.
+        them, and `"fuzzy"` also allows a typo in each word. `link_titles` also searches the titles of link previews.
         """
         params = {"q": query, "utc_offset": utc_offset_minutes, "time_zone": time_zone}
         if match != "exact":
             params["match"] = match
+        if link_titles:
+            params["link_titles"] = "true"
         found = self._oldest_first(params, before) if oldest_first else self._found("/search", params, before)
-        return found if match == "exact" else self._inexact(found)
+        if link_titles:
+            return self._needing("0.6.0", "searching the titles of links", found)
+        return found if match == "exact" else self._needing("0.5.0", "searching for similar words", found)
 
-    async def _inexact(self, results: AsyncIterator[Found]) -> AsyncIterator[Found]:
-        await self._refuse_old_node("searching for similar words")
+    async def _needing(self, version: str, feature: str, results: AsyncIterator[Found]) -> AsyncIterator[Found]:
+        await self._refuse_old_node(feature, version)
         async for found in results:
             yield found
 

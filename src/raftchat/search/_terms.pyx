@@ -2,7 +2,8 @@
 
 ` :rgeneral :uzoe hello world : ` is a post of Zoe in `general`. A word, a phrase and a prefix are all substrings of it.
 Terms that are no words begin with a colon (docs/log-format.md). A lone colon ends a text, so no phrase spans two texts.
-After a text's words come its other spellings (`spelling.py`).
+After a text's words come its other spellings (`spelling.py`). The title of a link's preview comes last, after
+`:preview`, so that a search can leave it out.
 
 Python twin: `search/folding.py`.
 """
@@ -405,14 +406,18 @@ cdef void put_string(Terms *terms, Text member, Text name, Text text, bint with_
             put_words(terms, text)
             put(terms, b": ")
             put_spellings(terms, text)
-    elif with_words and equals(member, b"LinkPreview") and equals(name, b"Title"):
-        put_words(terms, text)
-        put(terms, b": ")
-        put_spellings(terms, text)
+
+
+cdef void put_link_title(Terms *terms, Text title) noexcept nogil:
+    title = unescape(title, terms.unescaped)
+    put(terms, b":preview ")
+    put_words(terms, title)
+    put(terms, b": ")
+    put_spellings(terms, title)
 
 
 cdef void put_value(Terms *terms, const char *at, const char *end, bint with_words) noexcept nogil:
-    cdef Text member = Text(at, 0), name = member, text
+    cdef Text member = Text(at, 0), name = member, link_title = member, text
     cdef int depth = -1 if at < end and at[0] == c'{' else 0   # An edit has braces, a post has none.
     while at < end:
         if at[0] == c'"':
@@ -422,6 +427,8 @@ cdef void put_value(Terms *terms, const char *at, const char *end, bint with_wor
                 name = text
                 if depth == 0:
                     member = text
+            elif equals(member, b"LinkPreview") and equals(name, b"Title"):
+                link_title = text
             else:
                 put_string(terms, member, name, text, with_words)
         elif c'0' <= at[0] <= c'9' and equals(member, b"Thread"):
@@ -433,6 +440,8 @@ cdef void put_value(Terms *terms, const char *at, const char *end, bint with_wor
         else:
             depth += (at[0] == c'{') - (at[0] == c'}')
             at += 1
+    if with_words and link_title.size:
+        put_link_title(terms, link_title)
 
 
 cdef bint read_terms(Terms *terms, const Record *record, bint with_words) noexcept nogil:

@@ -57,6 +57,8 @@ class Clause(NamedTuple):
     """Words that count as much as the patterns. A negated clause has none."""
     maybe_typo: str = ""
     """The word as it was typed, if the last of `variants` has its corrections."""
+    in_link_titles: bool = False
+    """Whether the title of a link's preview counts as text. It is the same for all clauses of a query."""
 
     @property
     def is_text(self) -> bool:
@@ -76,6 +78,10 @@ class Query:
     """Exclusive."""
     not_by: str | None = None
     """An author's exact name. A clause could not tell Zoe from Zoé."""
+
+    def include_link_titles(self) -> None:
+        """Let the title of a link's preview count as its message's text."""
+        self.clauses = [clause._replace(in_link_titles=True) for clause in self.clauses]
 
 
 def mentions_of(account: Account) -> Query:

@@ -107,6 +107,19 @@ def test_an_index_of_version_4_is_used_until_it_is_rebuilt(history: History, mon
     assert {file.read_bytes()[0] for file in history.files()} == {index_file.VERSION}
 
 
+@pytest.mark.parametrize("is_indexed", [False, True])
+def test_title_of_a_link_preview_finds_or_excludes_its_message_only_if_asked_to(
+    history: History, is_indexed: bool
+) -> None:
+    card = {"URL": "https://news.test/", "Host": "news.test", "Title": "Night trains"}
+    titled, both = history.post("look", LinkPreview=card), history.post("look: trains", LinkPreview=card)
+    if is_indexed:
+        history.seal()
+    assert (history.find("trains"), history.find("look -trains")) == ([both], [titled])
+    assert history.find("look trains", link_titles=True) == [both, titled]
+    assert history.find("look -trains", link_titles=True) == []
+
+
 def test_uncommitted_entries_are_neither_indexed_nor_found(history: History) -> None:
     ids = fill(history)
     history.log.append(_log.pack(_log.KIND_POST, b"hall", encode_post("zoe", "needle withdrawn")) * 100, 1, 1)

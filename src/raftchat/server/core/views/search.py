@@ -66,6 +66,7 @@ class _Page:
         self._services = services
         self._search = search
         self._wanted = wanted
+        self._has_link_titles = any(clause.in_link_titles for clause in wanted.clauses)
         self._most = most
         self._rows: list[tuple[Found, Change | None, bytes]] = []
         self.cursor: int | None = None
@@ -106,7 +107,7 @@ class _Page:
         marks = language.marks(post["Message"], self._wanted.clauses)
         row = {"RoomName": found.key.decode(), "Post": post, "Marks": marks}
         files = (file.get(member, "") for file in post.get("Files", ()) for member in ("Name", "Alt"))
-        title = post.get("LinkPreview", {}).get("Title", "")
+        title = post.get("LinkPreview", {}).get("Title", "") if self._has_link_titles else ""
         if corrections := language.corrections("\n".join([post["Message"], *files, title]), self._wanted.clauses):
             row["Corrections"] = corrections
         return compact_json(row)

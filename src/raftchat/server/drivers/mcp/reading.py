@@ -125,6 +125,7 @@ class _Search(Shape):
         Literal["exact", "similar", "fuzzy"],
         Rule("similar: also other forms of the words, and compounds with them. fuzzy: also one typo in a word."),
     ] = "exact"
+    link_titles: Annotated[bool, Rule("true: also search the titles of link previews.")] = False
     before: _Before = UNSET
     limit: _Limit = 20
 
@@ -140,6 +141,8 @@ async def _search(context: Context, wish: _Search) -> Json:
     await services.wait_current()
     zone = zone_named(services.replica.state.profiles.of(session.account.id).time_zone)
     wanted = parse_search(services, session, wish.query, zone, wish.match)
+    if wish.link_titles:
+        wanted.include_link_titles()
     limit = min(wish.limit, LIMIT_MAX)
     body, before, _ = await search_page(services, session, context.client, wanted, given(wish.before), limit)
     return _found(body, before)

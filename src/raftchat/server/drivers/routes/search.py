@@ -83,6 +83,7 @@ def _paging(config: Config) -> list[Json]:
     parameters=lambda config: [
         _WORDS | {"required": True},
         _MATCH,
+        api.flag("link_titles", "`true`: also search the titles of link previews."),
         api.query("time_zone", {"type": "string"}, "For dates: a name such as Europe/Berlin."),
         api.query("utc_offset", _OFFSET, "For dates, if `time_zone` is missing or unknown: minutes east of UTC."),
         *_paging(config),
@@ -98,6 +99,8 @@ async def _search(services: Services, request: Request) -> Response:
     if (match := given.text("match") or "exact") not in language.MATCHES:
         raise Problem("invalid_query", "match must be exact, similar or fuzzy.")
     wanted = parse_search(services, session, text or "", zone, match)
+    if given.flag("link_titles"):
+        wanted.include_link_titles()
     return await _results(services, request, given, wanted, "/search")
 
 
@@ -126,7 +129,7 @@ async def _results(services: Services, request: Request, given: Query, wanted: l
     body, cursor, index = await search_page(services, session, client_of(request), wanted, before, most, is_oldest)
     headers: Headers = []
     if cursor is not None:
-        names = "q", "match", "time_zone", "utc_offset", "consistency", "order", "before", "after"
+        names = "q", "match", "link_titles", "time_zone", "utc_offset", "consistency", "order", "before", "after"
         kept = {name: value for name in names if (value := given.text(name))}
         following = urlencode({**kept, "after" if is_oldest else "before": cursor, "limit": most}, quote_via=quote)
         headers.append((b"link", f'<{path}?{following}>; rel="next"'.encode()))

@@ -112,6 +112,17 @@ def test_edit_before_the_card_is_kept_and_reaches_each_socket_once(team, site):
         assert frames_until_end(away) == [("Edited", message)]
 
 
+def test_socket_that_breaks_off_between_an_edit_and_its_card_gets_the_edit_on_resuming(team, site):
+    path, id = post_slow(team, site), last(team)["ID"]
+    team.ask("PATCH", path, team.yan, {"Message": f"look: {SLOW}"}).raise_for_status()
+    between = post(team, None, "between")["ID"]
+    site.released.set()
+    settled(team)
+    post(team, None, "end")
+    with team.socket(team.zoe, f"?since={id}") as first, team.socket(team.zoe, f"?since={between}") as second:
+        assert (names(first), names(second)) == (["Post", "Edited"], ["Edited"])
+
+
 def edit_that_keeps_the_request(team, id):
     members = {"PreviewRequested": SLOW}
     return edit_message(NAME.encode(), id, team.account("yan"), "yan", f"new {SLOW}", Config(), members)
@@ -217,16 +228,17 @@ def test_site_is_asked_in_the_writers_language(team, site):
     assert site.headers[0]["Accept-Language"] == "pt-BR, *;q=0.5"
 
 
-def test_search_finds_a_message_once_by_the_title_of_its_card(team):
-    def found(words):
-        answer = team.ask("GET", f"/search?q={words}", team.zoe).raise_for_status().json()
+def test_search_finds_a_message_once_by_the_title_of_its_card_if_asked_to(team):
+    def found(words, link_titles="true"):
+        answer = team.ask("GET", f"/search?q={words}&link_titles={link_titles}", team.zoe).raise_for_status().json()
         return [row["Post"]["ID"] for row in answer]
 
     early = post(team, fetch(team)["Token"])["ID"]
     late = post(team, NEWS)["ID"]
     settled(team)
     assert found("night+trains") == found("news.test") == [late, early]
-    assert found("tickets") == []
+    assert found("tickets") == found("night+trains", "false") == []
+    assert "link_titles=true" in team.ask("GET", "/search?q=alps&link_titles=true&limit=1", team.zoe).headers["link"]
     team.ask("DELETE", f"/rooms/{NAME}/messages/{late}/link-preview", team.yan).raise_for_status()
     assert found("alps") == [early]
 
