@@ -98,6 +98,7 @@ export function messageOption({ store, chat }, result) {
         ${isToMe ? /* Translators: A direct message that was sent to you. */ t("to you") : place} ·
         <time datetime=${Post.PostedAt} title=${fullText(posted)}>${briefText(posted)}</time></small>
       <p dir=${directionOf(Post.Message)}>${snippetView(result.parts)}</p>
+      ${Post.LinkPreview && html`<small><bdi>${Post.LinkPreview.Title}</bdi></small>`}
       ${Post.Files?.length > 0 && html`<div class="found-files">${Post.Files.map((file) => fileView(chat, file))}</div>`}
     </div>`,
     run: () => goTo(store, RoomName, Post.ID),
