@@ -48,7 +48,7 @@ def test_old_and_new_nodes_refuse_level_6_changes_and_carry_out_no_part(new_clus
     register(cluster.start()[2], "ada", Role="admin")
     token = token_of(new, "ada")
     with SyncClient(old.url, token=token) as at_old, SyncClient(new.url, token=token) as at_new:
-        poll = at_new.post_poll("hall", "When?", ["now", "later"]).id
+        poll = at_new.post_poll("hall", "When?", ["now", "later"])
         at_new.set_my_room("hall", section="Work")
 
         def state():
