@@ -17,6 +17,7 @@ import { mountLater } from "./later/index.js";
 import { mountLinks } from "./links/index.js";
 import { mountMarks } from "./marks/index.js";
 import { mountMembers } from "./members/index.js";
+import { startUnlessLeft } from "./offline/borrowed.js";
 import { mountOffline } from "./offline/index.js";
 import { mountPages } from "./pages/index.js";
 import { mountPeople } from "./people/index.js";
@@ -91,5 +92,7 @@ mountPages(app);
 mountRoom(app);
 mountFrame(app);
 mountOffline(app);
-followAddress(app);
-engine.start(settings);
+startUnlessLeft(app, () => {
+  followAddress(app);
+  engine.start(settings);
+});

@@ -109,6 +109,11 @@ export const slots = {
   /** @type {Slot<() => boolean>} Whether nothing may make a sound now. */
   quietTimes: new Slot(),
 
+  // The device's copy. `store.changed("cached")` saves it again.
+
+  /** @type {Slot<{ name: string, save(): unknown, restore(saved: any): void }>} What a feature shows until a node answers. */
+  deviceParts: new Slot(),
+
   // Logging in, and accounts.
 
   /** @type {Slot<{ view(): View, save(values: Record<string, string>): unknown }>} In the form of setup. `save` reports its own failure. */

@@ -1,12 +1,13 @@
 """Rooms come at once from the tab's memory or the device, at their place, and lose what the server would not show."""
 
 import re
+import shutil
 from random import Random
 
 import pytest
 from playwright.sync_api import expect
 
-from tests.browser.device import expect_live, stored_rooms, stored_text, wait_until_kept, wait_until_stored
+from tests.browser.device import expect_live, stored_text, wait_until_kept, wait_until_stored
 from tests.support.browser.page import enter, log_in, open_main_menu, open_room, room_link, visit, visit_as
 from tests.support.nodes.cluster import command, with_limits
 from tests.support.nodes.disaster import recover
@@ -73,15 +74,22 @@ def test_back_shows_the_room_at_its_place_before_the_answer(new_context, node):
 @pytest.mark.sampled(group="long")
 def test_thirty_rooms_can_be_read_after_a_reload_without_a_server_and_a_reply_waits(new_context, new_cluster):
     node, page = new_cluster(1).start()[1], new_context(service_workers="allow").pages[0]
-    ada_in(page, node, {**{f"room-{n}": 55 for n in range(29)}, "general": 55})
+    ada = ada_in(page, node, {**{f"room-{n}": 55 for n in range(29)}, "general": 55})
+    ada("PUT", "/me/rooms/room-0", Section="Work")
+    first = node.history("general")[0]["ID"]
     wait_until_kept(page)
+    wait_for("the section is stored", lambda: '"Work"' in stored_text(page), 40, 0.3)
     wait_until_stored(page, lambda rooms: [len(texts) for texts in rooms.values()] == [55] * 30)
     assert "rct_" not in stored_text(page)
     node.stop()
     page.reload()
     expect(page.locator("#state-text")).to_contain_text("Offline")
     expect(page.locator("#to-account")).to_have_text("ada")
+    expect(page.locator("#rooms h2").filter(has_text="Work")).to_be_visible()
+    page.goto(f"{node.url}/#/room-1/{first}")
+    expect(page.locator(".lacking")).to_contain_text("The linked message is not on this device")
     room_link(page, "room-0").click()
+    expect(page.locator(".lacking")).to_have_count(0)
     expect(page.locator(TEXTS)).to_have_count(55)
     enter(page, "from the train")
     expect(page.locator(".message.pending")).to_contain_text("from the train")
@@ -145,8 +153,11 @@ def test_nothing_stays_on_the_device_after(new_context, node, end):
     open_room(page, "board")
     wait_until_stored(page, lambda rooms: rooms.get("board") == ["secret"])
     if end == "logout":
+        page.evaluate("sessionStorage.setItem('raft-chat.tab/search', 'secret')")
         open_main_menu(page)
         page.get_by_role("menuitem", name="Log out").click()
+        stored = "JSON.stringify([localStorage, sessionStorage])"
+        wait_for("the storage is clean", lambda: not re.search("board|secret|ada", page.evaluate(stored)), 30, 0.2)
     elif end == "team":
         device(node, "root")("PUT", "/team/devices", KeepOnDevices=False)
     elif end == "borrowed":
@@ -175,18 +186,36 @@ def test_nothing_stays_on_the_device_after(new_context, node, end):
 
 
 @pytest.mark.sampled(group="short")
-def test_borrowed_browser_stores_nothing_from_the_login_on(new_context, node):
-    page = new_context().pages[0]
+def test_borrowed_browser_keeps_nothing_beyond_its_tabs(new_context, node):
+    context = new_context()
+    page = context.pages[0]
     page.clock.install()
     register(node, "ada")
-    node.must_post("general", "hello")
-    visit(page, node, "/#//account").get_by_label("This is not my device").check()
+    node.must_post("plans", "hello")
+    visit(page, node, "/#//account").evaluate("localStorage.setItem('raft-chat.draft.999/general', '\"owner\"')")
+    page.get_by_label("This is not my device").check()
     log_in(page, node, "ada")
-    open_room(page, "general")
+    open_room(page, "plans")
     expect(page.locator(TEXTS)).to_have_text(["hello"])
+    page.fill("#message", "half a thought")
     page.clock.run_for(2000)
-    assert page.evaluate("localStorage.getItem('raft-chat.recent')") is None
+    page.reload()
+    expect(page.locator("#message")).to_have_value("half a thought")
+    second = visit(context.new_page(), node, "/#/plans")
+    expect(second.locator("#to-account")).to_have_text("ada")
+    lasting = page.evaluate("JSON.stringify(localStorage)")
+    assert re.findall("plans|thought|ada|recent|draft.999", lasting) == ["draft.999"]
     assert not stored_text(page)
+    assert {each["expires"] for each in context.cookies() if each["httpOnly"]} == {-1}
+
+    for tab in (page, second):
+        tab.close()
+    later = context.new_page()
+    later.goto(f"{node.url}/readyz")
+    wait_for("the tabs have ended", lambda: not later.evaluate("navigator.locks.query()")["held"], 30)
+    later.goto(f"{node.url}/#/plans", wait_until="commit")
+    expect(later.locator(TEXTS)).to_have_text(["hello"])
+    assert later.request.get(f"{node.url}/me").status == 401
 
 
 class Team:
@@ -219,6 +248,10 @@ class Team:
         """Return the texts that Ada may see, by room."""
         rooms = [room["Name"] for room in self.ada("GET", "/me/rooms").json() if room["Name"] in self.ROOMS]
         return {room: [each["Message"] for each in self.ada("GET", f"/rooms/{room}").json()] for room in rooms}
+
+    def is_mirrored_by(self, stored):
+        """Whether these rooms are what Ada may see, apart from the server's direct message about a recovery."""
+        return {room: texts for room, texts in stored.items() if room in self.ROOMS} == self.visible()
 
     def some_message(self, room):
         return f"/rooms/{room}/messages/{self.random.choice(self.root('GET', f'/rooms/{room}').json())['ID']}"
@@ -253,10 +286,23 @@ class Team:
         command("restore", self.folder / "backup", "--data-dir", node.data_dir, "--cluster", peers)
         self.start()
 
-    def recover(self, room):
+    def leave_a_copy_behind(self):
+        """Keep the directory as a lagging member would have it, and go on for a few entries."""
         self.node.kill()
+        shutil.copytree(self.node.data_dir, self.folder / "behind", ignore=shutil.ignore_patterns("*.sock"))
+        self.start()
+        for room in self.ROOMS:
+            self.post(room)
+
+    def recover(self, room):
+        """Lose what came after `leave_a_copy_behind`, and post others in its place."""
+        self.node.kill()
+        shutil.rmtree(self.node.data_dir)
+        (self.folder / "behind").rename(self.node.data_dir)
         recover(self.node)
         self.start()
+        for each in self.ROOMS:
+            self.post(each)
 
     def start(self):
         self.node.start()
@@ -276,7 +322,9 @@ def test_after_an_absence_page_and_device_have_only_what_the_server_shows(new_co
     events = [team.retention, team.remove_from_room, team.restore, team.recover]
     team.random.shuffle(events)
     for event in events:
-        wait_until_stored(page, lambda rooms: rooms == team.visible())
+        if event == team.recover:
+            team.leave_a_copy_behind()
+        wait_until_stored(page, team.is_mirrored_by)
         is_closed = team.random.random() < 0.6
         if is_closed:
             page.goto("about:blank")
@@ -292,12 +340,12 @@ def test_after_an_absence_page_and_device_have_only_what_the_server_shows(new_co
             wait_until_stored(page, lambda rooms: not rooms)
             log_in(page, node, "ada")
         visible = team.visible()
-        wait_until_stored(page, lambda rooms: all(texts == visible.get(room) for room, texts in rooms.items()))  # noqa: B023
+        wait_until_stored(page, team.is_mirrored_by)
         # Without answers, the page shows what its memory has.
         release = hold_pages(page)
         for room in team.random.sample(team.ROOMS, len(team.ROOMS)):
             open_room(page, room)
-            expect(page.locator(TEXTS)).to_have_text(visible.get(room, []) if room in stored_rooms(page) else [])
+            expect(page.locator(TEXTS)).to_have_text(visible.get(room, []))
         release()
         for room in visible:
             open_room(page, room)

@@ -182,6 +182,18 @@ test("the cache keeps a bounded number of rooms and messages", async () => {
   assert.equal(session.cache.get("room-199").tail.messages.length, TAIL_MAX);
 });
 
+test("a room that was never opened gives way to a livelier one, also after a reload", async () => {
+  const { chat, session } = await live(1);
+  await session.open("ops");
+  const stored = [...session.cache.toStored(), { room: "hall", messages: [], hasOlder: false, fingerprint: "" }];
+  session.cache.forget("ops");
+  session.cache.restore(stored);
+  chat.post("lively");
+  await session.loadRooms();
+  session.cache.fill(2);
+  assert.deepEqual(session.cache.names, ["ops", "lively"]);
+});
+
 // Lets the refresh run until it has nothing left to do. Returns the rooms that each request named.
 async function refreshed(t, { chat, store, session }) {
   t.mock.timers.enable({ apis: ["setTimeout"] });

@@ -1,6 +1,6 @@
 // The bytes of unsent files, in IndexedDB. It can be forbidden or full: then a file lasts only as long as the page.
 
-import { storedAs } from "../state/storage.js";
+import { isBorrowed, storedAs } from "../state/storage.js";
 
 const TABLE = "blobs";
 
@@ -22,7 +22,8 @@ export class StoredBlobs {
     this.#name = name;
   }
 
-  put(id, blob) {
+  async put(id, blob) {
+    if (isBorrowed()) return undefined;
     return this.#run("readwrite", (table) => table.put(blob, id));
   }
 

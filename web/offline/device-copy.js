@@ -2,9 +2,10 @@
 // The copy is one record, which each tab replaces whole: so nothing stays in it that the last writer did not have.
 
 import { StoredBlobs } from "../files/blobs.js";
+import { slots } from "../slots.js";
 import { people } from "../state/people.js";
-import { read, storedAs, write } from "../state/storage.js";
-import { BORROWED, isBorrowed } from "./borrowed.js";
+import { isBorrowed, read, storedAs, write } from "../state/storage.js";
+import { BORROWED } from "./borrowed.js";
 
 const ROOMS = 30;
 const LISTED_MAX = 500;
@@ -14,6 +15,7 @@ const SIZE_MAX = 6_000_000;
 const SAVE_MS = 500;
 const SAVE_PAUSE_MS = 5000; // a busy team changes the copy all the time
 const HIDDEN_SAVE_PAUSE_MS = 30_000;
+const FILL_PAUSE_MS = 5 * 60_000; // the order of the rooms keeps changing
 const AGE_MAX_MS = 30 * 86_400_000;
 const FORMAT = 1;
 const RECORD = "copy";
@@ -28,6 +30,7 @@ const HAS_COPY = "recent"; // in localStorage, which can be read without waiting
  * @property {object[]} listed Records of the room list.
  * @property {import("../state/people.js").Person[]} people Those whom the rooms show.
  * @property {StoredRoom[]} rooms
+ * @property {Record<string, unknown>} [parts] From `slots.deviceParts`, by name.
  */
 
 /** Drops the room's oldest messages until it fits its share. @param {StoredRoom} stored @returns {StoredRoom} */
@@ -43,7 +46,7 @@ export class DeviceCopy {
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #timer;
   #savedAt = -Infinity;
-  #isFilled = false;
+  #filledAt = -Infinity;
   /** Resolves when the stored copy was read. Saving earlier would replace it by less. */
   #restored;
 
@@ -53,7 +56,10 @@ export class DeviceCopy {
     this.#records = records;
     this.#restored = this.#restore().catch(() => this.#erase());
     for (const topic of ["cached", "amended", "rooms", "team", "account"]) store.on(topic, () => this.#changed());
-    chat.on("account", () => this.#changed());
+    chat.on("account", () => {
+      this.#filledAt = -Infinity;
+      this.#changed();
+    });
     addEventListener("storage", ({ key }) => [storedAs(BORROWED), storedAs("login")].includes(key ?? "") && this.#changed());
     // Phones end a hidden page without another event.
     document.addEventListener("visibilitychange", () => document.hidden && this.#timer && this.#save());
@@ -80,6 +86,7 @@ export class DeviceCopy {
     if (store.account?.ID !== copy.account.ID) return;
     if (!people.size) people.update(copy.people);
     session.restore(copy.listed, copy.rooms);
+    for (const { name, restore } of slots.deviceParts.items) if (copy.parts?.[name]) restore(copy.parts[name]);
   }
 
   #changed() {
@@ -105,21 +112,14 @@ export class DeviceCopy {
     const { account } = chat;
     if (!account || account.ID !== this.#owner || !session.isListCurrent) return;
     this.#savedAt = performance.now();
-    this.#fill();
+    if (this.#savedAt - this.#filledAt > FILL_PAUSE_MS) {
+      this.#filledAt = this.#savedAt;
+      session.cache.fill(ROOMS);
+    }
     const text = JSON.stringify(this.#copy(account));
     // A copy that cannot be replaced would keep what was deleted since.
     const isSaved = text.length <= SIZE_MAX && write(HAS_COPY, account.ID) && (await this.#records.put(RECORD, text));
     if (!isSaved) await this.#erase();
-  }
-
-  /** Adds the joined rooms with the latest messages, as long as too few were opened. Once, because that order keeps changing. */
-  #fill() {
-    const { store, session: { cache } } = this.#app;
-    if (this.#isFilled) return;
-    this.#isFilled = true;
-    const joined = [...store.rooms].filter(([, room]) => room.joined && room.firstID).sort(([, a], [, b]) => b.lastID - a.lastID);
-    for (const [name] of joined) if (cache.names.length < ROOMS) cache.reserve(name);
-    store.changed("cached");
   }
 
   /** @param {import("../client.js").OwnAccount} account @returns {Copy} */
@@ -139,6 +139,7 @@ export class DeviceCopy {
       listed: listed.flatMap((name) => session.recordOf(name) ?? []),
       people: [...users].flatMap((user) => people.get(user) ?? []),
       rooms,
+      parts: Object.fromEntries(slots.deviceParts.items.map(({ name, save }) => [name, save()])),
     };
   }
 }

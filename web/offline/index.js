@@ -3,6 +3,7 @@
 import { slots } from "../slots.js";
 import { write } from "../state/storage.js";
 import { t } from "../text/i18n.js";
+import { html } from "../ui/render.js";
 import { isUsed, watchForBlockedSocket } from "./blocked-socket.js";
 import { DeviceCopy } from "./device-copy.js";
 import { activeRegistration, home } from "./registration.js";
@@ -55,12 +56,21 @@ function reloadIfOutdated() {
   navigator.serviceWorker?.addEventListener("message", ({ data }) => data === "outdated" && !isUsed() && location.reload());
 }
 
+/** Returns a note if a thread or a link shows only what the device has. @param {import("../state/timeline.js").Timeline} timeline */
+function lackNote({ history }) {
+  const lacking = /** @type {import("../state/history.js").History | null} */ (history)?.lacking;
+  return lacking && html`<p class="note lacking" role="status">${lacking === "replies"
+    ? t("No server answers, so some of this thread may be missing.")
+    : t("The linked message is not on this device. It appears when a server answers.")}</p>`;
+}
+
 /** @param {App} app */
 export function mountOffline(app) {
   const keepFiles = fileKeeper(app);
   app.chat.on("frame", (frame) => ("Hello" in frame || "Nodes" in frame) && keepFiles());
   app.chat.on("login", () => learnNodeNames(app).then(keepFiles));
   new DeviceCopy(app);
+  slots.timelineFooters.add(lackNote);
   reloadIfOutdated();
   waitForAccount(app);
   watchForBlockedSocket(app);

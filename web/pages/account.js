@@ -142,7 +142,7 @@ export class AccountPage {
         ${provider?.isOnly
           ? html`<details ?open=${provider.hasRefused}><summary>${t("Administrators and external people: use a password")}</summary><div class="form">${byPassword}</div></details>`
           : [provider && OR, byPassword]}
-        ${borrowedSwitch(store)}
+        ${borrowedSwitch(this.#app)}
       </div>
       <div ?hidden=${!registers}>
         ${register.view((values) => this.#logIn(register, values), html`

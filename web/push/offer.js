@@ -1,7 +1,7 @@
 // Offers notifications when their use is plain: the person has just written, or was just mentioned. Each account
 // answers once in each browser.
 
-import { read, write } from "../state/storage.js";
+import { isBorrowed, read, write } from "../state/storage.js";
 import { t } from "../text/i18n.js";
 import { html } from "../ui/render.js";
 import { obstacle, OBSTACLES } from "./support.js";
@@ -14,7 +14,7 @@ export function mountOffer({ store, chat, find }, device, turnOn) {
   let askedFor = 0;
   let shownFor = 0;
   const answered = () => `push.offered.${store.account.ID}`;
-  const isOfUse = () => store.account && !device.isOn && !read(answered(), false) && ["", "uninstalled"].includes(obstacle());
+  const isOfUse = () => store.account && !isBorrowed() && !device.isOn && !read(answered(), false) && ["", "uninstalled"].includes(obstacle());
   const consider = async () => {
     if (!isOfUse() || askedFor === store.account.ID) return;
     const account = (askedFor = store.account.ID);

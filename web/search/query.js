@@ -4,7 +4,7 @@ import { chipText, termOf } from "../frame/chips.js";
 import { roomOf, titleOf } from "../frame/rooms.js";
 import { HERE, MENTIONS } from "../state/finder.js";
 import { shownName } from "../state/people.js";
-import { storedAs } from "../state/storage.js";
+import { IN_TAB } from "../state/storage.js";
 import { t } from "../text/i18n.js";
 
 /** @typedef {{ term: string, label: string, name?: string }} Filter `term` is as the server reads it, such as "from:zoe". Menus show `name`. */
@@ -20,7 +20,7 @@ export const SWITCHES = [
 ];
 /** @type {[string, number][]} */
 const DAYS = [[t("Today"), 1], [t("Last 7 days"), 7], [t("Last 30 days"), 30], [t("Last 365 days"), 365]];
-const KEY = storedAs("search");
+const KEY = `${IN_TAB}search`;
 
 /** @param {import("../frame/chips.js").Chip} chip @returns {Filter} */
 export const chipFilter = (chip) => ({ term: termOf(chip), label: chipText(chip), name: chip.label });

@@ -14,6 +14,7 @@ export function mountSections(app) {
   const sections = new Sections(app);
   const use = onDemand(app, async () => (await import("./editing.js")).buildEditing(app, sections), { preloads: true });
 
+  slots.deviceParts.add({ name: "sections", save: () => sections.toStored(), restore: (stored) => sections.restore(stored) });
   slots.sidebarSections.add(() => sections.all.map((section) => ({
     id: `own-${section.ID}`,
     title: section.Name,

@@ -45,6 +45,18 @@ export class Sections {
     return [...this.pending].reduce((all, change) => change(all), this.#stored);
   }
 
+  /** Returns the sections for the device's copy, without the rooms that were taken away since they were read. */
+  toStored() {
+    return this.#stored.map((section) => ({ ...section, Rooms: section.Rooms.filter((room) => this.#app.store.rooms.has(room)) }));
+  }
+
+  /** Shows the device's copy, unless the cluster has answered already. @param {Section[]} stored */
+  restore(stored) {
+    if (this.#known !== null) return;
+    this.#stored = stored;
+    this.#app.store.changed("sidebar");
+  }
+
   /** Reads the sections again, unless a stream is open to tell of changes. Behind a proxy without WebSockets, none ever is. */
   refresh() {
     if (this.#app.store.connection.name !== "open") this.read();
@@ -90,6 +102,7 @@ export class Sections {
       all.sort((a, b) => (a.Position ?? Infinity) - (b.Position ?? Infinity) || byName(a.Name, b.Name));
       [this.#stored, this.#known] = [all, version];
       store.changed("sidebar");
+      store.changed("cached");
     } catch (problem) {
       if (/** @type {any} */ (problem).passing) setTimeout(this.#load, RETRY_MS);
     }

@@ -1,17 +1,19 @@
 // How the chat looks in this browser.
 
-import { borrowedSwitch, isBorrowed } from "../offline/borrowed.js";
-import { read, write } from "../state/storage.js";
+import { borrowedSwitch } from "../offline/borrowed.js";
+import { isBorrowed, read, write } from "../state/storage.js";
 import { t, tc } from "../text/i18n.js";
 import { html } from "../ui/render.js";
 import { chooseTheme, chosenTheme } from "./theme.js";
 
 export class AppearancePage {
   #store;
+  #chat;
   #draw;
 
   /** @param {import("../app.js").App} app @param {() => void} draw */
-  constructor({ store }, draw) {
+  constructor({ store, chat }, draw) {
+    this.#chat = chat;
     this.#store = store;
     this.#draw = draw;
     store.on("team", draw);
@@ -44,15 +46,14 @@ export class AppearancePage {
       write("rooms.order", order);
       this.#store.changed("rooms");
     };
-    const borrowed = borrowedSwitch(this.#store);
     return html`
       <p class="help">${t("These settings apply only to this browser.")}</p>
       ${this.#choice("theme", t("Theme"), { system: t("System default"), light: tc("theme", "Light"), dark: tc("theme", "Dark") }, chosenTheme(), chooseTheme)}
       ${this.#choice("order", t("Order of rooms"), { name: t("By name"), activity: t("By activity") }, read("rooms.order", "name"), sort)}
-      ${borrowed && html`<section>
+      <section>
         <h2>${t("Messages on this device")}</h2>
-        <p class="help" ?hidden=${isBorrowed()}>${t("This browser keeps your recent messages until you log out, so that you can read them without a network.")}</p>
-        ${borrowed}
-      </section>`}`;
+        <p class="help" ?hidden=${isBorrowed() || !this.#store.team.KeepOnDevices}>${t("This browser keeps your recent messages until you log out, so that you can read them without a network.")}</p>
+        ${borrowedSwitch({ store: this.#store, chat: this.#chat })}
+      </section>`;
   }
 }

@@ -178,6 +178,14 @@ export class History {
     this.#standIn.show(wanted, seeksUnread ? this.#unread.start(wanted.room) : null, (seen) => this.#divide(seen), isLastResort);
   }
 
+  // What the cached messages may lack while no node answers: "replies" of a thread, the linked "message", or "".
+  get lacking() {
+    const [wanted, { thread, window }] = [this.#wanted, this.#timeline];
+    if (!wanted || !this.#standIn.isShown || (wanted.done !== null && this.#store.state !== "closed")) return "";
+    if (wanted.target && !window.find(wanted.target)) return "message";
+    return thread ? "replies" : "";
+  }
+
   // Whether the window was read from a node, and the stream has brought all changes since.
   get isCurrent() {
     return !this.#standIn.isShown && !this.#isOld && !this.#gap;

@@ -17,7 +17,7 @@ const ABOVE_PLACE = 30;
  * @property {number} id The first message in view.
  * @property {number} offset The distance from the view's top to that message's text, in pixels.
  * @property {boolean} isScrolled Whether the reader has moved the view since the page placed it.
- * @typedef {{ room: string, messages: Message[], hasOlder: boolean, fingerprint: string }} StoredRoom
+ * @typedef {{ room: string, messages: Message[], hasOlder: boolean, fingerprint: string, wasOpened?: boolean }} StoredRoom
  */
 
 class CachedRoom {
@@ -34,6 +34,8 @@ class CachedRoom {
   place = null;
   /** How many messages have arrived below the place. */
   below = 0;
+  /** False for a room that was only fetched ahead. */
+  wasOpened = false;
 
   get windows() {
     return this.stretch ? [this.tail, this.stretch] : [this.tail];
@@ -91,6 +93,23 @@ export class RoomCache {
     return this.#rooms.get(room);
   }
 
+  /** Adds the joined rooms with the latest messages, in place of other unopened ones, up to `count` rooms in all. @param {number} count */
+  fill(count) {
+    const { rooms } = this.#store;
+    const opened = new Set(this.names.filter((room) => this.get(room)?.wasOpened));
+    const latest = [...rooms]
+      .filter(([name, { joined, firstID }]) => joined && firstID && !opened.has(name))
+      .sort(([, a], [, b]) => b.lastID - a.lastID)
+      .slice(0, Math.max(0, count - opened.size))
+      .map(([name]) => name);
+    for (const room of this.names) {
+      const { mentions, direct, unread } = rooms.get(room) ?? {};
+      if (!opened.has(room) && !latest.includes(room) && !mentions && !(direct && unread)) this.forget(room);
+    }
+    for (const room of latest) this.reserve(room);
+    this.#store.changed("cached");
+  }
+
   /** @param {string} room */
   forget(room) {
     if (this.#rooms.delete(room)) this.#store.changed("cached");
@@ -101,6 +120,7 @@ export class RoomCache {
   /** Takes the tail from a window that was just loaded. @param {string} room @param {MessageWindow} window @param {number} index */
   loaded(room, window, index) {
     const cached = this.touch(room);
+    cached.wasOpened = true;
     if (window.hasNewer || cached.index) return;
     this.setTail(room, { ...pageOf(window, window.messages.length - TAIL_MAX, TAIL_MAX), index });
   }
@@ -155,7 +175,7 @@ export class RoomCache {
 
   /** Drops all messages and places after a gap in the stream. The rooms keep their order, and are read again. */
   empty() {
-    for (const room of this.#rooms.keys()) this.#rooms.set(room, new CachedRoom());
+    for (const [room, { wasOpened }] of this.#rooms) this.#rooms.set(room, Object.assign(new CachedRoom(), { wasOpened }));
     this.#store.changed("cached");
   }
 
@@ -164,13 +184,15 @@ export class RoomCache {
   /** @returns {StoredRoom[]} The most recent first. */
   toStored() {
     const loaded = [...this.#rooms].reverse().filter(([room, { hasTail }]) => hasTail && this.#store.rooms.has(room));
-    return loaded.map(([room, { tail, fingerprint }]) => ({ room, messages: tail.messages, hasOlder: tail.hasOlder, fingerprint }));
+    return loaded.map(([room, { tail, fingerprint, wasOpened }]) => ({ room, messages: tail.messages, hasOlder: tail.hasOlder, fingerprint, wasOpened }));
   }
 
   /** Adds the rooms that this tab has not loaded itself. They count as outdated. @param {StoredRoom[]} stored */
   restore(stored) {
-    for (const { room, messages, hasOlder, fingerprint } of stored) {
-      if (this.reserve(room)?.hasTail === false) this.setTail(room, { messages, hasOlder, hasNewer: false, index: 0 }, fingerprint);
+    for (const { room, messages, hasOlder, fingerprint, wasOpened = false } of stored) {
+      const cached = this.reserve(room);
+      if (cached) cached.wasOpened ||= wasOpened;
+      if (cached?.hasTail === false) this.setTail(room, { messages, hasOlder, hasNewer: false, index: 0 }, fingerprint);
     }
     this.#prune();
   }

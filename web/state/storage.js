@@ -8,10 +8,27 @@ const PREFIX = path === "/" ? EVERYWHERE : `raft-chat${path}.`;
 // The full key, as storage events and locks need it.
 export const storedAs = (name) => PREFIX + name;
 
+// A borrowed browser keeps values in the tab's storage, which ends with the tab, except these: they name no person
+// and no room, and other tabs or the next visit need them.
+const LASTING = /^(borrowed|login|owner|recent|root|moved|theme|team|nodes|notify|toolbar|rooms\.order|socket\..*|push.*)$/;
+export const IN_TAB = `${PREFIX}tab/`;
+const keysIn = (storage) => Array.from({ length: storage?.length ?? 0 }, (_, n) => storage.key(n));
+
+export const isBorrowed = () => read("borrowed", false);
+
+// Removes all that this tab alone has stored.
+export function forgetTab() {
+  try {
+    for (const key of keysIn(sessionStorage)) if (key.startsWith(IN_TAB)) sessionStorage.removeItem(key);
+  } catch {
+    // Nothing was stored.
+  }
+}
+
 // The raw text, for detecting changes; null if there is none.
 export function readText(name) {
   try {
-    return localStorage.getItem(PREFIX + name);
+    return globalThis.sessionStorage?.getItem(IN_TAB + name) ?? localStorage.getItem(PREFIX + name);
   } catch {
     return null;
   }
@@ -27,9 +44,12 @@ export function read(name, fallback) {
 
 export function write(name, value) {
   try {
-    if (value === null) localStorage.removeItem(PREFIX + name);
+    const places = [[localStorage, PREFIX + name], [globalThis.sessionStorage, IN_TAB + name]];
+    const [[storage, key], [other, otherKey]] = isBorrowed() && !LASTING.test(name) ? places.reverse() : places;
+    if (value === null) storage.removeItem(key);
     // A tab reads from a cache. Writing the same value again could undo another tab's newer change.
-    else if (readText(name) !== JSON.stringify(value)) localStorage.setItem(PREFIX + name, JSON.stringify(value));
+    else if (storage.getItem(key) !== JSON.stringify(value)) storage.setItem(key, JSON.stringify(value));
+    other?.removeItem(otherKey);
     return true;
   } catch {
     return false;
@@ -38,12 +58,8 @@ export function write(name, value) {
 
 export function names(prefix) {
   try {
-    const found = [];
-    for (let n = 0; n < localStorage.length; n++) {
-      const name = localStorage.key(n);
-      if (name.startsWith(PREFIX + prefix)) found.push(name.slice(PREFIX.length));
-    }
-    return found;
+    const namesIn = (storage, start) => keysIn(storage).filter((key) => key.startsWith(start + prefix)).map((key) => key.slice(start.length));
+    return [...new Set([...namesIn(localStorage, PREFIX), ...namesIn(globalThis.sessionStorage, IN_TAB)])];
   } catch {
     return [];
   }

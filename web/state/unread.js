@@ -43,6 +43,11 @@ export class Unread {
     return this.#tallies.get(room);
   }
 
+  // The browser's marks outlast a logout, so they name a private room only if the cluster cannot keep its mark.
+  #marksFor(name) {
+    return this.isShared && this.#store.rooms.get(name)?.role ? null : this.#marks;
+  }
+
   #knownTally(name) {
     return this.#tallies.get(this.#store.rooms.get(name));
   }
@@ -119,7 +124,7 @@ export class Unread {
       if (joins || !tally.hasRecord) this.#recount(name);
     } else {
       if (joins) this.#changes.add([[name, { Joined: true }]]);
-      if (own && !unread && !some && !tally.unchecked) this.#marks.set(name, ID);
+      if (own && !unread && !some && !tally.unchecked) this.#marksFor(name)?.set(name, ID);
     }
     this.#derive(name);
     return true;
@@ -204,7 +209,7 @@ export class Unread {
   // Everything up to this ID has been seen.
   read(name, id) {
     if (id <= this.mark(name)) return;
-    this.#marks.set(name, Math.max(id, this.#marks.upTo(name)));
+    this.#marksFor(name)?.set(name, Math.max(id, this.#marks.upTo(name)));
     if (this.#store.account) this.#changes.add([[name, { ReadID: id }]]);
     this.#show(name);
     const tally = this.#knownTally(name);
@@ -216,7 +221,7 @@ export class Unread {
 
   // change: Joined, Starred, Notify, or a lower ReadID with `back`. Shows at once, and is undone if it is refused.
   async set(name, change) {
-    if (change.back) this.#marks.lower(name, change.ReadID);
+    if (change.back) this.#marksFor(name)?.lower(name, change.ReadID);
     if (change.back && !this.isShared) this.#recount(name);
     const done = change.back && !this.#store.account ? null : this.#changes.submit(name, change);
     this.#show(name);

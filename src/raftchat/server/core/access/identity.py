@@ -25,6 +25,7 @@ from raftchat.server.core.http.cookies import (
     drop_cookies,
     guest_cookie,
     has_own,
+    is_borrowed,
     own_name,
     set_cookies,
     tokens_of,
@@ -110,7 +111,8 @@ def cookies_in(services: Services, scope: Scope) -> dict[bytes, tuple[bytes, ...
 def login_cookies(services: Services, scope: Scope, token: str, age_s: int) -> Headers:
     """The headers that store a token in the client's cookies."""
     https = uses_tls(services.config, scope)
-    return set_cookies(token, https=https, cluster_id=services.replica.cluster_id, age_s=age_s)
+    kept_s = None if is_borrowed(scope["headers"]) else age_s
+    return set_cookies(token, https=https, cluster_id=services.replica.cluster_id, age_s=kept_s)
 
 
 def forget_cookies(credential: Credential | None, ended: Session | None = None) -> Headers:

@@ -14,6 +14,9 @@ from raftchat.server.core.http.security import Headers
 GUEST = b"guest"
 _GUEST_AGE_S = 30 * 24 * 3600
 
+_BORROWED = b"raft-chat-borrowed=1"
+"""The page sets this cookie in a browser that is not the user's own."""
+
 _HTTP, _HTTPS = b"raftchat", b"__Host-raftchat"
 _CLUSTER_PREFIXES = (b"raftchat-", b"__Host-raftchat-")
 """Prefixes of the cookie names that contain a cluster ID."""
@@ -54,7 +57,13 @@ def has_own(names: Iterable[bytes]) -> bool:
     return any(name.startswith(_CLUSTER_PREFIXES) for name in names)
 
 
-def set_cookies(token: str, *, https: bool, cluster_id: str, age_s: int) -> Headers:
+def is_borrowed(headers: Iterable[tuple[bytes, bytes]]) -> bool:
+    """Whether the request comes from a browser that must keep nothing."""
+    return any(name == b"cookie" and _BORROWED in value for name, value in headers)
+
+
+def set_cookies(token: str, *, https: bool, cluster_id: str, age_s: int | None) -> Headers:
+    """The headers that store a login. Without `age_s`, the browser drops it when it closes."""
     return [_set_cookie(name, token, age_s) for name in _names([_HTTPS if https else _HTTP], cluster_id)]
 
 
@@ -72,8 +81,9 @@ def drop_cookies(names: Iterable[bytes]) -> Headers:
     return [_set_cookie(name, "", 0) for name in names]
 
 
-def _set_cookie(name: bytes, token: str, age_s: int) -> tuple[bytes, bytes]:
+def _set_cookie(name: bytes, token: str, age_s: int | None) -> tuple[bytes, bytes]:
     """Scripts cannot read the cookie, and only this host's pages send it (SameSite, and `__Host-` with TLS)."""
     secure = b"; Secure" if name.startswith(_HTTPS) else b""
-    value = b"%b=%b; Path=/; Max-Age=%d; HttpOnly; SameSite=Strict%b" % (name, token.encode(), age_s, secure)
+    age = b"" if age_s is None else b"; Max-Age=%d" % age_s
+    value = b"%b=%b; Path=/%b; HttpOnly; SameSite=Strict%b" % (name, token.encode(), age, secure)
     return b"set-cookie", value

@@ -40,7 +40,7 @@ from raftchat.server.core.actions.login import log_in, name_taken
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.body import read_object, read_shape
-from raftchat.server.core.http.cookies import has_own
+from raftchat.server.core.http.cookies import has_own, is_borrowed
 from raftchat.server.core.http.passwords import ChosenPassword, TypedPassword
 from raftchat.server.core.http.problems import Problem, refused_name
 from raftchat.server.core.http.rate_limits import RegistrationLimit
@@ -240,7 +240,10 @@ async def _logout(services: Services, request: Request) -> Response:
         # The command is not tied to the session: it must succeed even if the session has ended meanwhile.
         ended = together(login_of(session) or session)
         await commit_account_change(services, None, commands.revoke(session.account.id, ended))
-    return no_content(services, forget_cookies(credential, session))
+    headers = forget_cookies(credential, session)
+    if is_borrowed(request.scope["headers"]):  # Its cache has the pictures and files that were shown.
+        headers.append((b"clear-site-data", b'"cache"'))
+    return no_content(services, headers)
 
 
 @api.Route(

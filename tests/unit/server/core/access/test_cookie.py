@@ -87,6 +87,8 @@ def test_over_plain_http_the_cookie_has_no_prefix(worker: Worker) -> None:
     attributes = "Path=/; Max-Age=2592000; HttpOnly; SameSite=Strict"
     assert cookie_given(worker.client, {}) == f"raftchat=TOKEN; {attributes}"
     assert cookie_given(worker.client, {"X-Forwarded-Proto": "http"}) == f"raftchat=TOKEN; {attributes}"
+    borrowed = {"Cookie": "raft-chat-borrowed=1"}
+    assert cookie_given(worker.client, borrowed) == "raftchat=TOKEN; Path=/; HttpOnly; SameSite=Strict"
 
 
 def test_by_tls_it_has_the_prefix_and_what_that_calls_for(tmp_path: Path) -> None:
