@@ -204,7 +204,7 @@ async function refreshed(t, { chat, store, session }) {
     const parts = {};
     for (const room of rooms) {
       const { messages, hasOlder, index } = await chat.messages(room, {}, TAIL_MAX);
-      parts[room] = { status: 200, headers: { "x-raft-index": index, ...(hasOlder && { link: "prev" }) }, body: messages };
+      parts[room] = { status: room === chat.refused ? 404 : 200, headers: { "x-raft-index": index, ...(hasOlder && { link: "prev" }) }, body: messages };
     }
     return { json: async () => parts };
   };
@@ -235,6 +235,29 @@ test("rooms from the device are read again once, which removes what was deleted"
   chat.delete("ops", 2);
   assert.deepEqual(await refreshed(t, world), [["ops"]]);
   assert.deepEqual(session.cache.toStored().map(({ room, messages }) => [room, messages.map(({ ID }) => ID)]), [["ops", [1, 3]]]);
+});
+
+test("a room that the node refuses to read again leaves the cache", async (t) => {
+  const world = await left(3);
+  world.chat.refused = "ops";
+  world.session.cache.missed(["ops"], Infinity);
+  await refreshed(t, world);
+  assert.deepEqual(world.session.cache.names, ["hall"]);
+});
+
+test("a changed room loses its fingerprint, so that a restored node cannot confirm it", async () => {
+  const { chat, session } = await left(3);
+  session.cache.get("ops").fingerprint = "before";
+  session.receive("ops", chat.post("ops"));
+  assert.equal(session.cache.get("ops").fingerprint, "");
+});
+
+test("the cache drops a lost room, and all rooms for the next account", async () => {
+  const { store, session } = await left(3);
+  store.changed("lost", "hall");
+  assert.deepEqual(session.cache.names, ["ops"]);
+  store.setAccount({ ID: 2, User: "next" });
+  assert.deepEqual(session.cache.names, []);
 });
 
 test("the first frame has few rows, and they fill the view wherever it stands", () => {
