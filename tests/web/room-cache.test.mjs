@@ -92,6 +92,18 @@ test("a room opens where it was left, and the answer leaves the view there", asy
   assert.deepEqual([timeline.show, timeline.following, ids(timeline)], [null, false, range(50, 149)]);
 });
 
+test("the answer replaces only the cached messages that differ, so the other rows are not drawn again", async () => {
+  const { chat, session, timeline } = await left(3);
+  const messages = chat.messages.bind(chat);
+  chat.messages = async (...query) => structuredClone(await messages(...query));
+  chat.edit("ops", 2, "new");
+  const opened = session.open("ops");
+  const cached = timeline.window.messages;
+  stand(timeline, 1, { following: true, isScrolled: false });
+  await opened;
+  assert.deepEqual(timeline.window.messages.map((message, n) => message === cached[n]), [true, false, true]);
+});
+
 test("the answer follows a reader who has scrolled on meanwhile", async () => {
   const { session, timeline } = await left(300, scrolledUp);
   const opened = session.open("ops");

@@ -316,6 +316,7 @@ export class Composer {
 
   #resize() {
     const { style, parentElement: box } = this.#field;
+    if (!this.#text && !style.height) return;
     // The box keeps its height during the measurement. Otherwise the messages above would scroll.
     box.style.minHeight = `${box.offsetHeight}px`;
     style.height = "";

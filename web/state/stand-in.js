@@ -139,7 +139,9 @@ export class StandIn {
     if (this.isShown) timeline.below += news;
     else timeline.show = this.#returnsTo;
     timeline.following = this.isShown && following && !news && !page.hasNewer;
-    window.replace(page.messages, page);
+    // A row is drawn again if its message is another object.
+    const shown = new Map(window.messages.map((message) => [JSON.stringify(message), message]));
+    window.replace(page.messages.map((message) => shown.get(JSON.stringify(message)) ?? message), page);
     return true;
   }
 }
