@@ -54,6 +54,28 @@ SWITCH = """async ({ room, watchMs }) => {
   }
   return { ms, id, top: tops[0], moved: Math.max(...tops) - Math.min(...tops) };
 }"""
+# The least that a switch costs the browser: it shows one of two copies of the view, which are both laid out already.
+# Returns the times of the switches after the first four.
+REFERENCE = """async () => {
+  const scroll = document.getElementById("scroll");
+  const copies = [0, 1].map(() => scroll.parentElement.appendChild(scroll.cloneNode(true)));
+  for (const each of [scroll, ...copies]) each.style.cssText = "grid-area: messages; content-visibility: hidden";
+  const times = [];
+  for (let n = 0; n < 14; n++) {
+    await new Promise((resolve) => setTimeout(resolve, 500));
+    const began = performance.now();
+    history.pushState(null, "", `#/${n}`);
+    copies.forEach((copy, at) => (copy.style.contentVisibility = at === n % 2 ? "visible" : "hidden"));
+    await new Promise(requestAnimationFrame);
+    await new Promise((resolve) => {
+      const { port1, port2 } = new MessageChannel();
+      port1.onmessage = resolve;
+      port2.postMessage(0);
+    });
+    times.push(performance.now() - began);
+  }
+  return times.slice(4);
+}"""
 PLACE = """() => {
   const scroll = document.getElementById("scroll");
   const top = scroll.getBoundingClientRect().top;
@@ -99,6 +121,7 @@ def test_a_cached_room_is_painted_at_once_and_stays_in_place(
             team.must_post(room, "@ada, have a look")
         wait_until_stored(page, lambda rooms: all("@ada" in rooms.get(room, [""])[-1] for room in MENTIONED))
         page.context.new_cdp_session(page).send("Emulation.setCPUThrottlingRate", {"rate": SLOWDOWN})
+        painted_ms = {}
         for name, rooms in (("a visited room", VISITED), ("an unvisited room with a mention", MENTIONED)):
             found = {room: page.evaluate(SWITCH, {"room": room, "watchMs": 2500}) for room in rooms}
             for room in places.keys() & found.keys():
@@ -106,9 +129,14 @@ def test_a_cached_room_is_painted_at_once_and_stays_in_place(
                     places[room]["id"],
                     pytest.approx(places[room]["top"], abs=1),
                 )
-            ms, moved = median(each["ms"] for each in found.values()), max(each["moved"] for each in found.values())
-            add_figure(benchmark, f"page: {name} is painted", ms, "ms", floor=f"figure <= {AIM_MS}")
+            painted_ms[name] = median(each["ms"] for each in found.values())
+            moved = max(each["moved"] for each in found.values())
             add_figure(benchmark, f"page: {name} moves afterwards", moved, "px", floor="figure <= 1")
+        least_ms = median(page.evaluate(REFERENCE))
+        reference = f"the browser alone ({least_ms:.0f} ms)"
+        for name, ms in painted_ms.items():
+            columns = {"reference": reference, "ratio": ms / least_ms, "floor": f"figure <= {AIM_MS}"}
+            add_figure(benchmark, f"page: {name} is painted", ms, "ms", **columns)
 
     with served(SlowLink(team.url, 10**7, ROUND_TRIP_S, handshakes=0).serve) as port:
         run_once(benchmark, measure, logged_in(new_context, team, f"http://127.0.0.1:{port}"))
