@@ -51,7 +51,7 @@ DEEP_LANE = $(LANE) -m "deep or sampled"
 .PHONY: help install run demo test test-ci test-deep quick-tools test-tools prerequisites lint types schema
 .PHONY: $(subst +, ,$(CI_LANES))
 .PHONY: deep deep-sim deep-sweeps deep-nodes deep-browser fresh package-test wheels wheels-test full seeds mutants soak fuzz
-.PHONY: all-released bench bench-team bench-sizing bench-released bench-peers trace times reference catalogs pins deb clients clean
+.PHONY: all-released bench bench-team bench-sizing bench-released bench-peers trace times reference catalogs pins release deb rpm clients clean
 
 help:
 	@echo "make install         builds raft-chat into the virtual environment $(VENV)"
@@ -78,10 +78,11 @@ help:
 	@echo "make bench-released  this version beside the last release"
 	@echo "make trace           a batch of posts, a lone post and removals, step by step"
 	@echo
-	@echo "make deb             dist/: the package for this Debian or Ubuntu"
+	@echo "make release         dist/: all that a user can download, with checksums"
+	@echo "make deb rpm         dist/: the packages for this machine's processor"
 	@echo "make clients         dist/: the Python client's wheel, and the npm package"
-	@echo "make wheels          dist/: x86-64 and aarch64 (PYTHONS=\"python3.11 …\")"
-	@echo "make wheels-test     both, and docs/deploy.md, in empty systems, as root"
+	@echo "make wheels          dist/: x86-64 and aarch64 (or PYTHONS=\"python3.11 …\")"
+	@echo "make wheels-test     a release, and its manual, in empty systems, as root"
 	@echo "make catalogs        extracts the texts, and lists those without a translation"
 	@echo "make reference       docs/reference/, from the descriptions in the code"
 	@echo "make pins            constraints.txt, with the newest allowed versions"
@@ -281,17 +282,20 @@ package-test: $(TOOLS)
 	@sh scripts/prerequisites package
 	@FRESH=1 $(DEEP_LANE) $(SHARED_OUT) $(WORKERS) tests/packaging
 
-wheels: $(VENV)/.installed-wheels
-	$(BIN)/python scripts/wheels.py $(PYTHONS)
+BUILD_RELEASE = $(BIN)/python -m scripts.release $(1) --pythons $(PYTHONS) --machines $(MACHINES) $(RELEASE_ARGS)
+
+release: $(VENV)/.installed-wheels
+	@sh scripts/prerequisites release
+	@$(call BUILD_RELEASE,all)
+
+wheels deb rpm: $(VENV)/.installed-wheels
+	@[ $@ = wheels ] || sh scripts/prerequisites $@
+	@$(call BUILD_RELEASE,$@)
 
 clients:
 	@$(PYTHON) scripts/client_packages.py
 
-deb: $(VENV)/.created
-	@sh scripts/prerequisites deb
-	@$(BIN)/python scripts/deb.py $(DEB_ARGS)
-
-wheels-test: wheels deb $(VENV)/.installed-test
+wheels-test: release $(VENV)/.installed-test
 	@sh scripts/prerequisites wheels
 	@$(LANE) -m wheels tests/packaging
 

@@ -22,6 +22,7 @@ from raftchat.cli.node_options import DEFAULT_PORT
 from raftchat.cli.param_types import Age, GivenPath, Number
 from raftchat.cli.peer_access import directory_and_service, known_options, other_members, security_of
 from raftchat.cli.settings import option
+from raftchat.common.package_manager import package_commands
 from raftchat.common.units import format_duration, rfc3339
 from raftchat.config import Config
 from raftchat.console.exits import NodeFailed
@@ -146,7 +147,7 @@ def _recover(
     elif stopped_node.service_lacks_level(SAFEGUARDS_LEVEL):
         _refuse(
             "The service still runs an older version, which could not read the result. Run `systemctl stop raft-chat`, "
-            "finish the upgrade (`dpkg-reconfigure raft-chat`), and repeat this command."
+            f"finish the upgrade (`{package_commands().resume}`), and repeat this command."
         )
 
     output.say(f"Reading {data_dir}.")

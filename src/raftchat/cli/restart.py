@@ -11,6 +11,7 @@ from raftchat.cli.node_options import existing_data_dir
 from raftchat.cli.param_types import Age, GivenPath, Number
 from raftchat.cli.restart_turns import ask_node, restart_in_turn
 from raftchat.cli.settings import option
+from raftchat.common.package_manager import package_commands
 from raftchat.datadir.files import free_bytes
 
 _NEEDING_A_BLOCK = "0.5."
@@ -64,7 +65,7 @@ def restart(node_id: int | None, data_dir: str | None, timeout_ms: int, now: boo
     if retry:
         with api.exit_on_error():
             ask_node(data_dir, "/raft/turn/retry", {})
-        output.say("All versions are allowed again. `dpkg-reconfigure raft-chat` resumes an upgrade.")
+        output.say(f"All versions are allowed again. `{package_commands().resume}` resumes an upgrade.")
     if process is not None and not now:
         version = "" if version == (running := _running_version(data_dir)) else version
         to = f" with version {version}" if version and running else ""

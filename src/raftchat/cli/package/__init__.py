@@ -1,1 +1,1 @@
-"""What the Debian package does on a server. The scripts in deploy/debian call it; docs/subsystems.md has the design."""
+"""What the .deb and the .rpm do on a server. Their scripts call it, and docs/subsystems.md has the design."""

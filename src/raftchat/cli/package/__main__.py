@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import platform
 import subprocess
 import sys
 import time
@@ -12,18 +13,18 @@ import click
 
 from raftchat.cli import installed, output, systemd
 from raftchat.cli.package import data, units, versions
-from raftchat.cli.package.upgrade import Upgrade, is_stopped, take_over_command
+from raftchat.cli.package.upgrade import Upgrade, is_stopped, runs_other_python, take_over_command
 
 UNIT = "raft-chat-upgrade.service"
 FOLLOW_S = 120
-"""How long apt shows an upgrade's progress, unless RAFTCHAT_UPGRADE_WAIT gives other seconds."""
+"""How long the package manager shows an upgrade's progress, unless RAFTCHAT_UPGRADE_WAIT gives other seconds."""
 POLICY = Path("/usr/sbin/policy-rc.d")
 FAILED = 3
 """The exit code of a step that has said why it failed. After a crash, `manage` lets another version try."""
 
 
 def admit(feature_level: str) -> None:
-    """Refuse a package that cannot read the node's data, before dpkg unpacks it."""
+    """Refuse a package that cannot read the node's data, before it is unpacked."""
     try:
         node = installed.node()
     except click.ClickException:
@@ -33,7 +34,7 @@ def admit(feature_level: str) -> None:
 
 
 def configure() -> None:
-    """Begin the upgrade to the version that dpkg has unpacked, and show how it goes."""
+    """Begin the upgrade to the version that was unpacked, and show how it goes."""
     if units.node_python() is None or is_stopped():
         upgrade()
         _start_after_removal()
@@ -45,6 +46,15 @@ def configure() -> None:
         since = time.time()
         systemd.run("systemctl", "start", "--no-block", UNIT)
         _follow(since)
+
+
+def follow_python() -> None:
+    """Restart the node in its turn if the system now has another default Python, which the package fits."""
+    current = versions.linked(versions.CURRENT)
+    if current and units.node_python() == systemd.package_python() and not is_stopped() and runs_other_python():
+        output.echo(f"Moving the node of raft-chat to the system's Python {platform.python_version()}.")
+        versions.link(versions.NEXT, current)
+        configure()
 
 
 def upgrade() -> None:
@@ -113,7 +123,8 @@ def main(step: str, *arguments: str) -> int:
         if step == "admit":
             admit(*arguments)
         else:
-            {"configure": configure, "upgrade": upgrade, "clean": versions.remove_unused}[step]()
+            steps = {"configure": configure, "follow-python": follow_python, "upgrade": upgrade}
+            {**steps, "clean": versions.remove_unused}[step]()
     except (click.ClickException, OSError) as error:
         output.say(*str(error).splitlines(), err=True)
         return FAILED

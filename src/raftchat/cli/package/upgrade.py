@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import sys
 import time
 from pathlib import Path
@@ -12,6 +13,7 @@ import click
 from raftchat.cli import node_process, output, restart_turns, systemd
 from raftchat.cli.package import data, units, versions
 from raftchat.cli.package.versions import CURRENT, NEXT, PREVIOUS
+from raftchat.common.package_manager import package_commands
 from raftchat.config import FEATURE_LEVEL
 
 OLD_COMMAND = Path("/usr/local/bin/raft-chat")
@@ -34,6 +36,15 @@ def is_stopped() -> bool:
 
 def _is_serving() -> bool:
     return systemd.is_running() and systemd.node_state() == "running"
+
+
+def runs_other_python() -> bool:
+    """Whether the node runs another Python than this process does. A mere update of the same one does not count."""
+    try:
+        running = os.readlink(f"/proc/{systemd.show(systemd.NODE, 'MainPID')}/exe")
+    except OSError:
+        return False
+    return running.removesuffix(" (deleted)") != os.path.realpath(sys.executable)
 
 
 def _reload_units() -> None:
@@ -69,6 +80,7 @@ class Upgrade:
             self._is_switched()
             and _is_serving()
             and versions.is_run_by(self._target, systemd.show(systemd.NODE, "MainPID"))
+            and not runs_other_python()
         ):
             self._finish(f"The node already runs version {self._number}. No upgrade is pending.")
             return
@@ -141,9 +153,10 @@ class Upgrade:
                 before_restart=in_turn,
             )
         except restart_turns.NotReady as error:
-            way_back = "apt install --reinstall --allow-downgrades ./PREVIOUS-PACKAGE.deb"
+            way_back = package_commands().go_back
             if self._old_python != systemd.package_python():
-                way_back = f"apt remove raft-chat && {Path(self._old_python).with_name('raft-chat')} service install"
+                old_command = Path(self._old_python).with_name("raft-chat")
+                way_back = f"{package_commands().remove} && {old_command} service install"
             if data.feature_level(self._data_dir) > level_before:
                 way_back = f"The data has the new version's format by now. {data.ONLY_BY_BACKUP}"
             raise click.ClickException(f"{error.message}\nTo bring this node back:\n  {way_back}") from None

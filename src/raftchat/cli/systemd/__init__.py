@@ -27,17 +27,17 @@ KEY = Path("/etc/raft-chat/cluster.key")
 DATA = Path("/var/lib/raft-chat")
 BACKUPS = Path("/var/backups/raft-chat")
 PACKAGE = Path("/usr/lib/raft-chat")
-"""Where the Debian package keeps its versions."""
+"""Where the package keeps its versions."""
 _NOBODY = 65534
 
 
 def package_python() -> str:
-    """Return the Debian package's script that starts the Python of the version in use."""
+    """Return the package's script that starts the Python of the version in use."""
     return str(PACKAGE / "python")
 
 
 def only_with_package(unit: str) -> str:
-    """Keep a unit that needs the Debian package from failing over and over while the package is removed."""
+    """Keep a unit that needs the package from failing over and over while the package is removed."""
     condition = f"ConditionPathExists={package_python()}\n"
     is_needed = f"ExecStart={package_python()} " in unit and condition not in unit
     return unit.replace("[Unit]\n", f"[Unit]\n{condition}", 1) if is_needed else unit

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from raftchat.common.package_manager import package_commands
 from raftchat.server.jobs.health.facts import READ_LOG, Facts, Finding, format_time
 from raftchat.server.jobs.health.members import Member
 
 _WAIT_DELAYS = 4
 """An upgrade may wait for this many times `health_delay_ms` before that is a problem."""
-_RESUME = "`dpkg-reconfigure raft-chat`"
 
 
 def _failed(facts: Facts, member: Member) -> Iterator[Finding]:
@@ -20,8 +20,7 @@ def _failed(facts: Facts, member: Member) -> Iterator[Finding]:
             member.id,
             f"Version {versions[-1]} did not get ready on node {member.id} at {member.url}. No other node follows.",
             f"On that server, {READ_LOG}. To bring it back, install the previous version again, for a package with "
-            "`apt install --reinstall --allow-downgrades ./FILE.deb`. To try the new one once more, install it on "
-            "that server first.",
+            f"`{package_commands().go_back}`. To try the new one once more, install it on that server first.",
         )
 
 
@@ -30,15 +29,16 @@ def _waiting(facts: Facts, member: Member) -> Iterator[Finding]:
     if upgrade is None or upgrade.version in turns.failures:
         return
     name = f"The upgrade of node {member.id} to version {upgrade.version}"
+    resume = f"`{package_commands().resume}`"
     if upgrade.stage == "abandoned":
-        remedy = f"The node runs its previous version. Remove the cause, then run {_RESUME} on that server."
+        remedy = f"The node runs its previous version. Remove the cause, then run {resume} on that server."
         yield Finding("upgrade_waiting", member.id, f"{name} has stopped. {upgrade.reason}", remedy)
     elif not turns.current and member.time_ms - upgrade.since_ms > _WAIT_DELAYS * facts.config.health_delay_ms:
         yield Finding(
             "upgrade_waiting",
             member.id,
             f"{name} has been waiting since {format_time(upgrade.since_ms)}. {upgrade.reason}",
-            f"Remove the cause, and the upgrade goes on by itself. If it does not, run {_RESUME} on that server.",
+            f"Remove the cause, and the upgrade goes on by itself. If it does not, run {resume} on that server.",
         )
 
 
