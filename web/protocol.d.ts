@@ -1105,6 +1105,9 @@ export type Member = {
   FlushingMs?: number;
   Ping?: MemberPing;
   MissedOptions?: string[];
+  DnsCommand?: {
+    Fault?: string;
+  };
   ReplacedCode?: string;
   ClockUnsynchronized?: boolean;
   RoundTripsMs?: Record<string, number>;

@@ -468,6 +468,12 @@ class Config:
     """The name under which the cluster serves HTTPS with certificates of its own. Empty: it does not."""
     acme_directory: str = "https://acme-v02.api.letsencrypt.org/directory"
     """The authority for these certificates."""
+    acme_dns_command: str = ""
+    """The program that adds and removes the TXT records of the challenge DNS-01. Empty: HTTP-01 is used."""
+    acme_dns_env_file: str = ""
+    """The file with that program's secret variables."""
+    acme_dns_timeout_ms: int = 120_000
+    """The longest run of that program, and the longest wait for its record."""
     trusted_proxies: Sequence[str] = ()
     """Addresses and networks of the proxies whose `X-Forwarded-For` names the client."""
     ping_url: str = field(default="", repr=False)

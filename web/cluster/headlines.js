@@ -56,6 +56,7 @@ const HEADLINES = {
   versions_differ: t("The servers run different versions."),
   auth_differs: t("The servers have different authentication settings."),
   sign_on_differs: t("The servers have different single sign-on settings."),
+  dns_command_failing: t("The program that sets DNS records for certificates is missing or fails."),
   domain_differs: t("The servers have different domain or certificate settings."),
   no_backup: t("There is no known backup."),
   backups_on_same_disk: t("Backups share a disk with the chat."),

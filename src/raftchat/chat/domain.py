@@ -33,10 +33,14 @@ KIND_DOMAIN = 60
 LEVEL = 4
 KIND_RENEWAL = 76
 RENEWAL_LEVEL = 5
+KIND_DNS_CHALLENGE = 107
+DNS_LEVEL = 6
 _ACCOUNT_RISK_MS = 30 * 86_400_000
 """How long Let's Encrypt at most issues certificates to an account without a new challenge."""
 RETIRED_MAX = 100
 """The most replaced certificates that are kept, so that they can still be revoked."""
+_TXT_RECORDS_MAX = 100
+"""The most records whose removal is still tried."""
 _FIELDS_OF_LEVEL_4 = 8
 """How many fields of `Name` version 0.4 knows."""
 
@@ -97,6 +101,18 @@ class Revocation(NamedTuple):
     @property
     def subject(self) -> str:
         return f"the old certificate of {self.name}" if self.name else "the old ACME account"
+
+
+class TxtRecord(NamedTuple):
+    """A record for the challenge DNS-01 that may exist in DNS."""
+
+    name: Filled
+    """The name that it proves."""
+    fqdn: Filled
+    next_ms: Natural = 0
+    error: str = ""
+    """Why its removal has failed. That is tried again at `next_ms`."""
+    is_last_try: bool = False
 
 
 class Name(NamedTuple):
@@ -213,6 +229,34 @@ class RevocationEnded(RenewalAct, tag="revoked"):
     id: Natural
 
 
+class ChallengeAct(Value, tag_field="Act"):
+    kind = KIND_DNS_CHALLENGE
+
+
+class SetChallenge(ChallengeAct, tag="challenge"):
+    uses_dns: bool
+
+
+class Presenting(ChallengeAct, tag="presenting"):
+    """Committed before the TXT record with this value is added."""
+
+    value: Filled
+    name: Filled
+    fqdn: Filled
+
+
+class RecordKept(ChallengeAct, tag="kept"):
+    """The removal of a TXT record has failed."""
+
+    value: Filled
+    error: Filled
+    next_ms: Natural
+
+
+class RecordRemoved(ChallengeAct, tag="removed"):
+    value: Filled
+
+
 def node_name(domain: str, node: int) -> str:
     return f"n{node}.{domain}"
 
@@ -236,9 +280,14 @@ class Domain(Part):
         """What is still to be revoked, by the index of the entry that took it out of use."""
         self.retired: dict[int, Revocation] = {}
         """Replaced certificates with their keys, by that index too. They are kept in case a theft is noticed later."""
+        self.uses_dns = False
+        """Whether names are proved by DNS-01. A leader that lacks the program then orders nothing."""
+        self.txt_records: dict[str, TxtRecord] = {}
+        """The records that are still to be removed, by their values."""
 
     def __bool__(self) -> bool:
-        return bool(self.account_key or self.names or self.is_paused or self.revocations or self.retired)
+        is_used = self.account_key or self.names or self.is_paused or self.revocations or self.retired
+        return bool(is_used or self.uses_dns or self.txt_records)
 
     def certificate(self, name: str) -> Certificate | None:
         return self.names[name].certificate if name in self.names else None
@@ -295,6 +344,22 @@ class Domain(Part):
                 self.revocations.pop(given.id, None)
         return None
 
+    @command(KIND_DNS_CHALLENGE, since_level=DNS_LEVEL)
+    def _apply_challenge(self, state: ChatState, entry: Entry) -> str | None:
+        match given := ChallengeAct.parse(entry):
+            case SetChallenge():
+                self.uses_dns = given.uses_dns
+                if not given.uses_dns:
+                    self.txt_records = {}  # No node could remove them.
+            case Presenting():
+                self.txt_records[given.value] = TxtRecord(given.name, given.fqdn)
+                self.txt_records = dict([*self.txt_records.items()][-_TXT_RECORDS_MAX:])
+            case RecordKept() if old := self.txt_records.get(given.value):
+                self.txt_records[given.value] = old._replace(error=given.error, next_ms=given.next_ms)
+            case RecordRemoved():
+                self.txt_records.pop(given.value, None)
+        return None
+
     def _end_pauses(self) -> None:
         self.is_paused = False
         for name, row in self.names.items():
@@ -302,6 +367,8 @@ class Domain(Part):
                 # The order may have a certificate already. Without a cause, it must go as it does in version 0.4.
                 self.names[name] = row._replace(next_ms=0, order=row.order if row.cause else None)
         self.revocations = {id: each._replace(next_ms=0, error="") for id, each in self.revocations.items()}
+        for value, record in self.txt_records.items():
+            self.txt_records[value] = record._replace(next_ms=0, is_last_try=bool(record.error))
 
     def _retire(self, state: ChatState, name: str, entry: Entry) -> None:
         """Keep the certificate that this entry takes out of use, for its revocation now or later."""
@@ -316,15 +383,20 @@ class Domain(Part):
         """The certificates stay, so that people can reach the restored chat. An import has nothing to pause."""
         self.is_paused = bool(self)
         self.names = {name: Name(row.certificate, forced=row.forced) for name, row in self.names.items()}
+        self.txt_records = {}  # The cluster that made them has removed them long ago.
 
     def to_json(self) -> Any:
         names = [(name, _stored(row)) for name, row in sorted(self.names.items())]
         unused = [sorted(self.revocations.items()), sorted(self.retired.items())]
-        value = (self.account_key, self.is_paused, names, *(unused if any(unused) else ()))
+        of_dns = [self.uses_dns, [*self.txt_records.items()]]
+        later = [*unused, *of_dns] if any(of_dns) else unused if any(unused) else []
+        value = (self.account_key, self.is_paused, names, *later)
         return msgspec.json.decode(msgspec.json.encode(value))
 
     def load(self, value: Any, state: ChatState) -> None:
-        self.account_key, self.is_paused, names, revocations, retired = msgspec.convert(value, _Snapshot)
+        stored = msgspec.convert(value, _Snapshot)
+        self.account_key, self.is_paused, names, revocations, retired, self.uses_dns, txt_records = stored
+        self.txt_records = dict(txt_records)
         self.names, self.revocations, self.retired = dict(names), dict(revocations), dict(retired)
 
 
@@ -334,6 +406,8 @@ class _Snapshot(NamedTuple):
     names: list[tuple[Filled, Name]]
     revocations: tuple[tuple[Natural, Revocation], ...] = ()
     retired: tuple[tuple[Natural, Revocation], ...] = ()
+    uses_dns: bool = False
+    txt_records: tuple[tuple[Filled, TxtRecord], ...] = ()
 
 
 def _stored(row: Name) -> tuple[Any, ...]:

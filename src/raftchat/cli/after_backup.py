@@ -9,10 +9,9 @@ from dataclasses import dataclass, field
 
 import click
 
-from raftchat.backup import shell_command
 from raftchat.cli.after_backup_options import CommandTimeout, ShellCommand
 from raftchat.cli.settings import PREFIX, normalized_name
-from raftchat.common import text_files
+from raftchat.common import shell_command, text_files
 from raftchat.common.units import format_duration
 from raftchat.console.exits import RUNTIME, NodeFailed
 from raftchat.datadir import last_offsite

@@ -6,9 +6,9 @@ from typing import Any
 
 import click
 
-from raftchat.backup import shell_command
 from raftchat.cli.param_types import Age
 from raftchat.cli.settings import F, option
+from raftchat.common import shell_command
 from raftchat.common.units import format_duration
 from raftchat.config import Config
 

@@ -15,7 +15,7 @@ import click
 import xxhash
 
 from raftchat._log import CorruptLog
-from raftchat.backup import rotation, shell_command, uploaded_files
+from raftchat.backup import rotation, uploaded_files
 from raftchat.backup.backup import Backup, OnProgress
 from raftchat.backup.backup import backup as make_backup
 from raftchat.backup.emptiness import is_empty
@@ -28,6 +28,7 @@ from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
 from raftchat.cli.source_directory import SOURCE_DEFAULT, source_directory
 from raftchat.cli.verify import oldest_message
+from raftchat.common import shell_command
 from raftchat.common.units import format_size
 from raftchat.console.exits import CANNOT_START, CORRUPT, RUNTIME, NodeFailed
 from raftchat.datadir import found_damage, freshness, last_backup

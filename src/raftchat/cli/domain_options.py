@@ -9,6 +9,7 @@ from typing import Any
 
 import click
 
+from raftchat.cli.dns_command_options import COMMAND, dns_command_options
 from raftchat.cli.settings import F, option
 from raftchat.config import Config
 from raftchat.console.exits import CANNOT_START, NodeFailed
@@ -59,7 +60,7 @@ def domain_options(function: F) -> F:
         help="The directory URL of the ACME server for --domain. A private one may also need --ca-file.  [default: "
         "Let's Encrypt]",
     )
-    return domain(directory(function))
+    return domain(directory(dns_command_options(function)))
 
 
 def with_domain(options: dict[str, Any], typed: Container[str]) -> dict[str, Any]:
@@ -67,6 +68,8 @@ def with_domain(options: dict[str, Any], typed: Container[str]) -> dict[str, Any
     if not (domain := options["domain"]):
         if "acme-directory" in typed:
             raise click.UsageError("--acme-directory needs --domain")
+        if options["acme_dns_command"]:
+            raise click.UsageError(f"--{COMMAND} needs --domain")
         return options
     if options["port"] in (HTTP_PORT, HTTPS_PORT):
         raise click.UsageError(f"--domain serves port {options['port']} itself: choose another --port, or leave it out")

@@ -20,6 +20,7 @@ NODE_OPTION_GROUPS = {
     "HTTPS and proxies": (
         "--domain",
         "--acme-directory",
+        *("--acme-dns-command", "--acme-dns-env-file", "--acme-dns-timeout"),
         "--tls-cert",
         "--tls-key",
         "--public-urls",

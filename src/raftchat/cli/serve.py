@@ -58,6 +58,7 @@ from raftchat.datadir import identity, joined, last_offsite, ownership
 from raftchat.datadir.files import make_directory_durably
 from raftchat.datadir.lock import DirectoryLock
 from raftchat.ipc.transfer_progress import OnProgress
+from raftchat.net import dns_command
 from raftchat.net.certificates import BadCertificate, server_context
 from raftchat.peers import calls
 from raftchat.peers.listen import shown
@@ -321,6 +322,8 @@ def _check_options(
         security = peer_files.load()
         check_sign_on(config)
         check_outgoing(config)
+        if config.acme_dns_command and (fault := dns_command.fault(config)):
+            log.warning("This node cannot run --acme-dns-command: %s", fault)  # The chat works for weeks without it.
         if tls is not None:
             server_context(*tls)
     return _CheckedOptions(own, join, data_dir, workers, config, tls, peer_files, security, log_format, log_level)

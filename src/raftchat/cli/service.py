@@ -15,8 +15,7 @@ from urllib.parse import urlsplit
 
 import click
 
-from raftchat.backup import shell_command
-from raftchat.cli import installed, output, systemd
+from raftchat.cli import dns_command_options, installed, output, systemd
 from raftchat.cli.installed import NODE_OPTIONS
 from raftchat.cli.join_options import (
     JOIN_OPTIONS,
@@ -31,7 +30,7 @@ from raftchat.cli.joining import Join
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.serve import check_id
 from raftchat.cli.settings import SECRET_OPTION
-from raftchat.common import text_files
+from raftchat.common import shell_command, text_files
 from raftchat.console.exits import NodeFailed
 from raftchat.datadir import identity, joined
 from raftchat.datadir.errors import explain_os_error
@@ -61,6 +60,7 @@ Examples:
 Files:
   {systemd.CONFIG!s:32}the node's options
   {systemd.KEY!s:32}the cluster key
+  {systemd.DNS_ENV!s:32}the copy of --acme-dns-env-file
   {systemd.DATA!s:32}the default of --data-dir
   {systemd.BACKUPS!s:32}the backups of the last seven nights
 """
@@ -96,18 +96,21 @@ def install(dry_run: bool, **given: str | bool | None) -> None:
         token, peer_url = token_of(*(named.pop(name, None) for name in JOIN_OPTIONS))
         options = {"data-dir": str(systemd.DATA)} | (stored if systemd.CONFIG.exists() else ONLY_IF_NEW) | named
         _check(options)
-        secrets, join = {}, None
+        secrets, join = _dns_command_files(named, dry_run=dry_run), None
+        options |= named
         if token is not None:
             refuse_with_token(list(named))
             if (join := _join(token, peer_url, options["data-dir"], dry_run=dry_run)) is not None:
                 output.echo(f"Asking the cluster at {token.urls[0]}.")
-                options, secrets = options | join.run() | named, join.files
+                options, secrets = options | join.run() | named, secrets | join.files
                 _check(options)
                 output.echo(f"This server is node {options['id']} of the cluster.")
         elif "cluster-key-file" in named:
             secrets[systemd.KEY], options["cluster-key-file"] = _key(named["cluster-key-file"]), str(systemd.KEY)
         elif key := _first_key(options):
             secrets[systemd.KEY], options["cluster-key-file"] = key, str(systemd.KEY)
+        if options.get(dns_command_options.COMMAND) and not options.get("domain") and token is None:
+            raise click.UsageError(f"--{dns_command_options.COMMAND} needs --domain")
         if shell_command.hides_failures(named.get("after-backup", "")):
             output.say(f"Warning: {shell_command.PIPELINE_WARNING}", err=True)
         texts = systemd.units(options["data-dir"])
@@ -168,7 +171,7 @@ def _named(given: dict[str, str | bool | None]) -> dict[str, Any]:
     for name, option in NODE_OPTIONS.items():
         value = given[name.replace("-", "_")]
         if isinstance(value, str) and isinstance(option.type, GivenPath):
-            named[name] = os.path.abspath(value)
+            named[name] = value and os.path.abspath(value)
         elif isinstance(value, str) and isinstance(option.type, click.IntRange) and re.fullmatch("[0-9]+", value):
             named[name] = int(value)
         elif value not in (None, False):
@@ -182,6 +185,21 @@ def _check(options: dict[str, Any]) -> None:
     defaults = {name: NODE_OPTIONS[name].default for name in ("id", "cluster")}
     values = {name: NODE_OPTIONS[name].type_cast_value(context, value) for name, value in (defaults | options).items()}
     check_id(values["id"], values["cluster"])
+
+
+def _dns_command_files(named: dict[str, Any], *, dry_run: bool) -> dict[Path, bytes]:
+    """Check the program for DNS-01. Return the service's copy of its variables, and make `named` refer to that."""
+    files = {}
+    if path := named.get(dns_command_options.ENV_FILE):
+        files[systemd.DNS_ENV] = dns_command_options.env_file_content(path)
+        named[dns_command_options.ENV_FILE] = str(systemd.DNS_ENV)
+    if program := named.get(dns_command_options.COMMAND):
+        dns_command_options.require_program(program)
+        if not dry_run:
+            _require_installable()
+            user = systemd.account()
+            dns_command_options.require_runnable_by(program, user.pw_name, user.pw_uid, user.pw_gid)
+    return files
 
 
 def _nat_notes(options: dict[str, Any]) -> list[str]:

@@ -19,6 +19,7 @@
 | `joined.json` | the options that came with a token, beside their files: joined.py | join with a new token |
 | `signing-secrets/` | for requests to bots: signing_secrets.py | fetched from another node, if there is one |
 | `reachability` | public addresses that have worked: server/jobs/reachability/ | a later failure there may be missed |
+| `dns-command-output.*` | what `--acme-dns-command` printed: net/dns_command.py | its next failure writes them |
 | `crashes` | the node's recent crashes: crashes.py | they are forgotten |
 | `last-backup` | how the last backup went: last_backup.py | the next backup writes it |
 | `last-offsite`, `offsite.lock` | how `--after-backup` went: last_offsite.py | its next run writes them |

@@ -23,8 +23,8 @@ COPIES = {
 
 
 def _is_command(option: str) -> bool:
-    """Whether this is `after-backup`, in any spelling that a node's TOML file accepts."""
-    return re.sub("[^a-z]", "", option.lower()) == "afterbackup"
+    """Whether this names a command to run, or its variables, in any spelling that a node's TOML file accepts."""
+    return re.sub("[^a-z]", "", option.lower()) in ("afterbackup", "acmednscommand", "acmednsenvfile")
 
 
 class JoinState(msgspec.Struct, rename="pascal"):

@@ -24,7 +24,7 @@ HIDDEN = "…"
 _HEADING = "# The options of a node's last start, for whoever restores its backup. Changes here have no effect.\n"
 _MISSED = (
     *("oidc-", "outgoing-proxy", "domain", "allow-origins", "public-urls", "trusted-proxies", "ping-url"),
-    *("auth", "tls-cert", "ca-file"),
+    *("auth", "tls-cert", "ca-file", "acme-dns-command"),
 )
 """Prefixes of the options that `missed` reports: without them, a feature or a protection ends unnoticed."""
 

@@ -49,6 +49,11 @@ def for_joining(domain: str, node: int, others: Mapping[int, str], peer_host: st
     return [*steps, f"Add the new server's public address to {domain}{when}{doubt}."]
 
 
+def for_intranet(steps: Iterable[str]) -> list[str]:
+    """Reword the steps for a cluster with certificates by DNS-01, whose names need no public addresses."""
+    return [step.replace("public address", "address") for step in steps]
+
+
 def for_leaving(domain: str, gone: Collection[int], staying: Collection[int]) -> list[str]:
     """Return a sentence for each step that is due when the nodes in `gone` are no members any more. It blocks."""
     if not domain or not gone:

@@ -31,6 +31,7 @@ OWN = frozenset(
         "OtherHistories",
         "RejectsLeader",
         "MissedOptions",
+        "DnsCommand",
         *("ReplacedCode", "ClockUnsynchronized", "RoundTripsMs", "OldUpgradeBackups"),
         *("Crashes", "StalledThread"),
         *("FlushingMs", "Ping"),

@@ -22,6 +22,7 @@ from raftchat.common.watched_threads import WatchedThread
 from raftchat.config import FLAGS, Config
 from raftchat.datadir import crashes, failing_disk, last_backup, last_offsite, pings, saved_options, upgrade_note
 from raftchat.maintenance.interfaces import Counters
+from raftchat.net import dns_command
 from raftchat.net.certificates import expiries
 from raftchat.node.clock_sync import ClockSync
 from raftchat.node.disk_trend import DiskTrend
@@ -95,6 +96,8 @@ class Vitals:
             fields["Upgrade"] = msgspec.to_builtins(upgrade)
         if missed := saved_options.missed(self._data_dir):
             fields["MissedOptions"] = missed
+        if self._config.acme_dns_command:
+            fields["DnsCommand"] = {"Fault": dns_command.fault(self._config)}
         if time.monotonic() >= self._replaced_due_s:
             self._replaced, self._replaced_due_s = replaced_code(), time.monotonic() + _REPLACED_INTERVAL_S
         if self._replaced:

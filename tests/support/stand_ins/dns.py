@@ -6,8 +6,13 @@ import threading
 
 import dns.flags
 import dns.message
+import dns.opcode
 import dns.rcode
 import dns.rrset
+import dns.tsig
+
+UPDATE_SECRET = "c2VjcmV0LW9mLXRoZS1wcm92aWRlcg=="
+UPDATE_KEY = dns.tsig.Key("acme", UPDATE_SECRET)
 
 
 class Dns:
@@ -17,6 +22,9 @@ class Dns:
         self.zones = {}
         """The name of each zone's server."""
         self.aliases = {}
+        self.texts = {}
+        """The values of each name's TXT records. Updates that are signed with `UPDATE_KEY` change them."""
+        self.updates = []
         self.delegated = {}
         """The name of the server of each zone that this one only refers to."""
         self._sock = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
@@ -33,9 +41,19 @@ class Dns:
 
     def _serve(self):
         while not self._has_ended.is_set():
-            with contextlib.suppress(OSError):
+            with contextlib.suppress(OSError, dns.tsig.BadSignature):
                 query, client = self._sock.recvfrom(512)
-                self._sock.sendto(self.answer(dns.message.from_wire(query)).to_wire(want_shuffle=False), client)
+                message = dns.message.from_wire(query, keyring=UPDATE_KEY)
+                answer = self._update(message) if message.opcode() == dns.opcode.UPDATE else self.answer(message)
+                self._sock.sendto(answer.to_wire(want_shuffle=False), client)
+
+    def _update(self, message):
+        for rows in message.update if message.had_tsig else ():
+            name, values = rows.name.to_text(omit_final_dot=True), {each.strings[0].decode() for each in rows}
+            old = self.texts.get(name, set())
+            self.texts[name] = old - values if rows.deleting else old | values
+            self.updates.append(("cleanup" if rows.deleting else "present", name))
+        return dns.message.make_response(message)
 
     def answer(self, query):
         response, question = dns.message.make_response(query, recursion_available=True), query.question[0]
@@ -46,6 +64,7 @@ class Dns:
         response.flags |= dns.flags.AA
         known = [("AAAA" if ":" in each else "A", each) for each in self.records.get(name) or ()]
         known += [("NS", f"{self.zones[name]}.")] if name in self.zones else []
+        known += [("TXT", each) for each in self.texts.get(name, ())]
         if name in self.aliases:
             kind, known = "CNAME", [("CNAME", f"{self.aliases[name]}.")]
         if not known:

@@ -12,9 +12,9 @@ import psutil
 import pytest
 from click.testing import CliRunner
 
-from raftchat.backup import shell_command
 from raftchat.cli import main
 from raftchat.cli.join_options import SHARED
+from raftchat.common import shell_command
 from raftchat.config import Config
 from raftchat.datadir import last_backup, last_offsite
 from raftchat.datadir.joined import JoinState
@@ -174,8 +174,8 @@ def test_node_that_makes_no_backups_refuses_the_command():
 
 
 def test_join_neither_hands_out_nor_accepts_a_command():
-    assert "after-backup" not in SHARED
-    for name in ("after-backup", "After_Backup"):  # A TOML file takes either spelling.
+    assert SHARED.isdisjoint(("after-backup", "acme-dns-command", "acme-dns-env-file"))
+    for name in ("after-backup", "After_Backup", "acme-dns-command", "AcmeDnsEnvFile"):  # TOML takes any spelling.
         assert JoinState("", options={"id": 2, name: "true"}).options_in(Path()) == {"id": 2}
 
 

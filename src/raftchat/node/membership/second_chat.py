@@ -17,7 +17,7 @@ from math import inf
 from raftchat import _log
 from raftchat.chat.attention.push import KIND_PUSH
 from raftchat.chat.commands import KIND_NOOP, KIND_RETENTION
-from raftchat.chat.domain import KIND_DOMAIN, KIND_RENEWAL
+from raftchat.chat.domain import KIND_DNS_CHALLENGE, KIND_DOMAIN, KIND_RENEWAL
 from raftchat.chat.domain_names import KIND_NAMES
 from raftchat.chat.feature_level import KIND_LEVEL
 from raftchat.chat.health import KIND_HEALTH
@@ -42,6 +42,7 @@ OWN_KINDS = (
     KIND_RETENTION,
     KIND_DOMAIN,
     KIND_RENEWAL,
+    KIND_DNS_CHALLENGE,
     KIND_NAMES,
     KIND_HEALTH,
     KIND_OFFSITE,

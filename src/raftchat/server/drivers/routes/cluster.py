@@ -414,6 +414,11 @@ def _self_reported_properties() -> Json:
             "items": text,
             "description": "The options that it had before a restore, and lacks now. Missing: there are none.",
         },
+        "DnsCommand": {
+            "type": "object",
+            "description": "Missing: it has no `--acme-dns-command`.",
+            "properties": {"Fault": text | {"description": "Why it cannot run that program. Empty: it can."}},
+        },
         "ReplacedCode": text | {"description": "The parts of Python and OpenSSL that it runs in an old version."},
         "ClockUnsynchronized": {"type": "boolean", "description": "No time service has kept its clock for an hour."},
         "RoundTripsMs": {

@@ -93,6 +93,7 @@ async def _create_join_token(services: Services, request: Request) -> Response:
     node, down = replaces or free_id(members), voters_down(services, members)
     peer_urls = {each: member.url for each, member in members.items()}
     steps = await asyncio.to_thread(dns_steps.for_joining, services.config.domain, node, peer_urls)
+    steps = dns_steps.for_intranet(steps) if services.replica.state.domain.uses_dns else steps
     made = NewJoinToken(token.text(), rfc3339(ends_ms).decode(), is_local, replaces or 0, down, voters, node, steps)
     return json_response(services, made, 201)
 

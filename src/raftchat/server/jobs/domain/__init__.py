@@ -5,6 +5,7 @@ http_port     port 80: challenges, probes and redirects
 names         on the leader: which names need a certificate, and can get one now
 ordering      on the leader: each attempt to get one
 schedule      when an attempt is due
+dns_challenge on the leader: the TXT records of `--acme-dns-command`
 authority     the requests to the ACME server
 calls         runs them in threads, and repeats them after a passing error
 failures      why they fail, in plain words and with remedies

@@ -29,7 +29,7 @@ from raftchat.common import text_files
 from raftchat.config import Config
 from raftchat.net.certificates import BadCertificate, load_pem, outgoing_context
 from raftchat.net.retry_after import retry_after_s
-from raftchat.server.jobs.domain.failures import AuthorityFailed
+from raftchat.server.jobs.domain.failures import OF_ADDRESSES, AuthorityFailed
 from raftchat.server.jobs.domain.schedule import Window
 
 _CONNECT_TIMEOUT_S, _ANSWER_TIMEOUT_S = 8, 45
@@ -59,6 +59,7 @@ class Authority:
 
     def __init__(self, config: Config, directory: str, key: str) -> None:
         self._directory = directory
+        self._kind = challenges.DNS01 if config.acme_dns_command else challenges.HTTP01
         self._key: Any = JWK.load(key.encode()) if key else None
         self._placed: requests.Response | None = None
         """The answer to the new order, so that a repeated call places no second one."""
@@ -101,7 +102,9 @@ class Authority:
                 self._post(body.authorizations[0], messages.UpdateAuthorization(status=messages.STATUS_DEACTIVATED))
                 # `calls.py` repeats this call, which then places a new order.
                 raise AuthorityFailed("lost", "it reuses an earlier challenge")
-            challenge = "" if is_proved else _http_01(authorization).key_authorization(self._key)
+            # It is kept for DNS-01 too, in case a leader without the program continues the order.
+            by_http = (each for each in authorization.challenges if isinstance(each.chall, challenges.HTTP01))
+            challenge = "" if is_proved else next((each.key_authorization(self._key) for each in by_http), "")
             return Order(self._placed.headers["Location"], key, challenge, self._directory)
 
     def _place(self, name: str, old: Certificate | None) -> requests.Response:
@@ -114,6 +117,23 @@ class Authority:
                 if failure.wait_s or failure.cause == "limit":
                     raise
         return self._post(url, _NewOrder(identifiers=names))
+
+    def awaited_record(self, order: Order) -> str:
+        """Return the value of the TXT record that the order needs. Empty if the authority has been asked to look."""
+        with self._calling(), _blaming("lost", "refused"):
+            body = messages.Order.from_json(self._post(order.url).json())
+            challenge = self._unanswered(body) if body.status == messages.STATUS_PENDING else None
+            return str(challenge.validation(self._key)) if challenge else ""
+
+    def _unanswered(self, body: messages.Order) -> Any:
+        """Return the challenge that this node can meet, or None if one was answered already."""
+        authorization = self._authorization(body)
+        if any(each.status != messages.STATUS_PENDING for each in authorization.challenges):
+            return None
+        for challenge in authorization.challenges:
+            if isinstance(challenge.chall, self._kind):
+                return challenge
+        raise AuthorityFailed("refused", f"it does not offer the challenge {self._kind.typ.upper()}", ends_order=True)
 
     def advance(self, name: str, order: Order) -> Certificate | float:
         """Take the order's next step, whoever took the last. Without a certificate, return the Retry-After."""
@@ -128,10 +148,8 @@ class Authority:
                 raise self._why_invalid(body)
             if body.status == messages.STATUS_READY:
                 self._finalize(name, order, body)
-            elif body.status == messages.STATUS_PENDING:
-                challenge = _http_01(self._authorization(body))
-                if challenge.status == messages.STATUS_PENDING:
-                    self._client.answer_challenge(challenge, challenge.response(self._key))
+            elif body.status == messages.STATUS_PENDING and (challenge := self._unanswered(body)):
+                self._client.answer_challenge(challenge, challenge.response(self._key))
             return _wait_s(answer)
 
     def _finalize(self, name: str, order: Order, body: messages.Order) -> None:
@@ -145,9 +163,11 @@ class Authority:
             raise
 
     def _why_invalid(self, body: messages.Order) -> AuthorityFailed:
-        error = body.error
+        error, is_of_record = body.error, self._kind is challenges.DNS01
         try:
-            error = _http_01(self._authorization(body)).error or error
+            for challenge in self._authorization(body).challenges:
+                if challenge.error:
+                    error, is_of_record = challenge.error, isinstance(challenge.chall, challenges.DNS01)
         except AuthorityFailed:
             if error is None:
                 raise
@@ -155,6 +175,7 @@ class Authority:
             return AuthorityFailed("lost", "the order has expired", ends_order=True)
         code = error.code or ""
         cause = "stranger" if code == "unauthorized" and not self.is_finalizing else _CAUSES.get(code, "refused")
+        cause = "record" if is_of_record and cause in OF_ADDRESSES else cause
         return AuthorityFailed(cause, error.detail or error.typ, ends_order=True)
 
     def renewal_window(self, certificate: Certificate) -> Window | None:
@@ -311,10 +332,3 @@ def _proxies(config: Config, directory: str) -> dict[str, str]:
     user, _, password = login.partition(":")
     credentials = login and f"{quote(user, safe='')}:{quote(password, safe='')}@"
     return {"https": f"http://{credentials}{urlsplit(config.outgoing_proxy).netloc}"}
-
-
-def _http_01(authorization: messages.Authorization) -> Any:
-    for challenge in authorization.challenges:
-        if isinstance(challenge.chall, challenges.HTTP01):
-            return challenge
-    raise AuthorityFailed("refused", "it does not offer the challenge HTTP-01", ends_order=True)

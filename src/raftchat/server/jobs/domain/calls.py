@@ -45,17 +45,17 @@ async def call(function: Callable[[], T], retries: int = len(_PAUSES_S)) -> T:
     deadline_s = 0.0
     for pause_s in _PAUSES_S[:retries]:
         try:
-            return await _in_thread(function)
+            return await in_thread(function)
         except AuthorityFailed as failure:
             deadline_s = deadline_s or time.monotonic() + _RETRYING_MAX_S
             is_long = failure.wait_s > _WAIT_MAX_S or (failure.cause in ("limit", "account") and not failure.wait_s)
             if not failure.is_passing or failure.ends_order or is_long or time.monotonic() > deadline_s:
                 raise
             await asyncio.sleep(max(pause_s, failure.wait_s))
-    return await _in_thread(function)
+    return await in_thread(function)
 
 
-def _in_thread(function: Callable[[], T]) -> asyncio.Future[T]:
+def in_thread(function: Callable[[], T]) -> asyncio.Future[T]:
     """Run the function in a daemon thread. In the loop's pool, a slow authority would delay requests and the exit."""
     done: Future[T] = Future()
     done.set_running_or_notify_cancel()

@@ -116,6 +116,8 @@ class Corrections:
             note = f"Node {owner} was replaced, and does not answer yet. This must be the new server's address."
             return _record(name, "check", address, node=owner, note=note)
         why = "the nodes cannot reach it, which is normal behind NAT" + " or without IPv6" * (":" in address)
+        if not self._found.needs_port:
+            why = "no node answers there on port 80, which may be closed. Check the address yourself"
         if not self._found.views or (owner and owner not in self._found.views):
             why = f"node {owner} does not answer" if owner else "no node listens on port 80"
         elif not owner and self._found.views.keys() < set(self._members.all):

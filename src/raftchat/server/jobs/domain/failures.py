@@ -7,6 +7,7 @@ from typing import NamedTuple
 _RAW_MAX = 400
 """The most characters of another program's text that an error quotes."""
 _THEN_ORDER = "Then run `raft-chat certificate order`."
+_OR_BY_DNS = "In an intranet, use `--acme-dns-command` instead."
 _WAIT = "The cluster keeps trying by itself. If this lasts, look at the authority's status page."
 
 
@@ -65,17 +66,28 @@ CAUSES = {
     "dns": Cause(
         "The certificate authority cannot look up the name in DNS",
         "At your DNS provider, check that the name has a public address, and that the name servers and DNSSEC work. "
-        f"{_THEN_ORDER}",
+        f"{_THEN_ORDER} {_OR_BY_DNS}",
     ),
     "port": Cause(
         "The certificate authority cannot connect to port 80",
         "At each address of the name, a node must run, and the firewall must leave port 80 open to the whole internet. "
-        f"{_THEN_ORDER}",
+        f"{_THEN_ORDER} {_OR_BY_DNS}",
     ),
     "stranger": Cause(
         "The certificate authority reaches something other than this cluster",
         "Point all A and AAAA records of the name at the nodes, with no proxy or other web server in between. "
         f"{_THEN_ORDER}",
+    ),
+    "command": Cause(
+        "The program of --acme-dns-command fails",
+        "Correct the program or its token on that server. The cluster keeps trying by itself, and `raft-chat "
+        "certificate order` tries at once.",
+        is_passing=True,
+    ),
+    "record": Cause(
+        "The certificate authority does not find the TXT record that --acme-dns-command should add",
+        "Check that the program changes the zone that the authority sees, and that a CNAME of `_acme-challenge` is in "
+        f"the internal zone too. If your DNS provider is slow, raise `--acme-dns-timeout`. {_THEN_ORDER}",
     ),
     "refused": Cause(
         "The certificate authority refuses the request",

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any
 
 from raftchat.chat.domain import Forget, node_name, node_of
@@ -66,9 +67,10 @@ async def judged_survey(
 ) -> tuple[Survey, DnsVerdict]:
     """Survey the wanted names and those that `last` watches. Return that with the verdict that follows `last`."""
     names = sorted({*wanted, *(node_name(last.domain, node) for node in last.nodes)})
-    found = await survey(Probes.of(services), names, probing)
+    take = partial(survey, Probes.of(services), names, probing, needs_port=not services.replica.state.domain.uses_dns)
+    found = await take()
     if set(judge(found, members, last, _checksum(services)).stale) - set(last.stale):
-        found = await survey(Probes.of(services), names, probing)  # A node may have stalled for a moment.
+        found = await take()  # A node may have stalled for a moment.
     return found, judge(found, members, last, _checksum(services))
 
 
@@ -132,8 +134,8 @@ class Names:
         ]
 
     def is_reachable(self, name: str) -> bool:
-        """Whether all addresses of the name led to this cluster in the last survey."""
-        return self._survey.is_reachable(name)
+        """Whether all addresses of the name led to this cluster in the last survey, or need not for DNS-01."""
+        return not self._survey.needs_port or self._survey.is_reachable(name)
 
     def changed_ms(self, name: str) -> int:
         """When the name was last seen to get new addresses. 0: this node has not seen that."""
@@ -141,7 +143,8 @@ class Names:
 
     def needs_challenge(self, name: str) -> bool:
         """Whether the name looks stale, so that only a new challenge can show that it leads here after all."""
-        return name in dict(self._verdict.stale) and all(who <= 0 for who in self._survey.at(name).values())
+        is_stale = self._survey.needs_port and name in dict(self._verdict.stale)
+        return is_stale and all(who <= 0 for who in self._survey.at(name).values())
 
     async def diagnosis(self, name: str) -> str:
         """Say why an authority might not reach the name. Empty if there is no visible reason."""

@@ -26,6 +26,7 @@ from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services
 from raftchat.server.jobs.domain import schedule
 from raftchat.server.jobs.domain.calls import call, connect, new_key
+from raftchat.server.jobs.domain.dns_challenge import DnsChallenge
 from raftchat.server.jobs.domain.failures import OF_ADDRESSES, AuthorityFailed
 from raftchat.server.jobs.domain.names import Names
 from raftchat.server.jobs.domain.renewal_info import Advising
@@ -50,6 +51,8 @@ class Ordering:
         self._domain, self._directory = services.config.domain, services.config.acme_directory
         self._names = Names(services)
         self._advising = Advising(services)
+        self._dns, self._uses_dns = DnsChallenge(services), bool(services.config.acme_dns_command)
+        self._ready: list[str] = []
         self._tasks: dict[str, asyncio.Task[None]] = {}
         """The work under way, by what it does."""
         self._login_s, self._login_pause_s = 0.0, _TICK_S
@@ -83,9 +86,13 @@ class Ordering:
         services = self._services
         if not await services.keeps_up() or services.replica.state.domain.is_paused:
             return
-        names = await self._names.ready()
-        for name in filter(self._is_due, names):
-            self._start(f"ordering a certificate for {name}", partial(self._try, name))
+        may_order = await self._dns.may_order()
+        self._ready = names = await self._names.ready()
+        attempt = self._try_in_turn if self._uses_dns else self._try
+        for name in filter(self._is_due, names if may_order else ()):
+            self._start(f"ordering a certificate for {name}", partial(attempt, name))
+        if self._uses_dns and self._dns.unneeded():
+            self._start("removing TXT records", self._dns.remove_left_over)
         if services.replica.state.level >= RENEWAL_LEVEL:
             self._start("asking when to renew certificates", partial(self._advising.ask_due, names))
             self._start("revoking certificates", partial(revoke_due, services))
@@ -121,6 +128,13 @@ class Ordering:
             row, self._directory, self._first_pause_ms(), now_ms, is_reachable=is_reachable, changed_ms=changed_ms
         )
         return is_due and self._services.clock_s() >= self._login_s
+
+    async def _try_in_turn(self, name: str) -> None:
+        """Like `_try`, but for DNS-01, where one name follows the other."""
+        async with self._dns.turn:
+            if name in self._ready and self._is_due(name):  # The wait may have been long.
+                await self._try(name)
+                await self._dns.remove_unneeded()
 
     async def _try(self, name: str) -> None:
         """Make one attempt, or continue that of a former leader, and commit its outcome. Raises Problem."""
@@ -176,6 +190,8 @@ class Ordering:
             old, needs_challenge = self._row(name).certificate, self._names.needs_challenge(name)
             order = await call(partial(authority.order, name, new_key(), old, needs_challenge=needs_challenge))
             await commit_account_change(services, None, Ordered(name, order).command())
+        if self._uses_dns and (value := await call(partial(authority.awaited_record, order))):
+            await self._dns.present(name, value)
         pause_s, deadline_s = _POLL_MIN_S, services.clock_s() + _ORDER_TIMEOUT_S
         while not isinstance(outcome := await call(partial(authority.advance, name, order)), Certificate):
             if services.clock_s() + outcome > deadline_s:
@@ -188,7 +204,10 @@ class Ordering:
 
     async def _fail(self, name: str, failure: AuthorityFailed) -> None:
         await self._begin(name)  # A refused login counts as an attempt too.
-        if failure.cause in OF_ADDRESSES:
+        sighting = self._dns.sightings.pop(name, "")
+        if failure.cause == "record":
+            failure.diagnosis = sighting
+        elif failure.cause in OF_ADDRESSES:
             failure.diagnosis = await self._names.diagnosis(name)
             if "no DNS record" in failure.diagnosis:
                 failure.cause = "dns"  # Some authorities report that as a failed connection.

@@ -105,9 +105,11 @@ class _Records:
     def _dead_of_members(self) -> Iterator[str]:
         found = self._found
         all_listen = found.views.keys() >= self._own.keys()
+        # A certificate by DNS-01 proves no address. It ends a warning only where the nodes can see nothing themselves.
+        may_vouch = all_listen and (found.needs_port or not any(any(each.values()) for each in self._own.values()))
         for node, answers in self._own.items():
             # A cloud may give the old address to the new server. If no node can see that, a new certificate shows it.
-            is_vouched_for = all_listen and node in self._members.certified and not any(answers.values())
+            is_vouched_for = may_vouch and node in self._members.certified and not any(answers.values())
             for address, who in answers.items():
                 is_missed = who == SILENT and node in found.views and found.has_witness(address, node)
                 if is_missed or (who <= 0 and address in self._were_dead and not is_vouched_for):

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from raftchat.chat.domain import Advice, Certificate, Domain, Name, Postponed
+from raftchat.chat.domain import Advice, Certificate, Domain, Name, Postponed, TxtRecord
 from raftchat.server.jobs.domain.failures import CAUSES, OF_ADDRESSES, AuthorityFailed
 
 _PAUSE_MS = 900_000
@@ -108,6 +108,11 @@ def postponed(name: str, row: Name, failure: AuthorityFailed, first_ms: int, now
         asked_ms = now_ms + int(failure.wait_s * 1000)
         next_ms = asked_ms if is_soon and not repeats else max(next_ms, asked_ms)
     return Postponed(name, str(failure), failure.cause, keeps_order, next_ms, is_soon)
+
+
+def is_removal_due(record: TxtRecord, now_ms: int) -> bool:
+    # A time beyond the longest pause comes from a clock that was ahead.
+    return not now_ms < record.next_ms <= now_ms + _PAUSE_MS
 
 
 def needs_advice(row: Name, directory: str, now_ms: int) -> bool:

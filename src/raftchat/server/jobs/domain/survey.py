@@ -21,6 +21,8 @@ class Survey(NamedTuple):
     """What each node that listens on port 80 has found at these addresses."""
     unconfirmed: Collection[str] = ()
     """The names that the resolver calls missing, and whose own name servers could not be asked."""
+    needs_port: bool = True
+    """Whether port 80 has to be open. With DNS-01 it need not be, and a certificate proves no address."""
 
     def at(self, name: str) -> dict[str, int]:
         """Return who answers at each address of the name. An answer of a member counts most, and silence least."""
@@ -28,9 +30,12 @@ class Survey(NamedTuple):
         return {address: max(filter(None, answers), default=SILENT) for address, answers in seen.items()}
 
     def has_witness(self, address: str, owner: int = 0) -> bool:
-        """Whether silence there means anything: a node other than `owner` reaches another by that version of IP."""
+        """Whether silence there means anything: a node other than `owner` reaches another by that version of IP.
+
+        Where port 80 may be closed between the nodes, it is enough that another node reaches itself, as `owner` should.
+        """
         return any(
-            0 < who != node and (":" in other) == (":" in address)
+            who > 0 and (who != node or (owner > 0 and not self.needs_port)) and (":" in other) == (":" in address)
             for node, view in self.views.items()
             for other, who in view.answers.items()
             if node != owner
@@ -61,7 +66,7 @@ class Survey(NamedTuple):
         return next((f"At {address}, {who_is(who)} answers." for who, address in foreign), "")
 
 
-async def survey(probes: Probes, names: Sequence[str], nodes: Collection[int]) -> Survey:
+async def survey(probes: Probes, names: Sequence[str], nodes: Collection[int], *, needs_port: bool = True) -> Survey:
     """Resolve the names, and have all nodes probe their addresses. Wait a few seconds for the replies of `nodes`."""
     addresses = dict(zip(names, await asyncio.gather(*map(resolve, names)), strict=True))
     unconfirmed = set()
@@ -75,7 +80,7 @@ async def survey(probes: Probes, names: Sequence[str], nodes: Collection[int]) -
             if found is None:
                 unconfirmed.add(name)
     distinct = sorted({address for found in addresses.values() for address in found or ()})
-    return Survey(addresses, await probes.views(distinct, nodes), unconfirmed)
+    return Survey(addresses, await probes.views(distinct, nodes), unconfirmed, needs_port)
 
 
 def who_is(answer: int) -> str:

@@ -102,6 +102,10 @@ class Options(Shape):
         return dict(each.partition("=")[::2] for each in self.shared.split())
 
 
+class DnsCommand(Shape):
+    fault: str = ""
+
+
 class Files(Shape):
     gone: int = 0
     complete_index: int = 0
@@ -133,6 +137,7 @@ class Member(Shape):
     time_ms: int = 0
     options: Options | None = None
     missed_options: tuple[str, ...] = ()
+    dns_command: DnsCommand | None = None
     rejects_leader: str = ""
     replaced_code: str = ""
     clock_unsynchronized: bool = False

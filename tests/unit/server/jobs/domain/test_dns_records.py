@@ -138,3 +138,12 @@ def test_silent_address_of_a_single_server_is_stale_only_if_it_has_reached_itsel
 def test_new_certificate_clears_a_single_servers_stale_address_warning():
     last = single("c", single("c", single("a")), checksum=1)
     assert last.faults == single("c", last, checksum=1).faults == ()
+
+
+def test_with_dns_01_and_port_80_closed_only_a_name_at_which_its_own_node_is_silent_is_stale():
+    def stale(third):
+        addresses = {"chat": ["a", "b", "c"], "n1.chat": ["a"], "n2.chat": ["b"], "n3.chat": [third]}
+        views = {node: View("chat", {each: node * (OWNERS.get(each) == node) for each in "abcx"}) for node in ALL}
+        return judge(Survey(addresses, views, needs_port=False), Members(ALL, ALL, ALL, {}), FIRST, 0).stale
+
+    assert (stale("c"), stale("x")) == ((), (("n3.chat", "x"),))

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import chain
 from typing import NamedTuple
 
 from raftchat.chat.domain import Name
 from raftchat.server.jobs.domain.failures import OF_ADDRESSES, remedy_of
 from raftchat.server.jobs.domain.schedule import is_overdue, is_recalled, is_valid, pause_end_ms
 from raftchat.server.jobs.health.checks.dns import is_misdirected, lacks_https, unexplained_names
+from raftchat.server.jobs.health.checks.dns_command import why_no_orders
 from raftchat.server.jobs.health.facts import Facts, Finding, format_time
 from raftchat.server.jobs.health.members import Member
 
@@ -51,6 +53,10 @@ def _domain(facts: Facts) -> Iterator[Finding]:
         remedy = "If this is the real chat and no drill, run `raft-chat certificate order`."
         yield Finding("certificates_paused", 0, detail, remedy, not is_served)
         return
+    if (why := why_no_orders(facts)) and (faults := [*chain(*_faults_by_cause(facts).values())]):
+        detail, remedy = " ".join(each.detail for each in faults), "See the problem `dns_command_failing`."
+        yield Finding("certificate_failing", 0, f"{detail} {why}", remedy, lacks_https(facts))
+        return
     # A code and a node identify a problem, so all causes that concern no single node share one finding.
     by_node: dict[int, list[list[_Fault]]] = {}
     for cause, faults in _faults_by_cause(facts).items():
@@ -84,7 +90,8 @@ def _certificate_fault(name: str, row: Name, now_ms: int) -> str:
             return f"The certificate of {name} is not replaced yet, although an administrator has asked for that."
         if is_recalled(row, now_ms):
             return f"The certificate of {name} may be revoked: the authority wanted it replaced by now, and it is not."
-        if not is_overdue(row, now_ms):
+        # Other attempts fail whenever a node is down, but the administrator's program should not.
+        if not is_overdue(row, now_ms) and row.cause != "command":
             return ""
     ends = f"{'expires' if is_valid(old, now_ms) else 'expired'} on {format_time(old.ends_ms)}"
     return f"The certificate of {name} {ends}, and is not renewed."

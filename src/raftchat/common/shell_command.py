@@ -38,7 +38,7 @@ class Ended(NamedTuple):
     """How a command ended."""
 
     code: int | None
-    """The command's exit code, or the negative number of a signal. None: it ran out of time."""
+    """The command's exit code, or the negative number of a signal. None: it ran out of time, or was cancelled."""
     output: str
     """The end of the command's stdout and stderr."""
     left_processes: bool
@@ -66,7 +66,9 @@ def hides_failures(command: str) -> bool:
     return bool(re.search(r"(?<!\|)\|(?!\|)", command)) and "pipefail" not in command
 
 
-def run(command: str, environment: Mapping[str, str], timeout_s: float) -> Ended:
+def run(
+    command: str, environment: Mapping[str, str], timeout_s: float, is_cancelled: Callable[[], bool] = lambda: False
+) -> Ended:
     """Run the command with `sh -e`, without input, a terminal or any open file of the caller. Raises OSError."""
     guard_program = [sys.executable, "-I", "-S", __file__]
     with subprocess.Popen(guard_program, stdin=subprocess.PIPE, bufsize=0, start_new_session=True) as guard:
@@ -84,7 +86,7 @@ def run(command: str, environment: Mapping[str, str], timeout_s: float) -> Ended
             output = _Output(shell.stdout.fileno())
             try:
                 guard.stdin.write(b"%d" % shell.pid)
-                _wait_until(lambda: shell.poll() is not None, timeout_s, output.read)
+                _wait_until(lambda: shell.poll() is not None or is_cancelled(), timeout_s, output.read)
                 code = shell.poll()
                 has_left = code == 0 and not _wait_until(lambda: not _processes_of(shell.pid), GRACE_S, output.read)
             finally:

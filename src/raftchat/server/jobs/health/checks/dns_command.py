@@ -1,0 +1,65 @@
+"""Checks that each member can run `--acme-dns-command`, long before a failover or a renewal depends on that."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from raftchat.chat.domain import DNS_LEVEL, Name
+from raftchat.server.jobs.health.facts import Facts, Finding
+from raftchat.server.jobs.health.members import Member
+
+CODE = "dns_command_failing"
+
+
+def is_used(facts: Facts) -> bool:
+    return facts.state.domain.uses_dns or any(member.dns_command for member in facts.status.members)
+
+
+def why_no_orders(facts: Facts) -> str:
+    """Say why the leader does not even try to get certificates by DNS-01. Empty if it does, or should not."""
+    leader = next((each for each in facts.status.reporting if each.id == facts.status.leader), None)
+    if leader and leader.dns_command and facts.state.level < DNS_LEVEL:
+        return "The leader has --acme-dns-command, which waits until all nodes are upgraded."
+    if leader and not leader.dns_command and facts.state.domain.uses_dns:
+        return f"Node {leader.id} leads, and orders nothing without --acme-dns-command."
+    return ""
+
+
+def _of_member(facts: Facts, member: Member) -> Iterator[Finding]:
+    if member.dns_command and member.dns_command.fault:
+        detail = f"Node {member.id} cannot run --acme-dns-command: {member.dns_command.fault}."
+        yield Finding(CODE, member.id, detail, "Correct that on its server. It needs no restart.")
+    elif member.version and not member.dns_command and is_used(facts) and facts.state.level >= DNS_LEVEL:
+        yield Finding(
+            CODE,
+            member.id,
+            f"Node {member.id} lacks --acme-dns-command, so no certificate is ordered by DNS-01 while it leads.",
+            "A join does not copy the program or its token. On that server, run `raft-chat service install "
+            "--acme-dns-command PROGRAM --acme-dns-env-file FILE` and `raft-chat restart`. To go back to port 80, turn "
+            "the option off on all nodes.",
+        )
+
+
+def _of_cluster(facts: Facts) -> Iterator[Finding]:
+    domain = facts.state.domain
+    if facts.state.level < DNS_LEVEL and is_used(facts):
+        detail = "No certificate is ordered by DNS-01 until all nodes are upgraded."
+        yield Finding(CODE, 0, detail, "Finish the upgrade, and give each node `--acme-dns-command`.")
+    # Where `present` fails too, `certificate_failing` tells of the program.
+    elif left := [
+        each
+        for each in domain.txt_records.values()
+        if each.error and domain.names.get(each.name, Name()).cause != "command"
+    ]:
+        names = ", ".join(dict.fromkeys(each.fqdn.removesuffix(".") for each in left))
+        yield Finding(
+            CODE,
+            0,
+            f"The program of --acme-dns-command cannot remove the TXT records of {names}. {left[-1].error}.",
+            "Correct the program, or delete the records yourself. Then run `raft-chat certificate order`, which tries "
+            "a last time.",
+        )
+
+
+OF_MEMBER = (_of_member,)
+OF_CLUSTER = (_of_cluster,)

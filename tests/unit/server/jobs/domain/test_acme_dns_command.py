@@ -1,0 +1,117 @@
+"""The program of `--acme-dns-command`: how it is called and installed, and what health says about it."""
+
+import sys
+import tempfile
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+from raftchat.chat.domain import Certificate, Name, TxtRecord
+from raftchat.chat.state import ChatState
+from raftchat.cli import dns_command_options, systemd
+from raftchat.common import shell_command
+from raftchat.config import Config
+from raftchat.net import dns_command
+from raftchat.server.jobs.health.checks import certificates
+from raftchat.server.jobs.health.checks import dns_command as checks
+from raftchat.server.jobs.health.facts import DAY_MS, Facts
+from raftchat.server.jobs.health.members import ClusterStatus, DnsCommand, Member
+from tests.support.service_command import commands, invoke, options_of_the_node
+
+__all__ = ["commands"]
+
+PYTHON = sys.executable
+BOTH = (DnsCommand(), DnsCommand())
+GOOD = Name(Certificate("chain", "key", 0, 90 * DAY_MS, "https://ca.example"))
+
+
+@pytest.fixture(autouse=True)
+def programs(commands, monkeypatch):
+    """Work in a folder that allows programs, which /dev/shm may not."""
+    with tempfile.TemporaryDirectory(dir="/tmp") as folder:
+        monkeypatch.chdir(folder)
+        monkeypatch.setattr(shell_command, "sys", SimpleNamespace(executable=PYTHON))  # `commands` replaces it.
+        yield
+
+
+def configured(script, variables="export TOKEN='the secret'\n# a comment\n", mode=0o600, **more):
+    program, file = Path("program").absolute(), Path("variables").absolute()
+    for path, text, path_mode in ((program, f"#!/bin/sh\n{script}\n", 0o755), (file, variables, mode)):
+        path.write_text(text)
+        path.chmod(path_mode)
+    return Config(acme_dns_command=str(program), acme_dns_env_file=str(file), **more)
+
+
+def present(config):
+    dns_command.run(config, ".", "present", "_acme-challenge.chat.", "-value", lambda: False)
+
+
+@pytest.mark.slow
+def test_program_gets_legos_arguments_and_its_output_stays_in_a_private_file(monkeypatch):
+    monkeypatch.setenv("RAFTCHAT_PING_URL", "of the node")
+    with pytest.raises(dns_command.CommandFailed, match="exit code 3") as failed:
+        present(configured('echo "got $# $* $TOKEN$RAFTCHAT_PING_URL."; exit 3'))
+    kept = Path("dns-command-output.present")
+    assert kept.read_text().endswith("got 3 present _acme-challenge.chat. -value [hidden].\n")
+    assert (kept.stat().st_mode & 0o777, "got" in str(failed.value)) == (0o600, False)
+
+
+@pytest.mark.slow
+def test_program_that_hangs_is_ended():
+    with pytest.raises(dns_command.CommandFailed, match="did not end within"):
+        present(configured("exec sleep 300", acme_dns_timeout_ms=50))
+
+
+@pytest.mark.parametrize(
+    ("variables", "mode", "said"),
+    [("A=1\nthe secret\n", 0o600, "line 2"), ("A=1", 0o644, "open to all"), ("EXEC_MODE=RAW", 0o600, "default mode")],
+)
+def test_unusable_variables_are_named_without_their_content(variables, mode, said):
+    fault = dns_command.fault(configured("", variables, mode))
+    assert (said in fault, "the secret" in fault) == (True, False)
+
+
+def test_service_gets_a_private_copy_of_the_variables_and_a_program_that_it_can_see(monkeypatch):
+    program = configured("", mode=0o644).acme_dns_command
+    install = "service install --domain chat.example.org --acme-dns-env-file variables --acme-dns-command"
+    assert "cannot see" in invoke(f"{install} program", 2).output
+    assert "the-secret" not in invoke(f"{install} 'TOKEN=the-secret program'", 2).output
+    monkeypatch.setattr(dns_command_options, "_PRIVATE_FOLDERS", [])
+    invoke(f"{install} program")
+    assert (
+        options_of_the_node().items()
+        >= {"acme_dns_command": program, "acme_dns_env_file": str(systemd.DNS_ENV)}.items()
+    )
+    assert systemd.DNS_ENV.stat().st_mode & 0o777 == 0o600
+    invoke("service install --acme-dns-command ''")
+    assert options_of_the_node()["acme_dns_command"] == ""
+
+
+def told(own=BOTH, row=GOOD, level=6, records=()):
+    """The details of the findings by code and node. `own`: what nodes 1, which leads, and 2 report."""
+    state = SimpleNamespace(level=level, domain=ChatState().domain, domain_names=ChatState().domain_names)
+    state.domain.uses_dns, state.domain.txt_records = level == 6, dict(records)
+    state.domain.names = {"chat": row, "n1.chat": GOOD, "n2.chat": GOOD}
+    members = [Member(node, "voter", version="1", dns_command=each) for node, each in enumerate(own, 1)]
+    facts = Facts(
+        SimpleNamespace(domain="chat", election_timeout_ms=1), ClusterStatus(1, 1, members), state, 0, {}, [], []
+    )
+    found = [each for check in (*certificates.OF_CLUSTER, *checks.OF_CLUSTER) for each in check(facts)]
+    found += [each for check in checks.OF_MEMBER for member in members for each in check(facts, member)]
+    return {each.id: each.detail for each in found}
+
+
+def test_health_names_a_node_without_the_program_before_it_leads():
+    assert told() == {}
+    assert list(told((DnsCommand(), None))) == list(told((DnsCommand(), DnsCommand("gone")))) == [(checks.CODE, 2)]
+
+
+def test_health_says_why_a_leader_orders_nothing():
+    assert "Node 1 leads" in told((None, DnsCommand()), Name())["certificate_failing", 0]
+    assert "upgraded" in told((DnsCommand(), None), Name(), level=5)["certificate_failing", 0]
+
+
+def test_health_tells_at_once_of_a_program_that_fails_in_a_renewal_or_a_cleanup():
+    assert "It fails." in told(row=GOOD._replace(error="It fails.", cause="command"))["certificate_failing", 0]
+    assert list(told(records={"value": TxtRecord("chat", "txt.chat.", error="It fails")})) == [(checks.CODE, 0)]
