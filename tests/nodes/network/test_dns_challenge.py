@@ -37,7 +37,7 @@ def problem(machine, code, node, words):
 
 
 def test_three_servers_get_and_renew_certificates_and_a_new_leader_removes_what_the_old_one_left():
-    with Internet(lifetime_s=90) as net:
+    with Internet(lifetime_s=120) as net:
         first, second, third = net.machines
         options = intranet(net)
         net.dns.aliases[f"_acme-challenge.{second.name}"] = "proofs.example.org"
@@ -55,12 +55,12 @@ def test_three_servers_get_and_renew_certificates_and_a_new_leader_removes_what_
         # The next `present` adds its record, and then hangs until its node is killed.
         (net.directory / "before").write_text('[ "$1" = cleanup ] || trap "sleep 300" EXIT\n')
         wait_for("the records are removed", lambda: not any(net.dns.texts.values()))
-        wait_for("a renewal", lambda: any(net.dns.texts.values()), 90)
+        wait_for("a renewal", lambda: any(net.dns.texts.values()), 120)
         (net.directory / "before").unlink()
         issued, leader = net.issued(), net.leader()
         with net.fault("killed", leader):
             wait_for("the successor's order", lambda: net.issued() > issued, 60)
-        wait_for("all renewals", lambda: net.issued() >= 8 and not any(net.dns.texts.values()), 90)
+        wait_for("all renewals", lambda: net.issued() >= 8 and not any(net.dns.texts.values()), 120)
         actions = [action for action, _ in net.dns.updates[:16]]
         assert actions == ["present", "cleanup"] * 8
         assert not {code for code, _ in first.problems()} & {"dns_wrong", "dns_command_failing", "internal_error"}

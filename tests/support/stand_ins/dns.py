@@ -71,6 +71,8 @@ class Dns:
             response.set_rcode(dns.rcode.NXDOMAIN)
         elif values := [value for each, value in known if each == kind]:
             response.answer.append(dns.rrset.from_text(question.name, 1, "IN", kind, *values))
+        if question.rdtype.name == "TXT" and (texts := self.texts.get(target := self.aliases.get(name))):
+            response.answer.append(dns.rrset.from_text(f"{target}.", 1, "IN", "TXT", *texts))
         return response
 
 
