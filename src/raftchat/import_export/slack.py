@@ -375,6 +375,7 @@ class SlackReader:
             return export.archive.open(name)
         if not self._download:
             raise FileNotFoundError(errno.ENOENT, "the export has only a link; --download-files fetches it")
+        _require_temporary_files()
         pause_s = 0.0
         for attempt in range(ATTEMPTS):
             if pause_s:
@@ -430,6 +431,14 @@ def _end_ms(end_s: Any) -> int:
 
 def _file_name(file: dict[str, Any]) -> str:
     return text(file.get("name") or file.get("title") or file.get("id"))
+
+
+def _require_temporary_files() -> None:
+    """Raise BadExport without a folder for them, as in a read-only container. Else each link would seem dead."""
+    try:
+        tempfile.TemporaryFile().close()
+    except OSError as error:
+        raise BadExport(f"downloads need a writable folder: name one in TMPDIR ({error.strerror})") from None
 
 
 def _downloaded(url: str) -> IO[bytes]:

@@ -120,6 +120,15 @@ def test_files_come_from_the_zip_or_are_downloaded_or_named(tmp_path, monkeypatc
     assert pauses == [1, 2, 4, 8, 30]
 
 
+def test_a_download_without_a_temporary_folder_stops_the_import_instead_of_losing_the_file(tmp_path, monkeypatch):
+    monkeypatch.setattr(reader, "FILES_URL", "http://127.0.0.1:0/")
+    source = slack(tmp_path, said(1, "", files=[{"id": "a", "name": "a.txt", "url_private": reader.FILES_URL + "a"}]))
+    monkeypatch.setattr(reader.tempfile, "tempdir", str(tmp_path / "missing"))
+    monkeypatch.setattr(reader, "sleep", lambda _: None)
+    with pytest.raises(BadExport, match="TMPDIR"):
+        imported(tmp_path / "data", source, download=True)
+
+
 def test_canvases_and_lists_come_as_files_or_are_named(tmp_path):
     plan = {"id": "F1", "name": "Untitled", "title": "Plan", "mimetype": "application/vnd.slack-docs"}
     more = {
