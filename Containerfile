@@ -5,7 +5,7 @@
 
 FROM docker.io/library/debian:12-slim AS base
 RUN apt-get update \
-    && apt-get install --yes --no-install-recommends python3-venv ca-certificates \
+    && apt-get install --yes --no-install-recommends python3-venv ca-certificates tini \
     && rm -rf /var/lib/apt/lists/*
 RUN python3 -m venv /opt/raft-chat
 
@@ -25,6 +25,7 @@ RUN /opt/raft-chat/bin/pip install --no-index --no-cache-dir /wheels/*.whl
 RUN useradd --uid 12380 --user-group --home-dir /var/lib/raft-chat --shell /usr/sbin/nologin raft-chat \
     && install --directory --owner raft-chat --group raft-chat --mode 700 \
         /var/lib/raft-chat /var/backups/raft-chat /etc/raft-chat
+# scripts/release/image.py gives the image of a release the settings from here on.
 ENV PATH=/opt/raft-chat/bin:/usr/bin:/bin \
     RAFTCHAT_DATA_DIR=/var/lib/raft-chat \
     RAFTCHAT_HOST=0.0.0.0 \
@@ -33,7 +34,8 @@ ENV PATH=/opt/raft-chat/bin:/usr/bin:/bin \
 USER 12380:12380
 VOLUME /var/lib/raft-chat
 EXPOSE 12380
-# Not /readyz: restarting a node that waits for a majority does not help. With --tls-cert, replace this check.
-HEALTHCHECK CMD no_proxy='*' python3 -c "import urllib.request as r; r.urlopen('http://127.0.0.1:$RAFTCHAT_PORT/livez')"
-ENTRYPOINT ["raft-chat"]
+# It asks /livez, not /readyz: restarting a node that waits for a majority does not help.
+HEALTHCHECK --start-period=120s CMD ["python3", "-I", "-m", "raftchat.cli.liveness"]
+# As process 1, the node would leave orphans as zombies, and ignore a stop while it starts. `-s` is for `--init`.
+ENTRYPOINT ["tini", "-s", "--", "raft-chat"]
 CMD ["serve"]

@@ -51,7 +51,7 @@ DEEP_LANE = $(LANE) -m "deep or sampled"
 .PHONY: help install run demo test test-ci test-deep quick-tools test-tools prerequisites lint types schema
 .PHONY: $(subst +, ,$(CI_LANES))
 .PHONY: deep deep-sim deep-sweeps deep-nodes deep-browser fresh package-test wheels wheels-test full seeds mutants soak fuzz
-.PHONY: all-released bench bench-team bench-sizing bench-released bench-peers trace times reference catalogs pins release deb rpm clients clean
+.PHONY: all-released bench bench-team bench-sizing bench-released bench-peers trace times reference catalogs pins release deb rpm image clients clean
 
 help:
 	@echo "make install         builds raft-chat into the virtual environment $(VENV)"
@@ -80,6 +80,7 @@ help:
 	@echo
 	@echo "make release         dist/: all that a user can download, with checksums"
 	@echo "make deb rpm         dist/: the packages for this machine's processor"
+	@echo "make image           dist/: the container image for this machine's processor"
 	@echo "make clients         dist/: the Python client's wheel, and the npm package"
 	@echo "make wheels          dist/: x86-64 and aarch64 (or PYTHONS=\"python3.11 …\")"
 	@echo "make wheels-test     a release, and its manual, in empty systems, as root"
@@ -278,7 +279,7 @@ deep-nodes: all-released
 deep-browser: $(TOOLS) all-released
 	@$(DEEP_LANE) $(SHARED_OUT) $(WORKERS) tests/browser
 
-package-test: $(TOOLS)
+package-test: $(TOOLS) $(VENV)/.installed-wheels
 	@sh scripts/prerequisites package
 	@FRESH=1 $(DEEP_LANE) $(SHARED_OUT) $(WORKERS) tests/packaging
 
@@ -288,7 +289,7 @@ release: $(VENV)/.installed-wheels
 	@sh scripts/prerequisites release
 	@$(call BUILD_RELEASE,all)
 
-wheels deb rpm: $(VENV)/.installed-wheels
+wheels deb rpm image: $(VENV)/.installed-wheels
 	@[ $@ = wheels ] || sh scripts/prerequisites $@
 	@$(call BUILD_RELEASE,$@)
 

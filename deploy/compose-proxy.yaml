@@ -1,11 +1,14 @@
 # One node behind a proxy on the same machine, such as those of one-server/. Its log shows the setup link.
 # It uses the volumes of compose.yaml, so it can take over from that.
 #
-#   docker compose --file deploy/compose-proxy.yaml up --build
+#   docker compose --file deploy/compose-proxy.yaml up
 name: raft-chat
 
 services:
   node:
+    # The image of a release, if you have loaded one. Otherwise, or with --build, it is built from this clone.
+    image: raft-chat
+    pull_policy: never
     build:
       context: ..
       dockerfile: Containerfile
@@ -20,6 +23,7 @@ services:
     ports: ["127.0.0.1:12380:12380"]
     volumes: ["data:/var/lib/raft-chat", "backups:/var/backups/raft-chat"]
     read_only: true
+    tmpfs: [/tmp]
     cap_drop: [ALL]
     restart: unless-stopped
     stop_grace_period: 30s

@@ -1,15 +1,16 @@
 # Three nodes on one machine, to try failover: stop any one, and the chat goes on. Their logs show the setup link.
 # To survive the loss of a machine, use three servers (docs/deploy.md).
 #
-#   docker compose --file deploy/compose-three.yaml up --build
+#   docker compose --file deploy/compose-three.yaml up
 #   docker compose --file deploy/compose-three.yaml kill node1
 name: raft-chat-three
 
 x-image: &image
-  build:
-    context: ..
-    dockerfile: Containerfile
+  # The image of a release, if you have loaded one. Otherwise, or with --build, `key` builds it from this clone.
+  image: raft-chat
+  pull_policy: never
   read_only: true
+  tmpfs: [/tmp]
   cap_drop: [ALL]
 
 x-node: &node
@@ -29,6 +30,9 @@ x-node: &node
 services:
   key:
     <<: *image
+    build:
+      context: ..
+      dockerfile: Containerfile
     entrypoint: [sh, -c]
     command: ["test -e /etc/raft-chat/cluster.key || raft-chat key new /etc/raft-chat/cluster.key"]
     volumes: ["key:/etc/raft-chat"]

@@ -1,4 +1,4 @@
-"""Builds what a user can download, into dist/. `make release`, `make deb`, `make rpm` and `make wheels` call it."""
+"""Builds what a user can download, into dist/. `make release`, `deb`, `rpm`, `image` and `wheels` call it."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import tempfile
 from collections.abc import Sequence
 from pathlib import Path
 
-from . import deb, pythons, rpm, wheels
+from . import deb, debian, image, pythons, rpm, wheels
 from .building import DIST, KEPT, MACHINES, PYTHON_VERSIONS, ROOT, checksums, progress, run, write
 from .tree import Tree
 
@@ -29,7 +29,7 @@ def _pack(formats: Sequence[str], chosen: Sequence[pythons.Python], machine: str
 
 def _arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m scripts.release", description=__doc__)
-    parser.add_argument("what", nargs="+", choices=["all", "wheels", *_FORMATS])
+    parser.add_argument("what", nargs="+", choices=["all", "wheels", "image", *_FORMATS])
     parser.add_argument(
         "--pythons",
         nargs="*",
@@ -40,7 +40,7 @@ def _arguments() -> argparse.Namespace:
         "--machines",
         nargs="*",
         choices=MACHINES,
-        help="by default, a package is for this machine's processor, and the rest for both",
+        help="by default, a package or an image is for this machine's processor, and the rest for both",
     )
     parser.add_argument("--quick", action="store_true", help="compress only a little, for tests")
     return parser.parse_args()
@@ -50,17 +50,25 @@ def main() -> None:
     given = _arguments()
     is_all = "all" in given.what
     formats = [name for name in _FORMATS if is_all or name in given.what]
-    machines = given.machines or (list(MACHINES) if is_all or not formats else [platform.machine()])
+    has_image = is_all or "image" in given.what
+    machines = given.machines or (list(MACHINES) if is_all or given.what == ["wheels"] else [platform.machine()])
     if platform.machine() not in MACHINES:
         sys.exit(f"A release is built on {' or '.join(MACHINES)}, and this machine is {platform.machine()}.")
     os.umask(0o022)
     KEPT.mkdir(parents=True, exist_ok=True)
-    chosen = list(map(pythons.installed, given.pythons or ())) or list(map(pythons.downloaded, PYTHON_VERSIONS))
+    versions = [debian.PYTHON_VERSION] if given.what == ["image"] else PYTHON_VERSIONS
+    chosen = list(map(pythons.installed, given.pythons or ())) or list(map(pythons.downloaded, versions))
+    of_image = next((each for each in chosen if each.version == debian.PYTHON_VERSION), None)
+    if has_image and of_image is None:
+        sys.exit(f"The image needs Python {debian.PYTHON_VERSION}: add that to PYTHONS, or leave PYTHONS out.")
     if is_all:
         shutil.rmtree(DIST, ignore_errors=True)
     wheels.build(chosen, machines)
     for machine in machines if formats else ():
         _pack(formats, chosen, machine, is_quick=given.quick)
+    if has_image and of_image is not None:
+        for machine in machines:
+            image.pack(of_image, machine, is_quick=given.quick)
     if is_all:
         progress("packing the clients")
         run(sys.executable, ROOT / "scripts/client_packages.py")

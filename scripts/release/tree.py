@@ -45,7 +45,7 @@ def maintainer() -> str:
     return f"{name} <{address or 'nobody@raft-chat.invalid'}>"
 
 
-def _dependencies(python: Python, machine: str) -> Path:
+def dependencies(python: Python, machine: str) -> Path:
     """Return a folder with the pinned dependencies for that Python and processor."""
     needed = PROJECT["project"]["dependencies"]
     folder = kept_folder("dependencies", python.version, machine, needed)
@@ -111,7 +111,7 @@ class Tree:
         write(home / "pyvenv.cfg", "home = /usr/bin\ninclude-system-site-packages = false\n")
         unneeded = shutil.ignore_patterns(*_UNNEEDED)
         for python in self._pythons:
-            needed = _dependencies(python, self.machine)
+            needed = dependencies(python, self.machine)
             shutil.copytree(needed, packages, ignore=unneeded, copy_function=_copy_new, dirs_exist_ok=True)
             with zipfile.ZipFile(wheels.built(python.version, self.machine)) as wheel:
                 own = [name for name in wheel.namelist() if name.startswith("raftchat/")]

@@ -1,107 +1,130 @@
-"""Runs the services of a compose file from a built image, in namespaces, for machines without a container engine.
+"""Podman on a host of a test's network, and Docker's Compose as its client.
 
-It knows only what these files use, and fails at anything else.
+The engine has namespaces of its own for mounts and processes. So its storage, networks and firewall rules are the
+test's, and its containers end with it.
 """
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
+import functools
+import json
 import subprocess
+from collections.abc import Iterator
 from pathlib import Path
-from signal import SIGKILL
+from typing import Any
 
 import psutil
-import yaml
 
-from tests.packaging.image import Image
 from tests.packaging.installing import run
-from tests.packaging.roots import Network, inside
+from tests.packaging.roots import Network, require_root
+from tests.support.nodes.third_party import DEPLOY, require
 from tests.support.repository import ROOT
+from tests.support.waiting import wait_for
 
-OBEYED = {"build", "entrypoint", "command", "environment", "volumes", "ports", "read_only", "depends_on"}
-LEFT_TO_AN_ENGINE = {"restart", "stop_grace_period", "cap_drop"}
+_SOCKET = "/run/podman.sock"
+# Podman's own limits may exceed the machine's. crun does not support machines with both versions of control groups.
+_SETTINGS = """\
+[containers]
+default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]
+log_driver = "k8s-file"
+[engine]
+runtime = "runc"
+cgroup_manager = "cgroupfs"
+events_logger = "file"
+[network]
+network_backend = "netavark"
+network_config_dir = "/run/networks"
+"""
+_START = f"""
+mount -t tmpfs none /run
+mount -t tmpfs none /dev/shm
+mount --bind "$0" /var/lib/containers
+exec catatonit -- podman system service --time=0 unix://{_SOCKET}
+"""
 
 
-class Compose:
-    def __init__(self, file: Path, image: Image, hosts: Network, directory: Path) -> None:
-        self._image, self._hosts, self._directory = image, hosts, directory
-        self._services = yaml.safe_load(file.read_text())["services"]
-        self._numbers = {name: number for number, name in enumerate(self._services, 1)}
-        self._processes: dict[str, subprocess.Popen[bytes]] = {}
-        self.urls: dict[str, str] = {}
-        """Service → where its published port leads."""
-        names = "127.0.0.1 localhost\n"
-        for name, service in self._services.items():
-            assert service.keys() <= OBEYED | LEFT_TO_AN_ENGINE
-            assert file.parent.joinpath(*service["build"].values()).samefile(ROOT / "Containerfile")
-            address = hosts.add(self._numbers[name])
-            names += f"{address} {name}\n"
-            for ports in service.get("ports", ()):
-                self.urls[name] = f"http://{address}:{ports.rpartition(':')[2]}"
-        (directory / "hosts").write_text(names)
+@functools.cache
+def _compose() -> Path:
+    """Download Compose from conda-forge, once. Debian 12 has only its retired first version."""
+    import rattler  # Late, because only these tests need the extra `wheels`.
 
-    def _environment(self, name: str) -> dict[str, str]:
-        of_image = dict(pair.split("=", 1) for pair in self._image.config["Env"])
-        return {**of_image, **self._services[name].get("environment", {})}
+    async def install() -> None:
+        records = await rattler.solve(["conda-forge"], ["docker-compose"])
+        await rattler.install(records, prefix, cache_dir=prefix.with_name("compose-downloads"), show_progress=False)
 
-    def _inside(self, name: str) -> list[str]:
-        service, image = self._services[name], self._image
-        mounts = [(image.root, "/", "ro" if service.get("read_only") else "rw")]
-        mounts.append((self._directory / "hosts", "/etc/hosts", "ro"))
-        for volume in service["volumes"]:
-            source, target, mode = f"{volume}:rw".split(":")[:3]
-            if not (self._directory / source).exists():
-                run("cp", "-a", f"{image.root}{target}", self._directory / source)
-            mounts.append((self._directory / source, target, mode))
-        entered = inside(image.root, user=image.config["User"], environment=self._environment(name), mounts=mounts)
-        return [*self._hosts.on(self._numbers[name]), *entered]
+    prefix = ROOT / "build/compose"
+    if not (prefix / "bin/docker-compose").exists():
+        asyncio.run(install())
+    return prefix / "bin/docker-compose"
 
-    def up(self) -> None:
-        """Start each service that does not run."""
-        for name, service in self._services.items():
-            for other, how in service.get("depends_on", {}).items():
-                assert how == {"condition": "service_completed_successfully"}
-                assert self._processes[other].wait(60) == 0
-            if name not in self._processes or self._processes[name].poll() is not None:
-                entrypoint = service.get("entrypoint") or self._image.config["Entrypoint"]
-                command = service.get("command") or self._image.config["Cmd"]
-                with (self._directory / "log").open("ab") as log:
-                    words = [*self._inside(name), *entrypoint, *command]
-                    self._processes[name] = subprocess.Popen(words, stdout=log, stderr=log)
 
-    def logs(self) -> str:
-        return (self._directory / "log").read_text()
+class Engine:
+    def __init__(self, pid: int, address: str, environment: list[str]) -> None:
+        self.address = address
+        """Where other hosts reach the published ports."""
+        self._enter, self._environment = ["nsenter", f"--target={pid}", "--mount", "--pid"], environment
 
-    def first_process(self, name: str) -> psutil.Process:
-        (first,) = psutil.Process(self._processes[name].pid).children()
-        return first
+    def on_host(self, *command: object) -> str:
+        return run(*self._enter, "--net", *self._environment, *command).strip()
 
-    def exec(self, name: str, *command: str) -> str:
-        """Run a command in a running service, as `docker compose exec` does."""
-        user, group = self._image.config["User"].split(":")
-        return run(
-            *("nsenter", f"--target={self.first_process(name).pid}", "--mount", "--pid", "--net", "--root", "--wd"),
-            *(f"--setuid={user}", f"--setgid={group}", "/usr/bin/env", "-i"),
-            *(f"{variable}={value}" for variable, value in self._environment(name).items()),
-            *command,
+    def podman(self, *arguments: object) -> str:
+        return self.on_host("podman", *arguments)
+
+    def build(self, *arguments: object) -> None:
+        """Build with this machine's network, which leads to the package indexes."""
+        options = ("--isolation=chroot", "--format=docker", "--pull-never", "--layers=false")
+        run(*self._enter, *self._environment, "podman", "build", *options, *arguments)
+
+    def inspect(self, name: str) -> dict[str, Any]:
+        return json.loads(self.podman("inspect", name))[0]
+
+    def is_healthy(self, container: str) -> bool:
+        """Run the image's check now. Without systemd, Podman has no timer for it."""
+        with contextlib.suppress(AssertionError):
+            self.podman("healthcheck", "run", container)
+        return self.inspect(container)["State"]["Health"]["Log"][-1]["ExitCode"] == 0
+
+    def wait_until_ready(self, container: str, starts: int = 1) -> None:
+        wait_for(
+            f"{container} is ready", lambda: self.podman("logs", container).count(" is ready on ") >= starts, 90, 1
         )
 
-    def check_health(self, name: str, *variables: str) -> None:
-        """Run the image's health check, with further `NAME=VALUE`s. Raises AssertionError if it fails."""
-        kind, script = self._image.config["Healthcheck"]["Test"]
-        assert kind == "CMD-SHELL"
-        self.exec(name, *variables, "sh", "-c", script)
+    def stop(self, container: str) -> int:
+        """Return the exit code, which is 137 if the engine's 10 s were not enough."""
+        self.podman("stop", "--time=10", container)
+        return self.inspect(container)["State"]["ExitCode"]
 
-    def end(self, name: str, signal: int) -> int:
-        """Signal its process 1, and return the exit code."""
-        process = self._processes[name]
-        if process.poll() is None:
+    def compose(self, file: str, *arguments: object) -> str:
+        """`file`: in deploy/, unless the path is absolute."""
+        return self.on_host(_compose(), "--host", f"unix://{_SOCKET}", "--file", DEPLOY / file, *arguments)
+
+    def clear(self) -> None:
+        """Print the containers' logs, and remove them with their control groups, volumes and networks."""
+        for name in self.podman("ps", "--all", "--format={{.Names}}").split():
+            print(name, self.podman("logs", name), sep="\n")
+        self.podman("rm", "--all", "--force", "--time=0")
+        for kind in ("volume", "network"):
+            self.podman(kind, "prune", "--force")
+
+
+@contextlib.contextmanager
+def podman(hosts: Network, directory: Path) -> Iterator[Engine]:
+    """Run an engine on host 1, with its storage in `directory`."""
+    require_root()
+    require("podman", "runc", "catatonit", "iptables")
+    (directory / "storage").mkdir(parents=True)
+    (directory / "containers.conf").write_text(_SETTINGS)
+    Path("/var/lib/containers").mkdir(exist_ok=True)
+    environment = ["env", f"CONTAINERS_CONF={directory}/containers.conf", f"HOME={directory}", f"TMPDIR={directory}"]
+    address = hosts.add(1)
+    isolated = [*hosts.on(1), "unshare", "--mount", "--pid", "--kill-child", "--mount-proc", *environment]
+    with subprocess.Popen([*isolated, "sh", "-ec", _START, directory / "storage"]) as outer:
+        (first,) = wait_for("the namespaces", psutil.Process(outer.pid).children, 30)
+        try:
+            wait_for("the engine's socket", Path(f"/proc/{first.pid}/root{_SOCKET}").exists, 60)
+            yield Engine(first.pid, address, environment)
+        finally:
             with contextlib.suppress(psutil.NoSuchProcess):
-                for first in psutil.Process(process.pid).children():
-                    first.send_signal(signal)
-        return process.wait(60)
-
-    def close(self) -> None:
-        for name in self._processes:
-            self.end(name, SIGKILL)
-        print(self.logs())
+                first.kill()

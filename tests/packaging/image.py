@@ -1,16 +1,18 @@
-"""Builds the Containerfile with buildah, which needs no container engine, and without any registry."""
+"""Gives an engine the images: that of a release, the Containerfile's, and one like the last release's."""
 
 from __future__ import annotations
 
-import json
 import os
+import platform
 import shutil
 from pathlib import Path
-from typing import Any, NamedTuple
 
+import pytest
+
+from tests.packaging.containers import Engine
 from tests.packaging.installing import ENVIRONMENT, run
-from tests.packaging.roots import debian, require_root
-from tests.support.nodes.third_party import require
+from tests.packaging.roots import debian
+from tests.support.released import FIFTH
 from tests.support.repository import ROOT
 
 BASE = "docker.io/library/debian:12-slim"
@@ -20,41 +22,41 @@ PIP_SETTINGS = "/etc/xdg/pip"
 OF_THIS_MACHINE = ("etc/hosts", "etc/hostname", "etc/resolv.conf", "etc/pip-ca.pem")
 
 
-class Image(NamedTuple):
-    root: Path
-    config: dict[str, Any]
-    """What the image tells an engine, in Docker's format: User, Env, Entrypoint, Cmd, Healthcheck and others."""
+def load(engine: Engine) -> None:
+    """Load the image that `make image` has left for this machine. Skips the test if there is none."""
+    architecture = {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()]
+    if not (archives := list(ROOT.glob(f"dist/raft-chat-*-image-{architecture}.tar"))):
+        pytest.skip("dist/ has no image: make image")
+    engine.podman("load", "--input", *archives)
 
 
-def build(directory: Path) -> Image:
-    """Build the image from the checkout, as an operator does. buildah keeps its storage in `directory`."""
-    require_root()
-    require("buildah")
-    directory.mkdir()
-
-    def buildah(*arguments: object) -> str:
-        storage = ("--storage-driver", "vfs", "--root", directory / "storage", "--runroot", directory / "run")
-        return run("unshare", "--mount", "buildah", *storage, *arguments, TMPDIR=str(directory)).strip()
-
+def build(engine: Engine, tag: str, directory: Path) -> None:
+    """Build the Containerfile from the checkout, as an operator does. `directory` is for temporary files."""
     base = debian("bookworm", directory / "base")
     for name in OF_THIS_MACHINE:
         (base / name).unlink(missing_ok=True)
     for name in ("var/cache/apt", "var/lib/apt/lists"):
         shutil.rmtree(base / name)
         (base / name).mkdir()
-    buildah("from", "--name", "base", "scratch")
-    buildah("add", "--quiet", "base", base, "/")
-    buildah("commit", "--rm", "--format", "docker", "base", BASE)
-    buildah(
-        *("build", "--isolation", "chroot", "--format", "docker", "--pull-never"),
+    run("tar", "-C", base, "-cf", directory / "base.tar", ".")
+    engine.podman("import", directory / "base.tar", BASE)
+    engine.build(
         *("--volume", f"{_pip_settings(directory / 'pip')}:{PIP_SETTINGS}:ro"),
         *("--build-arg", f"CFLAGS={ENVIRONMENT['CFLAGS']}"),
-        *("--file", ROOT / "Containerfile", "--tag", "raft-chat", ROOT),
+        *("--file", ROOT / "Containerfile", "--tag", tag, ROOT),
     )
-    buildah("from", "--pull-never", "--name", "built", "raft-chat")
-    described = json.loads(buildah("inspect", "--type", "image", "raft-chat"))
-    # With vfs, this is a plain directory, which outlasts the mount namespace.
-    return Image(Path(buildah("mount", "built")), described["Docker"]["config"])
+
+
+def build_fifth_release(engine: Engine, built: str, tag: str, directory: Path) -> None:
+    """Put 0.5.0 and its entry point into the image `built`, which has the system and the user that 0.5.0's had."""
+    packages = "/opt/raft-chat/lib/python3.11/site-packages"
+    shutil.copytree(FIFTH.build() / "raftchat", directory / "fifth/raftchat")
+    shutil.copytree(FIFTH.build().with_name("web"), directory / "fifth/raftchat/web", dirs_exist_ok=True)
+    (directory / "fifth/Containerfile").write_text(
+        f"FROM {built}\nUSER 0\nRUN rm -r {packages}/raftchat\nCOPY raftchat {packages}/raftchat\n"
+        'USER 12380:12380\nHEALTHCHECK NONE\nENTRYPOINT ["raft-chat"]\nCMD ["serve"]\n'
+    )
+    engine.build("--tag", tag, directory / "fifth")
 
 
 def _pip_settings(directory: Path) -> Path:

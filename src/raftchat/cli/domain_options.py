@@ -86,6 +86,7 @@ def check_ports(config: Config) -> None:
         except OSError as error:
             why = {
                 errno.EADDRINUSE: PORT_TAKEN,
-                errno.EACCES: "needs root, or CAP_NET_BIND_SERVICE, which `raft-chat service install` provides",
+                errno.EACCES: "needs root, or CAP_NET_BIND_SERVICE, which `raft-chat service install` provides. "
+                "Start a container with --sysctl net.ipv4.ip_unprivileged_port_start=0",
             }.get(error.errno or 0, f"cannot be used: {error.strerror}")
             raise NodeFailed(CANNOT_START, f"--domain: port {port} {why}") from None

@@ -1,0 +1,53 @@
+"""`python -m raftchat.cli.liveness`, the image's health check: whether the node of this container answers `/livez`.
+
+The check is not given the node's options, so it reads the scheme, address and port from the name of the admin socket.
+"""
+
+from __future__ import annotations
+
+import http.client
+import ssl
+import sys
+from contextlib import closing
+from urllib.parse import urlsplit
+
+from raftchat.cli import admin_sockets, local_nodes
+from raftchat.datadir.admin_handshake import credentials_of_peer
+
+_TIMEOUT_S = 20.0
+"""Less than the engine waits, so that the engine can show the reason."""
+
+
+def _own_urls() -> list[str]:
+    """Containers may share a network. The kernel gives 0 as the id of another container's process."""
+    urls = {name: node.url for node, name in admin_sockets.find()}
+    return [urls[name] for name, sock in local_nodes.connections(urls) if credentials_of_peer(sock).pid]
+
+
+def _connection(url: str) -> http.client.HTTPConnection:
+    parts = urlsplit(url)
+    if parts.scheme == "http":
+        return http.client.HTTPConnection(parts.netloc, timeout=_TIMEOUT_S)
+    # The certificate is for the public name, and nothing secret is sent.
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    return http.client.HTTPSConnection(parts.netloc, timeout=_TIMEOUT_S, context=context)
+
+
+def failure() -> str | None:
+    """Return why the container is unhealthy, or None if it is healthy."""
+    if not (urls := _own_urls()):
+        return "No node serves in this container. It may still start or wait to join: see its log."
+    for url in urls:
+        try:
+            with closing(_connection(url)) as connection:
+                connection.request("GET", "/livez")
+                if (status := connection.getresponse().status) != http.client.OK:
+                    return f"{url}/livez answers {status}."
+        except (OSError, http.client.HTTPException) as error:
+            return f"{url}/livez does not answer: {error}"
+    return None
+
+
+if __name__ == "__main__":
+    sys.exit(failure())
