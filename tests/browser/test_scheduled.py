@@ -117,9 +117,9 @@ def test_remind_takes_slacks_words_also_by_the_clock(new_context, node):
 
     page.fill("#message", "/remind me to pay on 1/4 at 9am")
     page.click("#later")
-    expect(page.locator("#when-dialog")).to_contain_text("The time is unclear")
+    expect(page.locator("#when-dialog")).to_contain_text("The time below is a guess")
     expect(page.locator("#when-text")).to_have_value("pay on 1/4 at 9am")
-    expect(page.locator("#when-at")).to_have_value("")
+    assert page.input_value("#when-at").endswith("-01-04T09:00")
     expect(page.locator("#when-at")).to_be_focused()
 
     page.keyboard.press("Escape")
