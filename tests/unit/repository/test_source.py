@@ -18,7 +18,7 @@ from tests.support.released import RELEASES
 from tests.support.repository import ROOT
 from tests.unit.repository.sources import PACKAGE, imported, modules, tracked
 
-ENTRY_POINTS = {"raftchat", "raftchat.__main__", "raftchat.cli", "raftchat.client"}
+ENTRY_POINTS = {"raftchat", "raftchat.__main__", "raftchat.cli", "raftchat.cli.liveness", "raftchat.client"}
 
 
 def test_every_module_opens_with_what_it_is() -> None:
