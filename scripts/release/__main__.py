@@ -11,8 +11,10 @@ import tempfile
 from collections.abc import Sequence
 from pathlib import Path
 
+from raftchat import __version__
+
 from . import deb, debian, image, pythons, rpm, wheels
-from .building import DIST, KEPT, MACHINES, PYTHON_VERSIONS, ROOT, checksums, progress, run, write
+from .building import DIST, KEPT, MACHINES, PYTHON_VERSIONS, ROOT, checksums, progress, publish, run, write
 from .tree import Tree
 
 _FORMATS = {"deb": deb.pack, "rpm": rpm.pack}
@@ -21,10 +23,12 @@ _FORMATS = {"deb": deb.pack, "rpm": rpm.pack}
 def _pack(formats: Sequence[str], chosen: Sequence[pythons.Python], machine: str, *, is_quick: bool) -> None:
     with tempfile.TemporaryDirectory(dir=KEPT) as work:
         tree = Tree(Path(work, "tree"), chosen, machine)
+        tree.assemble()
         write(DIST / "THIRD-PARTY.txt", tree.third_party())
         for name in formats:
             (folder := Path(work, name)).mkdir()
-            _FORMATS[name](tree, folder, is_quick=is_quick)
+            made = _FORMATS[name](tree, folder, is_quick=is_quick)
+            publish(made, made.name.replace(__version__, "*"))
 
 
 def _arguments() -> argparse.Namespace:

@@ -1,4 +1,4 @@
-"""Packs dist/raft-chat_VERSION_ARCHITECTURE.deb, for Debian and Ubuntu."""
+"""Packs raft-chat_VERSION_ARCHITECTURE.deb, for Debian and Ubuntu."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from pathlib import Path
 
 from raftchat import __version__
 
-from .building import MACHINES, checksums, progress, publish, run, write
+from .building import MACHINES, checksums, progress, run, write
 from .tree import DOCUMENTS, Tree, maintainer
 
 _CONTROL_FILES = ("control", "conffiles", "triggers", "preinst", "postinst", "prerm", "postrm")
@@ -19,8 +19,8 @@ _PLACES = {
 }
 
 
-def pack(tree: Tree, work: Path, *, is_quick: bool) -> None:
-    """`work`: an empty folder. `is_quick`: compress only a little."""
+def pack(tree: Tree, work: Path, *, is_quick: bool) -> Path:
+    """Return the package, which lies in the empty folder `work`. `is_quick`: compress only a little."""
     architecture = MACHINES[tree.machine]
     progress(f"packing the .deb for {architecture}")
     values = {
@@ -37,4 +37,4 @@ def pack(tree: Tree, work: Path, *, is_quick: bool) -> None:
     write(root / "DEBIAN/md5sums", "".join(listed))
     run("dpkg-deb", "--root-owner-group", *(["-Zgzip", "-z1"] if is_quick else ["-Zxz"]), "--build", root, work)
     (made,) = work.glob("*.deb")
-    publish(made, f"raft-chat_*_{architecture}.deb")
+    return made

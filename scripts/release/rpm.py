@@ -1,19 +1,19 @@
-"""Packs dist/raft-chat-VERSION-1.MACHINE.rpm. Its scriptlets are the Debian package's scripts."""
+"""Packs raft-chat-VERSION-1.MACHINE.rpm. Its scriptlets are the Debian package's scripts."""
 
 from __future__ import annotations
 
 import time
 from pathlib import Path
 
-from .building import progress, publish, run, write
+from .building import progress, run, write
 from .tree import HOME, Tree
 
 _RESUME = f"{HOME}/configure"
 """`postinst` is a file here, because RPM has no dpkg-reconfigure. `common/package_manager.py` looks for it."""
 
 
-def pack(tree: Tree, work: Path, *, is_quick: bool) -> None:
-    """`work`: an empty folder. `is_quick`: compress only a little."""
+def pack(tree: Tree, work: Path, *, is_quick: bool) -> Path:
+    """Return the package, which lies below the empty folder `work`. `is_quick`: compress only a little."""
     progress(f"packing the .rpm for {tree.machine}")
     values = {"RESUME": f"/{_RESUME}"}
     tree.copy_with(root := work / "root", {"postinst": _RESUME}, values)
@@ -26,4 +26,4 @@ def pack(tree: Tree, work: Path, *, is_quick: bool) -> None:
     defined = [f"--define={name} {value}" for name, value in settings.items()]
     run("rpmbuild", "-bb", f"--target={tree.machine}-linux", *defined, spec)
     (made,) = work.glob("RPMS/*/*.rpm")
-    publish(made, f"raft-chat-*.{tree.machine}.rpm")
+    return made

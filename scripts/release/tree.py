@@ -74,9 +74,12 @@ class Tree:
         self._pythons = sorted(pythons, key=lambda each: list(map(int, each.version.split("."))), reverse=True)
         self.python_names = [f"python{each.version}" for each in self._pythons]
         """From the newest on."""
+
+    def assemble(self) -> None:
+        """Create the files, from the wheels in dist/."""
         self._add_environment()
         self._add_documents()
-        (wanted := root / _UNITS / "multi-user.target.wants").mkdir(parents=True)
+        (wanted := self.root / _UNITS / "multi-user.target.wants").mkdir(parents=True)
         (wanted / "raft-chat-upgrade.service").symlink_to("../raft-chat-upgrade.service")
 
     def script(self, name: str, values: Mapping[str, str]) -> str:

@@ -1,9 +1,11 @@
-"""The Debian package in dist/, other versions made from it by repacking, and a wheel of 0.4.0."""
+"""The .deb in dist/, other versions made from it by repacking, the package of 0.5.0, and a wheel of 0.4.0."""
 
 from __future__ import annotations
 
+import fcntl
 import re
 import shutil
+import sys
 import tomllib
 import zipfile
 import zlib
@@ -14,7 +16,7 @@ import pytest
 
 from raftchat import __version__
 from tests.packaging.installing import run
-from tests.support.released import FOURTH
+from tests.support.released import FIFTH, FOURTH
 from tests.support.repository import ROOT
 
 CANNOT_START = {"supervisor/supervisor.py": "Supervisor.__init__ = lambda *arguments, **named: 1 / 0"}
@@ -22,11 +24,34 @@ HAS_NO_WORKER = {"server/server.py": "WorkerServer.__init__ = lambda *arguments,
 CANNOT_BE_IMPORTED = {"__init__.py": "raise ImportError('planted')"}
 
 
-def built() -> Path:
-    """Return the package that `make deb` has left. Skips the test if there is none."""
-    for package in ROOT.glob("dist/raft-chat_*.deb"):
+def built(architecture: str = "") -> Path:
+    """Return the package that `make release` has left, by default for this machine. Skips the test if there is none."""
+    for package in ROOT.glob(f"dist/raft-chat_*_{architecture or run('dpkg', '--print-architecture').strip()}.deb"):
         return package
-    pytest.skip("dist/ has no Debian package: make deb")
+    pytest.skip("dist/ has no such .deb: make release")
+
+
+def released() -> Path:
+    """Return the package of 0.5.0, built by its own script for this machine's Debian. It is kept until `make clean`."""
+    home = ROOT / "build/released" / f"{FIFTH.commit}-deb"
+    home.mkdir(parents=True, exist_ok=True)
+    with (home / "lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not list(home.glob("dist/*.deb")):
+            run("sh", "-c", f'git archive {FIFTH.commit} | tar -x -C "$0"', home, cwd=ROOT)
+            run("sh", "scripts/prerequisites", "deb", cwd=home)
+            run(sys.executable, "scripts/deb.py", "--quick", cwd=home)
+    (package,) = home.glob("dist/*.deb")
+    return package
+
+
+def rename_version(tree: Path, version: str, build: str) -> Path:
+    """Give a package's unpacked files another version. Return the folder of raft-chat's code."""
+    home = tree / "usr/lib/raft-chat/packaged"
+    code = home / "lib/site-packages/raftchat"
+    (code / "__init__.py").write_text((code / "__init__.py").read_text().replace(__version__, version))
+    (home / "build").write_text(build)
+    return code
 
 
 def repacked(directory: Path, version: str, appended: Mapping[str, str] = {}, feature_level: int = 0) -> Path:
@@ -35,12 +60,11 @@ def repacked(directory: Path, version: str, appended: Mapping[str, str] = {}, fe
     (folder := directory / build).mkdir()
     run("dpkg-deb", "--raw-extract", built(), tree := folder / "tree")
     home = tree / "usr/lib/raft-chat/packaged"
-    (code,) = home.glob("lib/*/site-packages/raftchat")
-    for path in (code / "__init__.py", tree / "DEBIAN/control", tree / "DEBIAN/postinst"):
+    code = rename_version(tree, version, build)
+    for path in (tree / "DEBIAN/control", tree / "DEBIAN/postinst"):
         path.write_text(path.read_text().replace(__version__, version))
     for name, line in appended.items():
         (code / name).write_text(f"{(code / name).read_text()}\n{line}\n")
-    (home / "build").write_text(build)
     if feature_level:
         (home / "feature-level").write_text(str(feature_level))
         preinst = tree / "DEBIAN/preinst"

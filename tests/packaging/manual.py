@@ -1,4 +1,4 @@
-"""Rented Debian 12 servers with systemd, and an operator who types the manual's lines on them."""
+"""Rented Debian servers with systemd, and an operator who types the manual's lines on them."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ import time
 import zlib
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 from tests.packaging import debs
 from tests.packaging.installing import run
@@ -79,11 +80,11 @@ def released_lines(heading: str) -> str:
     return re.findall(rf"# {heading}\n.*?```sh\n#.*?\n(.*?)```", page, re.S)[0]
 
 
-def _rented_root(*, released: bool = False) -> Path:
+def _rented_root(suite: str = "bookworm", *, released: bool = False) -> Path:
     """Return the root directory of which each server gets a copy. It is kept until `make clean`."""
     require_root()
     require("systemd-nspawn")
-    kept = KEPT / f"rented-{zlib.crc32(AS_RENTED.encode()):08x}{f'-{FOURTH.commit}' if released else ''}"
+    kept = KEPT / f"rented-{suite}-{zlib.crc32(AS_RENTED.encode()):08x}{f'-{FOURTH.commit}' if released else ''}"
     KEPT.mkdir(parents=True, exist_ok=True)
     with kept.with_suffix(".lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
@@ -95,19 +96,21 @@ def _rented_root(*, released: bool = False) -> Path:
                 debs.write_released_dist(made / "root/dist", platform.machine())
                 run(*inside(made), "sh", "-ec", f"cd\n{released_lines('Install the program')}")
             else:
-                run(*inside(debian("bookworm", made)), "sh", "-ec", AS_RENTED)
+                run(*inside(debian(suite, made)), "sh", "-ec", AS_RENTED)
             run(*inside(made), "apt-get", "clean")
             made.rename(kept)
     return kept
 
 
 @contextlib.contextmanager
-def rented(root: Path, on_network: list[str], *, released: bool = False) -> Iterator[Server]:
+def rented(
+    root: Path, on_network: list[str], suite: str = "bookworm", package: Path | None = None, *, released: bool = False
+) -> Iterator[Server]:
     """Boot a new server, to which the operator has copied the package. `released`: its manual has installed 0.4.0."""
     server = Server(root, on_network)
-    run("cp", "-a", _rented_root(released=released), root)
+    run("cp", "-a", _rented_root(suite, released=released), root)
     connect(root)
-    shutil.copy(debs.built(), server.home)
+    shutil.copy(package or debs.built(), server.home)
     with contextlib.ExitStack() as running:
         running.callback(server.shut_down)
         server.boot()
@@ -139,16 +142,21 @@ def lines(heading: str, number: int = 0) -> str:
 
 @contextlib.contextmanager
 def on_the_internet(
-    directory: Path, install: str = "", count: int = 3, *, released: bool = False
+    directory: Path, install: str = "", count: int = 3, *, released: bool = False, **system: Any
 ) -> Iterator[tuple[Internet, list[Server]]]:
-    """Boot servers beside a DNS and an authority, and install the program by the manual, or by `install`."""
+    """Boot servers beside a DNS and an authority, and install the program by the manual, or by `install`.
+
+    `system`: the `suite` and the `package` of `rented`.
+    """
     require("pebble")
     with Internet() as net, contextlib.ExitStack() as running:
         servers = []
         for machine in net.machines[:count]:
             on_network = ["nsenter", f"--net=/run/netns/{machine.space}"]
             servers.append(
-                server := running.enter_context(rented(directory / machine.name, on_network, released=released))
+                server := running.enter_context(
+                    rented(directory / machine.name, on_network, released=released, **system)
+                )
             )
             if not released:
                 server.type(install or lines("Install the program"))

@@ -27,19 +27,19 @@ def test_lintian_finds_no_error_that_is_not_explained() -> None:
 
 def test_package_has_pinned_dependencies_their_licences_and_no_build_paths(tmp_path: Path) -> None:
     run("dpkg-deb", "--raw-extract", debs.built(), tmp_path)
-    (packages,) = tmp_path.glob("usr/lib/raft-chat/packaged/lib/*/site-packages")
+    packages = tmp_path / "usr/lib/raft-chat/packaged/lib/site-packages"
     pins = (ROOT / "constraints.txt").read_text().lower().replace("_", "-").split()
     credits = (tmp_path / "usr/share/doc/raft-chat/copyright").read_text()
     bundled = list(distributions(path=[str(packages)]))
     assert len(bundled) > 25
     for each in bundled:
         assert f"{each.name}=={each.version}".lower().replace("_", "-") in pins
-        assert (packages / credits.split(f"\n{each.name} {each.version}\n")[1].split()[0]).is_file()
-    paths = [f"{ROOT}/build", f"{ROOT}/src", sys.prefix, "/raft-chat-deb-"]
+        assert (packages / credits.split(f"\n{each.name} {each.version}: ")[1].splitlines()[1].strip()).is_file()
+    paths = [f"{ROOT}/build", f"{ROOT}/src", sys.prefix]
     for file in filter(Path.is_file, tmp_path.rglob("*")):
         assert not [path for path in paths if path.encode() in file.read_bytes()], file
     manual = "".join(page.read_text() for page in ROOT.glob("docs/*.md"))
-    for name in re.findall(r"deploy/(?!compose|debian|alerts\.test|test_)([\w/.-]*\w)", manual):
+    for name in re.findall(r"deploy/(?!compose|package|alerts\.test|test_)([\w/.-]*\w)", manual):
         assert (tmp_path / "usr/share/raft-chat" / name).exists()
 
 

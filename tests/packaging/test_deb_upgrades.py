@@ -2,17 +2,12 @@
 
 from __future__ import annotations
 
-import contextlib
-import itertools
 import platform
 import shutil
-import threading
 import time
-from collections.abc import Callable, Iterator
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import Callable
 from pathlib import Path
 
-import httpx2
 import pytest
 
 from raftchat import __version__
@@ -21,104 +16,13 @@ from tests.packaging import debs
 from tests.packaging.installing import released_wheel, run
 from tests.packaging.manual import grow, lines, on_the_internet, released_lines, start_team
 from tests.packaging.servers import Server
-from tests.support.nodes.internet import Internet
+from tests.packaging.upgrading import DONE, FAILED, NEXT, Team, at_once, bring, process, program, reboot, upgrade
 from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.wheels, pytest.mark.timeout(3600)]
 
-NEXT, BROKEN = "9.0.0", "9.0.1"
-DONE, FAILED = "The upgrade is done", "NOT in service"
+BROKEN = "9.0.1"
 MARKED = {"web/main.js": "// of the other build"}
-PATIENT = "export RAFTCHAT_UPGRADE_WAIT=900\n"
-
-
-def bring(package: Path, *servers: Server) -> None:
-    """Copy a package to the servers, and move the one that they had into `previous`."""
-    for server in servers:
-        server.type("rm -rf previous\nmkdir previous\nmv raft-chat_*.deb previous")
-        shutil.copy(package, server.home)
-
-
-def at_once(script: str, *servers: Server) -> list[str]:
-    """Type it on all these servers in the same second. dpkg must be in order afterwards."""
-    with ThreadPoolExecutor(len(servers)) as pool:
-        said = list(
-            pool.map(lambda server: server.type(f'{PATIENT}{script.strip()}\ntest -z "$(dpkg --audit)"'), servers)
-        )
-    print(time.strftime("%X"), *(each.rpartition("Unpacking")[2] for each in said), sep="\n")
-    return said
-
-
-def upgrade(package: Path, *servers: Server) -> list[str]:
-    bring(package, *servers)
-    return at_once(lines("Upgrades"), *servers)
-
-
-def process(server: Server) -> str:
-    return server.type("systemctl show --value --property=MainPID raft-chat").strip()
-
-
-def program(server: Server) -> str:
-    """Wait until the node is ready, and return its command line."""
-    status = "systemctl show --property=StatusText,SubState raft-chat"
-    wait_for("the node", lambda: "Serving" in (said := server.type(status)) and "=running" in said, 120, 0.5)
-    return server.type(f"cat /proc/{process(server)}/cmdline")
-
-
-def reboot(server: Server) -> None:
-    server.shut_down()
-    server.boot()
-
-
-class Team:
-    """A client that posts numbered messages, and goes to the next server when one fails."""
-
-    def __init__(self, net: Internet, count: int = 3) -> None:
-        self._net, self._machines = net, itertools.cycle(net.machines[:count])
-        self._posted: list[str] = []
-
-    def ask(self, method: str, path: str, **arguments: object) -> httpx2.Response:
-        def attempt() -> httpx2.Response | None:
-            with contextlib.suppress(httpx2.TransportError):
-                if (answer := self._net.request(next(self._machines), method, path, **arguments)).is_success:
-                    return answer
-            return None
-
-        return wait_for(path, attempt, 120, 0.01)
-
-    def post(self) -> float:
-        """Return how many seconds it took."""
-        began_s, text = time.monotonic(), str(len(self._posted))
-        self.ask("POST", "/rooms/ops", json={"Message": text}, headers={"Idempotency-Key": text})
-        self._posted.append(text)
-        return time.monotonic() - began_s
-
-    @contextlib.contextmanager
-    def posting(self) -> Iterator[list[float]]:
-        """Post during the block. Yields the list of the posts' durations."""
-        waits_s, ended = list[float](), threading.Event()
-
-        def post_on() -> None:
-            while not ended.wait(0.1):
-                waits_s.append(self.post())
-
-        with ThreadPoolExecutor(1) as pool:
-            poster = pool.submit(post_on)
-            try:
-                yield waits_s
-            finally:
-                ended.set()
-        poster.result()
-        self.check_history()
-
-    def check_history(self) -> None:
-        found = [{"ID": 0}]
-        while page := self.ask("GET", f"/rooms/ops?limit=1000&after={found[-1]['ID']}").json():
-            found += page
-        assert [each["Message"] for each in found[1:]] == self._posted
-
-    def notices(self) -> str:
-        return "\n".join(item["Post"]["Message"] for item in self.ask("GET", "/me/inbox?limit=100").json())
 
 
 def test_three_servers_upgrade_at_once_and_a_broken_version_stops_at_the_first(
@@ -170,7 +74,7 @@ def test_three_servers_upgrade_at_once_and_a_broken_version_stops_at_the_first(
         assert max(in_upgrade) <= failover_s
 
 
-def test_three_servers_of_the_last_release_are_taken_over_at_once(tmp_path: Path) -> None:
+def test_three_servers_with_wheels_of_0_4_are_taken_over_at_once(tmp_path: Path) -> None:
     with on_the_internet(tmp_path, released=True) as (net, servers):
         start_team(net, servers[0], released_lines("One server"))
         grow(net, servers, f"export RAFTCHAT_TOKEN={net.token}\n")
@@ -188,7 +92,7 @@ def test_three_servers_of_the_last_release_are_taken_over_at_once(tmp_path: Path
         team.check_history()
 
 
-def test_one_server_from_the_last_release_through_failures_to_a_purge(tmp_path: Path) -> None:
+def test_one_server_from_wheels_of_0_4_through_failures_to_a_purge(tmp_path: Path) -> None:
     with on_the_internet(tmp_path, count=1, released=True) as (net, (server,)):
         start_team(net, server, released_lines("One server"))
         team = Team(net, 1)
@@ -251,7 +155,7 @@ def check_refusals(tmp_path: Path, server: Server, team: Team) -> None:
 
 def check_stopped_and_removed(tmp_path: Path, server: Server, team: Team) -> None:
     """A stopped node stays so, also when its Python is gone. After a purge, the package brings a running one back."""
-    server.type("systemctl disable --now raft-chat\nln -sf /usr/bin/python3.0 /usr/lib/raft-chat/current/bin/python")
+    server.type("systemctl disable --now raft-chat\nrm /usr/lib/raft-chat/current/bin/python3.11")
     assert "The node is not running" in upgrade(debs.built(), server)[0]
     server.type("! systemctl is-active raft-chat\n! systemctl is-enabled raft-chat\nsystemctl enable --now raft-chat")
     assert "the cluster key" in at_once("apt purge -y raft-chat", server)[0]
