@@ -13,7 +13,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 DIST = ROOT / "dist"
 KEPT = ROOT / "build/release"
-"""Has the downloads and compiled modules, for the next build."""
+"""Has the downloads and the translations to C, for the next build."""
 PINS = ROOT / "constraints.txt"
 PROJECT = tomllib.loads((ROOT / "pyproject.toml").read_text())
 PYTHON_VERSIONS = [

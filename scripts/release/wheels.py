@@ -59,7 +59,6 @@ class Builder:
             LDSHARED=f"{compiler} -shared -s",
             CFLAGS=f"-O3 -g0 -DNDEBUG -fwrapv -I{shlex.quote(str(self._headers))}",
             CYTHON_CACHE_DIR=str(KEPT / "translated"),
-            ZIG_GLOBAL_CACHE_DIR=str(KEPT / "zig"),
             SETUPTOOLS_EXT_SUFFIX=f".cpython-{abi}-{machine}-linux-gnu.so",
             _PYTHON_HOST_PLATFORM=f"linux-{machine}",
         )
@@ -87,7 +86,6 @@ def built(version: str, machine: str) -> Path:
 def build(pythons: Sequence[Python], machines: Sequence[str]) -> None:
     # All tools are installed first: Cython would translate again if its own files were newer than the C files.
     builders = [Builder(python) for python in pythons]
-    # Always at this path, by which the compiler finds what it has cached.
     shutil.rmtree(sources := KEPT / "sources", ignore_errors=True)
     progress("packing the sources")
     run("tar", "--strip-components=1", "-xf", sdist := builders[0].sdist(sources), cwd=sources)
