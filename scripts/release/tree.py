@@ -129,8 +129,8 @@ class Tree:
         progress(f"compiling the bytecode for {self.machine}")
         for python, name in zip(self._pythons, self.python_names, strict=True):
             (home / "bin" / name).symlink_to(f"/usr/bin/{name}")
-            (home / "lib" / name).mkdir()
-            (home / "lib" / name / "site-packages").symlink_to("../site-packages")
+            # Not a link: 0.5.0 has a folder of this name, and dpkg never replaces a folder by a link.
+            write(home / "lib" / name / "site-packages/raft-chat.pth", "../../site-packages\n")
             # On a server, the node's account cannot write bytecode. `-s` leaves this machine's paths out.
             run(python.path, "-I", "-m", "compileall", "-q", "-j0", "-s", packages, packages)
             if self.machine == platform.machine():
