@@ -636,7 +636,7 @@ export type DirectRoom = {
 };
 
 export type Dismissal = {
-  Code: "backups_on_same_disk" | "clock_not_synchronized" | "history_ended" | "metrics_public" | "no_alarm" | "off_since_restore" | "offsite_ended" | "paused_since_recover";
+  Code: "backups_on_same_disk" | "clock_not_synchronized" | "history_ended" | "metrics_public" | "no_alarm" | "off_since_restore" | "offsite_ended" | "paused_since_recover" | "proxy_misconfigured";
 };
 
 export type DnsRecord = {

@@ -2,13 +2,13 @@
 
 Each proxy appends the address that connected to it. So the list is read from its end, up to the first address that is
 not a trusted proxy. Whatever stands before that one is the client's own claim. `Forwarded` and `X-Real-IP` are never
-read: a proxy that does not set them passes on what its client made up.
+believed: a proxy that does not set them passes on what its client made up.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from functools import lru_cache
 from ipaddress import IPv4Address, IPv6Address, ip_address, ip_network
 from typing import NamedTuple
@@ -16,6 +16,7 @@ from typing import NamedTuple
 HOPS_MAX = 16
 """Entries that are read. No real chain of proxies is longer, and a long header must not cost time."""
 _ENTRY_MAX_BYTES = 80
+_NAMING_CLIENTS = (b"x-forwarded-for", b"x-real-ip", b"cf-connecting-ip", b"true-client-ip")
 _WITH_PORT = re.compile(r"\[(.*)\](?::[0-9]+)?|([0-9.]+):[0-9]+")
 
 
@@ -33,7 +34,7 @@ class TrustedProxies:
     def __contains__(self, host: str) -> bool:
         if not self._networks:
             return False
-        address = _address(host)
+        address = parse_address(host)
         return address is not None and self._trusts(address)
 
     def named_client(self, headers: Iterable[tuple[bytes, bytes]]) -> ForwardedClient | None:
@@ -41,7 +42,7 @@ class TrustedProxies:
         listed = b",".join([value for name, value in headers if name == b"x-forwarded-for"])
         client = None
         for entry in reversed(listed.rsplit(b",", HOPS_MAX)[-HOPS_MAX:]):
-            address = _address(entry.decode("latin-1")) if len(entry) <= _ENTRY_MAX_BYTES else None
+            address = parse_address(entry.decode("latin-1")) if len(entry) <= _ENTRY_MAX_BYTES else None
             if address is None:
                 break  # Such as "unknown". Nobody vouches for the entries before it.
             client = address
@@ -53,8 +54,16 @@ class TrustedProxies:
         return any(address in network for network in self._networks)
 
 
+def claimed_addresses(headers: Iterable[tuple[bytes, bytes]]) -> Iterator[str]:
+    """The addresses in the headers by which proxies name a client. Anybody may have written them."""
+    listed = b",".join([value for name, value in headers if name in _NAMING_CLIENTS])
+    for entry in listed.rsplit(b",", HOPS_MAX)[-HOPS_MAX:]:
+        if len(entry) <= _ENTRY_MAX_BYTES and (address := parse_address(entry.decode("latin-1"))) is not None:
+            yield str(address)
+
+
 @lru_cache(4096)
-def _address(entry: str) -> IPv4Address | IPv6Address | None:
+def parse_address(entry: str) -> IPv4Address | IPv6Address | None:
     """Without the port that some proxies add, and without a zone, which may be any text."""
     entry = entry.strip()
     if with_port := _WITH_PORT.fullmatch(entry):

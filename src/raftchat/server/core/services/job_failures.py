@@ -22,8 +22,9 @@ class Work(StrEnum):
     HTTP_PORT = "port 80"
     HTTPS_PORT = "port 443"
     NOTICES = "notices"
-    PROXY = "proxy"
     SIGN_ON = "sign-on"
+    SILENT_PROXY = "silent proxy"
+    UNTRUSTED_PROXY = "untrusted proxy"
     UPLOADS = "uploads"
 
 

@@ -32,7 +32,7 @@ from raftchat.server.core.access.identity import (
     login_cookies,
     session_of,
 )
-from raftchat.server.core.access.proxy_check import check_proxy
+from raftchat.server.core.access.proxy_check import ProxyCheck
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.access.rights import login_required, require_writable
 from raftchat.server.core.actions.credential_checks import confirm_password
@@ -206,7 +206,7 @@ async def _login(services: Services, request: Request) -> Response:
 def logged_in(services: Services, request: Request, login: tuple[str, Session]) -> Response:
     """The answer with a new login's token and cookies."""
     token, session = login
-    check_proxy(services, request.scope)
+    ProxyCheck.of(services).examine(request.scope, session)
     cookies = login_cookies(services, request.scope, token, services.config.session_age_ms // 1000)
     value = Login.of(session.account, token=token, expires_at=rfc3339(session.expires_ms).decode())
     value.factor_required = lacks_factor(services.replica.state, session) or UNSET

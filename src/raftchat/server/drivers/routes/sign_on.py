@@ -24,7 +24,6 @@ from raftchat.server.core.access.administration import require_password_login
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, credential_in, identify, login_cookies, session_of
 from raftchat.server.core.access.origins import is_own
-from raftchat.server.core.access.proxy_check import check_proxy
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.access.rights import login_required, refuse_api_token
 from raftchat.server.core.actions.credential_checks import confirm_password, pass_second_factor
@@ -219,7 +218,6 @@ class SignOnRoutes:
             self._report(request, problem, logging.INFO if problem.code == "sign_on_refused" else logging.WARNING)
             entered = Entered("")
         if entered.token:
-            check_proxy(services, request.scope)
             cookies += login_cookies(services, request.scope, entered.token, cookie_age_ms(services) // 1000)
         fragment = "#//sign-on/name_taken" if entered.is_name_taken else attempt.fragment
         return _SeeOther(_web_client(attempt) + fragment, cookies)

@@ -30,6 +30,7 @@ from raftchat.server.core.access.identity import (
     session_or_guest,
 )
 from raftchat.server.core.access.origins import require_origin
+from raftchat.server.core.access.proxy_check import ProxyCheck
 from raftchat.server.core.access.respond import reject_socket
 from raftchat.server.core.access.rights import covers, require_rooms, settle_guest
 from raftchat.server.core.feeds.conversation import ConversationFeed
@@ -127,6 +128,7 @@ class Stream:
             else:
                 login.listen_as_guest()
             scope[SESSION] = login.session
+            ProxyCheck.of(services).examine(scope, login.session)
             await self._serve(scope, receive, login, options, reset)
         except Problem as problem:
             socket.end(TRY_AGAIN_LATER, problem.code)

@@ -8,8 +8,8 @@ from math import ceil
 from typing import Annotated
 
 from raftchat.datadir.last_backup import UPGRADE_BACKUP_OLD_DAYS
+from raftchat.server.core.access.proxy_check import advice_for
 from raftchat.server.core.http.shape import Rule, Shape
-from raftchat.server.core.services.job_failures import Work
 from raftchat.server.jobs.health.facts import COPY_AGE_MAX_INTERVALS, Facts
 
 DISMISSIBLE_RULE = Rule("Whether `POST /team/health/dismiss` takes its code.")
@@ -92,14 +92,10 @@ def _options(facts: Facts) -> Iterator[HealthHint]:
 
 
 def _proxy(facts: Facts) -> Iterator[HealthHint]:
-    if failure := next((each for each in facts.job_failures if each.work == Work.PROXY), None):
-        yield HealthHint(
-            "proxy_misconfigured",
-            f"On node {failure.node}, {failure.reason}.",
-            "If that is your proxy, let it set `X-Forwarded-For`, list it in `--trusted-proxies`, and run "
-            "`raft-chat restart`.",
-            False,
-        )
+    advice = next(filter(None, map(advice_for, facts.job_failures)), None)
+    if advice and "proxy_misconfigured" not in facts.state.dismissals.hints:
+        remedy = f"{advice.remedy} To leave it as it is, run `raft-chat dismiss proxy_misconfigured`."
+        yield HealthHint("proxy_misconfigured", advice.detail, remedy, True)
 
 
 def _clock(facts: Facts) -> Iterator[HealthHint]:

@@ -1,9 +1,8 @@
-"""Health tells of options that do not fit the accounts, the proxy, or the other members."""
+"""Health tells of options that do not fit the accounts or the other members."""
 
 from contextlib import ExitStack
 from dataclasses import replace
 
-import httpx2
 import pytest
 
 from raftchat.chat.accounts import account_commands, sign_on
@@ -13,9 +12,8 @@ from raftchat.maintenance.interfaces import Counters
 from raftchat.node.replaced_code import replaced_code
 from raftchat.node.vitals import Vitals
 from raftchat.peers.member_fields import decode_members, encode_members
-from tests.support.plain import NO_TLS
 from tests.support.server.health import DAY_MS, Watched
-from tests.support.server.people import FAST, PASSWORD
+from tests.support.server.people import FAST
 from tests.support.server.team import ADMIN
 from tests.support.server.worker import running
 
@@ -87,23 +85,3 @@ def test_hint_names_the_node_that_runs_a_replaced_openssl_or_python(team_with, t
     assert hint(team, "restart_needed") == ""
     team.reports[2] = {"ReplacedCode": "libssl"}
     assert (hint(team, "restart_needed"), team.health()["Verdict"]) == ("Node 2 still runs the old libssl.", "ok")
-
-
-@pytest.mark.parametrize(
-    ("trusted", "headers", "password", "told"),
-    [
-        ([], {"X-Forwarded-For": "203.0.113.7"}, PASSWORD, "the proxy 127.0.0.1 is not in --trusted-proxies"),
-        ([], {"X-Forwarded-For": "203.0.113.7"}, "a stranger's guess", ""),
-        (["127.0.0.1"], {"X-Forwarded-For": "203.0.113.7"}, PASSWORD, ""),
-        (["127.0.0.1"], {"Origin": NEW}, PASSWORD, "the trusted proxy 127.0.0.1 sets no X-Forwarded-For"),
-        (["127.0.0.1"], {}, PASSWORD, ""),
-        ([], {"Origin": NEW}, PASSWORD, "the proxy 127.0.0.1 is not in --trusted-proxies"),
-        ([], {}, PASSWORD, ""),
-    ],
-)
-def test_login_through_a_proxy_that_hides_client_addresses_causes_a_hint(team_with, trusted, headers, password, told):
-    team = team_with(trusted_proxies=trusted, public_urls=[NEW])
-    url = f"http://127.0.0.1:{team.worker.port}/login"
-    answer = httpx2.post(url, json={"User": "ada", "Password": password}, headers=headers, verify=NO_TLS)
-    assert answer.is_success == (password == PASSWORD)
-    assert hint(team, "proxy_misconfigured").partition(", ")[2].partition(", so")[0] == told
