@@ -1,4 +1,4 @@
-"""The files for nginx, Caddy and HAProxy, in front of three nodes or beside one, work for browsers and programs."""
+"""The files for nginx, Caddy, HAProxy and Traefik, before three nodes or beside one, serve browsers and programs."""
 
 from __future__ import annotations
 
@@ -12,8 +12,9 @@ import shutil
 import ssl
 import time
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from urllib.parse import urljoin, urlsplit
+from urllib.parse import quote, urljoin, urlsplit
 
 import httpx2
 import orjson
@@ -23,16 +24,19 @@ from websockets.exceptions import InvalidStatus
 from websockets.sync.client import connect
 
 from tests.support.certificates import Authority, without_tls_13
-from tests.support.nodes.cluster import HOST, Cluster, free_port, raft_chat
+from tests.support.nodes import namespaces
+from tests.support.nodes.cluster import HOST, Cluster, command, free_port, raft_chat
 from tests.support.nodes.proxies import Site, nginx
 from tests.support.nodes.third_party import as_its_unit, require, running
+from tests.support.repository import ROOT
 from tests.support.waiting import wait_for
 
-pytestmark = pytest.mark.deep
+pytestmark = [pytest.mark.deep, pytest.mark.no_fork]
 
 ACCOUNT = {"User": "zoe", "Password": "correct horse"}
 UPLOAD_BYTES = int(os.environ.get("PROXY_UPLOAD_MIB", "12")) << 20
 """More than the 1 MiB that nginx takes by default, and the 10 MiB that people often allow."""
+TRAEFIK = shutil.which("traefik") or shutil.which(ROOT / "build/traefik/bin/traefik") or ""
 
 
 def caddy(site: Site) -> list[str]:
@@ -53,11 +57,32 @@ def haproxy(site: Site) -> list[str]:
     return as_its_unit("haproxy", "-W", "-db", "-f", "haproxy.cfg")
 
 
-each_file = pytest.mark.parametrize(("proxy", "size"), [(nginx, 3), (caddy, 3), (haproxy, 3), (nginx, 1), (caddy, 1)])
+def traefik(site: Site, read_timeout: str = "readTimeout: 8h") -> list[str]:
+    """`read_timeout`: what stands in the place of that line. Traefik refuses a section that is empty."""
+    changes = {'":80"': f'":{site.plain_port}"', '":443"': f'":{site.port}"', "chat.example.org": "localhost"}
+    changes |= {"/etc/traefik": str(site.directory), "readTimeout: 8h": read_timeout}
+    (site.directory / "traefik.yml").write_text(site.adapted("traefik.yml", changes))
+    return [TRAEFIK, "--configFile=traefik.yml"]
+
+
+each_file = pytest.mark.parametrize(
+    ("proxy", "size"), [(nginx, 3), (caddy, 3), (haproxy, 3), (traefik, 3), (nginx, 1), (caddy, 1)]
+)
 
 
 @pytest.fixture
-def site(new_cluster: Callable[..., Cluster], tmp_path: Path, size: int) -> Site:
+def installed(proxy: Callable[[Site], list[str]]) -> Iterator[None]:
+    """Traefik listens on all addresses here, so its tests have a network of their own."""
+    if proxy is not traefik:
+        require(proxy.__name__)
+    elif not (TRAEFIK and namespaces.AVAILABLE):
+        pytest.skip("this needs root, and traefik, which Debian lacks: see scripts/prerequisites")
+    with namespaces.only_loopback() if proxy is traefik else contextlib.nullcontext():
+        yield
+
+
+@pytest.fixture
+def site(installed: None, new_cluster: Callable[..., Cluster], tmp_path: Path, size: int) -> Site:
     authority = Authority(tmp_path)
     own = authority.issue()
     shutil.copy(own.cert, tmp_path / "fullchain.pem")
@@ -78,7 +103,6 @@ def browser(site: Site) -> Iterator[httpx2.Client]:
 def test_everything_works_through_the_proxy(
     proxy: Callable[[Site], list[str]], size: int, site: Site, browser: httpx2.Client
 ) -> None:
-    require(proxy.__name__)
     site.cluster.start()
     with running(proxy(site), site.directory, lambda: browser.get("/readyz")):
         check_strangers(site, browser)
@@ -97,7 +121,6 @@ def test_everything_works_through_the_proxy(
 def test_nodes_learn_the_clients_address_and_logs_learn_no_secret(
     proxy: Callable[[Site], list[str]], site: Site, browser: httpx2.Client
 ) -> None:
-    require(proxy.__name__)
     node = site.cluster.start()[1]
     assert httpx2.post(f"{node.url}/users", json=ACCOUNT | {"Role": "admin"}).status_code == 201
     with running(proxy(site), site.directory, lambda: browser.get("/readyz")):
@@ -146,7 +169,6 @@ def test_a_post_reaches_2000_sockets(proxy: Callable[[Site], list[str]], site: S
                 pass
         await asyncio.gather(*(tab.close() for tab in tabs))
 
-    require(proxy.__name__)
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     site.cluster.start()
     with running(proxy(site), site.directory, lambda: browser.get("/readyz")):
@@ -154,11 +176,10 @@ def test_a_post_reaches_2000_sockets(proxy: Callable[[Site], list[str]], site: S
 
 
 @pytest.mark.parametrize("size", [3])
-@pytest.mark.parametrize("proxy", [nginx, caddy, haproxy])
+@pytest.mark.parametrize("proxy", [nginx, caddy, haproxy, traefik])
 def test_a_node_without_a_leader_gets_no_requests(
     proxy: Callable[[Site], list[str]], site: Site, browser: httpx2.Client
 ) -> None:
-    require(proxy.__name__)
     site.cluster.start()
     # In the place of a follower runs the only started node of another cluster. It answers, and never has a leader.
     replaced = site.cluster.followers()[0]
@@ -189,6 +210,62 @@ def test_a_node_without_a_leader_gets_no_requests(
             wait_for("a node's refusal", lambda: '"no_leader"' in browser.get("/rooms/a").text, 60)
 
 
+@pytest.mark.parametrize(("proxy", "size"), [(traefik, 3)])
+def test_traefik_cuts_a_slow_upload_by_default_but_not_with_our_file(site: Site, browser: httpx2.Client) -> None:
+    def slowly() -> Iterator[bytes]:
+        for _ in range(70):
+            yield bytes(32_768)
+            time.sleep(1)
+
+    def uploads(url: str) -> bool:
+        with contextlib.suppress(httpx2.TransportError):
+            return httpx2.post(f"{url}/files?name=a", content=slowly(), headers=token, verify=site.trust).is_success
+        return False
+
+    site.cluster.start()
+    default = site._replace(directory=site.directory / "default", port=free_port(), plain_port=free_port())
+    shutil.copytree(site.directory, default.directory)
+    with (
+        running(traefik(site), site.directory, lambda: browser.get("/readyz")),
+        running(traefik(default, "writeTimeout: 0"), default.directory, lambda: browser.get(f"{default.url}/readyz")),
+        connect(f"wss://localhost:{site.port}/ws", ssl=without_tls_13(site.trust)) as stream,
+        ThreadPoolExecutor() as pool,
+    ):
+        assert browser.post("/users", json=ACCOUNT).status_code == 201
+        token = {"Authorization": f"Bearer {browser.post('/login', json=ACCOUNT).json()['Token']}"}
+        assert list(pool.map(uploads, (default.url, site.url))) == [False, True]
+        assert browser.post("/rooms/a", json={"Message": "still open"}).status_code == 201
+        while "still open" not in stream.recv(30):
+            pass
+
+
+@pytest.mark.parametrize(("proxy", "size"), [(traefik, 3)])
+def test_status_and_the_log_name_an_untrusted_proxy_until_it_is_trusted(
+    site: Site, browser: httpx2.Client, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def status() -> str:
+        for _ in range(6):  # Twice at each node.
+            assert browser.post("/login", json=ACCOUNT).status_code == 200
+        return " ".join(command("status", "--url", site.cluster[1].url).split())
+
+    advice = f"Add {HOST} to `--trusted-proxies`"
+    for node in site.cluster:
+        node.set_option("--trusted-proxies", "127.0.0.9")
+    site.cluster.start()
+    assert httpx2.post(f"{site.cluster[1].url}/users", json=ACCOUNT | {"Role": "admin"}).status_code == 201
+    monkeypatch.setenv("RAFTCHAT_TOKEN", httpx2.post(f"{site.cluster[1].url}/login", json=ACCOUNT).json()["Token"])
+    with running(traefik(site), site.directory, lambda: browser.get("/readyz")):
+        wait_for("each node has logged it", lambda: status() and all(advice in n.said() for n in site.cluster), 60)
+        assert advice in status()
+        assert [node.said().count(advice) for node in site.cluster] == [1, 1, 1]
+        for node in site.cluster:
+            assert node.stop() == 0
+            node.set_option("--trusted-proxies", HOST)
+        site.cluster.start()
+        wait_for("Traefik has found the nodes", lambda: all(browser.get("/readyz").is_success for _ in range(6)), 60)
+        assert "--trusted-proxies" not in status()
+
+
 def check_strangers(site: Site, browser: httpx2.Client) -> None:
     # The proxy connects from loopback, which may administer a new cluster. Its clients may not.
     assert browser.put("/retention", json={"MaxMessages": 1}).json()["code"] == "loopback_only"
@@ -202,7 +279,7 @@ def check_strangers(site: Site, browser: httpx2.Client) -> None:
     for path in ("/metrics", "/metrics/", "/%6detrics"):
         assert browser.get(path).status_code == 403
     plain = browser.get(f"http://localhost:{site.plain_port}/rooms")
-    assert plain.status_code == 308
+    assert plain.status_code in (301, 308)
     assert plain.headers["location"].startswith("https://localhost")
 
 
@@ -224,6 +301,9 @@ def check_chatting(site: Site, browser: httpx2.Client, below: str) -> None:
     assert [m["Message"] for m in browser.get(urljoin(base, posted.headers["location"])).json()] == ["two"]
     page = browser.get(f"{base}{room}?limit=1")
     assert [m["Message"] for m in browser.get(urljoin(base, page.links["prev"]["url"])).json()] == ["one"]
+    for name in ("100%", "why?", "c#", "a;b", "a\\b", "%2F"):
+        assert browser.post(f"{base}rooms/{quote(name)}", json={"Message": "m"}).status_code == 201
+        assert name in browser.get(f"{base}rooms").json()
     short = browser.get(base + room.removeprefix("rooms/"), follow_redirects=True)
     assert [m["Message"] for m in short.json()] == ["one", "two"]
     paths = browser.get(f"{base}openapi.json").json()

@@ -7,6 +7,7 @@ pid, so the next run removes what a killed run left behind.
 from __future__ import annotations
 
 import contextlib
+import ctypes
 import os
 import re
 import shutil
@@ -21,6 +22,7 @@ from tests.support.nodes.cluster import Cluster, Node, new_key, raft_chat
 
 AVAILABLE = os.geteuid() == 0 and shutil.which("ip") is not None
 _NAME = re.compile(r"\brc([0-9]+)[nbv][0-9]*\b")
+_CLONE_NEWNET = 0x40000000
 _NOWHERE = "02:00:00:00:00:fe"
 PEER_PORT, PORT = 9021, 9121
 HOSTS_FILES = Path("/etc/netns")
@@ -69,6 +71,19 @@ def own_loopback() -> Iterator[list[str]]:
         yield ["ip", "netns", "exec", space]
     finally:
         _ip("netns", "del", space)
+
+
+@contextlib.contextmanager
+def only_loopback() -> Iterator[None]:
+    """Move this thread into a new network without a way out. The threads and processes that it starts stay there."""
+    libc = ctypes.CDLL(None)
+    with open("/proc/thread-self/ns/net") as own:
+        assert libc.unshare(_CLONE_NEWNET) == 0
+        try:
+            _ip("link", "set", "lo", "up")
+            yield
+        finally:
+            assert libc.setns(own.fileno(), _CLONE_NEWNET) == 0
 
 
 class NetworkCluster(Cluster):
