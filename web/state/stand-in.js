@@ -140,7 +140,7 @@ export class StandIn {
     else timeline.show = this.#returnsTo;
     timeline.following = this.isShown && following && !news && !page.hasNewer;
     // A row is drawn again if its message is another object.
-    const shown = new Map(window.messages.map((message) => [JSON.stringify(message), message]));
+    const shown = new Map(window.messages.map((/** @type {Message} */ message) => [JSON.stringify(message), message]));
     window.replace(page.messages.map((message) => shown.get(JSON.stringify(message)) ?? message), page);
     return true;
   }

@@ -1,7 +1,7 @@
 // The words that end a pause (/dnd off) or remove a status (/status clear), in English or in the page's language.
 
 /** "Off" is no word for `clear`, because in many languages it is a status itself. @type {Record<string, { off: string, clear: string }>} */
-const WORDS = {
+const WORDS = /* untranslated */ {
   en: { off: "off end", clear: "clear" },
   ar: { off: "إيقاف ايقاف إنهاء انهاء إلغاء الغاء", clear: "مسح حذف إزالة ازالة" },
   de: { off: "aus ende beenden", clear: "löschen entfernen" },

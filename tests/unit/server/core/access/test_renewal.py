@@ -162,6 +162,7 @@ def test_health_tells_each_cause_once(monkeypatch, causes, nodes):
         part.names[name] = Name(certificate()) if cause == "-" else failed(Name(), AuthorityFailed(cause, "raw"))
     monkeypatch.setattr(certificates, "unexplained_names", lambda facts: list(enumerate("abcd")))
     monkeypatch.setattr(certificates, "is_misdirected", lambda facts: False)
+    monkeypatch.setattr(certificates, "why_no_orders", lambda facts: "")
     facts = SimpleNamespace(
         config=SimpleNamespace(domain="a"),
         state=SimpleNamespace(domain=part, domain_names=SimpleNamespace(present="a")),
