@@ -63,15 +63,8 @@ class Transcript:
 
     def curl(self, number: int, path: str, *options: str) -> str:
         """Repeat it until it succeeds."""
-        command = [
-            *self._on_network,
-            "curl",
-            "-fsL",
-            "--noproxy",
-            "*",
-            f"http://127.0.0.1:{number}2380{path}",
-            *options,
-        ]
+        url = f"http://127.0.0.1:{number}2380{path}"
+        command = [*self._on_network, "curl", "-fsL", "--noproxy", "*", url, *options]
         attempts = iter(lambda: subprocess.run(command, capture_output=True, text=True), None)
         return wait_for(path, lambda: (done := next(attempts)).returncode == 0 and done, EMULATED_S, 1).stdout
 
@@ -80,7 +73,7 @@ class Transcript:
         self.curl(number, "/rooms/general", "-d", body, "-H", f"Idempotency-Key: {text}")
 
     def texts(self, number: int, path: str = "/rooms/general") -> list[str]:
-        return [each["Message"] for each in json.loads(self.curl(number, path))]
+        return [each.get("Post", each)["Message"] for each in json.loads(self.curl(number, path))]
 
 
 def test_package_installs_opens_this_machines_directory_and_runs_a_cluster(tmp_path: Path, emulation: None) -> None:
