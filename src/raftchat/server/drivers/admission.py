@@ -85,7 +85,7 @@ async def _admit(services: Services, request: JoinRequest) -> JoinAnswer:
         if node != token.node
     ]
     others, host = {node: url for node, url in urls.items() if node != token.node}, str(urlsplit(token.url).hostname)
-    uses_dns = services.replica.state.domain.uses_dns
+    uses_dns = bool(services.config.domain) and state.domain.uses_dns
     if steps := await asyncio.to_thread(dns_steps.for_joining, services.config.domain, token.node, others, host):
         notes.append("\n".join(dns_steps.as_list(dns_steps.for_intranet(steps) if uses_dns else steps)))
     if uses_dns:

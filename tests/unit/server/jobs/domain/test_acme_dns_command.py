@@ -1,5 +1,6 @@
 """The program of `--acme-dns-command`: how it is called and installed, and what health says about it."""
 
+import asyncio
 import sys
 import tempfile
 from pathlib import Path
@@ -7,12 +8,13 @@ from types import SimpleNamespace
 
 import pytest
 
-from raftchat.chat.domain import Certificate, Name, TxtRecord
+from raftchat.chat.domain import Certificate, Name, SetChallenge, TxtRecord
 from raftchat.chat.state import ChatState
 from raftchat.cli import dns_command_options, systemd
 from raftchat.common import shell_command
 from raftchat.config import Config
 from raftchat.net import dns_command
+from raftchat.server.jobs.domain import dns_challenge
 from raftchat.server.jobs.health.checks import certificates
 from raftchat.server.jobs.health.checks import dns_command as checks
 from raftchat.server.jobs.health.facts import DAY_MS, Facts
@@ -23,12 +25,13 @@ __all__ = ["commands"]
 
 PYTHON = sys.executable
 BOTH = (DnsCommand(), DnsCommand())
+DOWN = object()
 GOOD = Name(Certificate("chain", "key", 0, 90 * DAY_MS, "https://ca.example"))
 
 
 @pytest.fixture(autouse=True)
 def programs(commands, monkeypatch):
-    """Work in a folder that allows programs, which /dev/shm may not."""
+    """Work below /tmp, where `service install` refuses a program."""
     with tempfile.TemporaryDirectory(dir="/tmp") as folder:
         monkeypatch.chdir(folder)
         monkeypatch.setattr(shell_command, "sys", SimpleNamespace(executable=PYTHON))  # `commands` replaces it.
@@ -88,14 +91,17 @@ def test_service_gets_a_private_copy_of_the_variables_and_a_program_that_it_can_
     assert options_of_the_node()["acme_dns_command"] == ""
 
 
-def told(own=BOTH, row=GOOD, level=6, records=()):
+def told(own=BOTH, row=GOOD, level=6, records=(), domain="chat"):
     """The details of the findings by code and node. `own`: what nodes 1, which leads, and 2 report."""
     state = SimpleNamespace(level=level, domain=ChatState().domain, domain_names=ChatState().domain_names)
     state.domain.uses_dns, state.domain.txt_records = level == 6, dict(records)
     state.domain.names = {"chat": row, "n1.chat": GOOD, "n2.chat": GOOD}
-    members = [Member(node, "voter", version="1", dns_command=each) for node, each in enumerate(own, 1)]
+    members = [
+        Member(node, "voter") if each is DOWN else Member(node, "voter", version="1", dns_command=each)
+        for node, each in enumerate(own, 1)
+    ]
     facts = Facts(
-        SimpleNamespace(domain="chat", election_timeout_ms=1), ClusterStatus(1, 1, members), state, 0, {}, [], []
+        SimpleNamespace(domain=domain, election_timeout_ms=1), ClusterStatus(1, 1, members), state, 0, {}, [], []
     )
     found = [each for check in (*certificates.OF_CLUSTER, *checks.OF_CLUSTER) for each in check(facts)]
     found += [each for check in checks.OF_MEMBER for member in members for each in check(facts, member)]
@@ -105,6 +111,47 @@ def told(own=BOTH, row=GOOD, level=6, records=()):
 def test_health_names_a_node_without_the_program_before_it_leads():
     assert told() == {}
     assert list(told((DnsCommand(), None))) == list(told((DnsCommand(), DnsCommand("gone")))) == [(checks.CODE, 2)]
+
+
+def test_health_no_longer_asks_for_the_program_once_the_domain_or_all_nodes_have_dropped_it():
+    # The log still says that DNS-01 is used: no leader changes that without a domain, or while orders are paused.
+    left = {"value": TxtRecord("chat", "txt.chat.", error="It fails")}
+    assert told((None, None), records=left) == told((None, DOWN), records=left, domain="") == {}
+    assert list(told((None, DOWN))) == [(checks.CODE, 1)]
+
+
+@pytest.mark.parametrize(
+    ("level", "program", "used_dns", "other", "uses_dns", "may_order"),
+    [
+        (5, "program", False, {"Version": "0.5.0"}, False, False),
+        (6, "program", False, {"Version": "1"}, True, True),
+        (6, "", True, {"Version": "1", "DnsCommand": {}}, True, False),
+        (6, "", True, {}, True, False),
+        (6, "", True, {"Version": "1"}, False, True),
+    ],
+    ids=["an old node", "turned on", "only the leader lacks it", "the other node is down", "turned off on all"],
+)
+def test_leader_begins_dns_01_after_the_upgrade_and_ends_it_only_if_all_nodes_lack_the_program(
+    monkeypatch, level, program, used_dns, other, uses_dns, may_order
+):
+    state = SimpleNamespace(level=level, domain=SimpleNamespace(uses_dns=used_dns))
+
+    async def commit(services, command):
+        state.domain.uses_dns = command == SetChallenge(uses_dns=True).command()
+
+    async def status(timeout_ms, view):
+        return {"Members": [{"Version": "1"}, other]}
+
+    monkeypatch.setattr(dns_challenge, "commit_change", commit)
+    services = SimpleNamespace(
+        config=Config(acme_dns_command=program),
+        replica=SimpleNamespace(state=state),
+        link=SimpleNamespace(status=status),
+    )
+    assert (asyncio.run(dns_challenge.DnsChallenge(services).may_order()), state.domain.uses_dns) == (
+        may_order,
+        uses_dns,
+    )
 
 
 def test_health_says_why_a_leader_orders_nothing():

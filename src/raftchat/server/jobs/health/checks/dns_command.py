@@ -11,8 +11,14 @@ from raftchat.server.jobs.health.members import Member
 CODE = "dns_command_failing"
 
 
-def is_used(facts: Facts) -> bool:
-    return facts.state.domain.uses_dns or any(member.dns_command for member in facts.status.members)
+def _is_used(facts: Facts) -> bool:
+    """Whether a member has the program, or one that does not answer may have it.
+
+    `uses_dns` alone does not tell: no leader turns it off without `--domain`, or while a restore has paused the orders.
+    """
+    members = facts.status.members
+    may_be_used = bool(facts.config.domain) and facts.state.domain.uses_dns
+    return any(each.dns_command or (may_be_used and not each.version) for each in members)
 
 
 def why_no_orders(facts: Facts) -> str:
@@ -29,7 +35,7 @@ def _of_member(facts: Facts, member: Member) -> Iterator[Finding]:
     if member.dns_command and member.dns_command.fault:
         detail = f"Node {member.id} cannot run --acme-dns-command: {member.dns_command.fault}."
         yield Finding(CODE, member.id, detail, "Correct that on its server. It needs no restart.")
-    elif member.version and not member.dns_command and is_used(facts) and facts.state.level >= DNS_LEVEL:
+    elif member.version and not member.dns_command and _is_used(facts) and facts.state.level >= DNS_LEVEL:
         yield Finding(
             CODE,
             member.id,
@@ -41,8 +47,10 @@ def _of_member(facts: Facts, member: Member) -> Iterator[Finding]:
 
 
 def _of_cluster(facts: Facts) -> Iterator[Finding]:
+    if not _is_used(facts):
+        return
     domain = facts.state.domain
-    if facts.state.level < DNS_LEVEL and is_used(facts):
+    if facts.state.level < DNS_LEVEL:
         detail = "No certificate is ordered by DNS-01 until all nodes are upgraded."
         yield Finding(CODE, 0, detail, "Finish the upgrade, and give each node `--acme-dns-command`.")
     # Where `present` fails too, `certificate_failing` tells of the program.
