@@ -67,6 +67,9 @@ def main() -> None:
         sys.exit(f"The image needs Python {debian.PYTHON_VERSION}: add that to PYTHONS, or leave PYTHONS out.")
     if is_all:
         shutil.rmtree(DIST, ignore_errors=True)
+    elif "wheels" in given.what:
+        for older in DIST.glob("raft_chat-*.whl"):
+            older.unlink()
     wheels.build(chosen, machines)
     for machine in machines if formats else ():
         _pack(formats, chosen, machine, is_quick=given.quick)

@@ -84,12 +84,13 @@ def built(version: str, machine: str) -> Path:
 
 
 def build(pythons: Sequence[Python], machines: Sequence[str]) -> None:
+    """Put the sdist and these wheels into dist/. Wheels for other Pythons and processors stay."""
     # All tools are installed first: Cython would translate again if its own files were newer than the C files.
     builders = [Builder(python) for python in pythons]
     shutil.rmtree(sources := KEPT / "sources", ignore_errors=True)
     progress("packing the sources")
     run("tar", "--strip-components=1", "-xf", sdist := builders[0].sdist(sources), cwd=sources)
-    publish(sdist, "raft_chat-*")
+    publish(sdist, "raft_chat-*.tar.gz")
     shutil.copy(PINS, DIST)
     for python, builder in zip(pythons, builders, strict=True):
         for machine in machines:
