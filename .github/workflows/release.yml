@@ -12,10 +12,7 @@ jobs:
   build:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
-    container:
-      image: debian:12
-      # The image's base is made in namespaces of its own.
-      options: --privileged --init
+    container: debian:12
     steps:
       - name: Install what the image lacks
         run: |
