@@ -36,7 +36,12 @@ def problem(machine, code, node, words):
     wait_for(f"{code}: {words}", lambda: words in machine.problems().get((code, node), ""), 60, interval_s=0.3)
 
 
-def test_three_servers_get_and_renew_certificates_and_a_new_leader_removes_what_the_old_one_left():
+def alternates(actions):
+    return set(actions[::2]) == {"present"} and set(actions[1::2]) == {"cleanup"}
+
+
+def test_three_servers_get_and_renew_certificates_and_a_new_leader_removes_what_the_old_one_left(monkeypatch):
+    monkeypatch.setenv("PEBBLE_AUTHZREUSE", "0")  # By default, half of the renewals need no challenge.
     with Internet(lifetime_s=120) as net:
         first, second, third = net.machines
         options = intranet(net)
@@ -53,16 +58,19 @@ def test_three_servers_get_and_renew_certificates_and_a_new_leader_removes_what_
         third.start()
 
         # The next `present` adds its record, and then hangs until its node is killed.
-        (net.directory / "before").write_text('[ "$1" = cleanup ] || trap "sleep 300" EXIT\n')
-        wait_for("the records are removed", lambda: not any(net.dns.texts.values()))
-        wait_for("a renewal", lambda: any(net.dns.texts.values()), 120)
+        hangs = net.directory / "hangs"
+        (net.directory / "before").write_text(f'[ "$1" = cleanup ] || trap "touch {hangs}; sleep 300" EXIT\n')
+        wait_for("a renewal", hangs.exists, 120)
+        assert any(net.dns.texts.values())
+        assert alternates([action for action, _ in net.dns.updates]), "one record at a time"
         (net.directory / "before").unlink()
         issued, leader = net.issued(), net.leader()
         with net.fault("killed", leader):
             wait_for("the successor's order", lambda: net.issued() > issued, 60)
         wait_for("all renewals", lambda: net.issued() >= 8 and not any(net.dns.texts.values()), 120)
-        actions = [action for action, _ in net.dns.updates[:16]]
-        assert actions == ["present", "cleanup"] * 8
+        # The successor may begin with another name, but it removes the record that is left before it adds it again.
+        for name in list(net.dns.texts):
+            assert alternates([action for action, each in net.dns.updates if each == name]), name
         assert not {code for code, _ in first.problems()} & {"dns_wrong", "dns_command_failing", "internal_error"}
 
 
