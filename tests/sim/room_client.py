@@ -136,7 +136,15 @@ class RoomClient(Client):
             domain_names.NoteDns(domain_names.DnsVerdict("name", stale=(("name", "::1"),))),
             domain.ReplaceStolen("key", "url"),
         )
-        return self._random.choice(acts).command()
+        of_dns = (
+            domain.SetChallenge(uses_dns=True),
+            *(domain.Presenting(value, "name", "fqdn.") for value in "aab"),
+            domain.RecordKept("a", "error", 1),
+            domain.RecordRemoved("a"),
+            domain.SetChallenge(uses_dns=False),
+        )
+        has_dns = all(node.maintenance.state.level >= domain.DNS_LEVEL for node in self._simulation.up())
+        return self._random.choice(of_dns if has_dns and len(self.tries) % 2 else acts).command()
 
     def _of_level_4(self) -> Command:
         random, key = self._random, self._room().encode()
