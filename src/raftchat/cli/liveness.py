@@ -19,7 +19,10 @@ _TIMEOUT_S = 20.0
 
 
 def _own_urls() -> list[str]:
-    """Containers may share a network. The kernel gives 0 as the id of another container's process."""
+    """Return the URLs of this container's nodes.
+
+    Containers may share a network, but the kernel gives 0 as the id of another container's process.
+    """
     urls = {name: node.url for node, name in admin_sockets.find()}
     return [urls[name] for name, sock in local_nodes.connections(urls) if credentials_of_peer(sock).pid]
 

@@ -33,7 +33,7 @@ _PLAIN_NAME = re.compile(r"(\w[\w-]*\.)+", re.ASCII)
 class DnsChallenge:
     def __init__(self, services: Services) -> None:
         self._services = services
-        self.turn = asyncio.Lock()
+        self.lock = asyncio.Lock()
         """Held from a record's `present` to its `cleanup`. Scripts for lego may rely on one record at a time."""
         self.sightings: dict[str, str] = {}
         """For each name, a sentence on whether this node saw its last record in DNS."""
@@ -55,7 +55,7 @@ class DnsChallenge:
         return not state.domain.uses_dns
 
     async def present(self, name: str, value: str) -> None:
-        """Add the record for the name, and wait for it. The caller has the turn. Raises AuthorityFailed, Problem."""
+        """Add the record for the name, and wait for it. The caller holds `lock`. Raises AuthorityFailed, Problem."""
         await asyncio.to_thread(import_module, "raftchat.server.jobs.domain.name_servers")
         from raftchat.server.jobs.domain.name_servers import last_alias
 
@@ -100,13 +100,13 @@ class DnsChallenge:
         ]
 
     async def remove_unneeded(self) -> None:
-        """The caller has the turn. Raises Problem."""
+        """The caller holds `lock`. Raises Problem."""
         for value in self.unneeded():
             await self._remove(value)
 
     async def remove_left_over(self) -> None:
         """Remove the records of former leaders, and those whose removal has failed before. Raises Problem."""
-        async with self.turn:
+        async with self.lock:
             await self.remove_unneeded()
 
     async def _remove(self, value: str) -> None:

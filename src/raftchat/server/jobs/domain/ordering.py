@@ -88,7 +88,7 @@ class Ordering:
             return
         may_order = await self._dns.may_order()
         self._ready = names = await self._names.ready()
-        attempt = self._try_in_turn if self._uses_dns else self._try
+        attempt = self._try_by_dns if self._uses_dns else self._try
         for name in filter(self._is_due, names if may_order else ()):
             self._start(f"ordering a certificate for {name}", partial(attempt, name))
         if self._uses_dns and self._dns.unneeded():
@@ -129,9 +129,9 @@ class Ordering:
         )
         return is_due and self._services.clock_s() >= self._login_s
 
-    async def _try_in_turn(self, name: str) -> None:
+    async def _try_by_dns(self, name: str) -> None:
         """Like `_try`, but for DNS-01, where one name follows the other."""
-        async with self._dns.turn:
+        async with self._dns.lock:
             if name in self._ready and self._is_due(name):  # The wait may have been long.
                 await self._try(name)
                 await self._dns.remove_unneeded()
