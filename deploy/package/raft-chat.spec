@@ -15,6 +15,8 @@ Group: Productivity/Networking/Other
 Packager: @MAINTAINER@
 AutoReqProv: no
 Requires: (@ANY_PYTHON@)
+# The first scriptlet refuses a system whose only Python is too old, so a newer one must be installed before it runs.
+Requires(pre): (@ANY_PYTHON@)
 Requires: libc.so.6(GLIBC_@GLIBC@)(64bit), libgcc_s.so.1()(64bit), libstdc++.so.6()(64bit)
 Requires: ca-certificates, /usr/sbin/useradd
 

@@ -18,6 +18,7 @@ from .building import DIST, KEPT, MACHINES, PYTHON_VERSIONS, ROOT, checksums, pr
 from .tree import Tree
 
 _FORMATS = {"deb": deb.pack, "rpm": rpm.pack}
+_CHECKSUMS = DIST / "SHA256SUMS"
 
 
 def _pack(formats: Sequence[str], chosen: Sequence[pythons.Python], machine: str, *, is_quick: bool) -> None:
@@ -65,6 +66,8 @@ def main() -> None:
     of_image = next((each for each in chosen if each.version == debian.PYTHON_VERSION), None)
     if has_image and of_image is None:
         sys.exit(f"The image needs Python {debian.PYTHON_VERSION}: add that to PYTHONS, or leave PYTHONS out.")
+    has_checksums = _CHECKSUMS.exists()
+    _CHECKSUMS.unlink(missing_ok=True)
     if is_all:
         shutil.rmtree(DIST, ignore_errors=True)
     elif "wheels" in given.what:
@@ -79,7 +82,9 @@ def main() -> None:
     if is_all:
         progress("packing the clients")
         run(sys.executable, ROOT / "scripts/client_packages.py")
-        write(DIST / "SHA256SUMS", checksums(DIST, "sha256"))
+    if is_all or has_checksums:
+        write(_CHECKSUMS, checksums(DIST, "sha256"))
+    if is_all:
         progress(f"dist/ has the release: {len(os.listdir(DIST))} files")
 
 

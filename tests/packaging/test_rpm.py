@@ -1,4 +1,4 @@
-"""The .rpm, handled by `rpm` on a Debian with systemd, since no other system is at hand: `make wheels-test`."""
+"""The .rpm, handled by `rpm` and `dnf` on a Debian with systemd, since no other system is at hand: `make wheels-test`."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from raftchat import __version__
 from tests.packaging import debs
 from tests.packaging.installing import run
 from tests.packaging.manual import on_the_internet, start_team
@@ -17,6 +18,7 @@ from tests.support.repository import ROOT
 
 pytestmark = [pytest.mark.wheels, pytest.mark.timeout(1800)]
 
+DNF = "dnf --assumeyes --releasever=1"
 SYSTEM = """Name: system
 Version: 1
 Release: 1
@@ -57,7 +59,7 @@ def test_installation_upgrade_and_removal_keep_the_data(tmp_path: Path, monkeypa
     require("rpmbuild")
     (tmp_path / "system.spec").write_text(SYSTEM)
     run("rpmbuild", "-bb", f"--define=_topdir {tmp_path}", tmp_path / "system.spec")
-    with_rpm = "apt-get update\napt-get install -y --no-install-recommends rpm"
+    with_rpm = "apt-get update\napt-get install -y --no-install-recommends rpm dnf"
     with on_the_internet(tmp_path, with_rpm, count=1, package=built()) as (net, (server,)):
         for name, package in (
             ("system", *tmp_path.glob("RPMS/*/*.rpm")),
@@ -76,7 +78,9 @@ def test_installation_upgrade_and_removal_keep_the_data(tmp_path: Path, monkeypa
 
         assert "keeps its account" in server.type("rpm --force-debian -e raft-chat")
         assert process(server) == "0"
-        server.type("! ls -d /usr/lib/raft-chat\n! ls -d /usr/share/doc/raft-chat\nrpm --force-debian -i next.rpm")
-        program(server)
+        server.type(f"! ls -d /usr/lib/raft-chat\n! ls -d /usr/share/doc/raft-chat\n{DNF} install ./next.rpm")
+        assert f"/versions/{NEXT}-" in program(server)
         team.post()
+        assert DONE in server.type(f"{PATIENT}{DNF} downgrade ./raft-chat-*.rpm")
+        assert f"/versions/{__version__}-" in program(server)
         team.check_history()

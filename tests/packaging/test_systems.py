@@ -91,7 +91,7 @@ def test_package_runs_on_the_pythons_of_ubuntu(tmp_path: Path, version: str) -> 
     with Cluster(1, command=[*inside(root), "raft-chat"]) as cluster:
         node = cluster.start()[1]
         node.must_post("general", "two invoices")
-        assert len(node.get("/search", q="invoice").json()) == 1
+        assert len(node.get("/search", q="invoice", match="similar").json()) == 1
         assert "<!doctype html>" in node.get("/").text
 
 

@@ -27,13 +27,14 @@ class Builder:
 
 
 @pytest.mark.parametrize(("step", "left"), [("image", [OTHER, OWN]), ("wheels", [OWN])])
-def test_only_make_wheels_removes_the_wheels_that_it_does_not_build(monkeypatch, tmp_path, step, left):
+def test_only_make_wheels_removes_other_wheels_and_each_step_renews_the_checksums(monkeypatch, tmp_path, step, left):
     monkeypatch.setitem(sys.modules, "rattler", SimpleNamespace())  # Only a release installs it.
     building, image, pythons, wheels = (
         import_module(f"scripts.release.{name}") for name in ("building", "image", "pythons", "wheels")
     )
     (dist := tmp_path / "dist").mkdir()
     (dist / OTHER).touch()
+    (dist / "SHA256SUMS").write_text("of an earlier release")
     for module in (building, wheels):
         for name, path in {"ROOT": tmp_path, "DIST": dist, "KEPT": tmp_path}.items():
             monkeypatch.setattr(module, name, path)
@@ -46,3 +47,5 @@ def test_only_make_wheels_removes_the_wheels_that_it_does_not_build(monkeypatch,
     monkeypatch.setattr(sys, "argv", ["release", step, "--pythons", "3.11", "--machines", "x86_64"])
     runpy.run_module("scripts.release")
     assert sorted(each.name for each in dist.glob("*.whl")) == left
+    listed = {line.split()[1] for line in (dist / "SHA256SUMS").read_text().splitlines()}
+    assert listed == {each.name for each in dist.iterdir()} - {"SHA256SUMS"}
