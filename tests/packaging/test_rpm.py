@@ -1,4 +1,4 @@
-"""The .rpm, handled by `rpm` and `dnf` on a Debian with systemd, since no other system is at hand: `make wheels-test`."""
+"""The .rpm, under `rpm` and `dnf` on a Debian with systemd, since no other system is at hand: `make wheels-test`."""
 
 from __future__ import annotations
 
