@@ -21,6 +21,9 @@ OUTPUT_NAME = "dns-command-output"
 """With `.present` or `.cleanup`, the file in the data directory that has what the last failed run printed."""
 Action = Literal["present", "cleanup"]
 _ASSIGNMENT = re.compile(r"(?:export\s+)?([A-Za-z_]\w*)\s*=\s*([^\0]*)", re.ASCII)
+_INTERPRETER = re.compile(rb"#![ \t]*(/[^\s\0]+)")
+_FIRST_LINE_MAX_BYTES = 256
+"""Linux reads no more of a script's `#!` line."""
 _OF_THE_NODE = ("RAFTCHAT_", "NOTIFY_SOCKET", "CREDENTIALS_DIRECTORY")
 """The node's own variables, which may hold its secrets."""
 _SECRET_MIN_CHARACTERS = 4
@@ -49,8 +52,26 @@ def check_program(path: str) -> None:
         is_file = stat.S_ISREG(os.stat(path).st_mode)
     except OSError as error:
         raise CommandFailed(text_files.explain(path, error)) from None
-    if not (is_file and os.access(path, os.X_OK)):
-        raise CommandFailed(f"{path} is not a program that user {text_files.user_name(os.geteuid())} may run")
+    if not is_file:
+        raise CommandFailed(f"{path} is not a regular file")
+    if not os.access(path, os.X_OK):
+        raise CommandFailed(f"user {text_files.user_name(os.geteuid())} may not run {path}: run `chmod 755 {path}`")
+    _check_interpreter(path)
+
+
+def _check_interpreter(path: str) -> None:
+    """Raise CommandFailed if a script's `#!` line cannot work. The shell would say that the script is "not found"."""
+    try:
+        with open(path, "rb") as file:
+            line = file.readline(_FIRST_LINE_MAX_BYTES)
+    except OSError:
+        return  # A binary runs without being readable.
+    if not (found := _INTERPRETER.match(line)):
+        return
+    if line.endswith(b"\r\n"):
+        raise CommandFailed(f"{path} has the line ends of Windows: run `sed -i 's/\\r$//' {path}`")
+    if not os.path.exists(found[1]):
+        raise CommandFailed(f"{path} needs {found[1].decode(errors='replace')}, which is not installed")
 
 
 def fault(config: Config) -> str:
@@ -80,7 +101,9 @@ def run(config: Config, data_dir: str, action: Action, fqdn: str, value: str, is
     else:
         how = f"was killed by signal {-ended.code}" if ended.code < 0 else f"ended with exit code {ended.code}"
     output, path = ended.output, os.path.join(data_dir, OUTPUT_NAME)
-    for secret in sorted(variables.values(), key=len, reverse=True):
+    # A value may be a key's name and its secret, of which a program prints only one.
+    secrets = {part for each in variables.values() for part in (each, *each.split())}
+    for secret in sorted(secrets, key=len, reverse=True):
         if len(secret) >= _SECRET_MIN_CHARACTERS:
             output = output.replace(secret, "[hidden]")
     path += f".{action}"  # A failed `present` is followed by `cleanup`, which must not replace its output.

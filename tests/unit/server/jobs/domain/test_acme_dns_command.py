@@ -61,6 +61,31 @@ def test_program_gets_legos_arguments_and_its_output_stays_in_a_private_file(mon
 
 
 @pytest.mark.slow
+def test_secret_is_hidden_also_if_it_is_one_word_of_a_variable():
+    with pytest.raises(dns_command.CommandFailed):
+        present(configured('echo "bad key ${DNS_KEY#* }"; exit 1', "DNS_KEY=hmac-sha256:name c2VjcmV0\r\n"))
+    assert Path("dns-command-output.present").read_text().endswith("bad key [hidden]\n")
+
+
+@pytest.mark.parametrize(
+    ("content", "mode", "said"),
+    [
+        (b"#!/bin/sh\n", 0o644, "chmod 755"),
+        (b"#!/bin/sh\r\nexit\r\n", 0o755, "line ends of Windows"),
+        (b"#! /no/python -u\n", 0o755, "needs /no/python,"),
+        (b"#!/usr/bin/env sh\n", 0o755, ""),
+        (b"\x7fELF\0\r\n", 0o755, ""),
+    ],
+)
+def test_program_that_cannot_start_is_explained(content, mode, said):
+    config = configured("")
+    Path("program").write_bytes(content)
+    Path("program").chmod(mode)
+    fault = dns_command.fault(config)
+    assert (said in fault, bool(fault)) == (True, bool(said))
+
+
+@pytest.mark.slow
 def test_program_that_hangs_is_ended():
     with pytest.raises(dns_command.CommandFailed, match="did not end within"):
         present(configured("exec sleep 300", acme_dns_timeout_ms=50))
