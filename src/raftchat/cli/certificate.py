@@ -144,7 +144,7 @@ def _echo_revocations(found: dict[str, Any]) -> None:
 def _echo_item(title: str, *paragraphs: str) -> None:
     output.echo(title)
     for paragraph in paragraphs:
-        for line in textwrap.wrap(paragraph, _WIDTH - 2):
+        for line in output.wrapped(paragraph, _WIDTH - 2, ""):
             output.echo(f"  {line}")
 
 

@@ -46,6 +46,13 @@ def test_repeated_force_offers_to_continue_the_certificate_replacement(monkeypat
     assert (result.exit_code, sent) == (1, [f"/team/certificates/{path}"])
 
 
+def test_certificate_list_keeps_a_path_on_one_line(monkeypatch):
+    path = "/var/lib/raft-chat/dns-command-output.present"
+    names = [name("chat", replacing=False) | {"Error": f"{'word ' * 10}{path}"}]
+    result, _ = invoke(monkeypatch, certificate.list_certificates, [], {"Paused": False, "Names": names})
+    assert f"\n  {path}\n" in result.output
+
+
 def test_member_add_names_a_dead_voter(monkeypatch):
     roles = {1: ("voter", True), 2: ("voter", False), 3: ("learner", False)}
     members = [{"ID": id, "Role": role, "Connected": is_up} for id, (role, is_up) in roles.items()]
