@@ -65,6 +65,12 @@ def test_default_python_is_preferred_then_the_newest_then_the_next_version(tmp_p
     assert said == (0, f"{tmp_path}/lib/raft-chat/versions/{chosen} -V")
 
 
+def test_command_advises_to_repeat_an_interrupted_installation(tmp_path: Path) -> None:
+    # dpkg-reconfigure refuses a package that is not fully installed.
+    code, said = called(installed("python", tmp_path / "python", tmp_path))
+    assert (code, "interrupted, repeat it" in said) == (3, True)
+
+
 def test_command_names_the_pythons_that_it_needs_if_none_is_left(tmp_path: Path) -> None:
     add_pythons(tmp_path, "3.16")
     add_version(tmp_path, "current", NAMES)
