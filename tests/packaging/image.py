@@ -22,9 +22,9 @@ PIP_SETTINGS = "/etc/xdg/pip"
 OF_THIS_MACHINE = ("etc/hosts", "etc/hostname", "etc/resolv.conf", "etc/pip-ca.pem")
 
 
-def load(engine: Engine) -> None:
-    """Load the image that `make image` has left for this machine. Skips the test if there is none."""
-    architecture = {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()]
+def load(engine: Engine, architecture: str = "") -> None:
+    """Load the image that `make release` has left, by default for this machine. Skips the test if there is none."""
+    architecture = architecture or {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()]
     if not (archives := list(ROOT.glob(f"dist/raft-chat-*-image-{architecture}.tar"))):
         pytest.skip("dist/ has no image: make image")
     engine.podman("load", "--input", *archives)

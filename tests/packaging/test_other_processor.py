@@ -1,10 +1,11 @@
-"""The .deb of the other processor, with Debian's Python for that one, under emulation: `make wheels-test`."""
+"""The .deb and the image of the other processor, under emulation: `make wheels-test`."""
 
 from __future__ import annotations
 
 import json
 import os
 import platform
+import re
 import shutil
 import signal
 import subprocess
@@ -14,9 +15,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.packaging import debs
+from tests.packaging import debs, image
+from tests.packaging.containers import podman
 from tests.packaging.installing import run
-from tests.packaging.roots import debian, inside, network
+from tests.packaging.roots import Visitor, debian, inside, network
 from tests.support.nodes.cluster import Cluster
 from tests.support.nodes.third_party import require
 from tests.support.waiting import wait_for
@@ -115,3 +117,20 @@ def test_package_installs_opens_this_machines_directory_and_runs_a_cluster(tmp_p
         assert typed.texts(4) == ["foo", "bar"]
         typed.curl(1, "/raft/3", "-X", "DELETE")
         assert typed.nodes[3].wait(EMULATED_S) == 0
+
+
+def test_image_serves_a_chat_and_is_healthy(tmp_path: Path, emulation: None) -> None:
+    with network() as hosts, podman(hosts, tmp_path / "engine") as engine, ExitStack() as cleanup:
+        cleanup.callback(engine.clear)
+        image.load(engine, ARCHITECTURE)
+        assert engine.inspect("raft-chat")["Architecture"] == ARCHITECTURE
+        # The image's entry point without `-s`, whose system call Debian 12's QEMU lacks.
+        entry_point = '--entrypoint=["tini", "--", "raft-chat"]'
+        engine.podman("run", "--detach", "--name=node", "--publish=12380:12380", entry_point, "raft-chat", "serve")
+        link = r"/#//setup/([\w-]+)\s"
+        code = wait_for("the setup link", lambda: re.search(link, engine.podman("logs", "node")), EMULATED_S, 1)[1]
+        visitor, url = Visitor(hosts), f"http://{engine.address}:12380"
+        visitor.set_up(url, code)
+        visitor.post(url, "hello")
+        assert visitor.texts(url) == ["hello"]
+        assert engine.is_healthy("node")
