@@ -6,7 +6,7 @@ import os
 from typing import NamedTuple
 
 _RPM_RESUME = "/usr/lib/raft-chat/configure"
-"""Only the .rpm has this script."""
+"""The script that resumes an upgrade. Only the .rpm has it, so it also tells which package is installed."""
 
 
 class PackageCommands(NamedTuple):

@@ -33,11 +33,11 @@ from tests.support.plain import NO_TLS
 pytestmark = [pytest.mark.deep, pytest.mark.no_fork, pytest.mark.timeout(1800)]
 
 CAP_BYTES = 400_000_000
-"""The rest of the 512 MB is the system's."""
+"""The cap for raft-chat's processes. The rest of the 512 MB is left to the system."""
 PEOPLE, ROOMS = 50, 20
 POSTS_EACH = 40
 HISTORY = 250 * PEOPLE * POSTS_EACH
-"""A year of such days."""
+"""How many messages are imported: those of a year of such days."""
 PHOTO_BYTES = 3 * MIB
 LARGEST_UPLOADS = 3
 LANGUAGES = ("en", "de", "ja")
@@ -54,7 +54,7 @@ class Day:
         self.peaks_bytes: dict[str, int] = {}
 
     def text(self) -> str:
-        """With words at the frequencies of Zipf's law."""
+        """Return a message whose words have the frequencies of Zipf's law."""
         return " ".join(self.random.choices(self.words, cum_weights=self._weights, k=self.random.randint(3, 24)))
 
     def write_history(self, path: Path) -> None:
@@ -104,7 +104,7 @@ class Day:
         await asyncio.to_thread(self.node.wait_ready, 300)
 
     async def until_indexed(self) -> None:
-        """Only the newest segment has no index, and that holds less than the history."""
+        """Wait until the history is in the search index. The newest segment never is, so some lag remains."""
         while (await asyncio.to_thread(self.node.metrics))["raftchat_store_search_lag_entries"] > HISTORY / 10:  # noqa: ASYNC110
             await asyncio.sleep(1)
 
@@ -149,7 +149,7 @@ class Day:
         assert received.digest() == sent.digest()
 
     async def work(self, page: Page) -> None:
-        """One person's half of the day."""
+        """Play one person's half of the day."""
         await self.arrive(page)
         for number in range(POSTS_EACH // 2):
             room = f"room-{self.random.randrange(ROOMS)}"

@@ -100,7 +100,7 @@ class DnsChallenge:
         ]
 
     async def remove_unneeded(self) -> None:
-        """The caller holds `lock`. Raises Problem."""
+        """Remove the records that are due. The caller holds `lock`. Raises Problem."""
         for value in self.unneeded():
             await self._remove(value)
 
@@ -128,7 +128,7 @@ class DnsChallenge:
         return f"On node {self._services.link.node_id}, {failure}"
 
     async def _run(self, action: Action, fqdn: str, value: str) -> None:
-        """Raises CommandFailed. A node that stops leading ends the program, because its successor runs its own."""
+        """Run the program. A node that stops leading ends it, since the next leader runs it. Raises CommandFailed."""
         services, cancelled = self._services, threading.Event()
         data_dir = WorkerFiles.of(services).data_dir
         try:
