@@ -123,6 +123,9 @@ def rooms(root: Root) -> None:
     root.as_alice("PUT", "/rooms/empty", {"Private": True})
     root("room public empty")
     root("room public empty")
+    root("room defaults ops")
+    assert "ops" in root("room defaults")
+    root("room defaults --all")
 
 
 def hooks(root: Root) -> None:
