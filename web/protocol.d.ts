@@ -105,6 +105,7 @@ export type Answers = {
     "invites/{}": null;
     "me/avatar": null;
     "me/devices/{}": null;
+    "me/mail/address": MyMail;
     "me/passkeys/{}": null;
     "me/saved/{}/{}": null;
     "me/scheduled/{}": null;
@@ -130,6 +131,7 @@ export type Answers = {
     "team/grants/{}": null;
     "team/groups/{}": null;
     "team/logo": null;
+    "team/mail": null;
     "users/{}": null;
     "users/{}/avatar": null;
     "users/{}/factors": null;
@@ -149,6 +151,7 @@ export type Answers = {
     "me/grants": Grant[];
     "me/inbox": InboxItem[];
     "me/inbox/count": InboxCount;
+    "me/mail": MyMail;
     "me/mentions": Found[];
     "me/people": Profile[];
     "me/presence": Person[];
@@ -201,6 +204,7 @@ export type Answers = {
     "team/groups": Group[];
     "team/health": ClusterHealth;
     "team/link-previews": LinkPreviewSettings;
+    "team/mail": TeamMail;
     "team/member-rights": MemberRights;
     "team/nodes": string[];
     "team/people": {
@@ -231,8 +235,9 @@ export type Answers = {
     };
     "hooks/{}/{}": null;
     "hooks/{}/{}/{}": null;
-    "invites": NewInvite;
+    "invites": NewInvite | MailedInvites;
     "login": Login;
+    "login/forgot": ResetAsked;
     "login/oidc": ProviderAddress;
     "login/passkey": Login;
     "login/passkey/options": PasskeyOptions;
@@ -253,6 +258,7 @@ export type Answers = {
       Token: string;
     };
     "me/login-code": LoginCode;
+    "me/mail/address": MyMail;
     "me/notifications": Notification;
     "me/offers": OfferResult;
     "me/page-token": PageToken;
@@ -300,6 +306,8 @@ export type Answers = {
     "team/certificates/replace": null;
     "team/check": LinkFacts;
     "team/health/dismiss": Dismissal;
+    "team/mail/links": MailedLinks;
+    "team/mail/test": MailTested;
     "team/setup": null;
     "users": Account;
     "users/{}/disable": null;
@@ -314,6 +322,8 @@ export type Answers = {
     "me/avatar": {
       Hash: string;
     };
+    "me/mail": MyMail;
+    "me/mail/address": MyMail;
     "me/password": null;
     "me/profile": Profile;
     "me/rooms/{}": MyRoom;
@@ -345,6 +355,7 @@ export type Answers = {
     "team/logo": {
       Hash: string;
     };
+    "team/mail": TeamMail;
     "team/member-rights": MemberRights;
     "team/profile": Team;
     "team/push": TeamPush;
@@ -784,7 +795,7 @@ export type GivenConsent = {
 
 export type Grant = {
   ID: string;
-  Kind: "account" | "bot" | "hook" | "invite" | "passkey" | "request-urls" | "reset-link" | "sign-on" | "token";
+  Kind: "account" | "bot" | "hook" | "invite" | "mail" | "passkey" | "request-urls" | "reset-link" | "sign-on" | "token";
   Description: string;
   CreatedAt: string | null;
   StoppedBy: ("delete" | "demote" | "disable" | "reset")[];
@@ -902,6 +913,8 @@ export type Invite = {
   State: "valid" | "expired" | "used up" | "void";
   Role?: "external" | "member";
   Until?: string;
+  Mail?: string;
+  MailWaits?: boolean;
 };
 
 export type Keyword = {
@@ -1041,6 +1054,21 @@ export type LoginFrame = {
 
 export type LoginUser = {
   User: string;
+};
+
+export type MailTested = {
+  To: string;
+};
+
+export type MailedInvites = {
+  Invites: Invite[];
+  Unsent: UnsentInvite[];
+  IsDelayed: boolean;
+};
+
+export type MailedLinks = {
+  Users: string[];
+  WithoutAddress: string[];
 };
 
 export type Me = {
@@ -1262,6 +1290,17 @@ export type MyFactors = {
   HasPassword: boolean;
 };
 
+export type MyMail = {
+  On: boolean;
+  IsDelayed: boolean;
+  Confirmed: string;
+  Unconfirmed: string;
+  Suggested: string;
+  NeedsPassword: boolean;
+  Missed: boolean;
+  Error: string;
+};
+
 export type MyRoom = {
   Name: string;
   Messages: number;
@@ -1339,6 +1378,8 @@ export type NewInvite = {
   State: "valid" | "expired" | "used up" | "void";
   Role?: "external" | "member";
   Until?: string;
+  Mail?: string;
+  MailWaits?: boolean;
   URL: string;
   QR?: string[];
 };
@@ -1637,6 +1678,10 @@ export type Repeat = {
   Start?: string;
 };
 
+export type ResetAsked = {
+  IsDelayed: boolean;
+};
+
 export type ResetFacts = {
   User: string;
   DisplayName: string;
@@ -1918,6 +1963,7 @@ export type Team = {
   Logo: string | null;
   Closed: boolean;
   KeepOnDevices: boolean;
+  Mail?: boolean;
 };
 
 export type TeamEmojiFrame = {
@@ -1926,6 +1972,22 @@ export type TeamEmojiFrame = {
 
 export type TeamFrame = {
   Team: TeamState;
+};
+
+export type TeamMail = {
+  URL: string;
+  NeedsPassword: boolean;
+  From: string;
+  Address: string;
+  On: boolean;
+  Texts: boolean;
+  PerMinute: number;
+  Waiting: number;
+  SentAt: string | null;
+  Error: string;
+  FailedAt: string | null;
+  Confirmed: number;
+  WithoutLink: number;
 };
 
 export type TeamPush = {
@@ -1989,6 +2051,12 @@ export type TypingFrame = {
 export type Typist = {
   RoomName: string;
   User: string;
+};
+
+export type UnsentInvite = {
+  Mail: string;
+  Code: string;
+  Detail: string;
 };
 
 export type UsedCommand = {

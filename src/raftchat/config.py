@@ -218,7 +218,14 @@ class Config:
     health_reminder_ms: int = 24 * 3_600_000
     """They are told again after this time."""
     alarm_delay_ms: int = 120_000
-    """A node that has taken no posts for this long pushes straight to the administrators' devices."""
+    """A node that has taken no posts for this long pushes and mails straight to the administrators."""
+    mail_delay_ms: int = 900_000
+    """A mention or a direct message is mailed once it has been unread for this long. While more follow, the mail waits
+    for them, at most as long again."""
+    mail_retry_ms: int = 60_000
+    """The first pause after a mail server has deferred a mail. It doubles with each attempt, up to 32 times this."""
+    mail_timeout_ms: int = 60_000
+    """The time for a mail server to take a login, and again to take a mail."""
     clock_sync_interval_ms: int = 600_000
     """How often a node asks the kernel whether its clock is synchronized. Health hints at it after six failures."""
     reachability_interval_ms: int = 15_000

@@ -46,6 +46,8 @@ def ended_by_restore(state: ChatState) -> Iterator[str]:
         yield f"turned off: requests to bots ({bots}); after their new tokens, run `raft-chat hook outgoing --on`"
     if state.push.is_on and state.push.key:
         yield "turned off: pushes; turn them on in the web client, under Team settings › Push services"
+    if state.mail_settings.is_on:
+        yield "turned off: mail; turn it on with `raft-chat mail set --on`, which asks for the mail server's password"
     if state.link_previews.is_on:
         yield "turned off: link previews; turn them on with `raft-chat previews --on`"
     if state.domain:

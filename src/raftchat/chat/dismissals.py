@@ -90,6 +90,8 @@ class Dismissals(Part):
             self.features_off.add("pushes")
         if state.link_previews.is_on:
             self.features_off.add("link previews")
+        if state.mail_settings.is_on:
+            self.features_off.add("mail")
         self.bots_off |= {bot.id for bot in state.bots.by_id.values() if bot.session is not None}
 
     @on(LevelRaised)

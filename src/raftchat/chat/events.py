@@ -121,7 +121,7 @@ class RoomRemoved(NamedTuple):
     """It was merely empty for long, so what somebody set up for its name may stay."""
 
 
-Pausable = Literal["hooks", "pushes", "link previews"]
+Pausable = Literal["hooks", "pushes", "link previews", "mail"]
 """The features that a restore turns off."""
 
 

@@ -55,6 +55,9 @@ from raftchat.chat.journal import Journal
 from raftchat.chat.links.requests import PreviewRequests
 from raftchat.chat.links.state import LinkPreviews
 from raftchat.chat.long_json import LongObject, dumps
+from raftchat.chat.mail.mailboxes import Mailboxes
+from raftchat.chat.mail.queue import MailQueue
+from raftchat.chat.mail.settings import MailSettings
 from raftchat.chat.messages.message_edits import Changes
 from raftchat.chat.messages.orphans import Orphans
 from raftchat.chat.messages.saved import Saved
@@ -165,6 +168,9 @@ class ChatState:
     time_corrections: TimeCorrections
     devices: Devices
     default_rooms: DefaultRooms
+    mail_settings: MailSettings
+    mailboxes: Mailboxes
+    mail_queue: MailQueue
 
     def __init__(self) -> None:
         self.applied_index = 0

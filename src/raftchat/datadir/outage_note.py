@@ -24,7 +24,7 @@ class Outage(msgspec.Struct, rename="pascal"):
     summary: str = ""
     """What administrators are told. It is empty until the outage has lasted long enough for that."""
     told: set[int] = set()
-    """The IDs of the devices that need no further push."""
+    """The IDs of the devices that need no further push, and of the accounts that need no further mail."""
 
 
 def read(data_dir: str) -> Outage | None:

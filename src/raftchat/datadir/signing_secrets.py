@@ -1,4 +1,4 @@
-"""The folder `signing-secrets`: the secrets that sign requests to bots, each in a file that is named by its SHA-256.
+"""The folder `signing-secrets`: the secrets of bots and of mail, each in a file that is named by its SHA-256.
 
 They are outside the log so that no backup has them.
 """
@@ -22,7 +22,7 @@ def digest_of(secret: str) -> str:
 def read(data_dir: str, digest: str) -> str | None:
     """Return the secret with this digest, or None if its file is missing, unreadable or damaged."""
     try:
-        secret = Path(data_dir, FOLDER, digest).read_text()
+        secret = Path(data_dir, FOLDER, digest).read_bytes().decode()
     except (OSError, ValueError):
         return None
     return secret if digest_of(secret) == digest else None

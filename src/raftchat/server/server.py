@@ -65,6 +65,7 @@ from raftchat.server.jobs.domain.https_port import HttpsPort
 from raftchat.server.jobs.domain.ordering import Ordering
 from raftchat.server.jobs.health.watch import HealthWatch
 from raftchat.server.jobs.link_previews import LatePreviews
+from raftchat.server.jobs.mail.mails import Mails
 from raftchat.server.jobs.outage.alarm import Alarm
 from raftchat.server.jobs.outage.ping import Pinging
 from raftchat.server.jobs.outgoing.hooks import OutgoingHooks
@@ -109,7 +110,7 @@ _OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
     SigningSecrets.of: "storing signing secrets",
 }
 """The background tasks of a node's primary worker, and what each is doing, for `Faults`."""
-_SENDING = "sending hooks and pushes"
+_SENDING = "sending hooks, pushes and mails"
 _WRITING_UNASKED = (Purging, Refreshing, HealthWatch, AccountDuties, AnswerDuties, LatePreviews, Ordering, TurnWatch)
 """Tasks that write without a client's request, and so wait after a start with a doubted clock, as the sender does.
 The timer and the trash check the clock at each step instead."""
@@ -164,7 +165,7 @@ class WorkerServer:
         self._sums = sums or Sums()
         self._services = services = self._make_services(counters, pack, clock_s, random_bytes)
         bots = HttpBots(services)
-        self._sender = Sender(services, [OutgoingHooks(services), Devices(services), bots])
+        self._sender = Sender(services, [OutgoingHooks(services), Devices(services), bots, Mails(services)])
         if is_primary:
             log_actions(replica)
         self._is_primary = is_primary

@@ -42,6 +42,8 @@ class Alert(StrEnum):
     """Single sign-on created the account. Only administrators get this alert. From feature level 5 on."""
     ENTRIES_LOST = "lose entries"
     """`raft-chat recover` was run. Sent to all people but administrators. From feature level 6 on."""
+    MAIL_CONFIRMED = "confirm mail address"
+    """From feature level 6 on."""
 
 
 class Alerting(NamedTuple):

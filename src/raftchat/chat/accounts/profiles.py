@@ -114,6 +114,21 @@ class ProfileChanged(NamedTuple):
     account: int
 
 
+class EmailChanged(NamedTuple):
+    """An event: the address in an account's profile was replaced or removed."""
+
+    account: int
+    former: str
+
+
+class EmailProved(NamedTuple):
+    """An event: an account has used a link that was mailed to this address."""
+
+    account: int
+    email: str
+    entry: Entry
+
+
 class StatusSet(NamedTuple):
     """An event: an account set its status, or the end of it."""
 
@@ -147,12 +162,12 @@ class Profiles(Part):
             return "token_invalid"
         if given.account not in state.accounts.by_id:
             return "account_not_found"
-        self.change(given)
+        self.change(state, given)
         if given.status is not None or given.status_until_ms is not None:
             state.tell(StatusSet(given.account, given.status_until_ms or 0))
         return None
 
-    def change(self, given: SetProfile) -> None:
+    def change(self, state: ChatState, given: SetProfile) -> None:
         """For an account that exists. A sign-on brings a name and an address, and applies them here."""
         before = self.of(given.account)
         after = before._replace(
@@ -163,6 +178,8 @@ class Profiles(Part):
             if after == NO_PROFILE:
                 del self._of[given.account]
             self._journal.note(ProfileChanged(given.account))
+        if before.email not in ("", after.email):
+            state.tell(EmailChanged(given.account, before.email))
 
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:

@@ -1,7 +1,8 @@
 """Reset links (kind 37): each lets its holder into one account, once. Only the SHA-256 of its code is in the log.
 
-An account has at most one link. It ends when it is used, replaced or revoked, when the account gets another password
-or is disabled, when its creator is reset or stops being an administrator, and at a restore.
+An account has at most one link that an administrator hands over, and one that was mailed: a stranger who asks for the
+second must not end the first. A link ends when it is replaced or revoked, when the account uses a link, gets another
+password or is disabled, when its creator is reset or stops being an administrator, and at a restore.
 """
 
 from __future__ import annotations
@@ -31,6 +32,7 @@ from raftchat.chat.accounts.accounts import (
     Granted,
     Means,
 )
+from raftchat.chat.accounts.profiles import EmailChanged, EmailProved
 from raftchat.chat.audit.record import AuditRecord, time_value
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
@@ -156,6 +158,21 @@ class ResetLink(NamedTuple):
     """The account's, when the link was created."""
     expires_ms: int
     """Log time. An expired link stays, so that it can say what happened."""
+    mailed_to: str = ""
+    """From feature level 6 on."""
+
+    @property
+    def slot(self) -> tuple[int, bool]:
+        return self.account, bool(self.mailed_to)
+
+    @property
+    def is_own(self) -> bool:
+        """Whether the account got it by mail without an administrator."""
+        return bool(self.mailed_to) and self.by == self.account
+
+    def is_void(self, accounts: Accounts) -> bool:
+        """Whether its creator has lost the right, as a client on the node's machine does to the first administrator."""
+        return not (self.is_own or accounts.may_administer(self.by))
 
 
 class ResetLinks(Part):
@@ -166,8 +183,8 @@ class ResetLinks(Part):
         super().__init__(journal)
         self.links: dict[str, ResetLink] = {}
         """By the digest of the code."""
-        self._digests: dict[int, str] = {}
-        """By account."""
+        self._digests: dict[tuple[int, bool], str] = {}
+        """By `ResetLink.slot`."""
 
     def __len__(self) -> int:
         return len(self.links)
@@ -177,7 +194,7 @@ class ResetLinks(Part):
         link = self.links.get(digest)
         if link is None or accounts.by_id[link.account].password_id != link.password_id:
             return "reset_link_invalid"
-        if not accounts.may_administer(link.by):  # A client on the node's machine, before the first administrator.
+        if link.is_void(accounts):
             return "reset_link_invalid"
         return "reset_link_expired" if link.expires_ms <= time_ms else None
 
@@ -197,7 +214,23 @@ class ResetLinks(Part):
         if state.level >= GRANTORS_LEVEL:
             state.tell(Granted(link.account, Means.RESET_LINK, link.by, entry))
             state.tell(AccountReset(link.account, entry))
+        if link.mailed_to:
+            state.tell(EmailProved(link.account, link.mailed_to, entry))
         return state.accounts.by_id[link.account]
+
+    def has_mailed(self, state: ChatState, account: int, time_ms: float) -> bool:
+        """Whether a link that was mailed to the account is still valid."""
+        return not self.refusal(state.accounts, self._digests.get((account, True), ""), time_ms)
+
+    def own_expiry_ms(self, account: int) -> int:
+        """Return when the link expires that the account has asked for itself, or 0 if it has none."""
+        link = self.links.get(self._digests.get((account, True), ""))
+        return link.expires_ms if link is not None and link.is_own else 0
+
+    def end_mailed(self, account: int, address: str) -> None:
+        """End the account's link that was mailed to this address, if there is one."""
+        if (link := self.links.get(self._digests.get((account, True), ""))) and link.mailed_to == address:
+            self._end(link.slot)
 
     @command(KIND_RESET_LINK, since_level=LEVEL)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
@@ -214,6 +247,13 @@ class ResetLinks(Part):
     def _create(self, state: ChatState, entry: Entry, given: CreateLink) -> str | None:
         if not state.accounts.may_administer(given.by):
             return "forbidden"
+        return self._issue(state, entry, given, "")
+
+    def create_mailed(self, state: ChatState, entry: Entry, given: CreateLink, to: str) -> str | None:
+        """Create a link that goes to an address. The caller checks the right of `given.by`."""
+        return self._issue(state, entry, given, to)
+
+    def _issue(self, state: ChatState, entry: Entry, given: CreateLink, mailed_to: str) -> str | None:
         account = state.accounts.by_id.get(given.account)
         if account is None:
             return "account_not_found"
@@ -223,15 +263,18 @@ class ResetLinks(Part):
             return "account_disabled"
         if given.digest in self.links:
             return "token_in_use"
-        self._drop(account.id)
-        self._add(given.digest, ResetLink(account.id, given.by, account.password_id, given.expires_ms))
-        _audit(state, entry, given.by, given.address, "create reset link", account.id, given.expires_ms)
+        link = ResetLink(account.id, given.by, account.password_id, given.expires_ms, mailed_to)
+        self._end(link.slot)
+        self._add(given.digest, link)
+        # Anybody can ask for an account's own link, so its record names nobody.
+        by, what = 0 if link.is_own else given.by, "mail reset link" if mailed_to else "create reset link"
+        _audit(state, entry, by, given.address, what, account.id, given.expires_ms)
         return None
 
     def _revoke(self, state: ChatState, entry: Entry, given: RevokeLink) -> str | None:
         if not state.accounts.may_administer(given.by):
             return "forbidden"
-        if given.account in self._digests:
+        if (given.account, False) in self._digests or (given.account, True) in self._digests:
             self._drop(given.account)
             _audit(state, entry, given.by, given.address, "revoke reset link", given.account)
         return None
@@ -247,11 +290,20 @@ class ResetLinks(Part):
 
     def _add(self, digest: str, link: ResetLink) -> None:
         self.links[digest] = link
-        self._digests[link.account] = digest
+        self._digests[link.slot] = digest
 
     def _drop(self, account: int) -> None:
-        if account in self._digests:
-            del self.links[self._digests.pop(account)]
+        self._end((account, False))
+        self._end((account, True))
+
+    def _end(self, slot: tuple[int, bool]) -> None:
+        if slot in self._digests:
+            del self.links[self._digests.pop(slot)]
+
+    @on(EmailChanged)
+    def _forget_former_address(self, state: ChatState, changed: EmailChanged) -> None:
+        """The link may have gone to a stranger, by a mistake in the address."""
+        self.end_mailed(changed.account, changed.former)
 
     @on(AccountDeleted)
     def _forget_deleted(self, state: ChatState, deleted: AccountDeleted) -> None:
@@ -264,13 +316,13 @@ class ResetLinks(Part):
 
     @on(AdminLost)
     def _forget_former_admins(self, state: ChatState, lost: AdminLost) -> None:
-        for link in [link for link in self.links.values() if not state.accounts.may_administer(link.by)]:
-            self._drop(link.account)
+        for link in [link for link in self.links.values() if link.is_void(state.accounts)]:
+            self._end(link.slot)
 
     @on(AccountReset)
     def _forget_reset(self, state: ChatState, reset: AccountReset) -> None:
         for link in [link for link in self.links.values() if link.by == reset.account]:
-            self._drop(link.account)
+            self._end(link.slot)
 
     @on(TimeSetBack)
     def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
@@ -289,14 +341,16 @@ class ResetLinks(Part):
         self._digests.clear()
 
     def to_json(self) -> Iterable[Any]:
-        return ((digest, *self.links[digest]) for _, digest in sorted(self._digests.items()))
+        for (_, is_mailed), digest in sorted(self._digests.items()):
+            link = self.links[digest]
+            yield digest, *(link if is_mailed else link[:-1])  # Others keep the bytes that older nodes write.
 
     def load(self, value: Any, state: ChatState) -> None:
-        for digest, *members in convert(value, list[tuple[str, int, int, int, int]]):
-            link = ResetLink(*members)
-            if link.account not in state.accounts.by_id or link.account in self._digests or digest in self.links:
+        for digest, *members in value:
+            link = convert(members, ResetLink)
+            if link.account not in state.accounts.by_id or link.slot in self._digests or digest in self.links:
                 raise ValueError("not a chat state: a reset link has no account, or is there twice")
-            self._add(digest, link)
+            self._add(convert(digest, str), link)
 
 
 def _audit(state: ChatState, entry: Entry, by: int, address: str, what: str, account: int, expires_ms: int = 0) -> None:

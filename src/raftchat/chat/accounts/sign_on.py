@@ -191,7 +191,7 @@ class SignOn(Part):
         self.identities[account] = before._replace(name=name, email=email)
         new_name = name if name not in ("", before.name) else None
         new_email = email if email not in ("", before.email) else None
-        state.profiles.change(SetProfile(account, display_name=new_name, email=new_email))
+        state.profiles.change(state, SetProfile(account, display_name=new_name, email=new_email))
 
     @command(KIND_SIGN_ON, since_level=LEVEL)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
@@ -301,7 +301,7 @@ class SignOn(Part):
             refusal = invites[digest].refusal(state.accounts, entry.time_ms)
         registration = Register(new.user, new.guards, "", Role.MEMBER, **requester(None))
         if (refusal := refusal or state.accounts.apply(entry, registration)) is None and digest is not None:
-            invites[digest] = invites[digest]._replace(used=invites[digest].used + 1)
+            invites[digest] = invites[digest]._replace(used=invites[digest].used + 1, mailed_to="")
         return refusal
 
     def _remember(self, attempt: str, time_ms: int) -> None:

@@ -48,10 +48,12 @@ class Invite(NamedTuple):
     """Their `Account.until_ms`. The invite expires by then."""
     by_member: bool = False
     """Whether a member created the invite, and not an administrator."""
+    mailed_to: str = ""
+    """The one address that has its link, until the invite is used. From feature level 6 on."""
 
     def stored(self) -> tuple[object, ...]:
         """Return the invite's row for a snapshot. Unused newer fields are left out, as older nodes do."""
-        return self if self.by_member else self[:-1] if self.external else self[:-3]
+        return self if self.mailed_to else self[:-1] if self.by_member else self[:-2] if self.external else self[:-4]
 
     def is_void(self, accounts: Accounts) -> bool:
         """Whether the invite no longer works because its creator has lost the role that let them invite."""

@@ -22,6 +22,8 @@ from raftchat.chat.accounts.accounts import (
     Requesting,
     RoleSet,
 )
+from raftchat.chat.accounts.profiles import EmailProved
+from raftchat.chat.accounts.profiles import SetProfile as SetAccountProfile
 from raftchat.chat.audit.record import AuditRecord, Values, list_value, time_value
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
@@ -99,6 +101,15 @@ class Team(Part):
         given = TeamAct.parse(entry)
         if state.accounts.session_ended(given.session, entry.time_ms):
             return "token_invalid"
+        return self._act(state, entry, given)
+
+    def create_mailed(self, state: ChatState, entry: Entry, given: CreateInvite, to: str) -> str | None:
+        """Create an invite whose link goes only to this address."""
+        if (refusal := self._act(state, entry, given)) is None:
+            self.invites[given.digest] = self.invites[given.digest]._replace(uses=1, mailed_to=to)
+        return refusal
+
+    def _act(self, state: ChatState, entry: Entry, given: TeamAct) -> str | None:
         if isinstance(given, ByAdmin) and not (state.accounts.may_administer(given.by) or _member_may(state, given)):
             return "forbidden"
         if isinstance(given, SetClosed | SetProfile | SetUp) and not given.closed and self._has_externals(state, entry):
@@ -331,7 +342,10 @@ def _accept(state: ChatState, entry: Entry, given: AcceptInvite) -> str | None:
     if refusal := invite.refusal(accounts, entry.time_ms) or accounts.apply(entry, given.register):
         return refusal
     account = accounts.by_id[entry.index]
-    state.team.invites[given.digest] = invite._replace(used=invite.used + 1)
+    state.team.invites[given.digest] = invite._replace(used=invite.used + 1, mailed_to="")
+    if invite.mailed_to:
+        state.profiles.change(state, SetAccountProfile(account.id, email=invite.mailed_to))
+        state.tell(EmailProved(account.id, invite.mailed_to, entry))
     if invite.external:
         account.role = Role.EXTERNAL
         state.tell(RoleSet(account.id, invite.until_ms))

@@ -161,7 +161,7 @@ async def connect(
     config: Config, target: Target, may_use: Callable[[str], bool], resolve: Resolver | None = None
 ) -> Connection:
     """Connect to an address of the target that `may_use` accepts, or raise InternalAddress. Use it within `calling`."""
-    tls = await _context(config.ca_file) if target.scheme == "https" else None
+    tls = await tls_context(config.ca_file) if target.scheme == "https" else None
 
     async def attempt(address: str) -> Connection:
         # A proxy leads out of the network, and its loopback is not ours.
@@ -189,7 +189,8 @@ async def connect(
     return await dialling.race(addresses, attempt)
 
 
-async def _context(ca_file: str) -> ssl.SSLContext:
+async def tls_context(ca_file: str) -> ssl.SSLContext:
+    """Return the context for calls to other servers, which also trusts the authorities in `ca_file`."""
     if ca_file not in _contexts:
         # Reading the system's authorities would hold up the worker's other clients.
         await asyncio.to_thread(_load_context, ca_file)

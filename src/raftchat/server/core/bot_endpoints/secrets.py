@@ -1,4 +1,4 @@
-"""Keeps the bots' signing secrets on every node, but out of the log, and so out of backups and exports.
+"""Keeps the bots' signing secrets and the mail's secret on every node, but out of the log, backups and exports.
 
 The log has each secret's hash. A node that lacks a secret asks the others for it, by a signal.
 """
@@ -38,15 +38,19 @@ class SigningSecrets(Feature):
         return self._known[digest][0] if digest in self._known else None
 
     async def create(self) -> tuple[str, str]:
-        """Return a new secret and its digest. It is on this disk, and on its way to the others. Raises Problem."""
+        """Store a new secret for a bot, and return it with its digest. Raises Problem."""
         secret = self._services.random_bytes(_SIZE_BYTES).hex()
+        return secret, await self.store(secret)
+
+    async def store(self, secret: str) -> str:
+        """Write a secret to this disk, send it to the other nodes, and return its digest. Raises Problem."""
         try:
             await asyncio.to_thread(signing_secrets.write, self._data_dir, secret)
         except OSError as error:
-            raise Problem("disk_full", f"This node cannot store the signing secret: {error.strerror}.") from None
+            raise Problem("disk_full", f"This node cannot store the secret: {error.strerror}.") from None
         # Through the leader, so that it is ahead of its entry.
         self._services.signals.send("signing secret", secret, ordered=True)
-        return secret, signing_secrets.digest_of(secret)
+        return signing_secrets.digest_of(secret)
 
     def tick(self) -> None:
         used, oldest_s = self._used(), self._services.clock_s() - UNUSED_S
@@ -68,7 +72,7 @@ class SigningSecrets(Feature):
                         stored.add(digest)
             except OSError as error:
                 if not has_warned:
-                    log.warning("A bot's signing secret cannot be stored, so it is only in memory: %s", error.strerror)
+                    log.warning("A signing secret cannot be stored, so it is only in memory: %s", error.strerror)
                 has_warned = True
             if services.clock_s() - swept_s >= UNUSED_S:
                 swept_s, stored, has_warned = services.clock_s(), set(), False
@@ -81,7 +85,9 @@ class SigningSecrets(Feature):
         return WorkerFiles.of(self._services).data_dir
 
     def _used(self) -> set[str]:
-        return {each.secret for each in self._services.replica.state.bot_endpoints.by_bot.values() if each.secret}
+        state = self._services.replica.state
+        of_bots = (each.secret for each in state.bot_endpoints.by_bot.values())
+        return {digest for digest in (*of_bots, state.mail_settings.current.secret) if digest}
 
     def _learn(self, secret: str) -> None:
         self._known.setdefault(signing_secrets.digest_of(secret), (secret, self._services.clock_s()))

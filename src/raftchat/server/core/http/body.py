@@ -84,14 +84,18 @@ def require_unencoded(scope: Scope, name: bytes, value: bytes) -> None:
         )
 
 
-async def read_shape(request: Request, config: Config, shape: type[S]) -> S:
+async def read_shape(request: Request, config: Config, shape: type[S], *, is_optional: bool = False) -> S:
     """The body as this shape, whatever its Content-Type says. Raises Problem, ClientGone."""
-    return parse(shape, await read_object(request, config), config)
+    return parse(shape, await read_object(request, config, is_optional=is_optional), config)
 
 
-async def read_object(request: Request, config: Config) -> dict[str, Any]:
-    """For a handler that has other checks to make before it calls `parse`. Raises Problem, ClientGone."""
-    value = json_of(await read_body(request.scope, request.receive, config.body_size_max_bytes))
+async def read_object(request: Request, config: Config, *, is_optional: bool = False) -> dict[str, Any]:
+    """For a handler that has other checks to make before it calls `parse`. Raises Problem, ClientGone.
+
+    `is_optional`: an empty body counts as an empty object.
+    """
+    body = await read_body(request.scope, request.receive, config.body_size_max_bytes)
+    value = {} if is_optional and not body else json_of(body)
     if type(value) is not dict:
         raise Problem("body_wrong_type", "The body must be a JSON object.", kind="invalid_body")
     return value

@@ -34,6 +34,8 @@ COUNTERS = {
     "internal_errors": "Unexpected errors in a worker. Each cost a request, a socket or an item of background work.",
     "pushes_sent": "Pushes that their service took.",
     "pushes_failed": "Attempts to push that a service refused or did not answer. A device that is gone does not count.",
+    "mails_sent": "Mails that the mail server took.",
+    "mails_failed": "Attempts to mail that the server refused, deferred or did not answer.",
 }
 GAUGES = {
     "sockets_open": "WebSockets open now.",
@@ -63,6 +65,8 @@ class Counters:
         self.internal_errors = 0
         self.pushes_sent = 0
         self.pushes_failed = 0
+        self.mails_sent = 0
+        self.mails_failed = 0
         self._post_buckets = [0] * len(_BUCKETS)
         self._post_seconds = 0.0
 

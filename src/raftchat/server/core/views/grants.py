@@ -30,6 +30,7 @@ class GrantKind(StrEnum):
     SIGN_ON = "sign-on"
     ACCOUNT = "account"
     PASSKEY = "passkey"
+    MAIL = "mail"
 
 
 class AccountChange(StrEnum):
@@ -46,7 +47,7 @@ class Grant(Shape):
     id: Annotated[str, Rule("Its kind and a number, such as `token-17`.")]
     kind: GrantKind
     description: Annotated[str, Rule("For people. Its wording may change.")]
-    created_at: Annotated[api.Time | None, Rule("null for a reset link and for sign-on.")]
+    created_at: Annotated[api.Time | None, Rule("null for a reset link, sign-on and a mail address.")]
     stopped_by: Annotated[Sequence[AccountChange], Rule("After these changes of the account it does not work.")]
     orphaned: Annotated[bool, Rule("Its maker is unknown or deleted, so it is listed with every administrator.")]
 
@@ -56,6 +57,7 @@ def grants_of(
 ) -> list[Grant]:
     """Newest first, and accounts last. `only_own`: without what only an administrator may revoke."""
     grants = [*_sign_on(catalog, state, account, now_ms, only_own), *_own(catalog, state, account, now_ms)]
+    grants += _mail(catalog, state, account)
     grants += _invites(catalog, state, account, now_ms, only_own)
     if not only_own:
         grants += (
@@ -91,6 +93,14 @@ def _sign_on(catalog: Catalog, state: ChatState, account: Account, now_ms: float
         name = identity.subject + (f" ({identity.email})" if identity.email else "")
         text = catalog.t("Sign-on as {identity}", identity=name)
         yield _grant(GrantKind.SIGN_ON, account.id, text, None, _LEAVING)
+
+
+def _mail(catalog: Catalog, state: ChatState, account: Account) -> Iterator[Grant]:
+    """A confirmed address gets reset links, so a thief's outlasts a reset. Only administrators set the profile's."""
+    address = state.mailboxes.reachable(state, account.id)
+    if address not in ("", state.profiles.of(account.id).email):
+        text = catalog.t("Mail address {email}, which can reset the password", email=address)
+        yield _grant(GrantKind.MAIL, account.id, text, None, _LEAVING)
 
 
 def _passkeys(catalog: Catalog, state: ChatState, account: Account) -> Iterator[Grant]:
@@ -130,7 +140,7 @@ def _invites(catalog: Catalog, state: ChatState, account: Account, now_ms: float
 def _links(catalog: Catalog, state: ChatState, account: Account, now_ms: float) -> Iterator[Grant]:
     accounts = state.accounts
     for digest, link in state.reset_links.links.items():
-        if link.by == account.id and not state.reset_links.refusal(accounts, digest, now_ms):
+        if link.by == account.id and not link.is_own and not state.reset_links.refusal(accounts, digest, now_ms):
             text = catalog.t("Reset link for {name}", name=accounts.by_id[link.account].name)
             yield _grant(GrantKind.RESET_LINK, link.account, text, None, _ends_of_admin_links(state))
 

@@ -45,9 +45,9 @@ class Item(NamedTuple):
 class Candidates:
     """The `size` highest IDs below `before` that were offered."""
 
-    def __init__(self, before: int, size: int) -> None:
+    def __init__(self, before: int, size: int, floor: int = 0) -> None:
         self.before, self.size = before, size
-        self.floor = 0
+        self.floor = floor
         """IDs up to this one are left for the next round."""
         self.is_last_round = False
         self._keys: dict[int, bytes] = {}
@@ -115,9 +115,9 @@ class Inbox:
         return is_first or item.reason is not Reason.REPLY
 
     async def page(
-        self, before: int, limit: int, takes: Callable[[Item], bool] | None = None
+        self, before: int, limit: int, takes: Callable[[Item], bool] | None = None, after: int = 0
     ) -> tuple[list[Item], int | None]:
-        """The items, and the `before` of the next page if there may be one. Raises Problem `unreadable`.
+        """The items above `after`, and the `before` of the next page if there may be one. Raises Problem `unreadable`.
 
         The state may change meanwhile: ask `item` again in the moment of showing one.
         """
@@ -126,7 +126,7 @@ class Inbox:
         size, examined = 2 * limit + 2, 0
         with reading():
             while examined < EXAMINED_MAX:
-                candidates = Candidates(before, size)
+                candidates = Candidates(before, size, after)
                 self._offer_direct(candidates)
                 self._offer_replies(candidates)
                 await self._offer_mentions(candidates)
@@ -136,7 +136,7 @@ class Inbox:
                             return items, items[-1].id
                         items.append(item)
                     await self._slices.pause_if_due()
-                if not candidates.floor:
+                if candidates.floor <= after:
                     return items, None
                 if candidates.is_last_round:
                     return items, candidates.floor + 1

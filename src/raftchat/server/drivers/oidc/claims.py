@@ -41,6 +41,16 @@ class Person:
         return Role.ADMIN if self._config.oidc_admin_group in self._groups else Role.MEMBER
 
     @property
+    def verified_email(self) -> str:
+        """Return the person's address if the provider vouches for it, or else an empty string."""
+        # One source must not vouch for the other's address.
+        sources = (each for each in self._claims if each.get("email") == self.email)
+        is_verified = any(
+            each.get("email_verified") is True or each.get("email_verified") == "true" for each in sources
+        )
+        return self.email if is_verified else ""
+
+    @property
     def about_groups(self) -> str:
         """For the operator who wonders why a group has no effect."""
         claim = self._config.oidc_groups_claim
@@ -72,12 +82,7 @@ class Person:
         domain = self.email.rpartition("@")[2]
         if not domain.isascii() or domain.lower() not in (each.lower() for each in self._config.oidc_allowed_domains):
             return "the address is in no allowed domain"
-        # One source must not vouch for the other's address.
-        if not any(
-            each.get("email") == self.email
-            and (each.get("email_verified") is True or each.get("email_verified") == "true")
-            for each in self._claims
-        ):
+        if not self.verified_email:
             return "email_verified is not true"
         # Anybody can open a private Google account with their address at work, and keep it when they leave.
         if self._config.oidc_issuer == GOOGLE and not self._claims.id_token.get("hd"):

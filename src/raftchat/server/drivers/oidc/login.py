@@ -13,6 +13,7 @@ from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.actions.login import new_login
 from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.mail.queueing import note_verified
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.oidc.attempt import Attempt, Purpose
 from raftchat.server.drivers.oidc.claims import Person
@@ -67,6 +68,7 @@ async def enter(
             raise Failed(problem.code, "the attempt has logged somebody in already") from None
         raise
     _log_arrival(services, arrival, person, attempt.purpose)
+    await note_verified(services, services.replica.state.sign_on.account_of(arrival), person.verified_email)
     sessions = services.replica.state.accounts.sessions
     is_new = bytes.fromhex(login.digest) in sessions
     if refresh is not None and (session := sessions.get(bytes.fromhex(login.digest if is_new else attempt.login))):

@@ -14,6 +14,7 @@ from raftchat.chat.accounts.renewals import Confirm, Drop, OfRenewal, Rotate, To
 from raftchat.chat.rate_limit import RateLimit
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.mail.queueing import note_verified
 from raftchat.server.core.services.faults import Postponed
 from raftchat.server.core.services.job_failures import JobFailures, Work
 from raftchat.server.core.services.services import Services
@@ -116,6 +117,7 @@ class Refreshing:
         if known and known.is_admin and person.role and not (tokens.get("id_token") or person.has_groups_claim):
             raise invalid("the role cannot be checked: there is no ID token, and UserInfo has no groups")
         await self._commit(Confirm(account, revision, until_ms, person.name, person.email, person.role))
+        await note_verified(services, account, person.verified_email)
 
     @contextmanager
     def _reporting_outage(self) -> Iterator[None]:

@@ -46,7 +46,10 @@ class NewProfile(Shape):
 class NewProfileWithEmail(NewProfile):
     email: Annotated[
         str | UnsetType,
-        Rule("No mail is sent to it.", schema={"maxLength": EMAIL_MAX, "pattern": f"^({EMAIL_PATTERN})?$"}),
+        Rule(
+            "Until its owner confirms it, it gets only an imported account's link.",
+            schema={"maxLength": EMAIL_MAX, "pattern": f"^({EMAIL_PATTERN})?$"},
+        ),
     ] = UNSET
 
 

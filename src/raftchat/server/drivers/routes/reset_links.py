@@ -13,7 +13,6 @@ from raftchat.chat.team.commands import new_code
 from raftchat.server.core.access.administration import administrator, require_password_login
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, session_of
-from raftchat.server.core.access.origins import header_of
 from raftchat.server.core.access.respond import json_response
 from raftchat.server.core.actions.login import account_of_link, log_in_by_link, may_use_password
 from raftchat.server.core.http import api
@@ -76,9 +75,8 @@ class ResetFacts(Shape):
 async def _create(services: Services, request: Request) -> Response:
     config, scope = services.config, request.scope
     require_password_login(administrator(services, caller_of(scope)), caller_of(scope))
-    has_body = header_of(scope, b"content-length") not in (None, b"0") or header_of(scope, b"transfer-encoding")
     address = own_address(request, config) + proxy_prefix(scope["headers"]).decode()
-    wish = parse(NewResetLink, {"Address": address} | (await read_object(request, config) if has_body else {}), config)
+    wish = parse(NewResetLink, {"Address": address} | await read_object(request, config, is_optional=True), config)
     by, account = await admin_and_account(services, request)
     code = new_code(services.random_bytes)
     expires_ms = int(services.replica.log_time_ms) + (wish.lifetime_ms or _LIFETIME_DAYS * 86_400_000)

@@ -174,11 +174,12 @@ def _upgrade_backups(facts: Facts) -> Iterator[HealthHint]:
 
 
 def _would_miss_outage(facts: Facts) -> bool:
-    """Whether a chat with a public name has neither pings, nor a device of an administrator for the alarm."""
+    """Whether a chat with a public name has neither pings, nor an administrator whom the alarm would reach."""
     is_public = facts.config.domain or any(url.startswith("https://") for url in facts.config.public_urls)
     if not (is_public and facts.state.accounts.admins) or any(each.ping.configured for each in facts.status.members):
         return False
-    return not facts.state.push.of_administrators(facts.state, facts.now_ms)
+    state = facts.state
+    return not (state.push.of_administrators(state, facts.now_ms) or state.mailboxes.of_administrators(state))
 
 
 def _is_all_on_one_disk(facts: Facts) -> bool:

@@ -9,6 +9,7 @@ from raftchat.chat.conversation.escaping import as_sentence
 from raftchat.chat.health import OpenProblem
 from raftchat.chat.messages.message import encode_post
 from raftchat.server.core.actions.system_account import SENDER, encode_notice, post_once, sender_account
+from raftchat.server.core.mail.queueing import mail_notice
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.translation import Markdown, load_catalog_for
 from raftchat.server.jobs.health import templates
@@ -41,11 +42,15 @@ def notice_text(
 
 
 async def deliver(services: Services, text: str, label: str) -> None:
-    """Post as the cluster's sender. A second call with the same `label` within a day posts nothing. Raises Problem."""
-    sender = await sender_account(services)
+    """Post and mail a notice. A second call with the same `label` within a day sends nothing. Raises Problem."""
+    texts = {}
+    # The mails come first, because they also reach administrators while nothing can be posted to them.
     for admin in _administrators(services):
-        translated = templates.translate(Markdown(await load_catalog_for(services.replica.state, admin.id)), text)
-        await post_once(services, {sender.id, admin.id}, encode_notice(services, sender, translated), label)
+        texts[admin.id] = templates.translate(Markdown(await load_catalog_for(services.replica.state, admin.id)), text)
+        await mail_notice(services, admin.id, texts[admin.id], label)
+    sender = await sender_account(services)
+    for admin_id, translated in texts.items():
+        await post_once(services, {sender.id, admin_id}, encode_notice(services, sender, translated), label)
 
 
 async def deliver_without_sender(services: Services, text: str, label: str) -> None:

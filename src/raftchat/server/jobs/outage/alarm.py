@@ -1,6 +1,6 @@
-"""Pushes to the administrators' devices when this node has taken no posts for some minutes, without using the log.
+"""Pushes and mails to the administrators when this node has taken no posts for some minutes, without using the log.
 
-Each device is rung once for an outage. Nodes that reach each other share by signals whom they have told, and only one
+Each is told once of an outage. Nodes that reach each other share by signals whom they have told, and only one
 of them pushes at a time. The end is an ordinary notice, which also leaves a record for those who have no device.
 """
 
@@ -18,7 +18,7 @@ from raftchat.chat.attention.push import Device
 from raftchat.chat.health import LEVEL
 from raftchat.datadir import outage_note
 from raftchat.datadir.outage_note import Outage
-from raftchat.languages.catalog import ENGLISH, Phrase, sentences
+from raftchat.languages.catalog import ENGLISH, Catalog, Phrase, sentences
 from raftchat.server.core.files.worker_files import WorkerFiles
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services
@@ -28,6 +28,7 @@ from raftchat.server.jobs.health import notices, templates
 from raftchat.server.jobs.health.facts import format_time
 from raftchat.server.jobs.health.first_seen import MISSED_CHECKS_MAX
 from raftchat.server.jobs.health.obstacles import Obstacle
+from raftchat.server.jobs.mail.alarm import mail_outage
 from raftchat.server.jobs.outage.check import PostCheck
 from raftchat.server.jobs.outgoing.request import TIMEOUT_S, post
 from raftchat.server.jobs.push import notification
@@ -101,19 +102,19 @@ class Alarm:
         if not outage.summary:
             outage.summary = f"{obstacle.title(ENGLISH)}. {obstacle.cause(ENGLISH)}"
             log.error("Raising the alarm: %s", outage.summary)
-            if not self._devices():
-                log.warning("The alarm reaches nobody: pushes are off, or no administrator has a logged-in device")
-        due = [device for device in self._devices() if device.id not in outage.told]
+            if not self._receivers():
+                log.warning("The alarm reaches nobody: no administrator gets pushes or mail")
+        due = [id for id in self._receivers() if id not in outage.told]
         if due and now_s >= self._retry_s and self._has_turn():
             await self._ring(outage, due, obstacle)
         self._share(outage)
 
-    async def _ring(self, outage: Outage, devices: list[Device], obstacle: Obstacle) -> None:
-        errors = await self._push(outage, devices, obstacle.title, obstacle.cause, obstacle.remedy)
-        outage.told |= {device.id for device, error in zip(devices, errors, strict=True) if not error}
+    async def _ring(self, outage: Outage, ids: list[int], obstacle: Obstacle) -> None:
+        errors = await self._tell(outage, ids, obstacle.title, obstacle.cause, obstacle.remedy)
+        outage.told |= {id for id, error in zip(ids, errors, strict=True) if not error}
         if any(errors):
             if not self._failures:
-                log.warning("The alarm has not reached every device, and will be repeated: %s", max(errors))
+                log.warning("The alarm has not reached everybody, and will be repeated: %s", max(errors))
             pause_s = self._interval_s * min(self._failures, _PAUSE_MAX_CHECKS)
             self._retry_s = max(self._retry_s, self._services.clock_s() + pause_s)
             self._failures += 1
@@ -143,9 +144,9 @@ class Alarm:
         time, detail = format_time(outage.since_ms), outage.summary
         if services.auth == "open" or services.replica.state.level < LEVEL:
             # Such a cluster has no notices. On the device, the pushes of several nodes replace each other.
-            await self._push(
+            await self._tell(
                 outage,
-                [each for each in self._devices() if each.id in outage.told],
+                [id for id in self._receivers() if id in outage.told],
                 lambda words: words.t("Resolved"),
                 lambda words: words.t("The outage that began at {time} is over: “{detail}”", time=time, detail=detail),
             )
@@ -156,21 +157,29 @@ class Alarm:
             services, templates.outage_over(templates.STORED, time, detail), f"outage/{outage.since_ms}"
         )
 
-    # Pushing
+    # Pushing and mailing
 
-    def _devices(self) -> list[Device]:
-        replica = self._services.replica
-        return replica.state.push.of_administrators(replica.state, replica.log_time_ms)
+    def _receivers(self) -> list[int]:
+        """Return the IDs of the administrators' devices, and of their accounts that get mail. No two are equal."""
+        state = self._services.replica.state
+        devices = state.push.of_administrators(state, self._services.replica.log_time_ms)
+        return [*(device.id for device in devices), *state.mailboxes.of_administrators(state)]
 
-    async def _push(self, outage: Outage, devices: list[Device], title: Phrase, *body: Phrase) -> list[str]:
-        """Push to all devices at once. Return an error for each, which is empty if no further attempt is needed."""
+    async def _tell(self, outage: Outage, ids: list[int], title: Phrase, *body: Phrase) -> list[str]:
+        """Tell these receivers at once. Return an error for each, which is empty if no further attempt is needed."""
         services, state = self._services, self._services.replica.state
 
-        async def push(device: Device) -> str:
-            target, words = target_of(device.url), ENGLISH
+        async def tell(id: int) -> str:
+            device, words = state.push.devices.get(id), ENGLISH
             with suppress(TimeoutError):  # The catalog may be on the disk that hangs.
                 async with asyncio.timeout(_CATALOG_WAIT_S):
-                    words = await load_catalog_for(state, device.account)
+                    words = await load_catalog_for(state, device.account if device else id)
+            if device is not None:
+                return await push(device, words)
+            return await mail_outage(services, id, words, outage.since_ms, title(words), [each(words) for each in body])
+
+        async def push(device: Device, words: Catalog) -> str:
+            target = target_of(device.url)
             shown = title(words), sentences(*(each(words) for each in body))
             text = notification.of_outage(state, words, device, services.time_ms(), outage.since_ms, *shown)
             request = notification.request_for(services, device, target.origin, text)
@@ -183,7 +192,7 @@ class Alarm:
             self._retry_s = max(self._retry_s, services.clock_s() + pause_s)
             return answer.error
 
-        return await asyncio.gather(*map(push, devices))
+        return await asyncio.gather(*map(tell, ids))
 
     # Agreeing with the other nodes
 

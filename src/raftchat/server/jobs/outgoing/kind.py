@@ -7,6 +7,7 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from enum import Enum, auto
 from typing import NamedTuple, Protocol, TypeVar
 
+from raftchat.chat.addresses import target_of
 from raftchat.chat.commands import Command
 from raftchat.server.jobs.outgoing.request import Answer, Headers
 
@@ -101,6 +102,10 @@ class Kind(Protocol[R]):
         """Called before each request. `may_send` and `search` are asked again afterwards."""
         return
 
+    def origin(self, receiver: R) -> str:
+        """Name the receiver's server. A kind that does not speak HTTP overrides this and `exchange`."""
+        return target_of(receiver.url).origin
+
     def receivers(self) -> Mapping[int, R]:
         """By ID."""
 
@@ -145,3 +150,7 @@ class Kind(Protocol[R]):
 
     def report(self, reports: Sequence[Report]) -> Command:
         """The command that stores them."""
+
+    def after_report(self, reports: Sequence[Report]) -> None:
+        """Called once the state has these reports."""
+        return

@@ -16,7 +16,7 @@ from typing import Any, Generic
 from weakref import WeakValueDictionary
 
 from raftchat._log import LogError
-from raftchat.chat.addresses import Target, target_of
+from raftchat.chat.addresses import target_of
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services
@@ -143,8 +143,8 @@ class _Lane(Generic[R]):
 
     async def _send_backlog(self, run: _Run[R]) -> None:
         try:
-            target = target_of(run.receiver.url)
-            connections = self._connections.setdefault(target.origin, asyncio.Semaphore(self._kind.connections_max))
+            url, origin = run.receiver.url, self._kind.origin(run.receiver)
+            connections = self._connections.setdefault(origin, asyncio.Semaphore(self._kind.connections_max))
             while self._has_backlog(run):
                 await self._keep_pace()
                 if self._next_message(run) is None:
@@ -155,7 +155,7 @@ class _Lane(Generic[R]):
                     if not await self._services.keeps_up() or not self._is_current(run):
                         return
                     message = self._next_message(run)
-                    wait_s = 0 if message is None else await self._attempt(run, target, message)
+                    wait_s = 0 if message is None else await self._attempt(run, url, message)
                 await asyncio.sleep(wait_s)
         except Exception as error:
             self._services.faults.note(self.doing, error, **{self._kind.name: run.receiver.id})
@@ -174,7 +174,7 @@ class _Lane(Generic[R]):
         run.cursor, message = self._kind.search(run.receiver, max(run.cursor, run.receiver.cursor))
         return message
 
-    async def _attempt(self, run: _Run[R], target: Target, message: int) -> float:
+    async def _attempt(self, run: _Run[R], url: str, message: int) -> float:
         """Returns the pause before the next attempt."""
         kind, time_ms = self._kind, self._services.time_ms()
         try:
@@ -187,7 +187,7 @@ class _Lane(Generic[R]):
             self._record(run, Attempt(message, time_ms, 1, 0, "It was skipped after an internal error."))
             run.cursor = max(run.cursor, message)
             return 0
-        answer, verdict = await kind.exchange(run.receiver, message, partial(self._post, target), headers, body)
+        answer, verdict = await kind.exchange(run.receiver, message, partial(self._post, url), headers, body)
         attempts = run.last.attempts + 1 if run.last is not None and run.last.message == message else 1
         self._record(run, Attempt(message, time_ms, attempts, answer.status, answer.error))
         if verdict is Verdict.NEXT:
@@ -198,10 +198,10 @@ class _Lane(Generic[R]):
             log.warning("An outgoing %s is stopped: %s", kind.name, answer.error, extra={kind.name: run.receiver.id})
         return min(pause_s(attempts, answer.retry_after_s), max(kind.pause_max_s(attempts), answer.retry_after_s))
 
-    async def _post(self, target: Target, headers: request.Headers, body: bytes) -> request.Answer:
+    async def _post(self, url: str, headers: request.Headers, body: bytes) -> request.Answer:
         kind = self._kind
         pool = self.pool if kind.keeps_connections else None
-        given = self._services.config, target, kind.allowed(), headers, body
+        given = self._services.config, target_of(url), kind.allowed(), headers, body
         return await request.post(*given, reads_reason=kind.reads_reasons, reads_body=kind.reads_bodies, pool=pool)
 
     @staticmethod
@@ -223,5 +223,6 @@ class _Lane(Generic[R]):
         reports = [Report(run.receiver.id, run.started_at, run.cursor, run.stopped, run.unreported) for run in runs]
         for command in (*self._kind.before_report(reports), self._kind.report(reports)):
             await commit_change(self._services, command)
+        self._kind.after_report(reports)
         for run, report in zip(runs, reports, strict=True):
             run.unreported = [attempt for attempt in run.unreported if attempt not in report.attempts]

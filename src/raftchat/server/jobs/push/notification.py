@@ -36,14 +36,33 @@ def of_message(
     """`badge`: the number of unread messages in the inbox, if it is known."""
     state = services.replica.state
     words = catalog_for(state, device.account)
+    title, body = title_of(services, words, key, message_id, fields, reason), excerpt_of(words, fields, _BODY_MAX)
+    options = {"silent": True} if state.preferences.of(device.account).sound == "none" else {}
+    if "Call" in fields and key in state.directs.people:
+        author = _author(services, words, message_id, fields)
+        title, body = words.t("{author} is calling", author=author), words.t("Open the chat to join.")
+        options = {"requireInteraction": True}
+    # A repeated push replaces the first by its tag, and so does the page's own notification.
+    fragment = f"#/{quote(key, safe='')}/{message_id}"
+    # The page withdraws read notifications by `data`, and Safari runs no service worker that would add it.
+    tag, data = f"message-{message_id}", {"fragment": fragment}
+    return _declared(words, title, words.isolated(body), device.page + fragment, tag, badge, data=data, **options)
+
+
+def title_of(services: Services, words: Catalog, key: bytes, message_id: int, fields: Fields, reason: Reason) -> str:
+    """Say who wrote a message, and where."""
+    state = services.replica.state
     author, room = _author(services, words, message_id, fields), _room(state, key)
     if key in state.directs.people:
         # Translators: the title of a notification. The group is a direct conversation of several people.
-        title = author if len(state.directs.people[key]) == 2 else words.t("{author} in a group", author=author)
-    elif reason is Reason.REPLY:
-        title = words.t("{author} replied in {room}", author=author, room=room)
-    else:
-        title = words.t("{author} in {room}", author=author, room=room)
+        return author if len(state.directs.people[key]) == 2 else words.t("{author} in a group", author=author)
+    if reason is Reason.REPLY:
+        return words.t("{author} replied in {room}", author=author, room=room)
+    return words.t("{author} in {room}", author=author, room=room)
+
+
+def excerpt_of(words: Catalog, fields: Fields, length_max: int) -> str:
+    """Return the beginning of a message as one line of plain text, or else the names of its files."""
     message = fields["Message"]
     text = _one_line(message[:_READ_MAX]) or ", ".join(file["Name"] for file in fields.get("Files", ()))
     # The stored texts of polls and calls are English, because programs read them.
@@ -52,16 +71,7 @@ def of_message(
     elif "Call" in fields:
         # Translators: a noun. The link to a video meeting follows.
         text = text.replace("Call:", words.t("Call:"), 1)
-    body = text if len(text) <= _BODY_MAX and len(message) <= _READ_MAX else text[:_BODY_MAX] + "…"
-    options = {"silent": True} if state.preferences.of(device.account).sound == "none" else {}
-    if "Call" in fields and key in state.directs.people:
-        title, body = words.t("{author} is calling", author=author), words.t("Open the chat to join.")
-        options = {"requireInteraction": True}
-    # A repeated push replaces the first by its tag, and so does the page's own notification.
-    fragment = f"#/{quote(key, safe='')}/{message_id}"
-    # The page withdraws read notifications by `data`, and Safari runs no service worker that would add it.
-    tag, data = f"message-{message_id}", {"fragment": fragment}
-    return _declared(words, title, words.isolated(body), device.page + fragment, tag, badge, data=data, **options)
+    return text if len(text) <= length_max and len(message) <= _READ_MAX else text[:length_max] + "…"
 
 
 def of_test(state: ChatState, device: Device) -> bytes:

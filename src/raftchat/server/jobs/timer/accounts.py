@@ -15,6 +15,7 @@ from raftchat.languages.catalog import sentences
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.actions.system_account import encode_notice, post_once, sender_account
 from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.mail.queueing import mail_notice
 from raftchat.server.core.services.faults import Postponed
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.translation import Markdown, load_catalog_for
@@ -23,6 +24,8 @@ from raftchat.server.core.services.trusted_time import trusted_time
 log = logging.getLogger(__name__)
 
 _LOOK_S = 0.5
+_NOT_MAILED = (Alert.MAIL_CONFIRMED,)
+"""It is the former address that must hear of a new one, and it gets a mail of its own."""
 
 
 def alert_text(pending: Pending, words: Markdown) -> str:
@@ -66,6 +69,7 @@ def _event_text(alert: Alert, detail: str, words: Markdown) -> str:
         ),
         Alert.ALL_REMOVED: words.t("An administrator removed the second factors of your account. Set up a new one."),
         Alert.SIGN_ON_LINKED: words.t("Single sign-on as {name} was connected to your account.", name=detail),
+        Alert.MAIL_CONFIRMED: words.t("Your mails, also those for a new password, now go to {email}.", email=detail),
     }[alert]
 
 
@@ -135,6 +139,8 @@ class AccountDuties:
             if reader not in services.replica.state.accounts.by_id:
                 continue  # The account was deleted while the other readers were notified.
             text = write(Markdown(await load_catalog_for(services.replica.state, reader)))
+            if pending.alert not in _NOT_MAILED:
+                await mail_notice(services, reader, text, f"alert {id}", is_alert=True)
             await post_once(services, {sender.id, reader}, encode_notice(services, sender, text), f"alert {id}")
         await commit_change(services, AlertPosted(id).command())
 

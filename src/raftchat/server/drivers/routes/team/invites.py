@@ -7,12 +7,14 @@ from collections.abc import Sequence
 from typing import Annotated, Any, Literal, Self
 
 from msgspec import UNSET, Meta, UnsetType, field
+from msgspec.structs import replace
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.accounts.account_commands import By, Role
+from raftchat.chat.accounts.account_commands import By, Role, requester
 from raftchat.chat.accounts.accounts import ACCOUNTS_MAX
 from raftchat.chat.errors import Refused
+from raftchat.chat.mail.commands import QueueInvite
 from raftchat.chat.team import commands
 from raftchat.chat.team.invite import (
     INVITES_MAX,
@@ -35,17 +37,23 @@ from raftchat.server.core.http.host_and_tls import request_origin
 from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.http.qr import QrRows, qr_rows
 from raftchat.server.core.http.query import whole_number
-from raftchat.server.core.http.shape import Rule, Shape, parse
+from raftchat.server.core.http.shape import Rule, Shape, given, parse
+from raftchat.server.core.mail.addresses import checked_address
+from raftchat.server.core.mail.secret import new_link
 from raftchat.server.core.services.link.pending import rfc3339
 from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.translation import language_of
 from raftchat.server.core.views.accounts import EndOfAccess, end_of_access
 from raftchat.server.drivers.routes.end_of_access import Until, checked_end_ms
+from raftchat.server.drivers.routes.mail_fields import MailLanguage
 from raftchat.server.drivers.routes.request import query_of
 from raftchat.server.drivers.routes.rooms import redirect_to_room
 from raftchat.server.drivers.routes.sessions import ROOMS, LifetimeMs
 from raftchat.server.drivers.routes.team.links import inviter
+from raftchat.server.jobs.mail.schedule import is_server_down
 
 _LIFETIME_DAYS = 7
+_MAILS_MAX = 100
 _ADDRESS_MAX = 300
 _ADDRESS = rf"^https?://[!$-.0-;=@-~][!$-;=@-~]{{0,{_ADDRESS_MAX}}}$"
 """Visible ASCII, without a query or a fragment."""
@@ -64,6 +72,14 @@ def _checked_address(address: str, config: Config) -> str:
         detail = f"Address must be like https://chat.example.org, in at most {_ADDRESS_MAX} characters of ASCII."
         raise Refused("address_invalid", detail)
     return address.rstrip("/")
+
+
+def _checked_addresses(addresses: list[str], config: Config) -> list[str]:
+    """Return the addresses, each only once."""
+    first: dict[str, str] = {}
+    for address in map(checked_address, addresses):
+        first.setdefault(address.casefold(), address)
+    return list(first.values())
 
 
 _Uses = Annotated[Annotated[int, Meta(ge=1, le=ACCOUNTS_MAX)] | None, Rule("null: no limit.")]
@@ -92,6 +108,16 @@ class InviteWish(Shape):
         ),
     ] = "member"
     until: Until = None
+    mail: Annotated[
+        Annotated[list[str], Meta(min_length=1, max_length=_MAILS_MAX)] | None,
+        Rule(
+            "Addresses, each of which is mailed an invite for one person. The answer is then 202. A node before version"
+            " 0.6.0 ignores this field.",
+            check=_checked_addresses,
+            restricts=True,
+        ),
+    ] = None
+    language: MailLanguage = UNSET
 
 
 class InviteShape(Shape, kw_only=True):
@@ -105,6 +131,8 @@ class InviteShape(Shape, kw_only=True):
     state: Annotated[str, Rule("`void`: its creator no longer administers.", schema={"enum": list(_STATES.values())})]
     role: Annotated[_Role | UnsetType, Rule("Only for an invite for external people.")] = UNSET
     until: EndOfAccess = UNSET
+    mail: Annotated[str | UnsetType, Rule("The address to which it was mailed, until it is used.")] = UNSET
+    mail_waits: Annotated[bool | UnsetType, Rule("Only while the mail server has not taken its mail.")] = UNSET
 
     @classmethod
     def of(cls, services: Services, invite: Invite, **more: Any) -> Self:
@@ -119,6 +147,7 @@ class InviteShape(Shape, kw_only=True):
             state=_STATES[invite.refusal(services.replica.state.accounts, services.replica.log_time_ms)],
             role="external" if invite.external else UNSET,
             until=end_of_access(invite.until_ms),
+            mail=invite.mailed_to or UNSET,
             **more,
         )
 
@@ -126,6 +155,18 @@ class InviteShape(Shape, kw_only=True):
 class NewInvite(InviteShape, kw_only=True):
     url: Annotated[str, Rule("It ends with the code.")]
     qr: QrRows = UNSET
+
+
+class UnsentInvite(Shape):
+    mail: str
+    code: Annotated[str, Rule("As a problem's, such as `too_many_mails`.")]
+    detail: str
+
+
+class MailedInvites(Shape):
+    invites: Sequence[InviteShape]
+    unsent: Sequence[UnsentInvite]
+    is_delayed: Annotated[bool, Rule("The mail server takes no mail at present.")]
 
 
 @api.Route(
@@ -144,21 +185,26 @@ async def _get_invites(services: Services, request: Request) -> Response:
     if not wants_list and services.visibility.sees(session_of(request.scope), b"invites"):
         return redirect_to_room(services, request, b"invites")
     invites = _invites_for(services, *administrator_or_member(services, caller_of(request.scope), "invites"))
-    return json_response(services, [InviteShape.of(services, invite) for invite in reversed(invites)])
+    state = services.replica.state
+    digests = (mail.digest for mail in state.mail_queue.mails.values())
+    waiting = {state.team.invites[digest].id for digest in digests if digest in state.team.invites}
+    shown = [InviteShape.of(services, each, mail_waits=each.id in waiting or UNSET) for each in reversed(invites)]
+    return json_response(services, shown)
 
 
 @api.Route(
     "POST /invites",
     "createInvite",
     "Create an invite link",
-    answers=api.answer(NewInvite, status=201),
+    answers=api.answer(NewInvite, status=201) | api.answer(MailedInvites, "Queued, with `Mail`", status=202),
     errors=(400, 401, 403, 404, 409, 413, 415, 422, 429, 503, 507),
     description=(
         f"{_WHO} An API token may not do this. The link is shown only once. It begins with `Address`."
         " Without that field, it begins with the request's `Host`, or with the first of `--public-urls` if that"
         f" option lists only other hosts. A restore revokes it. At most {INVITES_MAX:,} are valid at a time (409"
         f" `too_many_invites`). {_MEMBER_BOUNDS} Without `Uses`, it gets that many. Its private rooms must be ones that"
-        " the member owns."
+        " the member owns. With `Mail`, no link is shown, so using one confirms its address. You get a direct message"
+        " about each address that the mail server refuses."
     ),
     parameters=[api.flag("qr", "`true`: also the link's QR code.")],
     body=api.json_body(InviteWish),
@@ -174,9 +220,12 @@ async def _create_invite(services: Services, request: Request) -> Response:
         _require_member_bounds(services, by, wish)
     await _require_joinable(services, wish.rooms or [], must_exist=wish.role == "external")
     until_ms = await checked_end_ms(services, session_of(request.scope), Role(wish.role), wish.until)
+    lifetime_ms, is_external = wish.lifetime_ms or _LIFETIME_DAYS * 86_400_000, wish.role == "external"
+    if wish.mail is not None:
+        one = commands.CreateInvite("", lifetime_ms, 1, wish.rooms or [], is_external, until_ms, **requester(by))
+        return await _mail_invites(services, request, wish, one)
     code = commands.new_code(services.random_bytes)
     url = f"{wish.address}/#//invite/{code}"
-    lifetime_ms, is_external = wish.lifetime_ms or _LIFETIME_DAYS * 86_400_000, wish.role == "external"
     uses = wish.uses or (MEMBER_USES_MAX if is_member else 0)
     command = commands.invite(code, lifetime_ms, uses, wish.rooms or [], by, external=is_external, until_ms=until_ms)
     await commit_account_change(services, session_of(request.scope), command)
@@ -185,6 +234,32 @@ async def _create_invite(services: Services, request: Request) -> Response:
         raise Problem("invite_not_found", "The invite was created, but somebody else revoked it at once.")
     qr = await qr_rows(url, is_wanted=wants_qr)
     return json_response(services, NewInvite.of(services, invite, url=url, qr=qr), 201)
+
+
+async def _mail_invites(services: Services, request: Request, wish: InviteWish, one: commands.CreateInvite) -> Response:
+    """Queue an invite like `one` for each address. Raises the first refusal if there is none."""
+    if wish.uses not in (None, 1):
+        raise Problem("uses_invalid", "A mailed invite is for one person. Leave Uses out.", kind="invalid_body")
+    state, invites, refusals = services.replica.state, list[str](), dict[str, Problem]()
+    language = given(wish.language) or language_of(state, one.by)
+    for address in wish.mail or ():
+        try:
+            key, digest = new_link(services)
+            command = QueueInvite(replace(one, digest=digest), address, key, language).command()
+            await commit_account_change(services, session_of(request.scope), command)
+        except Problem as problem:
+            refusals[address] = problem
+            if problem.code != "too_many_mails":  # The others would fare no better.
+                refusals |= dict.fromkeys((wish.mail or [])[len(invites) + len(refusals) :], problem)
+                break
+        else:
+            invites.append(digest)
+    if not invites:
+        raise next(iter(refusals.values()))
+    present = filter(None, map(state.team.invites.get, invites))
+    shown = [InviteShape.of(services, invite, mail_waits=True) for invite in present]
+    unsent = [UnsentInvite(address, each.code, each.detail) for address, each in refusals.items()]
+    return json_response(services, MailedInvites(shown, unsent, is_server_down(state)), 202)
 
 
 @api.Route(

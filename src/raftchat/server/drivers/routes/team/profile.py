@@ -57,11 +57,13 @@ class Team(Shape):
     logo: Annotated[str | None, Rule("The hash of `/team/logo`.")]
     closed: Closed
     keep_on_devices: Annotated[bool, Rule("As set by `PUT /team/devices`, but false until all nodes are upgraded.")]
+    mail: Annotated[bool | UnsetType, Rule("Only while the chat sends mail.")] = UNSET
 
 
 def _team(services: Services) -> Team:
     state = services.replica.state
-    return Team(state.team.name, state.files.logo, state.team.closed, state.devices.may_keep(state))
+    mail = state.mail_settings.is_on or UNSET
+    return Team(state.team.name, state.files.logo, state.team.closed, state.devices.may_keep(state), mail)
 
 
 @api.Route(

@@ -1,4 +1,4 @@
-"""Checks that pushes, outgoing hooks and requests to bots arrive, and that a restore has left nothing off."""
+"""Checks that pushes, mails, outgoing hooks and requests to bots arrive, and that a restore has left nothing off."""
 
 from __future__ import annotations
 
@@ -8,9 +8,12 @@ from heapq import nlargest
 
 from raftchat.chat.addresses import target_of
 from raftchat.chat.attention.push import Device
+from raftchat.chat.mail.commands import Result
 from raftchat.server.jobs.health.facts import DAY_MS, Facts, Finding, listed
 
 _RECENT_DEVICES = 10
+_DEFERRAL_RETRIES = 30
+"""Deferrals are a problem once they have lasted for so many of the first pause."""
 _PUSH_AGE_MAX_MS = 2 * DAY_MS
 """An older attempt no longer counts. The next message for that device may never come."""
 _DELIVERY_AGE_MAX_MS = 600_000
@@ -36,6 +39,23 @@ def _pushes(facts: Facts) -> Iterator[Finding]:
             f"Pushes fail: {listed(failing)}",
             "Check that all nodes can reach that address, through `--outgoing-proxy` if need be. "
             "Team settings › Push services shows each service. This ends with the next push that arrives.",
+        )
+
+
+def _mail(facts: Facts) -> Iterator[Finding]:
+    """Report a mail server that takes no mail. Greylisting ends by itself, and a wrong address is no fault of it."""
+    queue, trouble = facts.state.mail_queue, facts.state.mail_queue.trouble
+    if trouble is None or not facts.state.mail_settings.is_on:
+        return
+    is_brief = trouble.tried_ms - trouble.since_ms < _DEFERRAL_RETRIES * facts.config.mail_retry_ms
+    is_old = trouble.tried_ms < facts.now_ms - _PUSH_AGE_MAX_MS
+    if not (is_old or (trouble.result is Result.DEFERRED and (is_brief or not queue.mails))):
+        yield Finding(
+            "mail_failing",
+            0,
+            f"Mail is not sent. {trouble.error.rstrip('.')}.",
+            "Check the server under Team settings › Mail, or with `raft-chat mail status`. Every voting node must "
+            "reach it. This ends with the next mail that it takes, such as that of `raft-chat mail test`.",
         )
 
 
@@ -73,6 +93,8 @@ def _still_off(facts: Facts) -> Iterator[tuple[str, str]]:
         yield "hooks", "run `raft-chat hook outgoing --on`, which also starts incoming hooks"
     if "pushes" in features:
         yield "pushes", "turn pushes on under Team settings › Push services"
+    if "mail" in features:
+        yield "mail", "run `raft-chat mail set --on`, which asks for the mail server's password"
     if "link previews" in features:
         yield "link previews", "run `raft-chat previews --on`"
     accounts = (state.accounts.by_id[bot] for bot in sorted(state.dismissals.bots_off))
@@ -111,4 +133,4 @@ def _takeover(facts: Facts) -> Iterator[Finding]:
 
 
 OF_MEMBER = ()
-OF_CLUSTER = (_pushes, _hooks, _bots, _restore, _takeover)
+OF_CLUSTER = (_pushes, _mail, _hooks, _bots, _restore, _takeover)

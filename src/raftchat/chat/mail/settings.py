@@ -1,0 +1,143 @@
+"""The team's mail server, and how it is used (kind 108). Its password is outside the log (`server/core/mail/`)."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import msgspec
+
+from raftchat.chat.audit.record import AuditRecord, Values
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import OF_EVERY_PART, Exported, Restored, TeamExported, TurnedOn
+from raftchat.chat.journal import Journal
+from raftchat.chat.part import Part, command, on
+from raftchat.chat.values import Filled, Omittable, Positive, Requested
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
+
+KIND_MAIL_SETTINGS = 108
+LEVEL = 6
+DEFAULT_PER_MINUTE = 60
+
+
+class Settings(NamedTuple):
+    url: str = ""
+    """Without the password. Empty: mail is not set up."""
+    secret: str = ""
+    """The digest of the secret that holds the password. Empty after a restore."""
+    sender: str = ""
+    chat_url: str = ""
+    """The web client's address, with which links begin."""
+    is_chat_url_chosen: bool = False
+    """False: it is the address at which an administrator set mail up, and yields to the nodes' own options."""
+    is_on: bool = False
+    has_texts: bool = True
+    per_minute: int = DEFAULT_PER_MINUTE
+
+
+class SettingsAct(Requested, tag_field="Act", kw_only=True):
+    kind = KIND_MAIL_SETTINGS
+    by: int
+    """As `By.account`."""
+    address: str = msgspec.field(name="From")
+
+
+class SetMail(SettingsAct, tag="set"):
+    """Has the fields of `Settings`. None leaves a value as it is."""
+
+    salt: Filled
+    """Only the first has an effect."""
+    url: Omittable[Filled] = None
+    secret: Omittable[Filled] = None
+    sender: Omittable[Filled] = None
+    chat_url: Omittable[Filled] = None
+    is_chat_url_chosen: Omittable[bool] = None
+    is_on: Omittable[bool] = None
+    has_texts: Omittable[bool] = None
+    per_minute: Omittable[Positive] = None
+
+
+class RemoveMail(SettingsAct, tag="remove"):
+    pass
+
+
+class MailSettingsChanged(NamedTuple):
+    """An event."""
+
+    before: Settings
+
+
+class MailSettings(Part):
+    member = "MailSettings"
+    unaffected_by = tuple(event for event in OF_EVERY_PART if event not in (Restored, Exported))
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
+        self.current = Settings()
+        self.salt = ""
+        """Makes the links that unsubscribe unguessable. It never changes, so those of old mails keep working."""
+        self.first_index = 0
+        """The entry that first set mail up."""
+        self.on_index = 0
+        """The entry that last turned it on. No earlier message is mailed."""
+
+    def __bool__(self) -> bool:
+        return bool(self.salt)
+
+    @property
+    def is_on(self) -> bool:
+        return self.current.is_on
+
+    @command(KIND_MAIL_SETTINGS, since_level=LEVEL, may_change_rights=False)
+    def _apply(self, state: ChatState, entry: Entry) -> str | None:
+        given, before = SettingsAct.parse(entry), self.current
+        if state.accounts.session_ended(given.session, entry.time_ms):
+            return "token_invalid"
+        if not state.accounts.may_administer(given.by):
+            return "forbidden"
+        after = Settings()
+        if isinstance(given, SetMail):
+            changes = {name: value for name in Settings._fields if (value := getattr(given, name)) is not None}
+            after = before._replace(**changes)
+            if not (after.url and after.sender and after.chat_url) or (after.is_on and not after.secret):
+                return "mail_off"  # Somebody has just removed the server.
+            self.salt, self.first_index = self.salt or given.salt, self.first_index or entry.index
+        self.current = after
+        if after.is_on and not before.is_on:
+            self.on_index = entry.index
+        if after.is_on or not after.url:
+            state.tell(TurnedOn("mail"))
+        state.tell(MailSettingsChanged(before))
+        name = state.accounts.by_id[given.by].name if given.by in state.accounts.by_id else ""
+        what, values = ("set mail", _shown(after)) if after.url else ("remove mail server", {})
+        state.audit.append(AuditRecord(entry.index, entry.time_ms, name, given.address, what, after.url, values))
+        return None
+
+    @on(Restored)
+    def _fall_silent(self, state: ChatState, restored: Restored) -> None:
+        """The copy may run beside its original, and has no password."""
+        self.current = self.current._replace(is_on=False, secret="")
+
+    @on(TeamExported)
+    def _export(self, state: ChatState, exported: TeamExported) -> None:
+        if exported.is_whole and self.current.url:
+            shown = _shown(self.current) | {"URL": self.current.url, "AddressChosen": self.current.is_chat_url_chosen}
+            exported.line["Mail"] = shown
+
+    def to_json(self) -> Any:
+        return [list(self.current), self.salt, self.first_index, self.on_index]
+
+    def load(self, value: Any, state: ChatState) -> None:
+        stored = msgspec.convert(value, tuple[Settings, str, int, int])
+        self.current, self.salt, self.first_index, self.on_index = stored
+
+
+def _shown(settings: Settings) -> Values:
+    return {
+        "From": settings.sender,
+        "Address": settings.chat_url,
+        "On": settings.is_on,
+        "Texts": settings.has_texts,
+        "PerMinute": settings.per_minute,
+    }

@@ -1,0 +1,1 @@
+"""Mail: addresses, the password, the form of a mail, and SMTP. `server/jobs/mail/` decides what is sent when."""

@@ -1,0 +1,84 @@
+"""Checks mail addresses and the URL of a mail server, and finds the address with which links in mails begin."""
+
+from __future__ import annotations
+
+import re
+from contextlib import suppress
+from ipaddress import ip_address
+from typing import NamedTuple
+from urllib.parse import quote, unquote, urlsplit
+
+from raftchat.chat.accounts.profile_texts import EMAIL_MAX
+from raftchat.chat.errors import Refused
+from raftchat.chat.mail.settings import Settings
+from raftchat.config import Config
+
+URL_MAX = 2000
+_ATOM = r"[\w#$&'*+/=^`{|}~-]+"
+"""RFC 5322's, without the signs of source routes (`%`, `!`) and of encoded words (`?`)."""
+_LABEL = r"[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?"
+_ADDRESS = rf"(?!-){_ATOM}(?:\.{_ATOM})*@{_LABEL}(?:\.{_LABEL})*"
+_URL = r"(smtps?)://(?:([^:]+)(?::(.*))?@)?([\w.-]{1,253}|\[[0-9a-f:.]{2,45}\])(?::([0-9]{1,5}))?/?"
+_SUBMISSION_PORT, _TLS_PORT, _RELAY_PORT = 587, 465, 25
+
+
+def on_the_wire(address: str) -> str:
+    """Return an address in ASCII, as SMTP takes it, or an empty string if it has no such form."""
+    local, _, domain = address.rpartition("@")
+    if len(address) > EMAIL_MAX:
+        return ""
+    if not domain.isascii():
+        import idna
+
+        with suppress(idna.IDNAError):
+            domain = idna.encode(domain, uts46=True).decode()
+    plain = f"{local}@{domain}"
+    return plain if re.fullmatch(_ADDRESS, plain, re.ASCII | re.IGNORECASE) else ""
+
+
+def checked_address(address: str, config: Config | None = None) -> str:
+    """Return the address without surrounding spaces. Raises Refused `email_invalid`."""
+    if not on_the_wire(address := address.strip()):
+        detail = f"{address[:80]!r} is not an address like ann@example.org, without a name, and in ASCII before the @."
+        raise Refused("email_invalid", detail)
+    return address
+
+
+class Server(NamedTuple):
+    scheme: str
+    user: str
+    host: str
+    port: int
+
+    @property
+    def is_loopback(self) -> bool:
+        """Whether the URL itself says so. Another name could lead elsewhere tomorrow."""
+        with suppress(ValueError):
+            return ip_address(self.host).is_loopback
+        return self.host == "localhost"
+
+    @property
+    def url(self) -> str:
+        host = f"[{self.host}]" if ":" in self.host else self.host
+        return f"{self.scheme}://{quote(self.user, safe='')}{'@' * bool(self.user)}{host}:{self.port}"
+
+
+def parse_url(url: str) -> tuple[Server, str]:
+    """Return a URL's server and password. Raises Refused `url_invalid`, which never quotes the URL."""
+    found = re.fullmatch(_URL, url.strip(), re.ASCII | re.IGNORECASE) if len(url) <= URL_MAX else None
+    if found is None or not 0 < int(found[5] or 1) < 65536 or not unquote(url.strip()).isprintable():
+        detail = "Write the URL like smtp://user:password@mail.example.org:587, or with smtps:// for port 465."
+        raise Refused("url_invalid", detail)
+    server = Server(found[1].lower(), unquote(found[2] or ""), found[4].lower().strip("[]"), int(found[5] or 0))
+    if server.scheme == "smtp" and server.port == _TLS_PORT:
+        raise Refused("url_invalid", "Port 465 expects TLS from the start, so the URL must begin with smtps://.")
+    default = _TLS_PORT if server.scheme == "smtps" else _RELAY_PORT if server.is_loopback else _SUBMISSION_PORT
+    return server._replace(port=server.port or default), unquote(found[3] or "")
+
+
+def chat_url(config: Config, settings: Settings) -> str:
+    """Return the web client's address for links, without a slash at its end. No request's `Host` has a say in it."""
+    parts, public = urlsplit(settings.chat_url), config.public_urls
+    if settings.is_chat_url_chosen or not public or f"{parts.scheme}://{parts.netloc}" in public:
+        return settings.chat_url
+    return public[0] + parts.path

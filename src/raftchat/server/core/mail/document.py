@@ -1,0 +1,125 @@
+"""A mail's content as blocks of plain text, and its two renderings. Whatever a block holds stays text in both."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from html import escape
+from typing import NamedTuple
+
+from raftchat.languages.catalog import Catalog
+
+_CONTROLS = r"[\x00-\x1f\x7f-\x9f\u2028\u2029\ud800-\udfff]+"
+_LINK_SIGNS = r"(?<=\S)(?=[.\u3002\uff0e\uff61@]\w|://)"
+_JOINER = "\u2060"
+_BLUE, _GREY = "#2557d6", "#5b6472"
+_BODY_STYLE = "margin:0;padding:20px 16px;background:#fff;color:#1c2129;font:16px/1.5 system-ui,Arial,sans-serif"
+_BUTTON_STYLE = (
+    f"display:inline-block;padding:10px 20px;border:0;border-radius:6px;background:{_BLUE};color:#fff;font:inherit;"
+    "font-weight:600;text-decoration:none;cursor:pointer"
+)
+
+
+class Paragraph(NamedTuple):
+    text: str
+
+
+class Button(NamedTuple):
+    label: str
+    url: str
+    """Empty: it posts to the page's own address, which is of no use in a mail."""
+
+
+class Quote(NamedTuple):
+    """A message of the chat."""
+
+    heading: str
+    time: str
+    text: str
+    url: str
+
+
+class Footnote(NamedTuple):
+    text: str
+    label: str = ""
+    url: str = ""
+
+
+Block = Paragraph | Button | Quote | Footnote
+
+
+class Document(NamedTuple):
+    words: Catalog
+    team: str
+    subject: str
+    blocks: Sequence[Block]
+    unsubscribe_url: str = ""
+
+
+def single_line(text: str) -> str:
+    return re.sub(_CONTROLS, " ", text).strip()
+
+
+def unlinked(name: str) -> str:
+    """Return a name with invisible joiners that keep mail programs from turning it into a link."""
+    return re.sub(_LINK_SIGNS, _JOINER, name)
+
+
+def as_plain_text(document: Document) -> str:
+    parts = []
+    for block in document.blocks:
+        match block:
+            case Paragraph(text):
+                lines = [text]
+            case Button(label, url):
+                lines = [label, url]
+            case Quote(heading, time, text, url):
+                lines = [f"{heading} · {time}", text and f"> {text}", url]
+            case Footnote(text, label, url):
+                lines = ["———", text, label, url]
+        parts.append("\n".join(single_line(line) for line in lines if line))
+    return "\n\n".join(parts) + "\n"
+
+
+def as_html(document: Document) -> str:
+    """Return a page that loads nothing. Its styles are inline, because many mail programs drop the others."""
+    words = document.words
+    return (
+        f'<!doctype html>\n<html lang="{words.language}" dir="{words.direction}"><head><meta charset="utf-8">'
+        f'<meta name="viewport" content="width=device-width"><title>{_text(document.subject)}</title></head>\n'
+        f'<body style="{_BODY_STYLE}"><div dir="{words.direction}" style="max-width:600px;margin:0 auto;'
+        'overflow-wrap:anywhere;word-break:break-word">\n'
+        f'<p style="margin:0 0 20px;font-size:20px;font-weight:700"><bdi>{_text(document.team)}</bdi></p>\n'
+        + "\n".join(_block_html(block, "right" if words.direction == "rtl" else "left") for block in document.blocks)
+        + "\n</div></body></html>\n"
+    )
+
+
+def _block_html(block: Block, start: str) -> str:
+    match block:
+        case Paragraph(text):
+            return f'<p style="margin:0 0 16px">{_text(text)}</p>'
+        case Button(label, ""):
+            return f'<form method="post"><button style="{_BUTTON_STYLE}">{_text(label)}</button></form>'
+        case Button(label, url):
+            return f'<p style="margin:24px 0">{_link(label, url, _BUTTON_STYLE)}</p>'
+        case Quote(heading, time, text, url):
+            return (
+                f'<div style="margin:0 0 16px;padding:0 12px;border-{start}:3px solid #ccd3de">'
+                f"{_link(heading, url, f'color:{_BLUE};font-weight:600')} "
+                f'<span dir="ltr" style="color:{_GREY};font-size:13px;white-space:nowrap">{_text(time)}</span>'
+                f'<div dir="auto">{_text(text)}</div></div>'
+            )
+        case Footnote(text, label, url):
+            return (
+                f'<p style="margin:24px 0 0;padding-top:12px;border-top:1px solid #e1e5ec;color:{_GREY};'
+                f'font-size:13px">{_text(text)} {url and _link(label, url, f"color:{_GREY}")}</p>'
+            )
+
+
+def _link(label: str, url: str, style: str) -> str:
+    return f'<a href="{escape(url)}" style="{style}">{_text(label)}</a>'
+
+
+def _text(text: str) -> str:
+    return escape(single_line(text))

@@ -1,0 +1,180 @@
+"""Hands mails to the team's server by SMTP, and judges its answers. Only a worker that sends mail imports this.
+
+TLS with a valid certificate is required, except to loopback. `--outgoing-proxy` is for HTTP, and is not used.
+"""
+
+from __future__ import annotations
+
+import re
+import ssl
+from base64 import b64encode
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from urllib.parse import urlsplit
+
+import aiosmtplib
+
+from raftchat.chat.mail.commands import Result
+from raftchat.languages.catalog import sentences
+from raftchat.net import dialling
+from raftchat.server.core.http_client import Failed, calling, tls_context
+from raftchat.server.core.mail import mime
+from raftchat.server.core.mail.addresses import Server, chat_url, on_the_wire, parse_url
+from raftchat.server.core.mail.document import Document, single_line
+from raftchat.server.core.mail.secret import NO_SECRET, secret_of
+from raftchat.server.core.services.services import Services
+
+_ANSWER_MAX = 300
+"""Characters."""
+_OF_THE_SERVER = (421, 530)
+"""Codes that mean the same for all mails, at whichever command they come."""
+_BAD_ADDRESS = r"5\.[12]\.[0-6]\b|5\.1\.10\b|(?!5\.\d|.*(relay|auth))"
+"""The beginning of a refusal that blames the recipient: by its status (RFC 3463), or for want of another reason."""
+
+
+class NotSent(Exception):
+    """The text says why, in sentences for people. It has no password."""
+
+    def __init__(self, result: Result, error: str) -> None:
+        super().__init__(error)
+        self.result = result
+
+
+class Connection:
+    """A session that is logged in. It can send one mail after another, until one fails."""
+
+    def __init__(self, services: Services, timeout_s: float = 0) -> None:
+        self._services = services
+        self.settings = services.replica.state.mail_settings.current
+        self._timeout_s = timeout_s or services.config.mail_timeout_ms / 1000
+        self._client: aiosmtplib.SMTP | None = None
+        self._secrets: list[str] = []
+
+    @property
+    def is_open(self) -> bool:
+        return self._client is not None and self._client.is_connected
+
+    async def open(self) -> None:
+        """Connect and log in. Raises NotSent."""
+        server, _ = parse_url(self.settings.url)
+        if (secret := secret_of(self._services)) is None:
+            raise NotSent(Result.UNAVAILABLE, NO_SECRET)
+        if password := secret.password:
+            encoded = (b64encode(each.encode()).decode() for each in (f"\0{server.user}\0{password}", password))
+            self._secrets = [*encoded, password]
+        async with self._step(Result.UNAVAILABLE):
+            client = await self._connect(server)
+            if server.scheme == "smtp":
+                await self._start_tls(client, server)
+            if server.user:
+                await client.ehlo()
+                if not client.supported_auth_methods:
+                    raise Failed("The mail server offers no login by password. Leave the user out of its URL.")
+                await client.login(server.user, password)
+
+    async def _connect(self, server: Server) -> aiosmtplib.SMTP:
+        tls = await tls_context(self._services.config.ca_file) if server.scheme == "smtps" else None
+        is_named_local = server.host == "localhost"
+        addresses = ["127.0.0.1", "::1"] if is_named_local else await dialling.resolve(server.host, server.port)
+        sock = await dialling.open_socket(addresses, server.port)
+        own_name = urlsplit(chat_url(self._services.config, self.settings)).hostname or ""
+        if not re.fullmatch(r"[a-z0-9.-]+\.[a-z][a-z0-9-]+", own_name):  # Servers may refuse a name without a domain.
+            own_name = f"[{'IPv6:' * (':' in (own := sock.getsockname()[0]))}{own.partition('%')[0]}]"
+        self._client = aiosmtplib.SMTP(
+            hostname=server.host,
+            sock=sock,
+            local_hostname=own_name,
+            timeout=None,
+            use_tls=tls is not None,
+            start_tls=False,
+            tls_context=tls,
+        )
+        await self._client.connect()
+        return self._client
+
+    async def _start_tls(self, client: aiosmtplib.SMTP, server: Server) -> None:
+        await client.ehlo()
+        if not server.is_loopback:
+            if not client.supports_extension("starttls"):
+                raise Failed("The mail server offers no STARTTLS, and nothing is sent without TLS.")
+            await client.starttls(tls_context=await tls_context(self._services.config.ca_file))
+        elif client.supports_extension("starttls"):
+            # It may take logins only with TLS, and has no certificate for localhost.
+            await client.starttls(validate_certs=False)
+
+    async def send(self, to: str, message: bytes) -> None:
+        """Return once the server has taken the mail. Raises NotSent."""
+        assert self._client is not None
+        if not (recipient := on_the_wire(to)):
+            raise NotSent(Result.UNDELIVERABLE, "Mail cannot be sent to an address of this form.")
+        async with self._step(Result.UNAVAILABLE):
+            await self._client.mail(on_the_wire(self.settings.sender))
+        # A server may hang or hang up on one address, which must not hold up the others.
+        async with self._step(Result.DEFERRED):
+            await self._client.rcpt(recipient)
+            await self._client.data(message)
+
+    def close(self) -> None:
+        if (client := self._client) is not None:
+            if client.transport is not None and client.is_connected and client.protocol is not None:
+                client.protocol.write(b"QUIT\r\n")
+            client.close()
+        self._client = None
+
+    @asynccontextmanager
+    async def _step(self, on_failure: Result) -> AsyncIterator[None]:
+        """Limit the time of some commands, and turn their errors into NotSent. Any error closes the connection."""
+        is_done = False
+        try:
+            async with calling("mail server", self._timeout_s):
+                try:
+                    yield
+                except aiosmtplib.SMTPException as error:
+                    raise self._explained(error, on_failure) from None
+            is_done = True
+        except Failed as failure:
+            raise NotSent(on_failure, str(failure)) from None
+        finally:
+            if not is_done:
+                self.close()
+
+    def _explained(self, error: aiosmtplib.SMTPException, on_failure: Result) -> Exception:
+        """Return NotSent, or an error that `calling` puts into words."""
+        if isinstance(error, aiosmtplib.SMTPResponseException):
+            return self._refusal(error, on_failure)
+        if isinstance(cause := error.__cause__, ssl.SSLError) and not isinstance(cause, ssl.SSLCertVerificationError):
+            return Failed("The TLS handshake failed. Ports 587 and 25 need smtp://, and port 465 needs smtps://.")
+        if isinstance(cause, OSError):
+            return cause
+        return ConnectionError() if isinstance(error, ConnectionError) else Failed(self._shown(error.message))
+
+    def _refusal(self, error: aiosmtplib.SMTPResponseException, on_failure: Result) -> NotSent:
+        if error.code < 0:
+            return NotSent(on_failure, "The mail server's answer is not SMTP. Check its port.")
+        result, what = on_failure, ""
+        if isinstance(error, aiosmtplib.SMTPAuthenticationError):
+            what = "The login was refused."
+        elif isinstance(error, aiosmtplib.SMTPSenderRefused):
+            what = "The sender was refused."
+        elif error.code in _OF_THE_SERVER:
+            result = Result.UNAVAILABLE
+        elif on_failure is Result.DEFERRED and error.code >= 500:
+            is_of_address = isinstance(error, aiosmtplib.SMTPRecipientRefused)
+            blames_address = is_of_address and re.match(_BAD_ADDRESS, error.message, re.IGNORECASE)
+            result = Result.UNDELIVERABLE if blames_address else Result.REJECTED
+        return NotSent(result, sentences(what, f"The mail server answered: {error.code} {self._shown(error.message)}"))
+
+    def _shown(self, answer: str) -> str:
+        for secret in self._secrets:
+            answer = answer.replace(secret, "…")
+        return single_line(answer)[:_ANSWER_MAX]
+
+
+async def send_now(services: Services, document: Document, to: str, key: str, timeout_s: float) -> None:
+    """Send one mail from this node, without the log. Raises NotSent."""
+    connection = Connection(services, timeout_s)
+    try:
+        await connection.open()
+        await connection.send(to, mime.encode(services.replica.state, document, to, key, services.time_ms()))
+    finally:
+        connection.close()

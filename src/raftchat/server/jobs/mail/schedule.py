@@ -1,0 +1,45 @@
+"""Decides which queued mails may be tried now, and in which order. It reads only the state, so any leader agrees."""
+
+from __future__ import annotations
+
+from raftchat.chat.attention.rule import is_quiet
+from raftchat.chat.mail.commands import Result
+from raftchat.chat.mail.queue import Mail, Purpose
+from raftchat.chat.mail.quotas import DAY_MS
+from raftchat.chat.state import ChatState
+from raftchat.config import Config
+
+AGE_MAX_MS = 3 * DAY_MS
+_DOUBLINGS_MAX = 5
+_PAUSES = (1 / 12, 1 / 4, 1, 2, 5)
+"""While the server is unavailable, in units of `mail_retry_ms`. Servers ban a client whose logins fail in a row."""
+_RANKS = {purpose: rank for rank, purpose in enumerate(Purpose)}
+
+
+def is_server_down(state: ChatState) -> bool:
+    return (trouble := state.mail_queue.trouble) is not None and trouble.result is Result.UNAVAILABLE
+
+
+def is_pausing(state: ChatState, config: Config, now_ms: float) -> bool:
+    """Whether all mails wait, because the server has just been unavailable."""
+    trouble = state.mail_queue.trouble
+    if trouble is None or not is_server_down(state):
+        return False
+    return now_ms < trouble.tried_ms + config.mail_retry_ms * _PAUSES[min(trouble.attempts, len(_PAUSES)) - 1]
+
+
+def is_overdue(mail: Mail, now_ms: float) -> bool:
+    """Whether a mail is given up. Missed messages outlast an outage of the server: an account has one such mail."""
+    return mail.queued_ms + AGE_MAX_MS <= now_ms and (mail.purpose is not Purpose.MISSED or bool(mail.error))
+
+
+def is_due(state: ChatState, config: Config, mail: Mail, now_ms: float) -> bool:
+    if mail.deferrals and now_ms < mail.tried_ms + (config.mail_retry_ms << min(mail.deferrals - 1, _DOUBLINGS_MAX)):
+        return False
+    return mail.purpose is not Purpose.MISSED or not is_quiet(state, mail.account, int(now_ms))
+
+
+def due_mails(state: ChatState, config: Config, now_ms: float) -> list[Mail]:
+    """Return the mails that may be tried, the most urgent first. Within a purpose, deferred ones come last."""
+    due = (mail for mail in state.mail_queue.mails.values() if is_due(state, config, mail, now_ms))
+    return sorted(due, key=lambda mail: (_RANKS[mail.purpose], mail.deferrals))

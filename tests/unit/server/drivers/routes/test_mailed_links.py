@@ -1,0 +1,154 @@
+"""Links that come by mail: invites, confirmations, forgotten passwords, and those of imported people."""
+
+from __future__ import annotations
+
+import re
+
+from raftchat.chat.accounts.account_commands import Role, register
+from raftchat.chat.accounts.profiles import set_profile
+from raftchat.chat.accounts.sign_on import Import
+from raftchat.chat.mail.mailboxes import NoteVerified
+from raftchat.chat.team.commands import set_name
+from tests.support.rest import problem
+from tests.support.server.mail import BOB, MINUTE_S, YAN, Mailed, mailed
+from tests.support.server.people import PASSWORD
+from tests.support.server.team import ADMIN
+from tests.support.waiting import wait_for
+
+__all__ = ["mailed"]
+
+ANN, NEW = "ann@example.org", "another long password"
+
+
+def forget(team: Mailed, name: str, **headers: str):
+    return team.ask("POST", "/login/forgot", body={"User": name}, **headers)
+
+
+def reset(team: Mailed, code: str):
+    answer = team.ask("POST", "/login/reset", body={"Code": code, "Password": NEW})
+    team.worker.client.cookies.clear()
+    return answer
+
+
+def add_without_password(team: Mailed, name: str, address: str) -> int:
+    team.commit(register(name, "", Role.MEMBER, ADMIN))
+    team.commit(set_profile(team.account(name), email=address))
+    return team.account(name)
+
+
+def test_mailed_invite_is_for_one_person_whose_address_it_confirms(mailed: Mailed):
+    answer = mailed.ask("POST", "/invites", mailed.zoe, {"Mail": [ANN, "Ann@example.org"], "Language": "de"})
+    code = (mail := mailed.server.take(ANN)).code
+    assert [(each["Mail"], each["Uses"]) for each in answer.json()["Invites"]] == [(ANN, 1)]
+    assert code not in answer.text
+    assert code.encode() not in mailed.worker.call(mailed.state.encode)
+    assert 'lang="de"' in mail.html
+    mailed.ask("POST", "/users", body={"User": "ann", "Password": PASSWORD, "Invite": code}).raise_for_status()
+    assert mailed.state.mailboxes.of(mailed.account("ann")).address == ANN
+    mailed.settle()
+    mailed.ask("DELETE", "/users/ann", mailed.zoe).raise_for_status()
+    assert ANN.encode() not in mailed.worker.call(mailed.state.encode)
+
+
+def test_no_spelling_of_an_address_gets_more_than_three_mails_a_day(mailed: Mailed):
+    spellings = [ANN, "a.nn@example.org", "ann+1@example.org", "ANN+2@example.org", BOB]
+    answer = mailed.ask("POST", "/invites", mailed.zoe, {"Mail": spellings}).json()
+    assert [(each["Mail"], each["Code"]) for each in answer["Unsent"]] == [(spellings[3], "too_many_mails")]
+    own = {"Email": ANN, "Password": PASSWORD}
+    problem(mailed.ask("POST", "/me/mail/address", mailed.bob, own), 429, "too_many_mails", retryable=False)
+    mailed.wait(86_400)
+    assert mailed.ask("POST", "/me/mail/address", mailed.bob, own).status_code == 202
+
+
+def test_new_address_needs_the_password_and_its_owners_login_and_the_former_one_is_told(mailed: Mailed):
+    forget(mailed, "yan")
+    former_link = mailed.server.take(YAN).code
+    problem(
+        mailed.ask("POST", "/me/mail/address", mailed.yan, {"Email": ANN}), 422, "password_missing", retryable=False
+    )
+    assert mailed.ask("POST", "/me/mail/address", mailed.yan, {"Email": ANN, "Password": NEW}).status_code == 401
+    mailed.ask("POST", "/me/mail/address", mailed.yan, {"Email": ANN, "Password": PASSWORD}).raise_for_status()
+    link = {"Code": mailed.server.take(ANN).code}
+    problem(mailed.ask("PUT", "/me/mail/address", mailed.bob, link), 403, "mail_link_invalid", retryable=False)
+    assert mailed.ask("PUT", "/me/mail/address", mailed.yan, link).json()["Confirmed"] == ANN
+    assert "no longer gets its mails" in mailed.server.take(YAN).text
+    assert ANN in wait_for("the alert", lambda: mailed.notices("yan"))[0]
+    problem(reset(mailed, former_link), 403, "reset_link_invalid", retryable=False)
+    (grant,) = mailed.ask("GET", "/users/yan/grants", mailed.zoe).json()
+    mailed.ask("DELETE", f"/team/grants/{grant['ID']}", mailed.zoe).raise_for_status()
+    assert mailed.ask("GET", "/me/mail", mailed.yan).json()["Confirmed"] == ""
+
+
+def test_reset_form_answers_alike_for_all_names_and_is_limited_in_rate(mailed: Mailed):
+    mailed.commit(set_profile(mailed.account("bob"), email=BOB))
+    answers = [forget(mailed, name) for name in ("nobody", "bob", BOB, "YAN@example.org", *["yan"] * 6)]
+    assert {(each.status_code, each.text) for each in answers} == {(202, '{"IsDelayed":false}')}
+    problem(forget(mailed, "nobody"), 429, "too_many_resets", retryable=True)
+    mailed.settle()
+    assert [each.to for each in mailed.server.mails] == [YAN], "an unconfirmed address gets none, and yan only one"
+
+
+def test_own_reset_link_ignores_the_host_header_and_spares_an_administrators_link(mailed: Mailed):
+    handed = mailed.ask("POST", "/users/yan/reset-link", mailed.zoe).json()["URL"].rpartition("/")[2]
+    forget(mailed, "yan", Host="evil.example")
+    first = mailed.server.take(YAN)
+    assert first.links == [f"https://chat.example.org/#//reset/{first.code}"]
+    mailed.wait(6 * MINUTE_S)
+    forget(mailed, "yan")
+    second = mailed.server.take(YAN).code
+    checks = [mailed.ask("POST", "/login/reset/check", body={"Code": each}) for each in (handed, first.code, second)]
+    assert [each.status_code for each in checks] == [200, 403, 200]
+    assert reset(mailed, second).json()["User"] == "yan"
+    assert [reset(mailed, each).status_code for each in (second, handed)] == [403, 403]
+
+
+def test_own_reset_link_needs_the_second_factor(mailed: Mailed, monkeypatch):
+    forget(mailed, "yan")
+    code = mailed.server.take(YAN).code
+    monkeypatch.setattr(mailed.state.factors, "is_on", lambda account: True)
+    problem(reset(mailed, code), 401, "code_required", retryable=False)
+
+
+def test_account_of_single_sign_on_gets_no_link_and_as_an_old_one_no_missed_messages(mailed: Mailed):
+    ann, bob = add_without_password(mailed, "ann", ANN), mailed.account("bob")
+    mailed.commit(Import(ann, "https://id.example.org", "17").command(), set_profile(bob, email=BOB))
+    mailed.commit(NoteVerified(ann, ANN).command(), NoteVerified(bob, BOB).command())
+    assert [mailed.state.mailboxes.of(each)[:2] for each in (ann, bob)] == [(ANN, True), (BOB, False)]
+    forget(mailed, "ann")
+    assert mailed.server.take(ANN).links == ["https://chat.example.org/"]
+    assert not mailed.state.reset_links
+    mailed.ask("DELETE", "/me/mail/address", mailed.bob).raise_for_status()
+    mailed.commit(NoteVerified(bob, BOB).command())
+    assert mailed.state.mailboxes.of(bob).address == "", "the provider does not bring a removed address back"
+
+
+def test_people_without_a_login_are_mailed_their_link_once_and_a_corrected_address_ends_it(mailed: Mailed):
+    for name, address in (("ann", ANN), ("eve", "wrong@example.org"), ("ida", "")):
+        add_without_password(mailed, name, address)
+
+    def mail_links(**wish):
+        return mailed.ask("POST", "/team/mail/links", mailed.zoe, wish).json()
+
+    assert mail_links(DryRun=True) == mail_links() == {"Users": ["ann", "eve"], "WithoutAddress": ["ida"]}
+    assert mail_links()["Users"] == []
+    misdirected = mailed.server.take("wrong@example.org").code
+    mailed.ask("PUT", "/users/eve/profile", mailed.zoe, {"Email": "eve@example.org"}).raise_for_status()
+    problem(reset(mailed, misdirected), 403, "reset_link_invalid", retryable=False)
+    assert mail_links()["Users"] == ["eve"]
+    reset(mailed, mailed.server.take(ANN).code).raise_for_status()
+    assert mailed.state.mailboxes.of(mailed.account("ann")).address == ANN
+
+
+def test_names_stay_text_in_headers_and_bodies(mailed: Mailed):
+    team = '=?utf-8?q?=0ABcc:_x@evil.example?= "<b>ü</b>"\r\nBcc: x@evil.example'
+    mailed.commit(set_name(team, ADMIN), set_profile(mailed.account("zoe"), display_name="<a href=//evil.example>"))
+    mailed.ask("POST", "/invites", mailed.zoe, {"Mail": [ANN]}).raise_for_status()
+    mail = mailed.server.take(ANN)
+    shown = "You are invited to " + team.replace("\r\n", " ")
+    assert mail.subject.replace("\u2060", "") == shown
+    assert [each.addr_spec for each in mail.message["From"].addresses] == ["chat@example.org"]
+    assert (mail.message["Bcc"], mail.message.defects) == (None, [])
+    assert (len(re.findall("<a ", mail.html)), "<b>" in mail.html) == (1, False)
+    assert "evil.example" not in mail.text + mail.html + mail.subject
+    for address in (f"{ANN}\r\nRCPT TO:<{BOB}>", f"Ann <{ANN}>", f"{ANN},{BOB}", "ann%evil.example@example.org"):
+        problem(mailed.ask("POST", "/invites", mailed.zoe, {"Mail": [address]}), 422, "email_invalid", retryable=False)

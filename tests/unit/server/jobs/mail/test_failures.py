@@ -1,0 +1,168 @@
+"""What follows from each way in which a mail server fails, and who is told."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from unittest.mock import AsyncMock
+
+import pytest
+
+from raftchat.chat.events import Restored, Restoring
+from raftchat.net import dialling
+from raftchat.server.jobs.health import notices
+from tests.support.certificates import Authority
+from tests.support.rest import problem
+from tests.support.server.mail import MINUTE_S, YAN, ZOE, Mailed, mailed, mailing
+from tests.support.server.people import FAST
+from tests.support.stand_ins.mail_server import PASSWORD, USER, MailServer
+from tests.support.waiting import wait_for
+
+__all__ = ["mailed"]
+
+ANN, EVE = "ann@example.org", "eve@example.org"
+
+
+def invite(team: Mailed, *addresses: str) -> None:
+    assert team.ask("POST", "/invites", team.zoe, {"Mail": addresses}).status_code == 202
+
+
+def failure_of_test(team: Mailed) -> str:
+    return team.ask("POST", "/team/mail/test", team.zoe, {"To": ANN}).json().get("detail", "")
+
+
+@pytest.mark.parametrize(
+    ("names", "smtps", "failure"),
+    [
+        ("mail.example.org", False, ""),
+        ("mail.example.org", True, ""),
+        ("other.example.org", False, "certificate is not accepted: Hostname mismatch"),
+        ("other.example.org", True, "certificate is not accepted: Hostname mismatch"),
+        ("", False, "offers no STARTTLS"),
+    ],
+)
+def test_password_goes_to_a_named_server_only_by_tls_with_its_certificate(tmp_path, monkeypatch, names, smtps, failure):
+    authority = Authority(tmp_path)
+    server = MailServer(authority.issue("mail", names) if names else None, smtps=smtps)
+    monkeypatch.setattr(dialling, "resolve", AsyncMock(return_value=["127.0.0.1"]))
+    with mailing(tmp_path, monkeypatch, server, replace(FAST, ca_file=str(authority.path))) as team:
+        team.settings(**server.settings("mail.example.org")).raise_for_status()
+        assert failure in (found := failure_of_test(team))
+        assert (bool(found), server.logins, len(server.mails)) == ((True, 0, 0) if failure else (False, 1, 1))
+
+
+def test_refused_login_is_a_health_problem_without_the_password_until_the_server_takes_a_mail(mailed: Mailed):
+    mailed.server.password = "changed"
+    invite(mailed, ANN, EVE)
+    detail = wait_for("the problem", lambda: mailed.problems().get("mail_failing"))
+    assert detail == "Mail is not sent. The login was refused. The mail server answered: 535 5.7.8 Not …."
+    mailed.rounds()
+    logins = mailed.server.logins
+    mailed.rounds()
+    assert mailed.server.logins == logins, "all mails pause"
+    assert [each["MailWaits"] for each in mailed.ask("GET", "/invites", mailed.zoe).json()] == [True, True]
+    mailed.settings(Password="changed").raise_for_status()
+    assert mailed.ask("POST", "/team/check", body={"Invite": mailed.server.take(ANN).code}).status_code == 200
+    mailed.settle()
+    assert "mail_failing" not in mailed.problems()
+
+
+def test_greylisted_mail_is_repeated_later_and_holds_up_nobody(mailed: Mailed):
+    mailed.server.answers[ANN] = "450 4.2.0 Greylisted"
+    invite(mailed, ANN, EVE)
+    mailed.server.take(EVE)
+    mailed.rounds()
+    assert mailed.server.asked.count(ANN) == 1
+    assert "mail_failing" not in mailed.problems()
+    mailed.server.answers.clear()
+    mailed.wait(MINUTE_S)
+    mailed.server.take(ANN)
+
+
+def test_lasting_deferral_is_a_health_problem_and_the_inviter_hears_when_it_is_given_up(mailed: Mailed):
+    mailed.server.answers[ANN] = "451 4.3.0 Lookup failure"
+    invite(mailed, ANN)
+    wait_for("the deferral", lambda: mailed.status()["Error"])
+    mailed.wait(31 * MINUTE_S)
+    assert "451 4.3.0 Lookup failure" in wait_for("the problem", lambda: mailed.problems().get("mail_failing"))
+    mailed.wait(3 * 86_400)
+    assert "three days" in wait_for("the notice", lambda: mailed.notices("zoe"))[0]
+
+
+@pytest.mark.parametrize(
+    ("answer", "is_problem"),
+    [("550 5.1.1 User unknown", False), ("550 Invalid recipient", False), ("554 5.7.1 Relay access denied", True)],
+)
+def test_refused_invite_ends_and_its_inviter_is_told(mailed: Mailed, answer, is_problem):
+    mailed.server.answers[ANN] = answer
+    invite(mailed, ANN)
+    (notice,) = wait_for("the notice", lambda: mailed.notices("zoe"))
+    assert ANN in notice
+    assert answer in notice
+    assert mailed.ask("GET", "/invites", mailed.zoe).json() == []
+    assert ("mail_failing" in mailed.problems()) == is_problem
+
+
+def test_owner_of_a_refused_address_is_told_once(mailed: Mailed):
+    mailed.server.answers[YAN] = "550 5.1.1 User unknown"
+    for _ in range(2):
+        mailed.write(mailed.zoe, "@yan")
+        mailed.wait(16 * MINUTE_S)
+        mailed.settle()
+    mailed.rounds()
+    assert (len(mailed.notices("yan")), mailed.server.asked) == (1, [YAN, YAN])
+    assert "User unknown" in mailed.ask("GET", "/me/mail", mailed.yan).json()["Error"]
+
+
+def test_rate_holds_mails_back_and_a_reset_link_overtakes_them(mailed: Mailed):
+    mailed.settings(PerMinute=1).raise_for_status()
+    invite(mailed, ANN, EVE, ZOE)
+    mailed.server.take(ANN)
+    mailed.ask("POST", "/login/forgot", body={"User": "yan"})
+    mailed.rounds()
+    assert not mailed.server.mails
+    kind = mailed.worker.server._sender._lanes[-1]._kind
+    mailed.worker.call(lambda: setattr(kind, "_allowed_s", 0))
+    assert wait_for("the next mail", lambda: mailed.server.mails)[0].to == YAN
+
+
+def test_notice_of_health_is_mailed_once_and_only_to_administrators(mailed: Mailed):
+    mailed.confirm("zoe", ZOE)
+    for _ in range(2):
+        delivering = notices.deliver(mailed.worker.server._services, "**Warning:** Node 2 is down.\nRun `x`.", "17")
+        mailed.worker.call(lambda: mailed.worker.server._loop.create_task(delivering))  # noqa: B023
+        wait_for("the notice", lambda: mailed.notices("zoe"))
+        mailed.settle()
+    mailed.wait(16 * MINUTE_S)
+    mailed.settle()
+    assert [(each.to, each.subject) for each in mailed.server.mails] == [(ZOE, "raft-chat: Warning: Node 2 is down.")]
+
+
+def test_restored_copy_mails_nothing_until_it_gets_the_password_again(mailed: Mailed):
+    mailed.server.answers[ANN] = "450 4.2.0 Greylisted"
+    invite(mailed, ANN)
+    mailed.write(mailed.zoe, "@yan before")
+    copy = mailed.worker.call(mailed.state.copy)
+    assert PASSWORD.encode() not in copy.encode() + b"".join(map(bytes, (each.read_bytes() for each in logs(mailed))))
+    copy.tell(Restoring(1))
+    copy.tell(Restored(keeps_retention=True))
+    assert (copy.mail_settings.is_on, copy.mail_queue.mails, copy.dismissals.features_off) == (False, {}, {"mail"})
+    mailed.worker.call(lambda: vars(mailed.state).update(mail_settings=copy.mail_settings, mail_queue=copy.mail_queue))
+    problem(mailed.settings(On=True), 422, "password_missing", retryable=False)
+    assert mailed.status()["NeedsPassword"]
+    mailed.settings(On=True, Password=PASSWORD).raise_for_status()
+    mailed.write(mailed.zoe, "@yan after")
+    mailed.wait(16 * MINUTE_S)
+    assert "before" not in mailed.server.take(YAN).text
+
+
+def logs(team: Mailed):
+    return [each for each in (team.worker.directory / "log").iterdir() if each.is_file()]
+
+
+def test_password_is_not_kept_for_another_server_and_is_in_no_answer(mailed: Mailed):
+    assert mailed.status()["URL"] == f"smtp://chat%40example.org@127.0.0.1:{mailed.server.port}"
+    problem(mailed.settings(URL=f"smtp://{USER}@127.0.0.1:1"), 422, "password_missing", retryable=False)
+    assert "secret" not in mailed.settings(URL="smtp://user:secret@host:port").text
+    assert PASSWORD not in mailed.ask("GET", "/audit", mailed.zoe).text
+    mailed.settings(URL=mailed.status()["URL"], From="other@example.org").raise_for_status()
+    assert not failure_of_test(mailed)
