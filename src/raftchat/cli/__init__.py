@@ -32,6 +32,7 @@ COMMANDS = {
     "export": "raftchat.cli.export",
     "hook": "raftchat.cli.hook",
     "key": "raftchat.cli.key",
+    "mail": "raftchat.cli.mail",
     "member": "raftchat.cli.member",
     "post": "raftchat.cli.post",
     "assistants": "raftchat.cli.assistants",
@@ -56,7 +57,7 @@ COMMANDS = {
 """Subcommand → its module, which defines the command under its own name."""
 COMMAND_GROUPS = {
     "Chat": ("post", "tail", "search", "room", "emoji", "previews", "rights"),
-    "People and programs": ("invite", "user", "factor", "token", "hook", "bot", "assistants"),
+    "People and programs": ("invite", "user", "factor", "mail", "token", "hook", "bot", "assistants"),
     "Nodes": (
         "serve",
         "status",

@@ -246,9 +246,17 @@ def ask(
     return _answer(url, Request(url + path, data=body, method=method), timeout_s, as_guest=as_guest)[0]
 
 
-def send(url: str, path: str, method: str, body: dict[str, Any] | None = None, *, as_guest: bool = False) -> Any:
+def send(
+    url: str,
+    path: str,
+    method: str,
+    body: dict[str, Any] | None = None,
+    *,
+    as_guest: bool = False,
+    timeout_s: float = TIMEOUT_S,
+) -> Any:
     """Like `ask`, with a JSON body."""
-    return ask(url, path, method, b"" if body is None else json.dumps(body).encode(), as_guest=as_guest)
+    return ask(url, path, method, b"" if body is None else json.dumps(body).encode(), timeout_s, as_guest=as_guest)
 
 
 def user_path(name: str) -> str:

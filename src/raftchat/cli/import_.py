@@ -146,7 +146,8 @@ def _tell_losses(losses: Counter[str], report: str) -> None:
 def _tell_ways_in(plan: Plan, made: Imported, *, is_address_given: bool) -> None:
     output.echo(f"people:   {plan.people_path}")
     if plan.has_links:
-        output.echo("  send each person the link in their line, then delete that file")
+        output.echo("  once the node runs, `raft-chat mail set` and `raft-chat mail links` mail")
+        output.echo("  everybody a link; or hand out the links in that file; then delete it")
         output.echo(f"  a link sets a password, once, within {IMPORT_LIFETIME_DAYS} days")
         if any(kind == "jsonl" for kind, _ in plan.sources):
             output.echo("  whoever has a password in the export keeps it, and needs no link")
@@ -154,7 +155,7 @@ def _tell_ways_in(plan: Plan, made: Imported, *, is_address_given: bool) -> None
             output.echo(f"  the links begin with {plan.address}; --address sets that")
     elif made.without_password:
         output.echo(f"{made.without_password} people have no password yet: import with --people FILE for links,")
-        output.echo("  or give each one a password later with `raft-chat user reset NAME`")
+        output.echo("  or later use `raft-chat mail links` or `raft-chat user reset NAME`")
     if plan.passwords:
         output.echo(f"first passwords: hand them out from {plan.passwords}, then delete that file")
     if not made.admins:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from typing import Any
 from urllib.parse import urlsplit
 
 import click
@@ -20,6 +21,7 @@ EPILOG = f"""
 Examples:
   raft-chat invite create --uses 10 --room ops --qr
   raft-chat invite create --external --room launch --until 2030-03-31
+  raft-chat invite create --mail ann@example.org bob@example.org
   raft-chat invite list
   raft-chat invite revoke 4711
 
@@ -36,7 +38,10 @@ def invite() -> None:
 
 
 @invite.command(epilog=example("raft-chat invite create --uses 1 --address https://chat.example.org"))
+@click.argument("recipients", metavar="[--mail ADDRESS...]", nargs=-1)
 @api.url_option
+@click.option("--mail", "by_mail", is_flag=True, help="Mail each ADDRESS its own invite, instead of printing a link.")
+@click.option("--language", metavar="TAG", help="Of the mails, such as de.  [default: your own, else English]")
 @click.option("--expires-in", help="Lifetime, such as 30d.  [default: 7d]")
 @click.option("--uses", type=Number(1), help="How many accounts the link may create.  [default: no limit]")
 @click.option(
@@ -47,7 +52,10 @@ def invite() -> None:
 @until_option
 @click.option("--qr", is_flag=True, help="Also draw the link as a QR code.")
 def create(
+    recipients: tuple[str, ...],
     url: str,
+    by_mail: bool,
+    language: str | None,
     expires_in: str | None,
     uses: int | None,
     rooms: tuple[str, ...],
@@ -56,7 +64,7 @@ def create(
     until: str | None,
     qr: bool,
 ) -> None:
-    """Print a link with which people create their accounts."""
+    """Print or mail a link with which people create accounts."""
     body = {"ExpiresIn": expires_in, "Uses": uses, "Rooms": list(rooms), **({"Address": address} if address else {})}
     if until and not external:
         raise click.UsageError("--until is for --external. --expires-in limits the link itself.")
@@ -64,9 +72,16 @@ def create(
         raise click.UsageError("--external needs --room: its accounts see only these rooms.")
     if external:
         body |= {"Role": "external", "Until": until}
+    if by_mail != bool(recipients) or (language and not by_mail):
+        raise click.UsageError("to mail invites, give --mail and one or more addresses.")
+    if by_mail and (uses not in (None, 1) or address or qr):
+        raise click.UsageError("--uses, --address and --qr are for a printed link, not for --mail.")
     with api.exit_on_error():
         for room in rooms:
             lookalikes.refuse_lookalike(url, room)
+        if by_mail:
+            _mail_invites(url, body | {"Mail": recipients} | ({"Language": language} if language else {}))
+            return
         made = api.require_object(url, api.send(url, "/invites", "POST", body), "ID", "URL", "ExpiresAt")
         if external and made.get("Role") != "external":
             api.send(url, f"/invites/{int(made['ID'])}", "DELETE")
@@ -79,6 +94,27 @@ def create(
     if is_local:
         advice = "For others, start the node with --host 0.0.0.0, and give its address on the network as --address."
         output.echo(f"The link works only on this computer{', so it has no QR code' * qr}. {advice}", err=True)
+
+
+def _mail_invites(url: str, body: dict[str, Any]) -> None:
+    """Raises RequestFailed unless every address gets its invite."""
+    try:
+        answer = api.require_object(url, api.send(url, "/invites", "POST", body | {"Uses": 1}))
+    except api.RequestFailed as error:
+        advice = " See `raft-chat mail status`." if error.code == "mail_off" else ""
+        raise api.RequestFailed(f"{error}{advice}", error.code) from None
+    if "ID" in answer:  # The node has ignored `Mail`, and made a link.
+        api.send(url, f"/invites/{int(answer['ID'])}", "DELETE")
+        raise api.RequestFailed("this node is too old to mail invites. It made a link instead, which is revoked")
+    api.require_object(url, answer, "Invites", "Unsent", "IsDelayed")
+    for each in answer["Invites"]:
+        output.echo(f"Invite {each['ID']} for {each['Mail']} is queued, and lasts until {each['ExpiresAt']}.")
+    if answer["IsDelayed"]:
+        output.say("The mail server takes no mail at present. `raft-chat mail status` says why.", err=True)
+    for each in answer["Unsent"]:
+        output.say(f"No invite for {each['Mail']}: {each['Detail']}", err=True)
+    if answer["Unsent"]:
+        raise api.RequestFailed(f"not invited: {' '.join(each['Mail'] for each in answer['Unsent'])}")
 
 
 @invite.command("list", epilog=example("raft-chat invite list"))
@@ -99,6 +135,8 @@ def list_invites(url: str, as_json: bool) -> None:
         rooms = ",".join(each["Rooms"])
         if each.get("Role") == "external":
             rooms += f" (external, {end_text(each.get('Until'))})"
+        if "Mail" in each:
+            rooms = f"{rooms} ({'mail waits for' if each.get('MailWaits') else 'mailed to'} {each['Mail']})".lstrip()
         output.echo(row(each["ID"], each["State"], used, each["ExpiresAt"], each["By"], rooms))
 
 

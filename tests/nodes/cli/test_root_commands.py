@@ -24,6 +24,7 @@ from tests.support.nodes.own_machine import (
     password_file,
     succeeds,
 )
+from tests.support.stand_ins import mail_server
 from tests.support.waiting import wait_for
 
 
@@ -77,7 +78,7 @@ def test_every_command_works_for_root_or_says_that_it_needs_a_person() -> None:
         root.as_alice("PUT", "/team/profile", {"Closed": True})
         root.as_alice("POST", "/rooms/ops", {"Message": "hello"})
         root.as_alice("PUT", "/rooms/board", {"Private": True})
-        for step in (tokens, invites, rooms, hooks, bots, settings, personal_commands, accounts):
+        for step in (tokens, invites, rooms, hooks, bots, settings, mail, personal_commands, accounts):
             step(root)
         members(root, cluster)
         assert not root.untried, "add these commands to this test"
@@ -173,6 +174,21 @@ def settings(root: Root) -> None:
     assert "has no --domain" in root.fails("certificate order")
     assert "no such former domain" in root.fails("domain drop old.test")
     root("dismiss no_alarm")
+
+
+def mail(root: Root) -> None:
+    with mail_server.MailServer() as server:
+        server.password = PASSWORD
+        set_up = (
+            f"mail set smtp://{mail_server.USER}@127.0.0.1:{server.port} --from a@example.org --password-file PASSWORD"
+        )
+        assert f"would lead to {root.node.url}" in root.fails(set_up)
+        root(f"{set_up} --address https://chat.example.org")
+        root("mail test ann@example.org")
+        root("invite create --mail new@example.org")
+        assert server.take("new@example.org").links[0].startswith("https://chat.example.org/#//invite/")
+        for action in ("links", "status", "remove"):
+            root(f"mail {action}")
 
 
 def personal_commands(root: Root) -> None:

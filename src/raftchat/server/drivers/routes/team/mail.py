@@ -207,7 +207,9 @@ def _default_address(services: Services, request: Request, url: str) -> str:
     address = own_address(request, services.config) + proxy_prefix(request.scope["headers"]).decode()
     host = urlsplit(address).hostname or "localhost"
     is_local = host == "localhost" or ((host[-1].isdigit() or ":" in host) and is_local_address(host))
-    if is_local and not parse_url(url)[0].is_loopback:
+    # A server on loopback may be one for trying things out, if a browser is there too. But it is usually a relay.
+    is_trial = parse_url(url)[0].is_loopback and "origin" in request.headers
+    if is_local and not is_trial:
         raise Refused("address_missing", f"Links in mails would lead to {address}. Give the address that people use.")
     return address
 
