@@ -210,7 +210,7 @@ class ResetLinks(Part):
         self._drop(link.account)
         state.accounts.apply(entry, Revoke(link.account, None, **_NO_ADMINISTRATOR))
         state.accounts.apply(entry, SetPassword(link.account, password_hash, None, 0, **_NO_ADMINISTRATOR))
-        _audit(state, entry, link.by, address, "log in by reset link", link.account)
+        _audit(state, entry, link.by, address, "log in by reset link", link.account, is_own=link.is_own)
         if state.level >= GRANTORS_LEVEL:
             state.tell(Granted(link.account, Means.RESET_LINK, link.by, entry))
             state.tell(AccountReset(link.account, entry))
@@ -266,9 +266,9 @@ class ResetLinks(Part):
         link = ResetLink(account.id, given.by, account.password_id, given.expires_ms, mailed_to)
         self._end(link.slot)
         self._add(given.digest, link)
-        # Anybody can ask for an account's own link, so its record names nobody.
-        by, what = 0 if link.is_own else given.by, "mail reset link" if mailed_to else "create reset link"
-        _audit(state, entry, by, given.address, what, account.id, given.expires_ms)
+        # Anybody can ask for an account's own link, so its record does not say that the account did.
+        what = "get reset link by mail" if link.is_own else "mail reset link" if mailed_to else "create reset link"
+        _audit(state, entry, given.by, given.address, what, account.id, given.expires_ms, is_own=link.is_own)
         return None
 
     def _revoke(self, state: ChatState, entry: Entry, given: RevokeLink) -> str | None:
@@ -353,8 +353,19 @@ class ResetLinks(Part):
             self._add(convert(digest, str), link)
 
 
-def _audit(state: ChatState, entry: Entry, by: int, address: str, what: str, account: int, expires_ms: int = 0) -> None:
+def _audit(
+    state: ChatState,
+    entry: Entry,
+    by: int,
+    address: str,
+    what: str,
+    account: int,
+    expires_ms: int = 0,
+    *,
+    is_own: bool = False,
+) -> None:
     by_id = state.accounts.by_id
     name = by_id[by].name if by in by_id else ""
     values = {"ExpiresAt": time_value(expires_ms)} if expires_ms else {}
-    state.audit.append(AuditRecord(entry.index, entry.time_ms, name, address, what, by_id[account].name, values))
+    record = AuditRecord(entry.index, entry.time_ms, name, address, what, by_id[account].name, values)
+    state.audit.append(record._replace(actor=account if is_own else 0), is_of_admin=not is_own)

@@ -241,4 +241,5 @@ def _audit(state: ChatState, entry: Entry, by: int, address: str, what: str, acc
     """The mail address is left out, because a record outlasts its account."""
     by_id, actor = state.accounts.by_id, account if by == account else 0
     name = by_id[by].name if by in by_id else ""
-    state.audit.join(AuditRecord(entry.index, entry.time_ms, name, address, what, by_id[account].name, actor=actor))
+    record = AuditRecord(entry.index, entry.time_ms, name, address, what, by_id[account].name, actor=actor)
+    state.audit.append(record, is_of_admin=not actor)

@@ -67,10 +67,15 @@ class Connection:
             if server.scheme == "smtp":
                 await self._start_tls(client, server)
             if server.user:
-                await client.ehlo()
-                if not client.supported_auth_methods:
-                    raise Failed("The mail server offers no login by password. Leave the user out of its URL.")
-                await client.login(server.user, password)
+                await self._log_in(client, server.user, password)
+
+    async def _log_in(self, client: aiosmtplib.SMTP, user: str, password: str) -> None:
+        """Try only one mechanism: a server may lock the account after a few failures."""
+        await client.ehlo()
+        ways = {"plain": client.auth_plain, "login": client.auth_login, "cram-md5": client.auth_crammd5}
+        if (name := next((name for name in ways if name in client.server_auth_methods), None)) is None:
+            raise Failed("The mail server offers no login by password. If it needs none, leave the user out.")
+        await ways[name](user, password)
 
     async def _connect(self, server: Server) -> aiosmtplib.SMTP:
         tls = await tls_context(self._services.config.ca_file) if server.scheme == "smtps" else None
