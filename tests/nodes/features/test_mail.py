@@ -69,9 +69,9 @@ def test_mail_outlasts_the_leader_reports_an_outage_and_stays_off_in_a_restored_
         assert all(len({(mail.id, mail.code) for mail in server.to(each)}) == 1 for each in addresses)
         arrived(server, ADA, f"Node {leader.id}")
 
-        command("backup", team.node.data_dir, backup := tmp_path / "backup")
+        command("backup", backup := tmp_path / "backup", "--data-dir", team.node.data_dir)
         next(node for node in cluster if node not in (leader, team.node)).kill()
-        arrived(server, ADA, "Nobody can post")
+        assert "cannot reach server" in arrived(server, ADA, "takes no posts").text
         assert team.node.stop() == 0
         files = [*(each for each in backup.rglob("*") if each.is_file()), *(node.output for node in cluster)]
         secrets = mail_server.PASSWORD.encode(), server.to(addresses[0])[0].code.encode()

@@ -48,6 +48,8 @@ QUEUE_MAX = 20_000
 """Beyond so many waiting mails, invites and imported people's links are refused."""
 NOTICES_MAX = 20
 """That wait for one account. A further one replaces the oldest."""
+REJECTIONS_MAX = 3
+"""After so many rejections in a row the server is at fault, as when its quota is spent, so mails are kept for later."""
 _LABELS_KEPT = 100
 
 
@@ -285,9 +287,11 @@ class MailQueue(Part):
         if (mail := self.mails.get(outcome.mail)) is None:
             return
         self._note_server(entry, outcome)
-        if outcome.result is Result.DEFERRED:
+        in_a_row = self.trouble.attempts if self.trouble else 0
+        if outcome.result is Result.DEFERRED or (outcome.result is Result.REJECTED and in_a_row > REJECTIONS_MAX):
             mail.deferrals, mail.tried_ms, mail.error = mail.deferrals + 1, entry.time_ms, outcome.error
-        if outcome.result in (Result.DEFERRED, Result.UNAVAILABLE):
+            return
+        if outcome.result is Result.UNAVAILABLE:
             return
         self._remove(mail)
         if outcome.result is Result.DROPPED:

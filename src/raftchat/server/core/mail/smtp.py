@@ -26,8 +26,7 @@ from raftchat.server.core.services.services import Services
 
 _ANSWER_MAX = 300
 """Characters."""
-_OF_THE_SERVER = (421, 530)
-"""Codes that mean the same for all mails, at whichever command they come."""
+_LOGIN_REQUIRED = 530
 _BAD_ADDRESS = r"5\.[12]\.[0-6]\b|5\.1\.10\b|(?!5\.\d|.*(relay|auth))"
 """The beginning of a refusal that blames the recipient: by its status (RFC 3463), or for want of another reason."""
 
@@ -43,10 +42,9 @@ class NotSent(Exception):
 class Connection:
     """A session that is logged in. It can send one mail after another, until one fails."""
 
-    def __init__(self, services: Services, timeout_s: float = 0) -> None:
+    def __init__(self, services: Services) -> None:
         self._services = services
         self.settings = services.replica.state.mail_settings.current
-        self._timeout_s = timeout_s or services.config.mail_timeout_ms / 1000
         self._client: aiosmtplib.SMTP | None = None
         self._secrets: list[str] = []
 
@@ -131,7 +129,7 @@ class Connection:
         """Limit the time of some commands, and turn their errors into NotSent. Any error closes the connection."""
         is_done = False
         try:
-            async with calling("mail server", self._timeout_s):
+            async with calling("mail server", self._services.config.mail_timeout_ms / 1000):
                 try:
                     yield
                 except aiosmtplib.SMTPException as error:
@@ -161,7 +159,7 @@ class Connection:
             what = "The login was refused."
         elif isinstance(error, aiosmtplib.SMTPSenderRefused):
             what = "The sender was refused."
-        elif error.code in _OF_THE_SERVER:
+        elif error.code == _LOGIN_REQUIRED:
             result = Result.UNAVAILABLE
         elif on_failure is Result.DEFERRED and error.code >= 500:
             is_of_address = isinstance(error, aiosmtplib.SMTPRecipientRefused)
@@ -177,9 +175,12 @@ class Connection:
 
 async def send_now(services: Services, document: Document, to: str, key: str, timeout_s: float) -> None:
     """Send one mail from this node, without the log. Raises NotSent."""
-    connection = Connection(services, timeout_s)
+    connection = Connection(services)
     try:
-        await connection.open()
-        await connection.send(to, mime.encode(services.replica.state, document, to, key, services.time_ms()))
+        async with calling("mail server", timeout_s):
+            await connection.open()
+            await connection.send(to, mime.encode(services.replica.state, document, to, key, services.time_ms()))
+    except Failed as failure:
+        raise NotSent(Result.UNAVAILABLE, str(failure)) from None
     finally:
         connection.close()

@@ -19,11 +19,11 @@ async def mail_outage(
     await load_smtp()
     from raftchat.server.core.mail.smtp import NotSent, send_now
 
-    to, document = services.replica.state.mailboxes.of(account).address, Texts(services, words)
+    to = services.replica.state.mailboxes.of(account).address
+    document = Texts(services, words).for_administrator(title, body)
     try:
-        # Its three steps together take no longer than a push, on which the nodes' turns rely.
-        key, timeout_s = f"outage {since_ms} {account} {title}", TIMEOUT_S / 3
-        await send_now(services, document.for_administrator(title, body), to, key, timeout_s)
+        # It takes no longer than a push, on which the nodes' turns rely.
+        await send_now(services, document, to, f"outage {since_ms} {account} {title}", TIMEOUT_S)
     except NotSent as failure:
         services.counters.mails_failed += 1
         return "" if failure.result is Result.UNDELIVERABLE else str(failure)

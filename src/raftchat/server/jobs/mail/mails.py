@@ -141,8 +141,8 @@ class Mails(Kind[Delivery]):
         state, now_ms, now_s = self._replica.state, self._replica.log_time_ms, self._services.clock_s()
         delivery = Delivery(next(self._ids), mail, Draft(self._services, mail))
         trouble = state.mail_queue.trouble
-        if schedule.is_overdue(mail, now_ms):
-            why = f"It has waited for three days. {mail.error or (trouble.error if trouble else '')}"
+        if schedule.is_overdue(state, mail, now_ms):
+            why = f"It has waited too long. {mail.error or (trouble.error if trouble else '')}"
             delivery.outcome = Outcome(mail.id, Result.UNDELIVERABLE, why.strip())
         elif not has_reason(state, mail, now_ms):
             delivery.outcome = Outcome(mail.id, Result.DROPPED)

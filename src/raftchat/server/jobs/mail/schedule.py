@@ -28,9 +28,16 @@ def is_pausing(state: ChatState, config: Config, now_ms: float) -> bool:
     return now_ms < trouble.tried_ms + config.mail_retry_ms * _PAUSES[min(trouble.attempts, len(_PAUSES)) - 1]
 
 
-def is_overdue(mail: Mail, now_ms: float) -> bool:
+def is_overdue(state: ChatState, mail: Mail, now_ms: float) -> bool:
     """Whether a mail is given up. Missed messages outlast an outage of the server: an account has one such mail."""
-    return mail.queued_ms + AGE_MAX_MS <= now_ms and (mail.purpose is not Purpose.MISSED or bool(mail.error))
+    if (
+        mail.purpose is Purpose.INVITE
+        and (invite := state.team.invites.get(mail.digest))
+        and invite.expires_ms <= now_ms
+    ):
+        return True
+    is_failing = bool(mail.error) or (is_server_down(state) and mail.purpose is not Purpose.MISSED)
+    return is_failing and mail.queued_ms + AGE_MAX_MS <= now_ms
 
 
 def is_due(state: ChatState, config: Config, mail: Mail, now_ms: float) -> bool:
@@ -40,6 +47,6 @@ def is_due(state: ChatState, config: Config, mail: Mail, now_ms: float) -> bool:
 
 
 def due_mails(state: ChatState, config: Config, now_ms: float) -> list[Mail]:
-    """Return the mails that may be tried, the most urgent first. Within a purpose, deferred ones come last."""
+    """Return the mails that may be tried, the most urgent first. Overdue ones need not wait for the server."""
     due = (mail for mail in state.mail_queue.mails.values() if is_due(state, config, mail, now_ms))
-    return sorted(due, key=lambda mail: (_RANKS[mail.purpose], mail.deferrals))
+    return sorted(due, key=lambda mail: (not is_overdue(state, mail, now_ms), _RANKS[mail.purpose], mail.deferrals))

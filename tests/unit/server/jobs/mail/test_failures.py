@@ -66,8 +66,9 @@ def test_refused_login_is_a_health_problem_without_the_password_until_the_server
     assert "mail_failing" not in mailed.problems()
 
 
-def test_greylisted_mail_is_repeated_later_and_holds_up_nobody(mailed: Mailed):
-    mailed.server.answers[ANN] = "450 4.2.0 Greylisted"
+@pytest.mark.parametrize("answer", ["450 4.2.0 Greylisted", "421 4.7.0 Go away"])
+def test_deferred_mail_is_repeated_later_and_holds_up_nobody(mailed: Mailed, answer):
+    mailed.server.answers[ANN] = answer
     invite(mailed, ANN, EVE)
     mailed.server.take(EVE)
     mailed.rounds()
@@ -85,7 +86,7 @@ def test_lasting_deferral_is_a_health_problem_and_the_inviter_hears_when_it_is_g
     mailed.wait(31 * MINUTE_S)
     assert "451 4.3.0 Lookup failure" in wait_for("the problem", lambda: mailed.problems().get("mail_failing"))
     mailed.wait(3 * 86_400)
-    assert "three days" in wait_for("the notice", lambda: mailed.notices("zoe"))[0]
+    assert "waited too long" in wait_for("the notice", lambda: mailed.notices("zoe"))[0]
 
 
 @pytest.mark.parametrize(
@@ -100,6 +101,27 @@ def test_refused_invite_ends_and_its_inviter_is_told(mailed: Mailed, answer, is_
     assert answer in notice
     assert mailed.ask("GET", "/invites", mailed.zoe).json() == []
     assert ("mail_failing" in mailed.problems()) == is_problem
+
+
+def test_server_that_rejects_everything_costs_only_the_first_mails(mailed: Mailed):
+    addresses = [f"person{number}@example.org" for number in range(6)]
+    mailed.server.answers = dict.fromkeys(addresses, "550 5.4.5 Daily sending quota exceeded")
+    invite(mailed, *addresses)
+    wait_for(
+        "all are tried", lambda: [each.deferrals for each in list(mailed.state.mail_queue.mails.values())] == [1] * 3
+    )
+    mailed.server.answers = {}
+    mailed.wait(MINUTE_S)
+    wait_for("the others", lambda: len(mailed.server.mails) == 3)
+
+
+def test_inviter_hears_of_an_invite_that_expires_while_the_server_is_down(mailed: Mailed):
+    mailed.server.answers["chat@example.org"] = "451 4.3.0 Busy"
+    mailed.ask("POST", "/login/forgot", body={"User": "yan"})
+    mailed.ask("POST", "/invites", mailed.zoe, {"Mail": [ANN], "ExpiresIn": "1h"}).raise_for_status()
+    wait_for("the failure", lambda: mailed.status()["Error"])
+    mailed.wait(3600)
+    assert "Busy" in wait_for("the notice", lambda: mailed.notices("zoe"))[0]
 
 
 def test_owner_of_a_refused_address_is_told_once(mailed: Mailed):

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from urllib.parse import urlsplit
 
+from raftchat.chat.accounts.account_commands import Role, register
+from raftchat.chat.accounts.sign_on import Import
 from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.attention.quiet import SetQuiet
 from tests.support.server.mail import BOB, MINUTE_S, YAN, Mailed, mailed
-from tests.support.server.team import NAME
+from tests.support.server.team import ADMIN, NAME
 from tests.support.stand_ins.mail_server import PASSWORD
 from tests.support.waiting import wait_for
 
@@ -91,6 +93,17 @@ def test_mail_is_in_the_persons_language_and_can_leave_the_texts_out(mailed: Mai
     assert '<html lang="de"' in mail.html
     assert "zoe in #a" in mail.text
     assert b"secret" not in mail.raw
+
+
+def test_person_whose_single_sign_on_has_ended_learns_only_the_number_of_messages(mailed: Mailed):
+    mailed.commit(register("ann", "", Role.MEMBER, ADMIN))
+    mailed.commit(Import(mailed.account("ann"), "https://id.example.org", "17").command())
+    mailed.confirm("ann", "ann@example.org")
+    mailed.write(mailed.zoe, "@ann the secret", "merger")
+    mailed.wait(DELAY_S)
+    mail = mailed.server.take("ann@example.org")
+    assert mail.subject == "raft-chat: 1 unread message"
+    assert [word for word in ("secret", "merger", "zoe") if word in mail.text + mail.html] == []
 
 
 def test_link_unsubscribes_by_post_but_not_when_a_scanner_opens_it(mailed: Mailed):

@@ -39,8 +39,8 @@ from raftchat.server.drivers.routes.team.mailed_links import waiting_accounts
 declare("mail_not_sent", Kind(409, False, "The mail server did not take the test mail. The detail has its answer."))
 
 PER_MINUTE_MAX = 6000
-_TEST_TIMEOUT_S = 8
-"""For each step, so that the answer comes before a client or a proxy gives up."""
+_TEST_TIMEOUT_S = 20
+"""So that the answer comes before a client or a proxy gives up."""
 _ERRORS = (400, 401, 403, 408, 409, 413, 415, 422, 503, 507)
 _WITH_LOGIN = f"{api.ADMINISTRATORS} An API token may not do this, because the mail server sees reset links."
 
