@@ -27,6 +27,7 @@ from raftchat.client.factors import FactorRule, Factors, Passkey, TotpSecret
 from raftchat.client.hooks import Delivery, Hook, HookPolicy, HookRequests
 from raftchat.client.inbox import InboxItem, MyThread
 from raftchat.client.link_previews import FetchedPreview, LinkPreviewSettings
+from raftchat.client.mail import MailedInvites, MailedLinks, MailSettings, MyMail, UnsentInvite
 from raftchat.client.member_rights import MemberRights, OwnRights
 from raftchat.client.people import Grant, SoleRoom, UserHook
 from raftchat.client.push import Device, PushAnswer, PushService, PushSettings
@@ -109,9 +110,13 @@ __all__ = [
     "Invite",
     "LinkPreviewSettings",
     "LoopClock",
+    "MailSettings",
+    "MailedInvites",
+    "MailedLinks",
     "MarkRefused",
     "MemberRights",
     "Message",
+    "MyMail",
     "MyRoom",
     "MyThread",
     "NewToken",
@@ -154,6 +159,7 @@ __all__ = [
     "Typing",
     "Unknown",
     "Unreachable",
+    "UnsentInvite",
     "UsedCommand",
     "UserHook",
 ]

@@ -18,6 +18,7 @@ from raftchat.client.hooks import HookCalls, Hooks
 from raftchat.client.inbox import InboxCalls
 from raftchat.client.interactions import InteractionCalls
 from raftchat.client.link_previews import LinkPreviewCalls
+from raftchat.client.mail import MailCalls
 from raftchat.client.member_rights import MemberRightsCalls
 from raftchat.client.messages import MessageCalls
 from raftchat.client.people import PeopleCalls
@@ -47,6 +48,7 @@ class Client(
     RoomCalls,
     AccountCalls,
     PeopleCalls,
+    MailCalls,
     TeamCalls,
     HookCalls,
     BotCalls,

@@ -20,6 +20,8 @@ class TeamProfile:
     """The hash of the picture."""
     keep_on_devices: bool = False
     """The web client may keep recent messages on people's devices."""
+    mail: bool = False
+    """The chat sends mail."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,6 +46,10 @@ class Invite:
     """`valid`, `expired`, `used up`, or `void` if its creator no longer administers."""
     external: bool = False
     """It creates external accounts."""
+    mail: str | None = None
+    """The address to which it was mailed, until it is used."""
+    mail_waits: bool = False
+    """The mail server has not taken its mail yet."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Invite:
@@ -57,6 +63,8 @@ class Invite:
             rooms,
             value["State"],
             value.get("Role") == "external",
+            value.get("Mail"),
+            value.get("MailWaits", False),
         )
 
 
@@ -64,9 +72,8 @@ class TeamCalls(Connection):
     async def team_profile(self) -> TeamProfile:
         """Needs no login."""
         value = await self._get("/team/profile")
-        return TeamProfile(
-            value["Name"], value.get("Closed", False), value.get("Logo"), value.get("KeepOnDevices", False)
-        )
+        switches = value.get("KeepOnDevices", False), value.get("Mail", False)
+        return TeamProfile(value["Name"], value.get("Closed", False), value.get("Logo"), *switches)
 
     async def rename_team(self, name: str) -> None:
         await self._request("PUT", "/team/profile", json={"Name": name})
@@ -130,8 +137,7 @@ class TeamCalls(Connection):
 
         `external`: its accounts see only `rooms`, and are disabled at `until`.
         """
-        body = {"ExpiresIn": expires_in, "Uses": uses, "Rooms": names(rooms)}
-        body |= only_given({"Role": "external" if external else None, "Until": until and until.isoformat()})
+        body = invite_body(expires_in, uses, rooms, external, until)
         invite = Invite.from_json((await self._request("POST", "/invites", json=body)).json())
         if external and not invite.external:
             # An older node ignores the role, and has made an invite for members.
@@ -145,6 +151,13 @@ class TeamCalls(Connection):
 
     async def revoke_invite(self, invite_id: int) -> None:
         await self._request("DELETE", f"/invites/{int(invite_id)}")
+
+
+def invite_body(
+    expires_in: str | int | None, uses: int | None, rooms: Sequence[str], external: bool, until: datetime | None
+) -> dict[str, Any]:
+    body = {"ExpiresIn": expires_in, "Uses": uses, "Rooms": names(rooms)}
+    return body | only_given({"Role": "external" if external else None, "Until": until and until.isoformat()})
 
 
 def _codes(invite: str | None, setup: str | None) -> dict[str, str]:

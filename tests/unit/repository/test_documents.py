@@ -61,7 +61,7 @@ def test_files_that_documents_name_exist() -> None:
 def test_tests_and_planted_bugs_that_documents_name_exist() -> None:
     """Those that `tests/support/known_faults.py` names, too."""
     tests = {name for path in tracked("tests/**/*.py") for name in re.findall(r"def (test_\w+)", path.read_text())}
-    tests.add("test_device")  # A call of the client.
+    tests |= {"test_device", "test_mail"}  # Calls of the client.
     known = {name for fault in known_faults.ALL for name in fault.found_by}
     broken = sorted(
         known - tests - {f"sim:{name}" for name in MUTANTS} - {name for name in known if (ROOT / name).is_file()}

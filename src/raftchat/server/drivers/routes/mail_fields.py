@@ -12,14 +12,14 @@ from raftchat.chat.mail import quotas
 from raftchat.chat.mail.queue import QUEUE_MAX
 from raftchat.config import Config
 from raftchat.languages.choice import closest, offered
+from raftchat.net.mail_addresses import checked_address
 from raftchat.server.core.http.problems import Kind, declare
 from raftchat.server.core.http.shape import Rule
-from raftchat.server.core.mail.addresses import checked_address
 
 declare(
     "too_many_mails",
     Kind(
-        429,
+        409,  # Clients retry after 429.
         False,
         f"Try again tomorrow. In a day, an address gets {quotas.TO_ADDRESS_MAX} invites or confirmations, and a member"
         f" can send {quotas.CONFIRMATIONS_MAX} confirmations and {quotas.MEMBER_INVITES_MAX} invites, and all members"

@@ -55,7 +55,7 @@ def test_no_spelling_of_an_address_gets_more_than_three_mails_a_day(mailed: Mail
     answer = mailed.ask("POST", "/invites", mailed.zoe, {"Mail": spellings}).json()
     assert [(each["Mail"], each["Code"]) for each in answer["Unsent"]] == [(spellings[3], "too_many_mails")]
     own = {"Email": ANN, "Password": PASSWORD}
-    problem(mailed.ask("POST", "/me/mail/address", mailed.bob, own), 429, "too_many_mails", retryable=False)
+    problem(mailed.ask("POST", "/me/mail/address", mailed.bob, own), 409, "too_many_mails", retryable=False)
     mailed.wait(86_400)
     assert mailed.ask("POST", "/me/mail/address", mailed.bob, own).status_code == 202
 
