@@ -20,6 +20,7 @@ from raftchat.chat.bots.bot_places import end_of
 from raftchat.chat.bots.bots import create_bot
 from raftchat.chat.bots.request_urls import Http, RequestUrls
 from raftchat.chat.commands import Command
+from raftchat.chat.mail.settings import LEVEL as MAIL_LEVEL
 from raftchat.chat.messages.saved import save
 from raftchat.chat.offsite import NoteOffsite
 from raftchat.chat.rooms import sections, settings
@@ -32,6 +33,7 @@ from raftchat.chat.team import commands as team
 from raftchat.chat.team import devices, member_rights
 from raftchat.chat.team.default_rooms import SetDefaultRooms
 from tests.support.chat.assistant_commands import about_assistants
+from tests.support.chat.mail_commands import about_mail
 from tests.support.reference_log.log import pack
 
 from .client import Client
@@ -114,6 +116,11 @@ class RoomClient(Client):
                 commands = about_assistants(random, state, sessions[-1], LOCAL_ADMIN)
                 batch.append(Post(len(self.tries) + 1, record=pack(*random.choice(commands))))
                 self.tries.append(batch[-1])
+        if sessions and all(node.maintenance.state.level >= MAIL_LEVEL for node in simulation.up()):
+            state = random.choice(simulation.up()).maintenance.state
+            commands = about_mail(random, state, random.choice(sessions)[0], By(LOCAL_ADMIN, "::1"))
+            batch.append(Post(len(self.tries) + 1, record=pack(*random.choice(commands))))
+            self.tries.append(batch[-1])
         self._send(self._somebody(), batch)
         self._wait(batch, self._act)
 

@@ -70,6 +70,7 @@ from raftchat.config import Config
 from tests.support.chat.account_story import DAY_MS
 from tests.support.chat.assistant_commands import about_assistants
 from tests.support.chat.identity_commands import about_externals, about_factors
+from tests.support.chat.mail_commands import about_mail
 from tests.support.chat.random_story import ROOMS, TEXT, URL, Story
 
 SHAPES = values._shapes()
@@ -146,6 +147,7 @@ class FullStory(Story):
         groups += [self._votes] * (level >= polls.LEVEL)
         groups += [self._audit, self._assistants, self._assistants] * (level >= 5)
         groups += [self._sections] * (level >= sections.LEVEL)
+        groups += [self._mail] * 4 * (level >= 6)
         found = [each for each in random.choice(groups)() if _level_for(each) <= level]
         if not found:
             return []
@@ -191,6 +193,7 @@ class FullStory(Story):
             *filter(state.sections.of, state.accounts.by_id),
             *state.externals.rooms,
             *state.factors.by_account,
+            *state.mailboxes.by_account,
         ]
 
     def _message(self):
@@ -371,6 +374,9 @@ class FullStory(Story):
     def _assistants(self):
         logins = [(each.account.id, each.id) for each in self.state.accounts.sessions.values()]
         return about_assistants(self.random, self.state, self.random.choice([None, *logins]), self.by.account)
+
+    def _mail(self):
+        return about_mail(self.random, self.state, self.account, self.by)
 
     def _arrival(self):
         pick, login = self.random.choice, reset_links.NewLogin(self._digest(), "browser", DAY_MS)
