@@ -59,6 +59,12 @@ REFUSING = {
     "hooks.registry.OWN_HOOKS_MAX": "hooks of one account",
     "hooks.registry.ROOM_HOOKS_MAX": "hooks of one room",
     "hooks.registry.OUTGOING_MAX": "outgoing hooks",
+    "mail.queue.QUEUE_MAX": "mails that wait, for a further invite or imported person's link",
+    "mail.quotas.TO_ADDRESS_MAX": "invites and confirmations that are mailed to one address in a day",
+    "mail.quotas.CONFIRMATIONS_MAX": "confirmations of an address that one account asks for in a day",
+    "mail.quotas.RESETS_MAX": "mails about one account's forgotten password in a day",
+    "mail.quotas.MEMBER_INVITES_MAX": "invites that one member mails in a day",
+    "mail.quotas.OF_MEMBERS_MAX": "invites and confirmations that all members together mail in a day",
     "addresses.ALLOWED_MAX": "addresses that outgoing hooks may call",
 }
 NEWEST = {
@@ -79,6 +85,7 @@ NEWEST = {
     "bots.bot_places.UNACKNOWLEDGED_MAX": "events that one bot has not acknowledged",
     "bots.bot_places.NOTES_MAX": "events other than messages and edits that wait for bots that are away",
     "bots.bot_passes.PASSES_MAX": "short-lived URLs of all bots",
+    "mail.queue.NOTICES_MAX": "notices of health that wait to be mailed to one account, and as many security alerts",
     "files.tickets.TICKETS_MAX": "uploads through Slack's API that are not completed",
 }
 SIZES = {
@@ -109,6 +116,7 @@ SIZES = {
     "files.sound.LOUDNESS_MAX": "height of such a bar",
     "files.attachments.PIXELS_MAX": "pixels of a picture's width or height",
     "addresses.URL_SIZE_MAX": "characters of an outgoing hook's URL",
+    "mail.settings.PER_MINUTE_MAX": "mails in a minute that a team can allow",
     "retention.policy.POLICY_MAX": "milliseconds, bytes or items in a retention policy",
 }
 OLD = {
@@ -152,6 +160,7 @@ INTERNAL = {
     "accounts.attempts.KEYS_MAX",
     "accounts.attempts.FAMILIAR_MAX",
     "files.uploads.POSTED_MAX",
+    "mail.queue.REJECTIONS_MAX",
     "rooms.removed_rooms.NUMBERS_MAX",
 }
 """They bound memory, and nobody is refused or loses anything at them. So do all whose name begins with `_`."""

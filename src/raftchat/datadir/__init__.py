@@ -17,7 +17,7 @@
 | `restoring` | a restore is unfinished, and no node starts here: identity.py | give the restore command again |
 | `cluster.key` | made by a first node, or received with a token: cli/join_options.py | copy it from another node |
 | `joined.json` | the options that came with a token, beside their files: joined.py | join with a new token |
-| `signing-secrets/` | for requests to bots: signing_secrets.py | fetched from another node, if there is one |
+| `signing-secrets/` | of bots and of mail: signing_secrets.py | fetched from another node, if there is one |
 | `reachability` | public addresses that have worked: server/jobs/reachability/ | a later failure there may be missed |
 | `dns-command-output.*` | what `--acme-dns-command` printed: net/dns_command.py | its next failure writes them |
 | `crashes` | the node's recent crashes: crashes.py | they are forgotten |

@@ -89,7 +89,7 @@ class JsonlReader:
             person.external = line.get("Role") == "external"
             person.until_ms = max(1, _ms(line["Until"])) if line.get("Until") else 0
             person.factors = dict(line["Factors"]) if line.get("Factors") else None
-            person.sections = line.get("Sections")
+            person.sections, person.mail = line.get("Sections"), line.get("Mail")
             person.types_slack_marks = line.get("Marks") == "slack"
             person.password_hash = text(line.get("PasswordHash"))
             person.avatar = _file(line["Avatar"]) if line.get("Avatar") else None
@@ -132,7 +132,7 @@ def _head(line: dict[str, Any]) -> Iterator[Item]:
     team.keep_on_devices = not line.get("NotOnDevices")
     if "DefaultRooms" in line:
         team.default_rooms = convert(line["DefaultRooms"]["Rooms"], list[str])
-    team.push = line.get("Push")
+    team.push, team.mail = line.get("Push"), line.get("Mail")
     team.link_previews = line.get("LinkPreviews")
     team.member_rights = line.get("MemberRights")
     yield team

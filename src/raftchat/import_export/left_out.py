@@ -14,6 +14,7 @@ _WHAT = {
     "Tokens": "API token: not exported, so create a new one",
     "Assistants": "assistant's login: not exported, so connect it again",
     "Invites": "invite: not exported, so create a new one",
+    "Mail": "mail: not exported",
     "Audit": "audit log: not exported, so keep a backup",
 }
 
@@ -35,9 +36,21 @@ def left_out_of(state: ChatState) -> dict[str, list[str]]:
         "Tokens": tokens,
         "Assistants": [f"{each.account.name}: {each.label}" for each in state.assistants.sessions(state, now_ms)],
         "Invites": [f"ID {each.id}" for each in state.team.invites.values() if not each.refusal(accounts, now_ms)],
+        "Mail": list(_of_mail(state)),
         "Audit": ["all records"] if has_records else [],
     }
     return {kind: sorted(names) for kind, names in found.items() if names}
+
+
+def _of_mail(state: ChatState) -> Iterator[str]:
+    settings = state.mail_settings.current
+    if settings.secret and "@" in settings.url:
+        yield "the server's password"
+    if state.mail_queue.mails:
+        yield f"mails that wait: {len(state.mail_queue.mails)}"
+    for id, each in state.mailboxes.by_account.items():
+        if each.unconfirmed and each.unconfirmed.expires_ms > state.applied_time_ms:
+            yield f"the unconfirmed address of {state.accounts.by_id[id].name}"
 
 
 def losses_in(left_out: Mapping[str, list[str]]) -> Iterator[Loss]:

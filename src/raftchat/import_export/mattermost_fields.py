@@ -21,7 +21,7 @@ _USED = {
         "channel": "team name display_name type header purpose scheme deleted_at",
         "user": "username email auth_service auth_data nickname first_name last_name position roles delete_at teams"
         " profile_image notify_props custom_status locale",
-        "user.notify_props": "desktop desktop_sound mention_keys",
+        "user.notify_props": "desktop desktop_sound mention_keys email",
         "user.custom_status": "emoji text duration expires_at",
         "user.teams": "name roles channels",
         "user.teams.channels": f"name roles notify_props favorite {_READ_MARK}",

@@ -100,6 +100,8 @@ def _choose_notifications(person: Person, settings: dict[str, Any]) -> Iterator[
         yield unused_field("user.notify_props.desktop", f"{person.name}: none")
     if settings.get("desktop_sound") in ("false", False):
         person.preferences["Sound"] = "none"
+    if settings.get("email") in ("false", False):
+        person.mail = {"Missed": False}
     given = settings.get("mention_keys") or ""
     typed = map(str, given) if type(given) is list else [str(given)]
     # Older servers list the person's `@name`, which is a mention anyway.

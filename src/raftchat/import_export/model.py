@@ -76,6 +76,8 @@ class Team:
     """The switches for members, as the field `MemberRights` of an export has them. They are not checked yet."""
     push: Any = None
     """The settings of pushes, as the field `Push` of an export has them. They are not checked yet."""
+    mail: Any = None
+    """The mail server, as the field `Mail` of an export has it. It is not checked yet."""
 
 
 @dataclass(slots=True)
@@ -113,6 +115,8 @@ class Person:
     external: bool = False
     until_ms: int = 0
     """When an external person's access ends."""
+    mail: Any = None
+    """The confirmed address and the choices about mail, as raft-chat's export has them. They may be malformed."""
     factors: dict[str, Any] | None = None
     """As raft-chat's export has them. They may be malformed."""
 

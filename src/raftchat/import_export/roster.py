@@ -41,6 +41,7 @@ from raftchat.config import NAME_SIZE_MAX_BYTES
 from raftchat.import_export.attention import Attention
 from raftchat.import_export.factors import Factors, add_factors, add_rule, checked_factors
 from raftchat.import_export.look_alikes import look_alikes
+from raftchat.import_export.mail import add_mail_settings, add_mailbox
 from raftchat.import_export.memberships import Memberships
 from raftchat.import_export.model import (
     IMPORT_ADDRESS,
@@ -125,12 +126,15 @@ class Roster:
             person.disabled = person.name not in enabled
             if person.name in by_name and (source, person.name) not in self.accounts:
                 self._lose("name in several exports: one account reads all its private rooms", person.name)
+            is_merged = person.name in by_name
             if (account := by_name.get(person.name) or self._register(person, hash_of)) is not None:
                 self.accounts[source, person.name] = by_name[person.name] = account
                 self._add_profile(account, person)
                 self._note_external(source, account, person)
                 if person.factors:
                     self._factors.append((account, checked_factors(account, person.factors)))
+                if person.mail is not None:
+                    add_mailbox(self._log, account, person.mail, self._lose, is_merged=is_merged)
                 if person.sign_on:
                     self._add_sign_on(account, *person.sign_on)
                 if person.types_slack_marks:
@@ -575,6 +579,7 @@ class Roster:
             if name not in ("", team.name):
                 self._lose("name of a further team", name)
         add_push_policy(log, (each.push for _, each in self._staging.items(Team)), self._lose)
+        add_mail_settings(log, (each.mail for _, each in self._staging.items(Team)), self._lose)
         self._add_policies(apply=retention)
 
     def _add_policies(self, *, apply: bool) -> None:

@@ -42,7 +42,7 @@ from raftchat.import_export.model import (
     printable,
 )
 
-LAYOUT = 8
+LAYOUT = 9
 """Of the file. An import that another version began starts again."""
 UNREADABLE_MAX = 50_000
 """Records of one export. With more it is something else, and naming each would take long."""

@@ -60,7 +60,7 @@ _APPS = (
     " show_unread_section send_on_ctrl_enter code_block_ctrl_enter show_join_leave show_unread_scroll_position"
     " limit_visible_dms_gms"
 )
-_NOTIFY = {"desktop": "all", "desktop_sound": "false", "mention_keys": "frost,hail", "email": "true", "mobile": "all"}
+_NOTIFY = {"desktop": "all", "desktop_sound": "false", "mention_keys": "frost,hail", "email": "false", "mobile": "all"}
 _NOTIFY |= {"mobile_push_status": "away", "channel": "false", "comments": "any"}
 _IN_CHANNEL = {"desktop": "mention", "mobile": "none", "email": "false", "ignore_channel_mentions": "on"}
 _CHANNELS = [

@@ -71,6 +71,11 @@ SETTINGS = {
     "SetPreferences.notify": (LACKS, Brought("accounts/zoe/Notify", "all")),
     "SetPreferences.name_in_muted": (LACKS, Brought("accounts/zoe/NameInMuted")),
     "SetPreferences.sound": (LACKS, Brought("accounts/zoe/Sound", "none")),
+    "ImportMailbox.wants_missed SetMissed.is_on": (
+        LACKS,
+        Brought("accounts/zoe/Mail", {"Confirmed": "", "Missed": False, "Removed": False}),
+    ),
+    "ImportMailbox.email,is_removed Confirm.digest NoteVerified.email RemoveAddress": both(LACKS),
     "SetPreferences.browser_language SetWriting.marks": both(LACKS),
     "SetQuiet.quiet_from,quiet_to,quiet_days,paused_until_ms": both(LACKS),
     "AddSection.name,collapsed ChangeSection.name,collapsed MoveRoom.name RemoveSection": both(LACKS),
@@ -126,19 +131,20 @@ SETTINGS = {
     "SetGroup.name,accounts": (Reported("file of the export that nothing refers to"), LACKS),
     "SetSwitches.rooms,invites,emoji": (LACKS, Reported("permissions of a role")),
     "ImportEmojiOwner.name SetCalls.template SetOAuth.is_on RequireFactor.required": both(LACKS),
+    "SetMail.url,sender,chat_url,is_chat_url_chosen,is_on,has_texts,per_minute RemoveMail": both(LACKS),
     "SetKeepOnDevices.is_on SetDefaultRooms.rooms": both(LACKS),
     "SetLinkPreviews.key,on,allowed SetPolicy.on,contact,allowed": both(LACKS),
 }
 NO_SETTINGS = """
     rooms feature_level orphans purges reset_links read_before done_marks bot_passes bot_places bot_endpoints tickets
     renewals health trash join_tokens domain domain_names clock vacuum alerts answers takeovers offsite_copies
-    dismissals restart_turns time_corrections hooks
+    dismissals restart_turns time_corrections hooks mail_queue
 
     Record Note Delete BeginSession Revoke EndAccess SetUp CreateInvite RevokeInvite AcceptInvite LogIn Continue
     LinkByCode Unlink Bar BeginTotp ConfirmTotp RemoveTotp AddPasskey RemovePasskey SetRecoveryCodes SetLoginCode
     RemoveFactors ProveTotp ProveCode ProvePasskey GiveConsent IssueTokens EndReplayed SetKey AddDevice RemoveDevice
     SetPassword NoteProgress WarnDevices Change Cancel Stop Plan Fail
-    Message.PreviewRequested EndPreviewRequest
+    Message.PreviewRequested EndPreviewRequest SetMail.salt SetMail.secret
     Mark.room Mark.invited_by Mark.posting Mark.added_by React.open_at
 """
 """The parts, commands and fields that run the cluster, a login or a hook. No other chat's export can have them."""

@@ -161,7 +161,7 @@ def test_report_counts_each_field_that_is_not_imported(tmp_path):
     export = [
         {"type": "version", "version": 1, "info": {"generator": "mattermost-server"}},
         *ORCHARD,
-        user("kim", teams=teams, roles="system_user system_manager", notify_props={"email": "true"}, **about),
+        user("kim", teams=teams, roles="system_user system_manager", notify_props={"mobile": "all"}, **about),
         channel("new", banner="Hello", header=""),
         posted(1, "poll", type="custom_poll", props={"poll_id": "7"}, priority="urgent", replies=[post(2, "a", x=1)]),
         posted(3, "b", priority="urgent", reactions=[{"user": "zoe", "emoji_name": "tada", "create_at": 5}]) | {"y": 1},

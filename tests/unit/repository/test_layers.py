@@ -54,6 +54,7 @@ CORE = {
     "files": "http services access",
     "factors": "http services access",
     "bot_endpoints": "http services files",
+    "mail": "http http_client services access bot_endpoints",
     "actions": "http services access views feeds files factors bot_endpoints",
     "__init__": "",
 }

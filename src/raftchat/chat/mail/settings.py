@@ -19,6 +19,7 @@ if TYPE_CHECKING:
 KIND_MAIL_SETTINGS = 108
 LEVEL = 6
 DEFAULT_PER_MINUTE = 60
+PER_MINUTE_MAX = 6000
 
 
 class Settings(NamedTuple):
@@ -46,8 +47,8 @@ class SettingsAct(Requested, tag_field="Act", kw_only=True):
 class SetMail(SettingsAct, tag="set"):
     """Has the fields of `Settings`. None leaves a value as it is."""
 
-    salt: Filled
-    """Only the first has an effect."""
+    salt: str
+    """Only the first has an effect. An import gives none, because all nodes must write the same entry."""
     url: Omittable[Filled] = None
     secret: Omittable[Filled] = None
     sender: Omittable[Filled] = None
@@ -78,12 +79,12 @@ class MailSettings(Part):
         self.salt = ""
         """Makes the links that unsubscribe unguessable. It never changes, so those of old mails keep working."""
         self.first_index = 0
-        """The entry that first set mail up."""
+        """The entry in which an administrator first set mail up."""
         self.on_index = 0
         """The entry that last turned it on. No earlier message is mailed."""
 
     def __bool__(self) -> bool:
-        return bool(self.salt)
+        return bool(self.salt or self.current.url)
 
     @property
     def is_on(self) -> bool:
@@ -102,7 +103,8 @@ class MailSettings(Part):
             after = before._replace(**changes)
             if not (after.url and after.sender and after.chat_url) or (after.is_on and not after.secret):
                 return "mail_off"  # Somebody has just removed the server.
-            self.salt, self.first_index = self.salt or given.salt, self.first_index or entry.index
+            if given.salt and not self.salt:
+                self.salt, self.first_index = given.salt, entry.index
         self.current = after
         if after.is_on and not before.is_on:
             self.on_index = entry.index

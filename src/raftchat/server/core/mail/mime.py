@@ -10,7 +10,7 @@ from email.utils import format_datetime, formataddr
 from hashlib import sha256
 
 from raftchat.chat.state import ChatState
-from raftchat.server.core.mail.addresses import on_the_wire
+from raftchat.net.mail_addresses import on_the_wire
 from raftchat.server.core.mail.document import Document, as_html, as_plain_text, single_line
 
 _POLICY = policy.SMTP.clone(refold_source="none")

@@ -17,9 +17,9 @@ import aiosmtplib
 from raftchat.chat.mail.commands import Result
 from raftchat.languages.catalog import sentences
 from raftchat.net import dialling
+from raftchat.net.mail_addresses import Server, chat_url, on_the_wire, parse_url
 from raftchat.server.core.http_client import Failed, calling, tls_context
 from raftchat.server.core.mail import mime
-from raftchat.server.core.mail.addresses import Server, chat_url, on_the_wire, parse_url
 from raftchat.server.core.mail.document import Document, single_line
 from raftchat.server.core.mail.secret import NO_SECRET, secret_of
 from raftchat.server.core.services.services import Services

@@ -9,7 +9,7 @@ from raftchat.chat.conversation.markdown import one_line
 from raftchat.chat.mail.queue import Mail, Purpose
 from raftchat.common.units import rfc3339
 from raftchat.languages.catalog import Catalog, sentences
-from raftchat.server.core.mail.addresses import chat_url
+from raftchat.net.mail_addresses import chat_url
 from raftchat.server.core.mail.document import Block, Button, Document, Footnote, Paragraph, unlinked
 from raftchat.server.core.services.services import Services
 

@@ -31,11 +31,13 @@ _HEADERS = text_headers(PAGE_HEADERS) | {
 
 @api.Route("GET /login/unsubscribe/{code}", access=api.Access.SECRET_URL)
 async def _show(services: Services, request: Request) -> Response:
+    """Show the page behind a mail's link to unsubscribe. It changes nothing, because scanners open links."""
     return await _page(services, request, await _account_of(services, request))
 
 
 @api.Route("POST /login/unsubscribe/{code}", access=api.Access.SECRET_URL)
 async def _unsubscribe(services: Services, request: Request) -> Response:
+    """End an account's mails about missed messages, from that page or by a mail program's one click."""
     account = await _account_of(services, request)
     if account and services.replica.state.mailboxes.of(account).wants_missed:
         await commit_account_change(services, None, SetMissed(account, is_on=False).command())
@@ -48,7 +50,8 @@ async def _account_of(services: Services, request: Request) -> int:
     state, code = services.replica.state, request.path_params["code"]
     account = whole_number(code.partition("-")[0]) or 0
     is_valid = hmac.compare_digest(code.encode(), unsubscribe_code(state, account).encode())
-    return account if is_valid and state.mailboxes.of(account).address else 0
+    # After an import there are addresses, but no salt yet, so anybody could work a code out.
+    return account if is_valid and state.mail_settings.salt and state.mailboxes.of(account).address else 0
 
 
 async def _page(services: Services, request: Request, account: int) -> Response:

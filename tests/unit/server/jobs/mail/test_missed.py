@@ -4,10 +4,13 @@ from __future__ import annotations
 
 from urllib.parse import urlsplit
 
+import pytest
+
 from raftchat.chat.accounts.account_commands import Role, register
 from raftchat.chat.accounts.sign_on import Import
 from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.attention.quiet import SetQuiet
+from raftchat.server.core.mail.secret import unsubscribe_code
 from tests.support.server.mail import BOB, MINUTE_S, YAN, Mailed, mailed
 from tests.support.server.team import ADMIN, NAME
 from tests.support.stand_ins.mail_server import PASSWORD
@@ -117,6 +120,10 @@ def test_link_unsubscribes_by_post_but_not_when_a_scanner_opens_it(mailed: Maile
     path, client = urlsplit(mail.links[-1]).path, mailed.worker.client
     assert '<form method="post">' in client.get(path).text
     assert client.post(path[:-1] + "1").status_code == 404
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(mailed.state.mail_settings, "salt", "")  # As after an import.
+        guessed = unsubscribe_code(mailed.state, mailed.account("yan"))
+        assert client.post(f"/login/unsubscribe/{guessed}").status_code == 404
     assert mailed.ask("GET", "/me/mail", mailed.yan).json()["Missed"]
     assert "no more mails" in client.post(path, content=b"List-Unsubscribe=One-Click", headers={"Origin": "null"}).text
     mailed.write(mailed.zoe, "@yan two")

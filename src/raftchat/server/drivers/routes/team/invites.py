@@ -26,6 +26,7 @@ from raftchat.chat.team.invite import (
 )
 from raftchat.common.units import format_duration
 from raftchat.config import Config
+from raftchat.net.mail_addresses import WEB_ADDRESS, WEB_ADDRESS_MAX, checked_address
 from raftchat.server.core.access.administration import administrator_or_member, require_password_login
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, session_of
@@ -38,7 +39,6 @@ from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.http.qr import QrRows, qr_rows
 from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.http.shape import Rule, Shape, given, parse
-from raftchat.server.core.mail.addresses import checked_address
 from raftchat.server.core.mail.secret import new_link
 from raftchat.server.core.services.link.pending import rfc3339
 from raftchat.server.core.services.services import Services
@@ -54,9 +54,6 @@ from raftchat.server.jobs.mail.schedule import is_server_down
 
 _LIFETIME_DAYS = 7
 _MAILS_MAX = 100
-_ADDRESS_MAX = 300
-_ADDRESS = rf"^https?://[!$-.0-;=@-~][!$-;=@-~]{{0,{_ADDRESS_MAX}}}$"
-"""Visible ASCII, without a query or a fragment."""
 _STATES = {None: "valid", "invite_expired": "expired", "invite_used_up": "used up", "invite_invalid": "void"}
 _WHO = f"{api.ADMINISTRATORS} With `Invites` of `/team/member-rights`, also for members and their own invites."
 _MEMBER_BOUNDS = (
@@ -68,8 +65,8 @@ declare("too_many_own_invites", Kind(409, False, f"You have {MEMBER_INVITES_MAX}
 
 
 def _checked_address(address: str, config: Config) -> str:
-    if not re.fullmatch(_ADDRESS, address):
-        detail = f"Address must be like https://chat.example.org, in at most {_ADDRESS_MAX} characters of ASCII."
+    if not re.fullmatch(WEB_ADDRESS, address):
+        detail = f"Address must be like https://chat.example.org, in at most {WEB_ADDRESS_MAX} characters of ASCII."
         raise Refused("address_invalid", detail)
     return address.rstrip("/")
 
@@ -90,7 +87,9 @@ _JOINED = Rule("New accounts join these, even private ones.", schema=lambda conf
 WebAddress = Annotated[
     str | UnsetType,
     Rule(
-        "The URL of the web client, with which the link begins.", check=_checked_address, schema={"pattern": _ADDRESS}
+        "The URL of the web client, with which the link begins.",
+        check=_checked_address,
+        schema={"pattern": WEB_ADDRESS},
     ),
 ]
 

@@ -12,7 +12,8 @@ from starlette.responses import Response
 from raftchat.chat.accounts.account_commands import By, requester
 from raftchat.chat.errors import Refused
 from raftchat.chat.mail.commands import NoteTestPassed, Result
-from raftchat.chat.mail.settings import DEFAULT_PER_MINUTE, LEVEL, RemoveMail, SetMail
+from raftchat.chat.mail.settings import DEFAULT_PER_MINUTE, LEVEL, PER_MINUTE_MAX, RemoveMail, SetMail
+from raftchat.net.mail_addresses import URL_MAX, chat_url, parse_url
 from raftchat.server.core.access.administration import administrator, require_password_login, settled_administrator
 from raftchat.server.core.access.commits import commit_account_change, commit_change
 from raftchat.server.core.access.identity import caller_of, session_of
@@ -24,7 +25,6 @@ from raftchat.server.core.http.paths import proxy_prefix
 from raftchat.server.core.http.problems import Kind, Problem, declare, refused_body
 from raftchat.server.core.http.rate_limits import is_local_address
 from raftchat.server.core.http.shape import Rule, Shape, given, missing
-from raftchat.server.core.mail.addresses import URL_MAX, chat_url, parse_url
 from raftchat.server.core.mail.loading import load_smtp
 from raftchat.server.core.mail.secret import secret_of, store_password
 from raftchat.server.core.mail.texts import Texts
@@ -38,7 +38,6 @@ from raftchat.server.drivers.routes.team.mailed_links import waiting_accounts
 
 declare("mail_not_sent", Kind(409, False, "The mail server did not take the test mail. The detail has its answer."))
 
-PER_MINUTE_MAX = 6000
 _TEST_TIMEOUT_S = 20
 """So that the answer comes before a client or a proxy gives up."""
 _ERRORS = (400, 401, 403, 408, 409, 413, 415, 422, 503, 507)

@@ -14,6 +14,9 @@ from raftchat.chat.mail.settings import Settings
 from raftchat.config import Config
 
 URL_MAX = 2000
+WEB_ADDRESS_MAX = 300
+WEB_ADDRESS = rf"^https?://[!$-.0-;=@-~][!$-;=@-~]{{0,{WEB_ADDRESS_MAX}}}$"
+"""The web client's URL: visible ASCII, without a query or a fragment."""
 _ATOM = r"[\w#$&'*+/=^`{|}~-]+"
 """RFC 5322's, without the signs of source routes (`%`, `!`) and of encoded words (`?`)."""
 _LABEL = r"[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?"
