@@ -259,7 +259,7 @@ KINDS = {
         "- a hook or a bot: `target_…`, `word_…`, `allowed_invalid`, `commands_invalid`, `shortcuts_invalid`,"
         " `manifest_invalid`, `layout_invalid`, `layout_too_large`;\n"
         "- pushes: `endpoint_…`, `keys_invalid`, `page_invalid`, `contact_invalid`;\n"
-        "- mail: `url_invalid`, `from_…`, `to_…`, `email_invalid`, `language_invalid`;
+        "- mail: `url_invalid`, `from_…`, `to_…`, `email_invalid`, `language_invalid`;\n"
         "- a retention policy: `retention_…` with `unknown_member`, `wrong_type`, `invalid` or `out_of_range`;\n"
         "- the body as a whole: `body_wrong_type`, `body_unknown_member`.",
     ),
