@@ -385,6 +385,8 @@ class Config:
     """The scopes that a sign-on asks for."""
     oidc_no_offline_access: bool = False
     """A sign-on does not add the scope `offline_access` by itself."""
+    oidc_disable_leavers: bool = False
+    """An account is disabled when the provider keeps refusing its person."""
     oidc_username_claim: str = "preferred_username"
     """The claim that names a new account."""
     oidc_name_claim: str = "name"

@@ -25,6 +25,8 @@ def about_logins(random: Random, state: ChatState, session: tuple[int, int]) -> 
             renewals.Drop(account, renewal.revision).command(),
             sign_on.unlink(account, By(LOCAL_ADMIN, "::1")),
         )
+        if state.level >= renewals.LEAVERS_LEVEL and random.random() < 0.05:
+            return [renewals.Suspend(account, renewal.revision).command()]
         return random.choices(commands, (3, 4, 1, 1))
     if random.random() < 0.3:
         return [renewals.Use(40_000, session=session).command()]

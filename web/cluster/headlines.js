@@ -23,6 +23,7 @@ const HEADLINES = {
   sign_on_failing: t("Single sign-on logins are not being renewed."),
   sign_on_issuer_changed: t("Single sign-on does not find most accounts."),
   sign_on_admits_all: t("Single sign-on lets anybody in."),
+  sign_on_unchecked: t("Single sign-on cannot tell whether some people have left."),
   notices_failing: t("Notices to administrators cannot be posted."),
   internal_error: t("A server had an unexpected error."),
   files_gone: t("Some uploaded files are lost."),

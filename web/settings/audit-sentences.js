@@ -36,6 +36,8 @@ const WORDINGS = {
   password: ({ actor, of }) => tx("{actor} set a new password for {user}.", { actor, user: of }),
   disable: ({ actor, of }) => tx("{actor} disabled the account {user}.", { actor, user: of }),
   "disable at end of access": ({ of }) => tx("The account {user} was disabled, because its access ended.", { user: of }),
+  "disable by sign-on": ({ of }) => tx("The account {user} was disabled, because single sign-on no longer admits this person.", { user: of }),
+  "enable by sign-on": ({ of }) => tx("The account {user} was enabled again through single sign-on.", { user: of }),
   enable: ({ actor, of }) => tx("{actor} enabled the account {user}.", { actor, user: of }),
   delete: ({ actor, of }) => tx("{actor} deleted the account {user}.", { actor, user: of }),
   // Translators: In the audit log, "asked to" means that the actor sent the server a request, which may have been refused.

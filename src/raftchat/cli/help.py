@@ -15,7 +15,7 @@ NODE_OPTION_GROUPS = {
         *("--oidc-issuer", "--oidc-client-id", "--oidc-client-secret-file", "--oidc-allowed-groups"),
         *("--oidc-allowed-domains", "--oidc-admin-group", "--oidc-only", "--oidc-label", "--oidc-scopes"),
         *("--oidc-username-claim", "--oidc-name-claim", "--oidc-groups-claim", "--oidc-login-age"),
-        *("--oidc-no-offline-access", "--oidc-former-issuer"),
+        *("--oidc-no-offline-access", "--oidc-disable-leavers", "--oidc-former-issuer"),
     ),
     "HTTPS and proxies": (
         "--domain",

@@ -111,6 +111,12 @@ def sign_on_options(function: F) -> F:
                 help="How long a login lasts after the provider has last confirmed the person.",
             ),
             option(
+                "--oidc-disable-leavers",
+                is_flag=True,
+                help="Disable an account, which ends its API tokens, if the provider refuses its refresh token or no"
+                " longer admits its person until --oidc-login-age is over. A later sign-on enables it again.",
+            ),
+            option(
                 "--oidc-former-issuer",
                 type=Issuer(),
                 help="The same provider's earlier issuer, after its URL has changed. People keep their accounts.",
@@ -131,6 +137,8 @@ def settings_of(options: Mapping[str, Any]) -> dict[str, Any]:
         raise click.UsageError(f"single sign-on also needs {' and '.join(missing)}")
     if given.get("oidc_login_age_ms", _LOGIN_AGE_MIN_MS) < _LOGIN_AGE_MIN_MS:
         raise click.UsageError("--oidc-login-age must be at least 1m")
+    if given.get("oidc_disable_leavers") and given.get("oidc_no_offline_access"):
+        raise click.UsageError("--oidc-disable-leavers needs refresh tokens, so leave out --oidc-no-offline-access")
     if given:
         given["oidc_client_secret_file"] = os.path.abspath(given["oidc_client_secret_file"])
     if "oidc_allowed_domains" in given:

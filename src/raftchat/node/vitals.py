@@ -153,6 +153,8 @@ def _sign_on_digest(config: Config) -> str:
         for name, value in dataclasses.asdict(config).items()
         if name.startswith("oidc_") and name not in _LOCAL_SIGN_ON_OPTIONS
     }
+    if not config.oidc_disable_leavers:
+        del options["oidc_disable_leavers"]  # 0.5.0 lacks it, and must get the same digest.
     return xxhash.xxh32_hexdigest(msgspec.json.encode(options))
 
 

@@ -404,6 +404,7 @@ class FullStory(Story):
                 *renewal, state.applied_time_ms + 2 * DAY_MS, pick(("", name)), "a@example.org", role
             ).command(),
             renewals.Drop(*renewal).command(),
+            *([renewals.Suspend(*renewal).command()] if state.level >= renewals.LEAVERS_LEVEL else ()),
         ]
 
     def _push(self):

@@ -47,6 +47,7 @@ def test_flags_environment_and_file_set_it(tmp_path: Path, monkeypatch: pytest.M
         ([*NEEDED, "--oidc-issuer", "https://example.org/.well-known/openid-configuration"], "is not an issuer"),
         ([*NEEDED, "--oidc-allowed-groups", ""], "has an empty name"),
         ([*NEEDED, "--oidc-login-age", "0"], "at least 1m"),
+        ([*NEEDED, "--oidc-disable-leavers", "--oidc-no-offline-access"], "needs refresh tokens"),
     ],
 )
 def test_incomplete_or_unsafe_options_are_refused(arguments: list[str], message: str) -> None:

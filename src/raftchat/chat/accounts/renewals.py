@@ -33,6 +33,8 @@ if TYPE_CHECKING:
 
 KIND_RENEWAL = 56
 LEVEL = 4
+LEAVERS_LEVEL = 6
+"""From here on, a token can outlast its logins, and `Suspend` exists."""
 
 
 class Token(NamedTuple):
@@ -77,6 +79,13 @@ class Drop(OfRenewal, tag="drop"):
     """The renewal's logins last until they expire."""
 
 
+class Suspend(OfRenewal, tag="suspend"):
+    """The provider keeps refusing the person. Drops the token, and disables the account until the next sign-on.
+
+    The last administrator stays enabled, and so does a person whom the provider has logged in meanwhile.
+    """
+
+
 class Renewal(NamedTuple):
     """A refresh token, and the logins that it renews."""
 
@@ -109,6 +118,17 @@ class Renewals(Part):
         live = (id for id in identity.logins if not state.accounts.session_ended((account, id), time_ms))
         return {id: renewal.logins[id] for id in live if id in renewal.logins}
 
+    def is_outdated(self, state: ChatState, account: int) -> bool:
+        """Whether the provider has logged the person in since it last accepted the token, and gave no new one."""
+        sessions, until_ms = state.accounts.by_id[account].sessions, self.by_account[account].until_ms
+        logins = state.sign_on.identities[account].logins
+        return any(sessions[id].expires_ms > until_ms for id in logins if id in sessions)
+
+    def can_outlast_logins(self, state: ChatState, account: int) -> bool:
+        """Whether the token may be kept without a login, to learn when its person leaves."""
+        is_linked = account in state.sign_on.identities
+        return state.level >= LEAVERS_LEVEL and is_linked and not state.accounts.by_id[account].disabled
+
     def abandoned_ms(self, state: ChatState, login: Session) -> int | None:
         """The time that a use of the login puts off. None: only a sign-on can extend it."""
         if not state.sign_on.has_login(login):
@@ -128,7 +148,12 @@ class Renewals(Part):
         renewal = self.by_account.get(given.account)
         if renewal is None or renewal.revision != given.revision:
             return None
-        if isinstance(given, Drop) or not self.live_logins(state, given.account, entry.time_ms):
+        can_stay = self.can_outlast_logins(state, given.account)
+        if isinstance(given, Drop) or not (can_stay or self.live_logins(state, given.account, entry.time_ms)):
+            del self.by_account[given.account]
+        elif isinstance(given, Suspend):
+            if not self.is_outdated(state, given.account):
+                state.sign_on.suspend(state, entry, given.account)
             del self.by_account[given.account]
         elif isinstance(given, Rotate):
             self.by_account[given.account] = renewal._replace(revision=entry.index, token=given.token)

@@ -17,13 +17,15 @@ from raftchat.chat.accounts.account_commands import (
     GRANTORS_LEVEL,
     LOCAL_ADMIN,
     By,
+    Disable,
+    Enable,
     Register,
     Revoke,
     Role,
     SetRole,
     requester,
 )
-from raftchat.chat.accounts.accounts import Account, AdminGained, AdminLost, Session
+from raftchat.chat.accounts.accounts import Account, AccountDisabled, AccountEnabled, AdminGained, AdminLost, Session
 from raftchat.chat.accounts.alerts import Alert, Alerting
 from raftchat.chat.accounts.profiles import SetProfile
 from raftchat.chat.accounts.reset_links import NewLogin
@@ -163,6 +165,8 @@ class SignOn(Part):
         self.barred: set[str] = set()
         """Digests of the identities that were taken from external accounts. They get no new account, which would be a
         member's. Linking one to an account ends that."""
+        self.suspended: set[int] = set()
+        """The linked accounts that are disabled only because the provider refused their person."""
 
     def __bool__(self) -> bool:
         return bool(self.identities or self._attempts or self.barred)
@@ -185,6 +189,19 @@ class SignOn(Part):
         self._set_profile(state, id, name, email)
         if _set_role(state, entry, account, role):
             _audit(state, entry, account.name, "", f"role {role} by sign-on", account, role)
+
+    def suspend(self, state: ChatState, entry: Entry, id: int) -> None:
+        """Disable a linked account until its person signs on again. The last administrator stays enabled."""
+        account = state.accounts.by_id[id]
+        was_admin = account.is_admin
+        if state.accounts.apply(entry, Disable(id, by=LOCAL_ADMIN, address="")):
+            return
+        state.audit.append(state.audit.pop()._replace(what=Alert.SUSPENDED.value))
+        if was_admin:
+            state.tell(AdminLost(entry))
+        state.tell(AccountDisabled(id))
+        state.tell(Alerting(id, Alert.SUSPENDED, entry, ""))
+        self.suspended.add(id)
 
     def _set_profile(self, state: ChatState, account: int, name: str, email: str) -> None:
         before = self.identities[account]
@@ -228,6 +245,9 @@ class SignOn(Part):
         if isinstance(account, str):
             return account
         done = []
+        if account is known and account.disabled:
+            _resume(state, entry, account)
+            done.append("enable by sign-on")
         if account is not known:
             if known is not None:
                 self._unlink(state, entry, known.id)
@@ -263,7 +283,9 @@ class SignOn(Part):
         """The account that the person gets into, or a refusal code if nothing was changed."""
         accounts = state.accounts
         if known is not None and known.disabled:
-            return "account_disabled"
+            # An external person's access has rules of its own, so only an administrator gives it back.
+            may_return = isinstance(given, LogIn) and known.id in self.suspended and not known.is_external
+            return known if may_return else "account_disabled"
         if isinstance(given, LogIn):
             if known is not None or given.new is None:
                 return known or "sign_on_other_person"
@@ -317,6 +339,7 @@ class SignOn(Part):
         identity = self.identities.pop(account, None)
         if identity is not None:
             del self._accounts[identity.issuer, identity.subject]
+        self.suspended.discard(account)
         return identity
 
     def _unlink(self, state: ChatState, entry: Entry, account: int) -> None:
@@ -329,6 +352,14 @@ class SignOn(Part):
         is_external = account in state.externals.rooms
         if is_external and state.level >= EXTERNALS_LEVEL and (identity := self.identities.get(account)):
             self.barred.add(_digest(identity.issuer, identity.subject))
+
+    @on(AccountDisabled)
+    def _keep_disabled(self, state: ChatState, disabled: AccountDisabled) -> None:
+        self.suspended.discard(disabled.account)
+
+    @on(AccountEnabled)
+    def _end_suspension(self, state: ChatState, enabled: AccountEnabled) -> None:
+        self.suspended.discard(enabled.account)
 
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
@@ -354,6 +385,7 @@ class SignOn(Part):
             "Identities": ((account, *self.identities[account]) for account in in_order(self.identities)),
             "Attempts": list(self._attempts.items()),
             **({"Barred": sorted(self.barred)} if self.barred else {}),
+            **({"Suspended": sorted(self.suspended)} if self.suspended else {}),
         }
 
     def load(self, value: Any, state: ChatState) -> None:
@@ -364,6 +396,16 @@ class SignOn(Part):
             self._add(account, identity)
         self._attempts = dict(convert(value["Attempts"], list[tuple[str, int]]))
         self.barred = set(convert(value.get("Barred", []), list[Digest]))
+        self.suspended = set(convert(value.get("Suspended", []), list[Positive]))
+
+
+def _resume(state: ChatState, entry: Entry, account: Account) -> None:
+    """Enable a suspended account. The caller writes the audit record."""
+    state.accounts.apply(entry, Enable(account.id, by=LOCAL_ADMIN, address=""))
+    state.audit.pop()
+    if account.is_admin:
+        state.tell(AdminGained(entry))
+    state.tell(AccountEnabled(account.id, entry))
 
 
 def _begin_or_extend(state: ChatState, entry: Entry, given: Arriving, account: Account) -> int:

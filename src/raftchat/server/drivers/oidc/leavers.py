@@ -1,12 +1,49 @@
-"""Tells the administrators of a person whom the provider no longer admits, but who has a password or an API token."""
+"""Tells a leaver from an outage, and tells the administrators of one who still has a password or an API token."""
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+
 from raftchat.chat.accounts.account_commands import SessionKind
+from raftchat.chat.accounts.renewals import Renewal
 from raftchat.chat.conversation.escaping import as_text
 from raftchat.server.core.actions.system_account import encode_notice, post_once, sender_account
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.translation import Markdown, load_catalog_for
+
+
+class Refusals:
+    """Whom the provider has refused since it last confirmed them. A new leader begins anew, which only delays.
+
+    One refusal proves nothing: while its directory is down, LemonLDAP::NG refuses everybody as it does a leaver.
+    """
+
+    def __init__(self) -> None:
+        self._confirmations = 0
+        self._first: dict[int, tuple[int, int]] = {}
+        """By account: `Renewal.until_ms` and the number of confirmations at the first refusal."""
+
+    def note_confirmation(self) -> None:
+        self._confirmations += 1
+
+    def note_refusal(self, account: int, renewal: Renewal) -> None:
+        if not self.has(account, renewal):
+            self._first[account] = renewal.until_ms, self._confirmations
+
+    def has(self, account: int, renewal: Renewal) -> bool:
+        return account in self._first and self._first[account][0] == renewal.until_ms
+
+    def is_singled_out(self, account: int, renewals: Mapping[int, Renewal]) -> bool:
+        """Whether the person was refused, and somebody else was confirmed since, or there is nobody else to ask for."""
+        if not self.has(account, renewals[account]):
+            return False
+        return len(renewals) == 1 or self._first[account][1] < self._confirmations
+
+    def has_everybody(self, renewals: Mapping[int, Renewal]) -> bool:
+        return len(renewals) > 1 and all(self.has(account, renewal) for account, renewal in renewals.items())
+
+    def prune(self, renewals: Mapping[int, Renewal]) -> None:
+        self._first = {account: first for account, first in self._first.items() if account in renewals}
 
 
 async def tell_of_leaver(services: Services, account_id: int, revision: int) -> None:

@@ -1,6 +1,8 @@
 """On the leader, uses each refresh token periodically, so the provider confirms its person (`renewals.py`).
 
 A failure ends no login. It only leaves the login to expire, so a mistake at the provider logs nobody out at once.
+With `--oidc-disable-leavers`, a token is used also without a login and after a refusal. If the refusals last until the
+last confirmation has run out, the account is disabled.
 """
 
 from __future__ import annotations
@@ -10,7 +12,7 @@ import logging
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from raftchat.chat.accounts.renewals import Confirm, Drop, OfRenewal, Rotate, Token
+from raftchat.chat.accounts.renewals import Confirm, Drop, OfRenewal, Renewal, Rotate, Suspend
 from raftchat.chat.rate_limit import RateLimit
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.http.problems import Problem
@@ -20,7 +22,7 @@ from raftchat.server.core.services.job_failures import JobFailures, Work
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.oidc.claims import Person
 from raftchat.server.drivers.oidc.failures import Failed, invalid, unavailable
-from raftchat.server.drivers.oidc.leavers import tell_of_leaver
+from raftchat.server.drivers.oidc.leavers import Refusals, tell_of_leaver
 from raftchat.server.drivers.oidc.provider import Claims, Provider, refresh_token_in
 from raftchat.server.drivers.oidc.vault import Secret, Vault
 
@@ -43,6 +45,7 @@ class Refreshing:
         self._retry_s: dict[int, float] = {}
         """By account: when an attempt that failed may be repeated."""
         self._postponed = Postponed(services.faults, services.clock_s, "renewing a sign-on")
+        self._refusals = Refusals()
 
     async def run(self) -> None:
         """For one worker of each node."""
@@ -56,6 +59,7 @@ class Refreshing:
         replica, now_s = self._services.replica, self._services.clock_s()
         self._retry_s = {account: at_s for account, at_s in self._retry_s.items() if at_s > now_s}
         renewals, now_ms = replica.state.renewals.by_account, replica.log_time_ms
+        self._refusals.prune(renewals)
         due = [id for id, renewal in renewals.items() if renewal.token.due_ms <= now_ms and id not in self._retry_s]
         due = [id for id in due if id not in self._postponed]
 
@@ -71,32 +75,47 @@ class Refreshing:
         services = self._services
         return services.replica.replayed and services.is_ready and services.link.leads
 
+    def _is_watched(self, account: int) -> bool:
+        """Whether the account is to be disabled when its person leaves."""
+        state = self._services.replica.state
+        return self._services.config.oidc_disable_leavers and state.renewals.can_outlast_logins(state, account)
+
     async def _try(self, account: int) -> None:
-        services = self._services
+        services, is_repeat = self._services, False
         try:
             # A leader that is cut off must not spend a token whose successor it cannot store.
             await services.wait_current()
             state, now_ms = services.replica.state, int(services.replica.log_time_ms)
             if (renewal := state.renewals.by_account.get(account)) is None:
                 return
-            if not state.renewals.live_logins(state, account, now_ms):
+            is_repeat = self._refusals.has(account, renewal)
+            has_login = bool(state.renewals.live_logins(state, account, now_ms))
+            if not has_login and not self._is_watched(account):
                 await self._commit(Drop(account, renewal.revision))
             elif self._leads:
-                await self._refresh(account, renewal.revision, renewal.token)
+                await self._refresh(account, renewal, has_login)
         except Problem as problem:
             self._retry_s[account] = services.clock_s() + min(_RETRY_S, services.config.oidc_login_age_ms / 10_000)
             known = services.replica.state.accounts.by_id.get(account)
+            if problem.code in _FINAL and is_repeat:
+                return
             if known and (problem.code in _FINAL or not self._warnings.take(None, services.clock_s())):
                 reason = problem.reason if isinstance(problem, Failed) else problem.detail
                 log.warning("A sign-on was not renewed: %s", reason, extra={"user": known.name, "code": problem.code})
 
-    async def _refresh(self, account: int, revision: int, token: Token) -> None:
-        services, provider = self._services, self._provider
+    async def _refresh(self, account: int, renewal: Renewal, has_login: bool) -> None:
+        services, provider, revision = self._services, self._provider, renewal.revision
+        # Decided before the request: an outage may end, and another person be confirmed, while its answer is under way.
+        is_singled_out = self._refusals.is_singled_out(account, services.replica.state.renewals.by_account)
         if provider is None:
             raise unavailable("this node leads, and has no --oidc-issuer")
         with self._reporting_outage():
             vault = await Vault.open(services, provider)
-        secret, until_ms = vault.unseal(token), int(services.replica.log_time_ms) + services.config.oidc_login_age_ms
+        if not has_login and not self._is_of_linked_person(account, vault, renewal):
+            await self._commit(Drop(account, revision))
+            return
+        secret = vault.unseal(renewal.token)
+        until_ms = int(services.replica.log_time_ms) + services.config.oidc_login_age_ms
         try:
             with self._reporting_outage():
                 tokens = await provider.refresh(secret.refresh_token)
@@ -108,16 +127,43 @@ class Refreshing:
             JobFailures.of(services).succeeded(Work.SIGN_ON)
             person = self._admitted(claims, secret)
         except Failed as failed:
-            if failed.code in _FINAL:
+            is_first = not self._refusals.has(account, renewal)
+            if self._is_watched(account) and failed.code != "sign_on_unavailable":
+                await self._follow_refusal(account, revision, failed, is_singled_out)
+            elif failed.code in _FINAL:
                 await self._commit(Drop(account, revision))
-            if failed.code == "sign_on_not_admitted":  # A refused token may merely have expired.
+            if failed.code == "sign_on_not_admitted" and is_first:  # A refused token may merely have expired.
                 await tell_of_leaver(services, account, revision)
             raise
+        self._refusals.note_confirmation()
         known = services.replica.state.accounts.by_id.get(account)
         if known and known.is_admin and person.role and not (tokens.get("id_token") or person.has_groups_claim):
             raise invalid("the role cannot be checked: there is no ID token, and UserInfo has no groups")
         await self._commit(Confirm(account, revision, until_ms, person.name, person.email, person.role))
         await note_verified(services, account, person.verified_email)
+
+    def _is_of_linked_person(self, account: int, vault: Vault, renewal: Renewal) -> bool:
+        """False if the token cannot be opened, or the account was linked to somebody else since."""
+        identity = self._services.replica.state.sign_on.identities.get(account)
+        try:
+            return identity is not None and vault.unseal(renewal.token).subject == identity.subject
+        except Failed:
+            return False
+
+    async def _follow_refusal(self, account: int, revision: int, failed: Failed, is_singled_out: bool) -> None:
+        """Disable the account if its person has left. Otherwise keep the token for another try."""
+        services, state = self._services, self._services.replica.state
+        renewal = state.renewals.by_account.get(account)
+        if renewal is None or renewal.revision != revision:
+            return
+        self._refusals.note_refusal(account, renewal)
+        if failed.code == "sign_on_refused" and state.renewals.is_outdated(state, account):
+            await self._commit(Drop(account, revision))
+        elif is_singled_out and renewal.until_ms <= services.replica.log_time_ms:
+            await self._commit(Suspend(account, revision))
+            await tell_of_leaver(services, account, revision)  # The last administrator is still enabled.
+        elif failed.code in _FINAL and self._refusals.has_everybody(state.renewals.by_account):
+            JobFailures.of(services).failed(Work.SIGN_ON, "the provider refuses everybody; its directory may be down")
 
     @contextmanager
     def _reporting_outage(self) -> Iterator[None]:

@@ -84,6 +84,14 @@ def _sign_up_text(name: str, pending: Pending, words: Markdown) -> str:
     )
 
 
+def _suspension_text(name: str, words: Markdown) -> str:
+    return "🔐 " + words.t(
+        "The account {name} was disabled, because single sign-on no longer admits this person. What they set up for"
+        " others, such as bots, may still work. The account’s menu under Users lists it.",
+        name=as_text(name),
+    )
+
+
 def _loss_text(complete_time_ms: int, words: Markdown) -> str:
     time = f"{rfc3339(complete_time_ms)[:16].decode().replace('T', ' ')} UTC"
     return "⚠️ " + words.t(
@@ -150,7 +158,9 @@ class AccountDuties:
         if pending.alert is Alert.ENTRIES_LOST:  # Administrators have a notice of their own.
             people = [id for id, each in accounts.items() if not (each.is_admin or each.is_bot or each.disabled)]
             return people, partial(_loss_text, int(pending.detail))
-        if pending.alert is not Alert.SIGNED_UP:
+        if pending.alert not in (Alert.SIGNED_UP, Alert.SUSPENDED):
             return [pending.account], partial(alert_text, pending)
         admins = [id for id, account in accounts.items() if account.is_admin and not account.disabled]
+        if pending.alert is Alert.SUSPENDED:
+            return admins, partial(_suspension_text, accounts[pending.account].name)
         return admins, partial(_sign_up_text, accounts[pending.account].name, pending)

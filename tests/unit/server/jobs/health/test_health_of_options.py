@@ -6,11 +6,13 @@ from dataclasses import replace
 import pytest
 
 from raftchat.chat.accounts import account_commands, sign_on
+from raftchat.chat.accounts.renewals import LEAVERS_LEVEL
+from raftchat.chat.feature_level import raise_level
 from raftchat.chat.team.commands import set_closed
 from raftchat.config import Config
 from raftchat.maintenance.interfaces import Counters
 from raftchat.node.replaced_code import replaced_code
-from raftchat.node.vitals import Vitals
+from raftchat.node.vitals import Vitals, _sign_on_digest
 from raftchat.peers.member_fields import decode_members, encode_members
 from tests.support.server.health import DAY_MS, Watched
 from tests.support.server.people import FAST
@@ -61,6 +63,20 @@ def test_closed_team_reports_a_public_provider_that_admits_everybody(team_with, 
     assert team.problems() == []
     team.commit(set_closed(ADMIN, closed=True))
     assert team.problems() == [("sign_on_admits_all", None)] * is_told
+
+
+def test_linked_account_with_a_password_and_no_refresh_token_is_reported_if_leavers_are_to_be_disabled(team_with):
+    team = team_with(**sign_on_at(NEW, oidc_disable_leavers=True))
+    team.commit(raise_level(LEAVERS_LEVEL))
+    team.commit(sign_on.Import(team.account("zoe"), NEW, "zoe").command())
+    assert team.problems() == [("sign_on_unchecked", None)]
+    team.commit(account_commands.disable(team.account("zoe"), ADMIN))
+    assert team.problems() == []
+
+
+def test_digest_of_sign_on_options_is_that_of_0_5_0_until_a_newer_option_is_set():
+    config = Config(**sign_on_at(NEW))
+    assert _sign_on_digest(config) == "8932593c" != _sign_on_digest(replace(config, oidc_disable_leavers=True))
 
 
 def test_hint_names_the_options_that_differ_and_ignores_an_older_member(team_with, tmp_path):

@@ -45,6 +45,7 @@ CODES = {
     "sign_on_failing": "The provider of single sign-on does not renew logins.",
     "sign_on_issuer_changed": "Most accounts of single sign-on belong to an issuer that the nodes' options lack.",
     "sign_on_admits_all": "A public provider of single sign-on lets anybody into a closed chat.",
+    "sign_on_unchecked": "`--oidc-disable-leavers` lacks a refresh token for somebody with a password or API token.",
     "notices_failing": "Notices cannot be posted to the administrators.",
     "internal_error": "A member has had an unexpected error within the last hour.",
     "files_gone": "No member has an intact copy of some uploaded files.",

@@ -1,4 +1,4 @@
-"""Checks that the options of single sign-on fit the accounts, and keep strangers out."""
+"""Checks that the options of single sign-on fit the accounts, and keep strangers and leavers out."""
 
 from __future__ import annotations
 
@@ -6,7 +6,11 @@ from collections import Counter
 from collections.abc import Iterator
 from urllib.parse import urlsplit
 
-from raftchat.server.jobs.health.facts import Facts, Finding, counted
+from raftchat.chat.accounts.account_commands import SessionKind
+from raftchat.chat.accounts.accounts import Account
+from raftchat.chat.accounts.renewals import LEAVERS_LEVEL
+from raftchat.config import Config
+from raftchat.server.jobs.health.facts import Facts, Finding, counted, listed
 
 _PUBLIC_PROVIDERS = ("accounts.google.com", "appleid.apple.com", "codeberg.org", "gitlab.com", "login.live.com")
 """The hosts of issuers at which anybody can get an account."""
@@ -46,5 +50,28 @@ def _strangers(facts: Facts) -> Iterator[Finding]:
         )
 
 
+def _unchecked(facts: Facts) -> Iterator[Finding]:
+    """Report linked accounts that `--oidc-disable-leavers` cannot watch, and that have a way in beside the provider."""
+    config, state = facts.config, facts.state
+    if not config.oidc_disable_leavers or state.level < LEAVERS_LEVEL:
+        return
+    accounts = (state.accounts.by_id[id] for id in state.sign_on.identities if id not in state.renewals.by_account)
+    if names := [each.name for each in accounts if not each.disabled and _has_other_way_in(each, config)]:
+        yield Finding(
+            "sign_on_unchecked",
+            0,
+            "Without a refresh token, the provider cannot be asked whether these people have left, and their passwords "
+            f"or API tokens would go on working: {listed(names)}",
+            "Ask them to log out and sign on once, or disable those who have left. If that does not help, allow the "
+            "client the scope `offline_access` at the provider.",
+        )
+
+
+def _has_other_way_in(account: Account, config: Config) -> bool:
+    if account.password_hash and (account.is_admin or account.is_external or not config.oidc_only):
+        return True
+    return any(each.kind is SessionKind.API for each in account.sessions.values())
+
+
 OF_MEMBER = ()
-OF_CLUSTER = (_issuer, _strangers)
+OF_CLUSTER = (_issuer, _strangers, _unchecked)

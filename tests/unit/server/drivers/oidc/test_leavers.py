@@ -1,0 +1,144 @@
+"""`--oidc-disable-leavers` disables the account of a person whom the provider keeps refusing, and nobody else's."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from typing import Any
+
+import httpx2
+import pytest
+
+from raftchat.chat.accounts import account_commands
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
+from raftchat.server.core.services.job_failures import JobFailures
+from raftchat.server.drivers.oidc import refreshing
+from raftchat.server.jobs.timer.accounts import AccountDuties
+from tests.support.server.sign_on import Office, code_of, who
+
+
+class Company:
+    """The administrator Ada, and Ann with an API token. A login lasts for a day."""
+
+    def __init__(self, office: Office) -> None:
+        self.office, self.provider = office, office.provider
+        self.provider.metadata |= {"scopes_supported": ["openid", "offline_access"]}
+        self.services = office.worker.server._services
+        self._leader = refreshing.Refreshing(self.services)
+        self.ada, self.ann = self.sign_on("ada", "admins"), self.sign_on("ann")
+        self.script = self.script_of(self.ann)
+
+    def sign_on(self, name: str, *groups: str) -> httpx2.Client:
+        return self.office.person(name, user_info={"preferred_username": name, "groups": ["staff", *groups]})
+
+    def script_of(self, browser: httpx2.Client) -> httpx2.Client:
+        script = self.office.browser()
+        script.headers["Authorization"] = f"Bearer {browser.post('/me/tokens', json={'Label': 'a'}).json()['Token']}"
+        return script
+
+    def go_by(self, *hours: float) -> None:
+        for each in hours:
+            self.office.wait(each * 3600)
+            self._run(self._leader.round())
+
+    def told(self) -> list[str]:
+        self._run(AccountDuties(self.services)._post_alerts())
+        return [each["Post"]["Message"] for each in self.ada.get("/me/inbox").json()]
+
+    def _run(self, work: Any) -> None:
+        asyncio.run_coroutine_threadsafe(work, self.office.worker.server._loop).result(30)
+
+
+NewCompany = Callable[..., Company]
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture
+def new_company(new_office: Callable[..., Office], monkeypatch: pytest.MonkeyPatch) -> NewCompany:
+    monkeypatch.setattr(refreshing, "_POLL_S", 86_400)  # `go_by` runs the rounds.
+    usual = {"level": 6, "oidc_disable_leavers": True, "oidc_allowed_groups": ["staff"], "oidc_admin_group": "admins"}
+    return lambda **settings: Company(new_office(**usual | settings))
+
+
+LEAVING: dict[str, Callable[[Any], object]] = {
+    "token refused": lambda provider: provider.refresh_tokens.pop("ann"),
+    "left the group": lambda provider: provider.people["ann"].update(groups=[]),
+    "a namesake has the entry": lambda provider: provider.people["ann"].update(sub="other"),
+}
+
+
+@pytest.mark.parametrize("how", LEAVING)
+def test_leaver_without_a_login_loses_api_tokens_after_a_day(new_company: NewCompany, how: str) -> None:
+    company = new_company()
+    company.ann.post("/logout").raise_for_status()
+    company.go_by(1)
+    LEAVING[how](company.provider)
+    company.go_by(1, 11, 11)
+    assert who(company.script) == "ann"
+    company.go_by(1.1)
+    assert (who(company.script), who(company.ada)) == (None, "ada")
+    assert sum("The account ann was disabled" in each for each in company.told()) == 1
+    assert company.ada.get("/audit").json()[-1]["What"] == "disable by sign-on"
+
+
+@pytest.mark.parametrize("settings", [{"oidc_disable_leavers": False}, {"level": 5}])
+def test_account_stays_enabled_without_the_option_or_the_feature_level(new_company: NewCompany, settings: Any) -> None:
+    company = new_company(**settings)
+    del company.provider.refresh_tokens["ann"]
+    company.go_by(1, 12, 12)
+    assert (who(company.ann), who(company.script)) == (None, "ann")
+
+
+def test_provider_that_refuses_everybody_is_a_health_problem_and_disables_nobody(new_company: NewCompany) -> None:
+    company = new_company()
+    tokens, company.provider.refresh_tokens = company.provider.refresh_tokens, {}
+    company.go_by(1, 24, 1)
+    assert "refuses everybody" in JobFailures.of(company.services).current()[0].reason
+    company.provider.refresh_tokens = tokens
+    company.go_by(1, 1)
+    assert (who(company.script), JobFailures.of(company.services).current()) == ("ann", [])
+
+
+def test_short_refusal_logs_nobody_out(new_company: NewCompany) -> None:
+    company = new_company()
+    token = company.provider.refresh_tokens.pop("ann")
+    company.go_by(1, 1)
+    company.provider.refresh_tokens["ann"] = token
+    company.go_by(12, 12)
+    assert who(company.ann) == "ann"
+
+
+def test_person_whose_token_expired_but_who_signs_on_again_is_no_leaver(new_company: NewCompany) -> None:
+    company = new_company()
+    del company.provider.refresh_tokens["ann"]
+    company.go_by(1)
+    company.provider.metadata["scopes_supported"] = ["openid"]
+    company.office.wait(3600)
+    company.sign_on("ann")
+    company.go_by(12, 13)
+    assert who(company.script) == "ann"
+
+
+@pytest.mark.parametrize("is_also_disabled_by_hand", [False, True])
+def test_sign_on_enables_the_account_unless_an_administrator_disabled_it(
+    new_company: NewCompany, is_also_disabled_by_hand: bool
+) -> None:
+    company = new_company()
+    office, account = company.office, who(company.ann, "ID")
+    del company.provider.refresh_tokens["ann"]
+    company.go_by(1, 12, 12)
+    if is_also_disabled_by_hand:
+        office.commit(account_commands.disable(account, By(LOCAL_ADMIN, "")), office.worker.raft.time_ms)
+        assert code_of(office.sign_on(office.browser(), "ann", groups=["staff"])) == "account_disabled"
+    else:
+        assert office.state.copy().sign_on.suspended == {account}
+        assert (who(company.sign_on("ann"), "ID"), who(company.script)) == (account, None)
+        assert company.sign_on("ada", "admins").get("/audit").json()[-1]["What"] == "enable by sign-on"
+
+
+def test_last_administrator_stays_enabled_and_is_reported(new_company: NewCompany) -> None:
+    company = new_company()
+    company.ada = company.script_of(company.ada)
+    del company.provider.refresh_tokens["ada"]
+    company.go_by(1, 12, 12)
+    assert sum("no longer admits ada" in each for each in company.told()) == 1
