@@ -104,13 +104,23 @@ def _rented_root(suite: str = "bookworm", *, released: bool = False) -> Path:
 
 @contextlib.contextmanager
 def rented(
-    root: Path, on_network: list[str], suite: str = "bookworm", package: Path | None = None, *, released: bool = False
+    root: Path,
+    on_network: list[str],
+    suite: str = "bookworm",
+    package: Path | None = None,
+    *,
+    released: bool = False,
+    bare: bool = False,
 ) -> Iterator[Server]:
-    """Boot a new server, to which the operator has copied the package. `released`: its manual has installed 0.4.0."""
+    """Boot a new server, to which the operator has copied the package.
+
+    `released`: its manual has installed 0.4.0. `bare`: it is for another program, and gets no package.
+    """
     server = Server(root, on_network)
     run("cp", "-a", _rented_root(suite, released=released), root)
     connect(root)
-    shutil.copy(package or debs.built(), server.home)
+    if not bare:
+        shutil.copy(package or debs.built(), server.home)
     with contextlib.ExitStack() as running:
         running.callback(server.shut_down)
         server.boot()
