@@ -9,11 +9,14 @@ from raftchat.chat.accounts.account_commands import Role
 def about_externals(random, state, account, by, key):
     external = random.choice([*state.externals.rooms] or [account])
     until_ms = random.choice((0, state.applied_time_ms + 50))
+    ended = [each.id for each in state.externals.enabled(state) if each.has_ended(state.applied_time_ms)]
     return [
         *[accounts.set_role(account, Role.EXTERNAL, by, until_ms)] * 2,
         *[externals.AddToRoom(external, *by).command(key)] * 2,
         externals.RemoveFromRoom(external, *by).command(min(state.externals.rooms.get(external) or [key])),
         externals.EndAccess(external).command(),
+        # Few stories have such an account, and it soon gets another role.
+        *[externals.EndAccess(id).command() for id in ended[:1]] * 30,
     ]
 
 
