@@ -2002,6 +2002,7 @@ export type TeamState = {
   Name: string;
   Closed?: boolean;
   KeepOnDevices?: boolean;
+  Mail?: boolean;
 };
 
 export type ThreadCursor = {

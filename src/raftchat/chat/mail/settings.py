@@ -69,6 +69,10 @@ class MailSettingsChanged(NamedTuple):
     before: Settings
 
 
+class MailSwitched(NamedTuple):
+    """An event for the workers: mail was turned on or off."""
+
+
 class MailSettings(Part):
     member = "MailSettings"
     unaffected_by = tuple(event for event in OF_EVERY_PART if event not in (Restored, Exported))
@@ -108,6 +112,8 @@ class MailSettings(Part):
         self.current = after
         if after.is_on and not before.is_on:
             self.on_index = entry.index
+        if after.is_on != before.is_on:
+            self._journal.note(MailSwitched())
         if after.is_on or not after.url:
             state.tell(TurnedOn("mail"))
         state.tell(MailSettingsChanged(before))

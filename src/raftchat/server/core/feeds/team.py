@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from msgspec import UNSET, UnsetType
 
+from raftchat.chat.mail.settings import MailSwitched
 from raftchat.chat.team.devices import KeepOnDevicesChanged
 from raftchat.chat.team.team import Team, TeamChanged
 from raftchat.server.core.feeds.feed import Feed, Subscription
@@ -16,11 +17,12 @@ class TeamState(Shape):
     name: str
     closed: bool | UnsetType = UNSET
     keep_on_devices: bool | UnsetType = UNSET
+    mail: bool | UnsetType = UNSET
 
 
 class TeamFrame(Frame):
     meaning = (
-        "the team's name, at the start and after each change. `Closed` and `KeepOnDevices` are as in"
+        "the team's name, at the start and after each change. `Closed`, `KeepOnDevices` and `Mail` are as in"
         " `GET /team/profile`, and are left out while they are false."
     )
     team: TeamState
@@ -28,7 +30,7 @@ class TeamFrame(Frame):
 
 class TeamFeed(Feed):
     flag, frames = "team", (TeamFrame,)
-    events = (TeamChanged, KeepOnDevicesChanged)
+    events = (TeamChanged, KeepOnDevicesChanged, MailSwitched)
     stage = Stage.FIRST  # A guest learns that the team is closed before that closes the guest's socket.
 
     def opened(self, subscription: Subscription) -> None:
@@ -38,9 +40,10 @@ class TeamFeed(Feed):
     def applied(self, applied: Slice) -> None:
         for team in (changes := applied.events(TeamChanged)):
             self._broadcast(self._frame(team))
-        if applied.events(KeepOnDevicesChanged) and not changes:
+        if (applied.events(KeepOnDevicesChanged) or applied.events(MailSwitched)) and not changes:
             self._broadcast(self._frame(self._services.replica.state.team))
 
     def _frame(self, team: Team | TeamChanged) -> TeamFrame:
         state = self._services.replica.state
-        return TeamFrame(TeamState(team.name, team.closed or UNSET, state.devices.may_keep(state) or UNSET))
+        may_keep, sends_mail = state.devices.may_keep(state), state.mail_settings.is_on
+        return TeamFrame(TeamState(team.name, team.closed or UNSET, may_keep or UNSET, sends_mail or UNSET))

@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import re
 
+import pytest
+
 from raftchat.chat.accounts.account_commands import Role, register
 from raftchat.chat.accounts.profiles import set_profile
 from raftchat.chat.accounts.sign_on import Import
 from raftchat.chat.mail.mailboxes import NoteVerified
 from raftchat.chat.team.commands import set_name
+from tests.support.blocks import next_frame
 from tests.support.rest import problem
 from tests.support.server.mail import BOB, MINUTE_S, YAN, Mailed, mailed
 from tests.support.server.people import PASSWORD
@@ -152,3 +155,14 @@ def test_names_stay_text_in_headers_and_bodies(mailed: Mailed):
     assert "evil.example" not in mail.text + mail.html + mail.subject
     for address in (f"{ANN}\r\nRCPT TO:<{BOB}>", f"Ann <{ANN}>", f"{ANN},{BOB}", "ann%evil.example@example.org"):
         problem(mailed.ask("POST", "/invites", mailed.zoe, {"Mail": [address]}), 422, "email_invalid", retryable=False)
+
+
+@pytest.mark.slow
+def test_sockets_learn_when_mail_is_turned_on_or_off(mailed):
+    with mailed.socket(mailed.bob, "?team=true") as socket:
+        assert next_frame(socket, "Team")["Mail"] is True
+        mailed.settings(PerMinute=7)
+        mailed.settings(On=False)
+        assert "Mail" not in next_frame(socket, "Team")
+        mailed.settings(On=True)
+        assert next_frame(socket, "Team")["Mail"] is True
