@@ -29,7 +29,7 @@ export type App = {
   editStatus(): void;
   editTitle(room: string): void;
   editTopic(room: string): void;
-  invite(options?: { withDefaults: boolean }): void;
+  invite(options?: { withDefaults?: boolean; addresses?: string }): void;
   jumpToDate(room?: string): void;
   newDirect(): void;
   openDirect(users: string[]): void;

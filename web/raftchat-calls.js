@@ -650,6 +650,78 @@ export class Calls {
     return this.#call("PUT", "team/push", { On: on, Contact: contact, Allowed: allowed });
   }
 
+  // ---- mail
+
+  /** The account's confirmed address, and whether unread messages are mailed there. */
+  myMail() {
+    return this.#call("GET", "me/mail");
+  }
+
+  /** @param {{ missed: boolean }} change */
+  setMyMail({ missed }) {
+    return this.#call("PUT", "me/mail", { Missed: missed });
+  }
+
+  /** Mails the link that confirms an address. The profile's address needs no password. @param {string} email @param {{ password?: string }} [options] */
+  beginMailAddress(email, { password } = {}) {
+    return this.#call("POST", "me/mail/address", { Email: email, Password: password });
+  }
+
+  /** @param {string} link Or the code at its end. */
+  confirmMailAddress(link) {
+    return this.#call("PUT", "me/mail/address", { Code: link.split("/").pop() });
+  }
+
+  removeMailAddress() {
+    return this.#call("DELETE", "me/mail/address");
+  }
+
+  /** Asks for a reset link by mail. The answer is the same for any name. @param {string} user Or a confirmed address. */
+  forgotPassword(user) {
+    return this.#call("POST", "login/forgot", { User: user });
+  }
+
+  /**
+   * Mails each of at most 100 addresses an invite for one person. `Unsent` has those that got none.
+   * @param {string[]} addresses
+   * @param {{ expiresIn?: string | number, rooms?: string[], external?: boolean, until?: Date, language?: string }} [options]
+   */
+  async mailInvites(addresses, { expiresIn, rooms, external, until, language } = {}) {
+    const body = { Mail: addresses, Uses: 1, ExpiresIn: expiresIn, Rooms: rooms, Role: external ? "external" : undefined, Until: until, Language: language };
+    const answer = await this.#call("POST", "invites", body);
+    if ("Invites" in answer) return answer;
+    // An older node ignores the addresses, and has made a link.
+    await this.#call("DELETE", `invites/${numeric(answer.ID)}`);
+    throw new Problem("This node is too old for that.", { status: 409, code: "upgrade_pending" });
+  }
+
+  /** For administrators, like the following: the mail server, and how sending goes. */
+  mailSettings() {
+    return this.#call("GET", "team/mail");
+  }
+
+  /**
+   * What is missing stays. `address`: of the web client, for links.
+   * @param {{ url?: string, password?: string, sender?: string, address?: string, on?: boolean, texts?: boolean, perMinute?: number }} change
+   */
+  setMailSettings({ url, password, sender, address, on, texts, perMinute }) {
+    return this.#call("PUT", "team/mail", { URL: url, Password: password, From: sender, Address: address, On: on, Texts: texts, PerMinute: perMinute });
+  }
+
+  removeMailServer() {
+    return this.#call("DELETE", "team/mail");
+  }
+
+  /** Waits for the mail server. A refusal is the problem `mail_not_sent`. @param {{ to?: string }} [options] */
+  testMail({ to } = {}) {
+    return this.#call("POST", "team/mail/test", { To: to });
+  }
+
+  /** Mails a personal link to everybody who cannot log in yet. @param {{ language?: string, dryRun?: boolean }} [options] */
+  mailLinks({ language, dryRun } = {}) {
+    return this.#call("POST", "team/mail/links", { Language: language, DryRun: dryRun });
+  }
+
   // ---- for administrators
 
   /** { users, more } @param {{ contains?: string, after?: string, limit?: number }} [query] */

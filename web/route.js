@@ -38,6 +38,7 @@ function leavePrivateRoomAtLogout({ store, session }) {
     const open = [...store.rooms].filter(([, { role }]) => !role).map(([name]) => name);
     const room = open.includes("general") ? "general" : (open[0] ?? "general");
     lost = "";
+    store.linkedID = 0;
     if (store.page === "room") updateEntry({ room: null, shown: null }, permalink(room));
     write("room", room);
     session.open(room);
@@ -53,6 +54,7 @@ export function followAddress({ store, session }) {
     // Going back to this entry must lead to this room, not to the one visited last.
     if (!location.hash) updateEntry({}, permalink(room));
     write("room", room);
+    store.linkedID = id;
     session.open(room, id);
   };
   addEventListener("hashchange", open);

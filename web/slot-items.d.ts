@@ -26,6 +26,8 @@ export type PageEntry = {
   isListed?(): boolean;
   /** Its address is #//NAME/CODE. It needs no login; with `needsAccount`, the login is shown in its place first. */
   isLink?: boolean;
+  /** Single sign-on returns to its address instead of a room. */
+  outlastsSignOn?: boolean;
   /** While this holds, it is shown in place of any other page, except a link that needs no account. */
   isForced?(): boolean;
   /** It is loaded ahead, so that it opens while the node is down. */

@@ -108,6 +108,8 @@ export const slots = {
   notifiers: new Slot(),
   /** @type {Slot<() => boolean>} Whether nothing may make a sound now. */
   quietTimes: new Slot(),
+  /** @type {Slot<(draw: () => void) => import("./slot-items.js").Page>} On the page Notifications, for an account. */
+  notificationSections: new Slot(),
 
   // The device's copy. `store.changed("cached")` saves it again.
 
@@ -122,6 +124,8 @@ export const slots = {
   loginProviders: new Slot(),
   /** @type {Slot<View>} At the foot of the login screen. */
   loginLinks: new Slot(),
+  /** @type {Slot<() => View>} A way to reset one's own password. `store.changed("team")` draws it again. */
+  forgottenPasswords: new Slot(),
   /** @type {Slot<import("./slot-items.js").SecondFactor>} Only the first one is used. */
   secondFactors: new Slot(),
   /** @type {Slot<(host: import("./slot-items.js").AccountHost) => import("./slot-items.js").Page>} On the page Account. */

@@ -22,6 +22,7 @@ from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import PASSWORD, device, register, setup_link, token_of
 from tests.support.server.oauth import Assistant
 from tests.support.stand_ins.authenticator import app_code
+from tests.support.stand_ins.mail_server import MailServer
 
 HERE = Path(__file__).parent
 ADMIN, MEMBER, LEAVER, BOT = "Ζωή", "Δήμος", "Ξένη", "ρομπότ"
@@ -99,7 +100,7 @@ def arrive(walker: Walker, team: Team, user: str) -> None:
 def page_names(walker: Walker) -> list[str]:
     """Return all pages but those that need a link with a code."""
     names = walker.page.locator(".page.sheet").evaluate_all("all => all.map((page) => page.id.replace(/-page$/, ''))")
-    return [name for name in names if name not in ("setup", "invite", "reset", "connect", "sign-on")]
+    return [name for name in names if name not in ("setup", "invite", "reset", "connect", "sign-on", "confirm-mail")]
 
 
 def in_room(walker: Walker, room: str = ROOM) -> None:
@@ -332,12 +333,37 @@ def as_newcomer(walker: Walker, team: Team) -> None:
     walker.look("#remove-app")
 
 
+def mail(walker: Walker, team: Team) -> None:
+    address = f"{len(walker.screen)}@007.008"
+    with MailServer() as server, walker.excusing(["STARTTLS", "TLS", "smtp.example.org"]):
+        team.ask("PUT", "/team/mail", **server.settings())
+        arrive(walker, team, ADMIN)
+        walker.go("#//mail", "#mail-facts")
+        walker.peek("#mail-server-remove")
+        walker.go("#//team", "#team-page .section-head .yes")
+        walker.open("#team-page .section-head .yes")
+        walker.submit("#new-invite", mail=f"0{address}")
+        walker.close()
+        walker.go("#//notifications", "#own-mail")
+        team.ask("POST", "/me/mail/address", Email=address, Password=PASSWORD)
+        walker.go(f"#//confirm-mail/{server.take(address).code}", "#confirm-mail-yes")
+        walker.click("#confirm-mail-yes", "#confirm-mail-page a")
+        walker.go("#//notifications", "#mail-missed")
+        walker.page.goto("about:blank")
+        walker.page.context.clear_cookies()
+        walker.page.goto(team.node.url)
+        walker.open("#to-forgotten")
+        walker.page.fill("#forgotten-user", WORD)
+        walker.click("#forgotten [type=submit]", "#forgotten-done")
+        team.ask("DELETE", "/team/mail")
+
+
 def offline(walker: Walker, team: Team) -> None:
     walker.look("#state:not([data-state=live])")
 
 
 PARTS = [
-    {first_start, as_guest, empty_pages, as_newcomer},
+    {first_start, as_guest, empty_pages, as_newcomer, mail},
     {sidebar, room, room_settings},
     {messages, composer, files, search, lists_for_later},
     {users, own_account, filled_pages, bots},
@@ -355,6 +381,6 @@ def scenes(team: Team) -> Iterator[Callable[[Walker, Team], None]]:
     team.fill()
     with bolt(HERE / "shop_bot.py", team.node.url, team.bot):
         yield from (inbox, sidebar, room, room_settings, messages, composer, files, search, lists_for_later)
-        yield from (users, own_account, filled_pages, bots, as_newcomer)
+        yield from (users, own_account, filled_pages, bots, mail, as_newcomer)
     team.node.kill()
     yield offline

@@ -53,6 +53,7 @@ def test_settings_are_in_two_places(new_context, node):
             "Retention",
             "Deleted rooms",
             "Push services",
+            "Mail",
             "Audit log",
             "Cluster",
         ]

@@ -28,6 +28,7 @@ SIGNS = {
     "language": "#language-page",
     "later": "#to-later",
     "links": "#links-page",
+    "mail": "#mail-page",
     "marks": "#writing-page",
     "members": "#permissions-page",
     "polls": "#to-poll",

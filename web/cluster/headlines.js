@@ -44,6 +44,7 @@ const HEADLINES = {
   offsite_failed: t("Copying a backup off-site failed."),
   offsite_ended: t("Backups are no longer copied off-site."),
   pushes_failing: t("Push notifications are failing."),
+  mail_failing: t("Mail is not being sent."),
   hooks_failing: t("Outgoing webhooks are failing."),
   bots_failing: t("Requests to bots are failing."),
   ping_failing: t("Monitoring pings are failing."),

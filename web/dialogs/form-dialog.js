@@ -28,7 +28,7 @@ export class FormDialog {
 
   show() {
     if (!this.form.busy) this.form.reset();
-    this.dialog.show("input:not([hidden], [data-secret])");
+    this.dialog.show("input:not([hidden], [data-secret]), textarea[name=mail]");
   }
 
   // Closes the dialog, and drops the answer to a request that is under way.

@@ -4,9 +4,9 @@ import { isBorrowed, write } from "../state/storage.js";
 import { t } from "../text/i18n.js";
 import { permalink } from "../ui/element.js";
 
-/** @param {import("../state/store.js").Store} store */
-export function backToRoom(store) {
-  if (store.page === "account" || store.page === "profile") location.hash = permalink(store.room || "general");
+/** @param {import("../state/store.js").Store} store @param {number} [id] Of a message there. */
+export function backToRoom(store, id) {
+  if (store.page === "account" || store.page === "profile") location.hash = permalink(store.room || "general", id);
 }
 
 /** Logs out, after a question if messages are unsent. Rejects with a Problem. @param {import("../app.js").App} app */

@@ -44,7 +44,7 @@ async function add({ chat, ask, notice }, room, users, isPrivate) {
 export async function invite(app, text, done, room) {
   const [{ store, notice }, { users, unknown }] = [app, namesIn(text)];
   const { role, direct } = store.rooms.get(room) ?? {};
-  if (unknown.length && MAIL_ADDRESS.test(text) && mayInvite(store)) return app.invite();
+  if (unknown.length && MAIL_ADDRESS.test(text) && mayInvite(store)) return app.invite({ addresses: text.replaceAll("\\", "") });
   if (direct) return notice(t("Nobody can be added to a direct message. Begin a new one with all of them."));
   if (unknown.length) return notice(t("Nobody here is called {names}.", { names: listText(unknown.slice(0, 5)) }));
   if (!users.length) {

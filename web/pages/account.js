@@ -91,7 +91,7 @@ export class AccountPage {
     });
     // The hidden form may hold a password too.
     for (const { id } of [this.#login, this.#register]) this.#app.find(id).reset();
-    backToRoom(this.#app.store);
+    backToRoom(this.#app.store, this.#app.store.linkedID);
   }
 
   view() {
@@ -132,7 +132,7 @@ export class AccountPage {
         ${login.status()}
       `)}
       ${factor?.button(this.#passkey, (proof) => this.#enter(proof), this.#needsCode)}
-      <p class="help" id="login-forgot">${FORGOT}</p>`;
+      ${slots.forgottenPasswords.first() ?? html`<p class="help" id="login-forgot">${FORGOT}</p>`}`;
     return html`
       ${logo(store)}
       <h2 ?hidden=${registers}>${tx("Welcome to {team}", { team: html`<bdi>${teamName(store)}</bdi>` })}</h2>

@@ -113,7 +113,10 @@ export class ResetPage {
       ? html`<a class="button" href="#/">${t("Back to the chat")}</a>`
       : html`<a class="button" href="#//account">${t("Log in")}</a>`;
     const again = html`<button type="button" @click=${() => this.#check(this.#code ?? "")}>${t("Try again")}</button>`;
-    return html`<p class="status-line bad" role="alert">${errorText(problem)}</p>${isDeadLink(problem) ? onward : again}`;
+    const forgotten = isDeadLink(problem) && slots.forgottenPasswords.first();
+    // The usual text sends people to an administrator.
+    const text = forgotten && problem.code === "reset_link_expired" ? t("This link has expired. Ask for a new one.") : errorText(problem);
+    return html`<p class="status-line bad" role="alert">${text}</p>${isDeadLink(problem) ? onward : again}${forgotten}`;
   }
 
   #choices() {

@@ -13,6 +13,7 @@ const ABOUT = t("Revoke anything that an intruder or a former member could still
 const UNLISTED = t("The tokens and invites that this account created could not be listed, and may still work.");
 const REVOKED = new Map([
   ["account", t("The account is disabled. Check the access that it has given, too.")],
+  ["mail", t("The address was removed. It can no longer reset the password.")],
   ["sign-on", t("Revoked. If an intruder had access to that sign-on, reset the password again.")],
 ]);
 

@@ -1,5 +1,6 @@
 // The page on which people choose when and where they are notified: this browser, rooms and keywords, quiet hours, devices.
 
+import { slots } from "../slots.js";
 import { locale, t, tc, tx } from "../text/i18n.js";
 import { deviceText, errorText } from "../text/words.js";
 import { momentText } from "../ui/element.js";
@@ -24,6 +25,7 @@ export class NotificationsPage {
   #choices;
   #hours;
   #list;
+  #sections;
   /** @type {Listed[] | null} */
   #devices = null;
   #isTeamOn = true;
@@ -41,12 +43,14 @@ export class NotificationsPage {
     this.#choices = new Form("choices", draw);
     this.#hours = new Form("quiet", draw);
     this.#list = new Form("devices", draw);
+    this.#sections = slots.notificationSections.all(draw);
     app.store.on("push", () => app.store.shown === "notifications" && draw());
   }
 
   enter() {
     if (!this.#app.store.account) return;
     this.#app.push.quiet.load().catch((problem) => this.#hours.fail(problem));
+    for (const section of this.#sections) section.enter();
     this.#load();
   }
 
@@ -54,6 +58,7 @@ export class NotificationsPage {
     this.#loads += 1;
     this.#devices = null;
     for (const form of [this.#here, this.#choices, this.#hours, this.#list]) form.reset();
+    for (const section of this.#sections) section.leave();
   }
 
   async #load() {
@@ -79,6 +84,7 @@ export class NotificationsPage {
     return html`
       ${this.#hereView()}
       ${(obstacle() || !this.#isTeamOn || (!push.device.isOn && notifier.state() === "on")) && pageNotificationsView(this.#app, this.#draw)}
+      ${this.#sections.map((section) => section.view())}
       <section>${choicesView(this.#choices, push.quiet)}</section>
       <section>${this.#quietView()}</section>
       <section>

@@ -4,7 +4,7 @@ import { slots } from "../slots.js";
 import { newText } from "../frame/rooms.js";
 import { attention } from "../state/attention.js";
 import { Unseen } from "../state/unseen.js";
-import { t } from "../text/i18n.js";
+import { t, tx } from "../text/i18n.js";
 import { copyText } from "../ui/copy.js";
 import { element, soon } from "../ui/element.js";
 import { html, render } from "../ui/render.js";
@@ -242,7 +242,11 @@ export class RoomView {
   #mark(id) {
     this.#markedID = id;
     this.#redrawAfter("marked", MARKED_MS, () => (this.#markedID = 0));
-    if (!this.#timeline.window.messages.some(({ ID }) => ID === id)) this.showError(t("That message no longer exists."));
+    const { messages } = this.#timeline.window;
+    if (messages.some(({ ID }) => ID === id)) return;
+    // To a guest, a private room looks empty.
+    if (this.#store.account || messages.length) this.showError(t("That message no longer exists."));
+    else this.showError(tx("<link>Log in</link> to see this message. It may be private.", { link: (content) => html`<a href="#//account">${content}</a>` }));
   }
 
   // ---- the reader's place

@@ -53,6 +53,8 @@ const WORDINGS = {
     tx("{user} logged in with a reset link from {creator}.", { user: of, creator: by }),
     tx("{user} logged in with a reset link.", { user: of }),
   ),
+  "confirm mail address": ({ actor }) => tx("{actor} confirmed a mail address.", { actor }),
+  "remove mail address": ({ actor, of }) => tx("{actor} removed the mail address of {user}.", { actor, user: of }),
   "link sign-on": ({ actor, of }) => tx("{actor} connected single sign-on to the account {user}.", { actor, user: of }),
   "unlink sign-on": ({ actor, of }) => tx("{actor} disconnected single sign-on from the account {user}.", { actor, user: of }),
   "move sign-on from (.+)": ({ actor, matched, of }) => tx("{actor} moved their single sign-on from the account {oldUser} to {user}.", { actor, oldUser: matched, user: of }),
@@ -169,6 +171,8 @@ const WORDINGS = {
     tx("{actor} asked to change the allowed push services: {changes}.", { actor, changes: of }),
     tx("{actor} asked to set the allowed push services.", { actor }),
   ),
+  "set mail": ({ actor, of }) => tx("{actor} changed the settings of mail, with the server {url}.", { actor, url: of }),
+  "remove mail server": ({ actor }) => tx("{actor} removed the mail server.", { actor }),
   "set push contact": ({ actor }) => tx("{actor} asked to change the contact address for push services.", { actor }),
 
   "drop domain": ({ actor, of }) => tx("{actor} asked to drop the former domain {domain}.", { actor, domain: of }),

@@ -9,6 +9,7 @@ import { momentText } from "../ui/element.js";
 /** @type {Record<string, string>} */
 const LABELS = {
   Added: tc("label in the audit log", "Added"),
+  Address: t("Address of this chat"),
   Allowed: tc("label in the audit log", "Allowed"),
   Announcements: tc("label in the audit log", "Announcements"),
   Archived: tc("label in the audit log", "Archived"),
@@ -23,6 +24,7 @@ const LABELS = {
   Enabled: tc("label in the audit log", "Enabled"),
   ExpiresAt: tc("label in the audit log", "Expires"),
   Fields: tc("label in the audit log", "Fields"),
+  From: t("Sender's address"),
   Hash: tc("label in the audit log", "File hash"),
   Home: tc("label in the audit log", "Home tab"),
   InvitedOnly: tc("label in the audit log", "Only in rooms it is invited to"),
@@ -38,6 +40,7 @@ const LABELS = {
   On: tc("label in the audit log", "Enabled"),
   Origins: tc("label in the audit log", "Request addresses"),
   Outgoing: tc("label in the audit log", "Outgoing"),
+  PerMinute: t("Mails per minute, at most"),
   ReadOnly: tc("label in the audit log", "Read only"),
   ReadsEmails: tc("label in the audit log", "Reads e-mail addresses"),
   Removed: tc("label in the audit log", "Removed"),
@@ -49,6 +52,7 @@ const LABELS = {
   Sessions: t("Logins and tokens"),
   Shortcuts: tc("label in the audit log", "Shortcuts"),
   Subscriptions: t("Events"),
+  Texts: tc("label in the audit log", "Texts of messages in mails"),
   Title: tc("label in the audit log", "Title"),
   Until: tc("label in the audit log", "Until"),
   User: t("User"),

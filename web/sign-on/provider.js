@@ -1,5 +1,6 @@
 // The way to the provider of single sign-on, and what the node knows of the present login.
 
+import { pageNamed } from "../slots.js";
 import { read } from "../state/storage.js";
 import { t } from "../text/i18n.js";
 import { permalink } from "../ui/element.js";
@@ -39,8 +40,9 @@ export class SignOn {
 
   /** Leaves the page. Throws Problem, and stays, if the provider is down. @param {Wish} [wish] */
   async begin({ purpose = "login", code, invite, password, factor } = {}) {
-    const stays = this.#app.store.page === "room" || (purpose !== "login" && !code);
-    const usual = stays ? location.hash : permalink(read("room", "general"));
+    const { page, linkedID } = this.#app.store;
+    const stays = page === "room" || pageNamed(page)?.outlastsSignOn || (purpose !== "login" && !code);
+    const usual = stays ? location.hash : permalink(read("room", "general"), linkedID);
     // By this fragment, the server returns to the page that keeps an assistant's popup connected to its opener.
     const hash = location.search === "?connect" ? "#//connect/" : usual;
     const given = await factor?.();

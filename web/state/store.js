@@ -58,7 +58,8 @@ export class Store {
     this.pictureBase = ""; // as of the client
     this.ended = null; // the Problem by which a login ended, until the next one
     this.barred = false; // nothing can be read without a login
-    this.team = { Name: "", Logo: null, Closed: false, KeepOnDevices: false };
+    this.team = { Name: "", Logo: null, Closed: false, KeepOnDevices: false, Mail: false };
+    this.linkedID = 0; // the message that the last address of a room named, to which a login returns
     this.nodeAuth = ""; // the node's --auth: open, optional, required; "": not known yet
     this.guestAdmin = ""; // where guests administer, as of `guestAdminScope`; "" for accounts
   }

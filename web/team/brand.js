@@ -17,7 +17,7 @@ export function mountBrand({ store, chat, find }) {
   });
   // What was stored is shown until the stream tells, so the name does not flash at each load.
   store.setTeam(read("team", {}));
-  const follow = (team) => store.setTeam({ KeepOnDevices: false, ...team }); // It is left out while it is off.
+  const follow = (team) => store.setTeam({ KeepOnDevices: false, Mail: false, ...team }); // They are left out while they are off.
   chat.on("team", follow);
   // There is no stream without a login.
   chat.on("login", () => chat.team.profile().then(follow, () => {}));

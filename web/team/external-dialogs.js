@@ -5,6 +5,7 @@ import { listText, sentences, t } from "../text/i18n.js";
 import { sortedNames } from "../text/names.js";
 import { errorText } from "../text/words.js";
 import { html, keyed } from "../ui/render.js";
+import { AddressField } from "./mailed-invites.js";
 
 /** @typedef {import("../app.js").App} App */
 /** @typedef {import("../ui/form.js").Form} Form */
@@ -60,7 +61,10 @@ async function takeDeletedAway({ chat }, user, rooms) {
 
 /** @type {FormDialog | undefined} */
 let dialog;
-/** @type {{ title: string, yes: string, fields: (form: Form) => unknown, send: (values: Values) => Promise<unknown> }} */
+/**
+ * `send` may resolve to a function, which is called once the dialog is closed.
+ * @type {{ title: string, yes: string, fields: (form: Form) => unknown, send: (values: Values) => Promise<(() => unknown) | void>, mail?: AddressField }}
+ */
 let shown;
 
 /** @param {App} app @param {typeof shown} content */
@@ -70,10 +74,11 @@ function show(app, content) {
   dialog ??= new FormDialog({
     name: "external",
     title: () => shown.title,
-    yes: () => shown.yes,
+    yes: () => (shown.mail?.isFilled ? t("Send invites") : shown.yes),
+    check: /** @type {any} */ (() => shown.mail?.check()),
     fields: (/** @type {Form} */ form) => shown.fields(form),
     send: (/** @type {Values} */ values) => shown.send(values),
-    done: () => {},
+    done: (/** @type {Values} */ _, /** @type {(() => unknown) | undefined} */ next) => next?.(),
     failed: (/** @type {Error} */ problem) => app.notice(errorText(problem)),
   });
   dialog.show();
@@ -84,17 +89,21 @@ const ownRooms = ({ store }) => [...store.rooms].filter(([, { direct }]) => !dir
 
 /** @param {App} app @param {(invite: object) => void} created */
 export function inviteExternal(app, created) {
+  const mail = new AddressField(app.store);
   show(app, {
+    mail,
     title: t("Invite an external person"),
     yes: t("Create link"),
     fields: (form) => html`
       <p class="help">${sentences(ABOUT, t("The link works for one person, within 7 days."))}</p>
+      ${mail.view(form)}
       ${fieldsView(form, /* Translators: Those of one external person. */ t("Their rooms"), ownRooms(app), [])}`,
     send: async (values) => {
       const rooms = roomsIn(values);
       if (!rooms.length) throw new Error(t("Choose at least one room."));
+      if (mail.isFilled) return mail.send(app, { external: true, until: endOf(values.until), rooms });
       const address = new URL("./", document.baseURI).href;
-      created(await app.chat.createInvite({ external: true, until: endOf(values.until), uses: 1, rooms, address, qr: true }));
+      return created(await app.chat.createInvite({ external: true, until: endOf(values.until), uses: 1, rooms, address, qr: true }));
     },
   });
 }

@@ -74,12 +74,13 @@ export class InviteList {
   }
 
   /** @param {Invite} invite */
-  #inviteView({ ID, By, CreatedAt, ExpiresAt, Uses, Used, Rooms, State, Role, Until }) {
+  #inviteView({ ID, By, CreatedAt, ExpiresAt, Uses, Used, Rooms, State, Role, Until, Mail, MailWaits }) {
     const created = momentText(new Date(CreatedAt));
     const [action, label] = State === "valid"
       ? [t("Revoke"), t("Revoke the link created on {time}", { time: created })]
       : [t("Remove"), t("Remove the link created on {time}", { time: created })];
     const facts = [
+      ...(Mail ? [MailWaits ? t("The mail to {address} is not sent yet", { address: Mail }) : t("Mailed to {address}", { address: Mail })] : []),
       ENDED[State] ?? t("Valid until {time}", { time: momentText(new Date(ExpiresAt)) }),
       ...(Role === "external" ? [Until ? /* Translators: An invite for external people, whose access ends then. */ t("External, until {date}", { date: accessEndText(Until) }) : t("External")] : []),
       Uses

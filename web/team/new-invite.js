@@ -10,6 +10,7 @@ import { errorText } from "../text/words.js";
 import { checkbox, copyField } from "../ui/controls.js";
 import { momentText } from "../ui/element.js";
 import { html, keyed } from "../ui/render.js";
+import { AddressField } from "./mailed-invites.js";
 
 const HOST_FLAG = "--host 0.0.0.0";
 export const localAdvice = (hostname) =>
@@ -41,10 +42,12 @@ export function qrCode(rows, label = t("QR code of the link")) {
 export class NewInvite {
   #request;
   #result;
+  #mail;
   #invite = null;
 
   constructor(app) {
     const { store, chat, notice } = app;
+    const mail = (this.#mail = new AddressField(store));
     const created = (invite) => {
       this.#invite = invite;
       this.#result.show("#invite-copy");
@@ -60,13 +63,15 @@ export class NewInvite {
     this.#request = new FormDialog({
       name: "new-invite",
       title: t("Invite people"),
-      yes: t("Create link"),
-      fields: (form) => fieldsView(form, store, inviteExternal, () => this.#request.dialog.close()),
+      yes: () => (mail.isFilled ? t("Send invites") : t("Create link")),
+      check: () => mail.check(),
+      fields: (form) => fieldsView(form, store, mail, inviteExternal, () => this.#request.dialog.close()),
       send: ({ expires, uses, address = ownAddress().href, ...checked }) => {
-        const rooms = Object.keys(checked).map((name) => name.slice(ROOM.length));
+        const rooms = Object.keys(checked).filter((name) => name.startsWith(ROOM)).map((name) => name.slice(ROOM.length));
+        if (mail.isFilled) return mail.send(app, { expiresIn: expires, rooms });
         return chat.team.invite({ expiresIn: expires, uses: Number(uses) || null, rooms, address, qr: true });
       },
-      done: (_, invite) => created(invite),
+      done: (_, answer) => (typeof answer === "function" ? answer() : created(answer)),
       failed: (problem) => notice(errorText(problem)),
     });
     let creator = store.account;
@@ -82,7 +87,8 @@ export class NewInvite {
   }
 
   // atOnce: create a link with the defaults, without asking.
-  show({ withDefaults = false } = {}) {
+  show({ withDefaults = false, addresses = "" } = {}) {
+    if (!this.#request.form.busy) this.#mail.reset(addresses);
     this.#request.show();
     if (withDefaults) this.#request.submit({});
   }
@@ -116,7 +122,7 @@ function whoMayJoinText(uses, role, time) {
   return tn("{count} person with this link can create an account until {time}.", "{count} people with this link can create an account until {time}.", uses, { time });
 }
 
-function fieldsView(form, store, inviteExternal, close) {
+function fieldsView(form, store, mail, inviteExternal, close) {
   const select = (name, label, options, chosen) => form.labelled({ name, label }, ({ id }) => html`
     <select id=${id} name=${name}>
       ${Object.entries(options).map(([value, text]) =>
@@ -131,9 +137,10 @@ function fieldsView(form, store, inviteExternal, close) {
       : t("People open the link, choose a name and a password, and see all public rooms.")}${" "}
       <a href="#//team" ?hidden=${isMember} @click=${close}>${t("Choose the rooms in which they start")}</a></p>
     <button id="to-invite-external" type="button" ?hidden=${isMember} @click=${inviteExternal}>${t("Invite an external person instead")}</button>
+    ${mail.view(form)}
     ${select("expires", /* Translators: Labels a choice of durations. */ t("Valid for"), isMember ? MEMBER_LIFETIMES : LIFETIMES, "7d")}
-    ${select("uses", t("Number of people"), isMember ? MEMBER_USES : USES, isMember ? "1" : "0")}
-    ${LOOPBACK.test(ownAddress().hostname) && form.labelled(ADDRESS, ({ id, invalid, noteID }) => html`
+    ${!mail.isFilled && select("uses", t("Number of people"), isMember ? MEMBER_USES : USES, isMember ? "1" : "0")}
+    ${!mail.isFilled && LOOPBACK.test(ownAddress().hostname) && form.labelled(ADDRESS, ({ id, invalid, noteID }) => html`
       <input id=${id} name="address" type="url" required value=${ownAddress().href} aria-invalid=${invalid}
         aria-describedby=${noteID} />`)}
     ${rooms.length > 0 && !provider?.isOnly && html`<fieldset class="invite-rooms">

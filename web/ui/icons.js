@@ -51,6 +51,7 @@ const PATHS = {
   link: "M9.5 14.5l5-5M11 7l2-2a4.2 4.2 0 0 1 6 6l-2 2M13 17l-2 2a4.2 4.2 0 0 1-6-6l2-2",
   list: "M9 6.5h11M9 12h11M9 17.5h11M4 6.5h1M4 12h1M4 17.5h1",
   lock: "M5.5 11h13v9h-13zM8 11V8a4 4 0 0 1 8 0v3",
+  mail: "M4 5h16v14H4zM4 7l8 6 8-6",
   menu: "M4 6.5h16M4 12h16M4 17.5h16",
   microphone: "M9 6a3 3 0 0 1 6 0v5a3 3 0 0 1-6 0zM5.5 11a6.5 6.5 0 0 0 13 0M12 17.5V21",
   more: circle(5, 12, 0.75) + circle(12, 12, 0.75) + circle(19, 12, 0.75),

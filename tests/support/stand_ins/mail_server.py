@@ -61,10 +61,10 @@ class MailServer:
 
     def __enter__(self) -> MailServer:
         tls = self._tls if self._smtps else None
-        self._server = self._loop.run_until_complete(
-            self._loop.create_server(self._session, sock=self._socket, ssl=tls)
-        )
         self._thread.start()
+        # In the loop's thread, because Playwright runs a loop of its own in this one.
+        starting = self._loop.create_server(self._session, sock=self._socket, ssl=tls)
+        self._server = asyncio.run_coroutine_threadsafe(starting, self._loop).result()
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -1,0 +1,125 @@
+"""Mail in a German page: setting it up, confirming an address, a forgotten password, invites and missed messages."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+
+import pytest
+from playwright.sync_api import Page, expect
+
+from tests.browser.conftest import QUICK
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import open_page, visit_as
+from tests.support.nodes.cluster import Cluster, Node, with_limits
+from tests.support.nodes.people import PASSWORD, device, register
+from tests.support.stand_ins import mail_server
+from tests.support.stand_ins.mail_server import MailServer
+
+ADA, BOB = "ada@example.org", "bob@example.org"
+
+
+@pytest.fixture
+def server() -> Iterator[MailServer]:
+    with MailServer() as running:
+        yield running
+
+
+@pytest.fixture
+def node(new_cluster: Callable[..., Cluster]) -> Node:
+    cluster = new_cluster(1)
+    with_limits(cluster[1], **QUICK, mail_delay_ms=100)
+    node = cluster.start()[1]
+    register(node, "ada", Role="admin")
+    register(node, "bob")
+    return node
+
+
+def type_in(page: Page, form: str, **values: str) -> None:
+    for name, value in values.items():
+        page.fill(f"#{form}-{name}", value)
+    page.keyboard.press("Enter")
+
+
+def log_in_here(page: Page, user: str) -> None:
+    type_in(page, "login", user=user, password=PASSWORD)
+    expect(page.locator("#to-account")).to_have_text(user)
+
+
+def test_team_sets_mail_up_confirms_an_address_invites_and_resets_a_password(
+    new_context: NewContext, node: Node, server: MailServer
+) -> None:
+    page = visit_as(new_context(locale="de").pages[0], node, "ada", "/#//mail")
+    fields = {"host": server.host, "port": str(server.port), "login": mail_server.USER, "sender": "chat@example.org"}
+    type_in(page, "mail-server", **fields, secret="wrong")
+    expect(page.locator("#mail-server-secret")).to_be_empty()
+    type_in(page, "mail-test", to=ADA)
+    expect(page.locator("#mail-test-status")).to_contain_text("535")
+    type_in(page, "mail-server", secret=mail_server.PASSWORD)
+    expect(page.locator("#mail-server-secret")).to_be_empty()
+    type_in(page, "mail-test", to=ADA)
+    assert server.take(ADA).links == [f"{node.url}/"]
+    expect(page.locator("#mail-nudge")).to_be_visible()
+
+    page.click("#welcome button")
+    page.press("#mail-offer .yes", "Enter")
+    type_in(page, "mail-address", email=ADA, password=PASSWORD)
+    expect(page.locator("#mail-pending")).to_be_focused()
+    other = new_context(locale="de").pages[0]
+    other.goto(server.take(ADA).links[0])
+    log_in_here(other, "bob")
+    other.click("#confirm-mail-other")
+    log_in_here(other, "ada")
+    expect(other.locator("#confirm-mail-yes")).to_be_focused()
+    assert device(node, "ada")("GET", "/me/mail").json()["Confirmed"] == ""
+    other.keyboard.press("Enter")
+    expect(other.locator("#confirm-mail-page h2")).to_have_text("Deine Adresse ist bestätigt")
+
+    open_page(page, "team")
+    page.click("#team-page .section-head .yes")
+    page.fill("#new-invite-mail", "cy@example.org, dee.example.org")
+    page.click("#new-invite [type=submit]")
+    expect(page.locator("#new-invite .form-error")).to_contain_text("dee.example.org")
+    page.fill("#new-invite-mail", "Young, Cy <cy@example.org>\ndee@example.org")
+    page.click("#new-invite [type=submit]")
+    expect(page.locator("#invites-mailed-title")).to_have_text("2 Einladungen sind unterwegs")
+    expect(page.locator("#invites li").first).to_contain_text("dee@example.org")
+    invite = server.take("cy@example.org")
+    assert 'lang="de"' in invite.html
+
+    other.context.clear_cookies()
+    other.goto("about:blank")
+    other.goto(f"{node.url}/#//account")
+    other.fill("#login-user", "ada")
+    other.press("#to-forgotten", "Enter")
+    expect(other.locator("#forgotten-user")).to_have_value("ada")
+    other.keyboard.press("Enter")
+    other.press("#forgotten-done", "Enter")
+    reset = server.take(ADA)
+    # Mail scanners open links, and run their scripts.
+    for link, form in [(invite.links[0], "#invite-form"), (reset.links[0], "#reset-form")] * 2:
+        other.goto(link)
+        expect(other.locator(form)).to_be_visible()
+    type_in(other, "reset-form", password="a new password", again="a new password")
+    expect(other.locator("#to-account")).to_have_text("ada")
+
+
+@pytest.mark.sampled(group="medium")
+@pytest.mark.parametrize("is_closed", [True, False], ids=["closed", "open"])
+def test_link_to_a_missed_message_opens_it_after_the_login(
+    new_context: NewContext, node: Node, server: MailServer, is_closed: bool
+) -> None:
+    ada, bob = device(node, "ada"), device(node, "bob")
+    ada("PUT", "/team/profile", Closed=is_closed)
+    ada("PUT", "/team/mail", **server.settings() | {"Address": node.url})
+    bob("POST", "/me/mail/address", Email=BOB, Password=PASSWORD)
+    bob("PUT", "/me/mail/address", Code=server.take(BOB).code)
+    room = ada("POST", "/direct", Users=["bob"]).json()["Name"]
+    id = ada("POST", f"/rooms/{room}", Message="Lunch?").json()["ID"]
+    page = new_context(locale="de").pages[0]
+    page.goto(link := server.take(BOB).links[0])
+    if not is_closed:
+        page.locator("#error").get_by_role("link").click()
+    log_in_here(page, "bob")
+    expect(page.locator(f".message.marked[data-id='{id}']")).to_be_visible()
+    expect(page.locator("#error")).to_be_hidden()
+    assert page.url == link

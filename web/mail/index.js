@@ -1,0 +1,23 @@
+// The feature "mail": the team's mail server, one's own address, and resetting a forgotten password.
+
+import { slots } from "../slots.js";
+import { t } from "../text/i18n.js";
+import { LazyPage } from "../ui/lazy-page.js";
+import { loader } from "../ui/on-demand.js";
+
+/** @param {import("../app.js").App} app */
+export function mountMail(app) {
+  const loadOffers = loader(async () => (await import("./offers.js")).mountOffers(app));
+  const follow = () => app.store.team.Mail && loadOffers();
+  app.store.on("team", follow);
+  follow();
+  slots.notificationSections.add((draw) => new LazyPage(async () => new (await import("./own-section.js")).OwnMail(app, draw), draw));
+  slots.pages.add({
+    name: "confirm-mail", title: t("Mail"), isLink: true, needsAccount: true, outlastsSignOn: true,
+    load: async (draw) => new (await import("./confirm-page.js")).ConfirmMailPage(app, draw),
+  });
+  slots.pages.add({
+    name: "mail", title: t("Mail"), icon: "mail", place: "team",
+    load: async (draw) => new (await import("./team-page.js")).MailPage(app, draw),
+  }, 91);
+}
