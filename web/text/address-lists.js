@@ -2,7 +2,7 @@
 
 const ATOM = "[\\w#$&'*+/=^`{|}~-]+";
 const LABEL = String.raw`[\p{L}\p{N}](?:[\p{L}\p{M}\p{N}-]*[\p{L}\p{M}\p{N}])?`;
-// As in server/core/mail/addresses.py, which refuses a whole request for one wrong address. A domain needs a dot here.
+// As in net/mail_addresses.py, which refuses a whole request for one wrong address. A domain needs a dot here.
 const ADDRESS = new RegExp(`^(?!-)${ATOM}(?:\\.${ATOM})*@${LABEL}(?:\\.${LABEL})+$`, "u");
 const ADDRESS_MAX = 254;
 
