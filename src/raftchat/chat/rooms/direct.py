@@ -37,6 +37,8 @@ KIND_DIRECT = 30
 LEVEL = 2
 NOTES_LEVEL = 3
 """From this level on, a direct room may have one person, and holds their notes."""
+NOTICES_LEVEL = 6
+"""From this level on, the direct room of an account's reminders and alerts is removed with the account."""
 PEOPLE_MIN, PEOPLE_MAX = 1, 9
 OPENED_MAX, OLD_OPENED_MAX = 50_000, 2_000
 """Direct rooms that one account opened. Those that others opened with it do not count."""
@@ -73,7 +75,7 @@ def _people(given: Any) -> People:
 class Directs(Part):
     member = "Direct"
     # The same people get the same room again, even after its removal.
-    unaffected_by = (AccountDeleted, ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved, Restored)
+    unaffected_by = (ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved, Restored)
 
     def __init__(self, journal: Journal) -> None:
         super().__init__(journal)
@@ -130,6 +132,14 @@ class Directs(Part):
     def _add(self, key: bytes, opener: int, people: People) -> None:
         self.people[key], self._keys[people], self._openers[key] = people, key, opener
         self._opened[opener] += 1
+
+    @on(AccountDeleted)
+    def _remove_room_of_notices(self, state: ChatState, deleted: AccountDeleted) -> None:
+        """Remove the account's room with the cluster's own account. Nobody else can read its reminders and alerts."""
+        if state.level < NOTICES_LEVEL or (sender := state.health.sender) is None or sender.id == deleted.account:
+            return
+        if (key := self.key_of((deleted.account, sender.id))) is not None and not state.access.is_vacant(key):
+            state.rooms.remove(state, key)
 
     @on(RoomExported)
     def _export(self, state: ChatState, exported: RoomExported) -> None:
