@@ -1,4 +1,5 @@
-"""On the leader, has the cluster forget names of removed files and unused emoji (`chat/messages/orphans.py`)."""
+"""On the leader, has the cluster forget names of removed files, unused emoji, and the recipients of expired invites
+(`chat/messages/orphans.py`)."""
 
 from __future__ import annotations
 
@@ -24,7 +25,8 @@ class Orphans:
 
     def round(self, view: LogView, state: ChatState) -> None:
         now_ms = self._clock.monotonic_ms()
-        if not view.leads or state.level < orphans.LEVEL or not (state.files.uploads or state.conversation):
+        has_candidates = state.files.uploads or state.conversation or state.team.invites
+        if not view.leads or state.level < orphans.LEVEL or not has_candidates:
             self.due_ms = inf
             return
         if now_ms < self.due_ms < inf:
@@ -37,6 +39,6 @@ class Orphans:
         # An upload waits for a second look: until its bytes are deleted, a post may name it again.
         unshown = set(state.files.unshown_uploads())
         stale, self._seen = unshown & self._seen, unshown
-        has_expired = state.files.uploads.has_expired(trust.now_ms)
+        has_expired = state.files.uploads.has_expired(trust.now_ms) or state.team.has_expired_recipient(trust.now_ms)
         if stale or has_expired or state.conversation.has_unused_emoji():
             self._owner.propose([orphans.forget_orphans(max((upload.expires_ms for upload in stale), default=0))])

@@ -41,6 +41,7 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.feature_level import LevelRaised
 from raftchat.chat.journal import Journal
+from raftchat.chat.messages.orphans import Forgetting
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.my_rooms import Mark
 from raftchat.chat.team.commands import (
@@ -169,6 +170,17 @@ class Team(Part):
     @on(AccountReset)
     def _forget_reset(self, state: ChatState, reset: AccountReset) -> None:
         self.invites = {digest: each for digest, each in self.invites.items() if each.by != reset.account}
+
+    def has_expired_recipient(self, now_ms: int) -> bool:
+        """Whether an invite that has expired still has the address that it was mailed to."""
+        return any(each.mailed_to and each.expires_ms <= now_ms for each in self.invites.values())
+
+    @on(Forgetting)
+    def _forget_recipients(self, state: ChatState, forgetting: Forgetting) -> None:
+        """An expired invite stays, so that its link can say so. The address of a stranger need not."""
+        for digest, each in self.invites.items():
+            if each.mailed_to and each.expires_ms <= forgetting.time_ms:
+                self.invites[digest] = each._replace(mailed_to="")
 
     @on(SettingTimeBack)
     def _forget_newer_rooms(self, state: ChatState, setting: SettingTimeBack) -> None:
