@@ -28,7 +28,6 @@ from raftchat.chat.health import KIND_HEALTH
 from raftchat.chat.hooks.commands import KIND_DELIVERIES
 from raftchat.chat.join_tokens import KIND_JOIN_TOKEN
 from raftchat.chat.messages.orphans import KIND_FORGET
-from raftchat.chat.rooms.access_commands import KIND_ACCESS
 from raftchat.chat.rooms.direct import KIND_DIRECT
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM, KIND_MARKS
 from raftchat.chat.rooms.trash import KIND_TRASH
@@ -72,13 +71,12 @@ _NEITHER_HOLD_NOR_REMOVE = frozenset(
 _WITHOUT_TEXT = _NEITHER_HOLD_NOR_REMOVE | {
     _log.KIND_REMOVE_ROOM,
     KIND_DELETE,
-    KIND_ACCESS,
     KIND_FORGET,
     KIND_TRASH,
     KIND_VACUUM,
 }
 """These hold nothing that people wrote, except the names of rooms. Any other command is swept, even if it is still in
-effect: the snapshots have its result."""
+effect: the snapshots have its result. So is each that has a client's address for the audit log."""
 
 
 def may_erase(kind: int) -> bool:
