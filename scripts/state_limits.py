@@ -27,6 +27,8 @@ REFUSING = {
     "join_tokens.TOKENS_MAX": "join tokens of the last day; a further one ends the oldest",
     "domain.RETIRED_MAX": "replaced certificates that can still be revoked; a further one displaces the oldest",
     "team.invite.INVITES_MAX": "invites that are valid at a time",
+    "audit.limit.DAYS_MAX": "days of the audit log's limit",
+    "audit.limit.STEP_RECORDS_MAX": "expired audit records that one entry removes",
     "team.default_rooms.ROOMS_MAX": "default rooms",
     "team.groups.GROUPS_MAX": "groups",
     "team.groups.USERS_MAX": "people in one group",
@@ -68,7 +70,7 @@ REFUSING = {
     "addresses.ALLOWED_MAX": "addresses that outgoing hooks may call",
 }
 NEWEST = {
-    "audit.rows.DAILY_MAX": "audit records a day that are kept for good, of an account that is no administrator",
+    "audit.rows.DAILY_MAX": "audit records a day that are sure to stay, of an account that is no administrator",
     "time_corrections.CORRECTIONS_MAX": "corrections of the log's time that searches by date take into account",
     "audit.rows.SURPLUS_MAX": "further audit records of such an account",
     "audit.audit.LISTED_MAX": "audit records of administrators, and as many of others, until all nodes run 0.5.0",

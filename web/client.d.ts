@@ -298,6 +298,8 @@ export class RaftChat extends Calls {
   /** A string or a URL is the path of a file, and works only on Node.js. */
   upload(source: Bytes | string | URL, options?: { name?: string; onProgress?(sent: number, total: number): void; signal?: AbortSignal }): Promise<Post["files"]["File"]>;
   download(file: StoredFile, options?: Rendition & { range?: readonly [start: number, end: number]; signal?: AbortSignal }): Promise<Blob>;
+  /** A ZIP file with all that the account wrote and uploaded. It needs the token of a login. */
+  downloadOwnData(options?: { signal?: AbortSignal }): Promise<Blob>;
   fileUrl(file: StoredFile, options?: Rendition & { download?: boolean }): string;
   setAvatar(picture: Bytes | null): Promise<Put["me/avatar"]["Hash"] | null>;
   setLogo(picture: Bytes | null): Promise<Put["team/logo"]["Hash"] | null>;

@@ -191,6 +191,7 @@ export type Answers = {
     "rooms/{}/topic": Topic;
     "search": Found[];
     "team/assistants": AssistantSettings;
+    "team/audit-limit": AuditLimit;
     "team/bots": Bot[];
     "team/bots/{}/status": BotStatus;
     "team/calls": CallService;
@@ -253,6 +254,7 @@ export type Answers = {
     "me/bots/{}/threads": AssistantThread;
     "me/devices": Device;
     "me/devices/{}/test": PushTest;
+    "me/downloads": DataDownload;
     "me/link-previews": {
       Preview: LinkPreview;
       Token: string;
@@ -345,6 +347,7 @@ export type Answers = {
     "rooms/{}/settings": RoomSettings;
     "rooms/{}/topic": Topic;
     "team/assistants": AssistantSettings;
+    "team/audit-limit": AuditLimit;
     "team/calls": CallService;
     "team/default-rooms": DefaultRooms;
     "team/devices": Team;
@@ -455,6 +458,11 @@ export type AssistantSettings = {
 export type AssistantThread = {
   RoomName: string;
   ID: number;
+};
+
+export type AuditLimit = {
+  MaxDays: number | null;
+  Paused: boolean;
 };
 
 export type Bot = {
@@ -601,6 +609,11 @@ export type CommandFrame = {
 export type ConfirmedTotp = {
   RecoveryCodes: string[];
   EndedRecoveryCodes: number;
+};
+
+export type DataDownload = {
+  ID: number;
+  ExpiresAt: string;
 };
 
 export type Decision = {

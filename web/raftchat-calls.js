@@ -963,6 +963,20 @@ export class Calls {
     throw new Problem("This node is too old for that.", { status: 409, code: "upgrade_pending" });
   }
 
+  /** Records a download of one's own data in the audit log. A browser can then open `me/downloads/{ID}`. */
+  askForOwnData() {
+    return this.#call("POST", "me/downloads");
+  }
+
+  auditLimit() {
+    return this.#call("GET", "team/audit-limit");
+  }
+
+  /** Older records are removed for good. @param {number | null} maxDays null keeps all. */
+  setAuditLimit(maxDays) {
+    return this.#call("PUT", "team/audit-limit", { MaxDays: maxDays });
+  }
+
   // ---- second factors
 
   factors() {

@@ -107,6 +107,19 @@ export class FileCalls {
     });
   }
 
+  // It is not repeated at other nodes, because each attempt costs a node the whole archive.
+  async ownData({ signal } = {}) {
+    const { ID } = await this.#chat.askForOwnData();
+    const url = requestURL(`me/downloads/${ID}`, this.#chat.node);
+    const token = this.#tokenAt(url);
+    try {
+      return await (await accepted(await this.#io.fetch(url, { headers: token ? { Authorization: `Bearer ${token}` } : {}, signal }))).blob();
+    } catch (error) {
+      signal?.throwIfAborted();
+      throw error instanceof Problem ? error : new Problem("The server cannot be reached.", { retryable: true, cause: error });
+    }
+  }
+
   async setPicture(path, blob) {
     if (blob) return (await this.#send("PUT", path, blob, {})).Hash;
     await this.#chat.request(path, {}, { method: "DELETE" });

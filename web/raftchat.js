@@ -568,6 +568,11 @@ export class RaftChat extends Calls {
     return this.#files.download(file, options);
   }
 
+  // All that the account wrote and uploaded, as a Blob with a ZIP file. It needs a login. options: signal.
+  downloadOwnData(options) {
+    return this.#files.ownData(options);
+  }
+
   // Its address at the current node, for guests and the cookie. options: preview, thumbnail, download.
   fileUrl(file, options) {
     return this.#files.url(file, options);

@@ -15,6 +15,8 @@ from raftchat.chat.accounts.writing import SetWriting
 from raftchat.chat.attention import preferences
 from raftchat.chat.attention.done_marks import MarkDone
 from raftchat.chat.attention.push import WARNING_LEVEL, AddDevice, WarnDevices
+from raftchat.chat.audit.downloads import RecordDownload
+from raftchat.chat.audit.limit import ExpireRecords, SetAuditLimit
 from raftchat.chat.bots.bot_endpoints import Called, EventsSent, Sent, Tried
 from raftchat.chat.bots.bot_places import end_of
 from raftchat.chat.bots.bots import create_bot
@@ -211,6 +213,11 @@ class RoomClient(Client):
                 team.accept(newcomer, newcomer, "hash", "::1"),
             ],
             [devices.SetKeepOnDevices(LOCAL_ADMIN, random.random() < 0.5).command()],
+            [
+                SetAuditLimit(LOCAL_ADMIN, 7).command(),
+                RecordDownload("::1", session=session).command(),
+                ExpireRecords(random.randrange(1, 1000), 7).command(),
+            ],
         )
         switches = member_rights.SetSwitches(LOCAL_ADMIN, *(random.random() < 0.8 for _ in range(3)))
         return [switches.command(), *random.choice(uses)]

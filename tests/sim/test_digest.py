@@ -24,6 +24,7 @@ from raftchat.chat.attention.push import SetKey
 from raftchat.chat.attention.quiet import SetQuiet
 from raftchat.chat.attention.read_before import ReadAll
 from raftchat.chat.attention.threads import BeginThread
+from raftchat.chat.audit.limit import SetAuditLimit
 from raftchat.chat.bots.bot_passes import IssuePass
 from raftchat.chat.bots.bot_places import Connect
 from raftchat.chat.bots.bots import KIND_BOT, ChangeBot, Tokens, create_bot
@@ -146,9 +147,9 @@ COMMANDS += (SetPresent("chat.example").command(),)
 COMMANDS += (TakeOver(1, 1, 2, 100, 1000).command(), CreateToken("b" * 64, 10).command())
 COMMANDS += (TakeTurn(Claim(1, "start", "ticket"), 0).command(), NoteOffsite([1], []).command())
 COMMANDS += (ChangeBot(BOT, http=Http(RequestUrls("https://bot.example")), by=9, address="::1").command(),)
-COMMANDS += (SetKeepOnDevices(9, False).command(), SetDefaultRooms(9, []).command())
+COMMANDS += (SetKeepOnDevices(9, False).command(), SetDefaultRooms(9, []).command(), SetAuditLimit(9, 7).command())
 ONLY_ROWS = ["saved", "threads"]
-STATELESS = ["clock", "restores", "time_corrections"]
+STATELESS = ["clock", "restores", "time_corrections", "downloads"]
 NO_BOTS = dict.fromkeys(("Bots", "BotPasses", "BotPlaces", "BotEndpoints"))
 
 

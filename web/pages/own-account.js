@@ -16,10 +16,12 @@ import { asOwnPassword, PASSWORD } from "../ui/login-parts.js";
 import { nameView } from "../ui/person-name.js";
 import { html } from "../ui/render.js";
 import { SessionList } from "../ui/session-list.js";
+import { ownDataSection } from "./own-data.js";
 
 export class OwnAccount {
   #app;
   #form;
+  #data;
   #sessions;
   #password;
   #token;
@@ -30,6 +32,7 @@ export class OwnAccount {
   constructor(app, draw) {
     const { store, chat } = (this.#app = app);
     this.#form = new Form("profile", draw);
+    this.#data = new Form("own-data", draw);
     this.#sessions = new SessionList(app, "own-sessions", draw);
     const failed = (/** @type {unknown} */ problem) => this.#form.fail(problem);
     this.#token = new NewToken(app, { created: () => this.#sessions.load(), failed });
@@ -68,6 +71,7 @@ export class OwnAccount {
     this.#password.discard();
     this.#token.request.dialog.close();
     this.#sessions.reset();
+    this.#data.reset();
     this.#form.reset();
   }
 
@@ -107,6 +111,7 @@ export class OwnAccount {
             @click=${() => this.#form.run(() => showGrants(this.#app))}>${/* Translators: A button that opens a list to check. */ t("Review")}</button>
         </div>
       </section>
+      ${ownDataSection(this.#app, this.#data)}
     </div>`;
   }
 }

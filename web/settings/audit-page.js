@@ -9,6 +9,7 @@ import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
+import { AuditLimit } from "./audit-limit.js";
 import { originText, sentenceOf } from "./audit-sentences.js";
 import { nameText, valueText } from "./audit-values.js";
 
@@ -40,6 +41,7 @@ export class AuditPage {
   #chat;
   #draw;
   #form;
+  #limit;
   /** @type {Act[] | null} */
   #acts = null;
   #hasMore = false;
@@ -51,13 +53,15 @@ export class AuditPage {
   #asked = Promise.resolve();
 
   /** @param {import("../app.js").App} app @param {() => void} draw */
-  constructor({ chat }, draw) {
-    this.#chat = chat;
+  constructor(app, draw) {
+    this.#chat = app.chat;
+    this.#limit = new AuditLimit(app, draw, () => this.#load([]));
     this.#draw = draw;
     this.#form = new Form("audit-filters", draw);
   }
 
   enter() {
+    this.#limit.enter();
     this.#load([]);
   }
 
@@ -65,6 +69,7 @@ export class AuditPage {
     this.#turn += 1;
     [this.#acts, this.#problem, this.#filters] = [null, null, NO_FILTERS];
     this.#form.reset();
+    this.#limit.leave();
   }
 
   get #query() {
@@ -109,12 +114,13 @@ export class AuditPage {
           <p class="help">${sentences(
             // Translators: Quote the words that your sentences of the audit log use for "asked to".
             t("“Asked to” means that the request was recorded before it ran, so it may have been refused."),
-            t("Records are kept permanently, up to 1,000 a day for each account that is not an administrator."),
+            t("Up to 1,000 records a day are kept for each account that is not an administrator."),
           )}</p>
         </div>
         <button id="audit-download" type="button" aria-disabled=${form.busy} @click=${() => form.run(download)}>
           ${icon("download")}${t("Download CSV")}</button>
       </div>
+      ${this.#limit.view()}
       <div class="audit-search">
         ${searchField("find-act", t("Find a name, address or value"), this.#filters.contains, (/** @type {string} */ text) => this.#filter("contains", text))}
       </div>

@@ -65,6 +65,7 @@ const WORDINGS = {
   "replace recovery codes": ({ actor }) => tx("{actor} replaced their recovery codes.", { actor }),
   "use recovery code": ({ actor }) => tx("{actor} used a recovery code.", { actor }),
   "remove second factors": ({ actor, of }) => tx("{actor} removed the second factors of {user}.", { actor, user: of }),
+  "download own data": ({ actor }) => tx("{actor} asked to download their own data.", { actor }),
   "guess codes": ({ of }) => tx("Somebody entered many wrong codes for the account {user}.", { user: of }),
   "require second factor of nobody": ({ actor }) => tx("{actor} made two-step login optional.", { actor }),
   "require second factor of administrators": ({ actor }) => tx("{actor} required two-step login for administrators.", { actor }),
@@ -109,6 +110,9 @@ const WORDINGS = {
     tx("{actor} asked to remove the retention limits of the room {room}.", { actor, room: of }),
     tx("{actor} asked to reset the retention limits for all rooms.", { actor }),
   ),
+
+  "set audit limit": ({ actor }) => tx("{actor} limited how long the audit log keeps records.", { actor }),
+  "remove audit limit": ({ actor }) => tx("{actor} removed the audit log's limit.", { actor }),
 
   "create hook": ({ actor, of }) => tx("{actor} asked to create a webhook in the room {room}.", { actor, room: of }),
   "remove hook": ({ actor, last, start }) => tx("{actor} asked to remove webhook {number} from the room {room}.", { actor, number: last, room: start }),

@@ -32,6 +32,7 @@ const LABELS = {
   KeptIndex: tc("label in the audit log", "Last log entry kept"),
   MaxAge: tc("label in the audit log", "Maximum age"),
   MaxBytes: tc("label in the audit log", "Maximum size of messages"),
+  MaxDays: t("Days to keep records"),
   MaxFileBytes: tc("label in the audit log", "Maximum size of files"),
   MaxMessages: tc("label in the audit log", "Maximum number of messages"),
   MaxRooms: tc("label in the audit log", "Maximum number of rooms"),

@@ -67,6 +67,7 @@ const COMPLETE = {
   time_zone_unknown: t("The server does not know this time zone."),
   language_invalid: t("The server does not know this language."),
   device_not_found: t("This device no longer gets push notifications."),
+  too_many_downloads: t("Too many downloads at the moment. Try again later."),
   too_many_tests: t("Wait a few seconds before the next test."),
 
   room_direct: t("Nobody can join or leave a direct conversation, and it stays private."),

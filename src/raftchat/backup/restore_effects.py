@@ -55,9 +55,11 @@ def ended_by_restore(state: ChatState) -> Iterator[str]:
 
 
 def aged_out(state: ChatState) -> Iterator[str]:
-    """Yield a warning if the restored `state` has retention by age, which may remove restored messages at once."""
+    """Yield a warning for each limit by age of the restored `state`, which may remove restored data at once."""
     if any(policy and policy.max_age_ms for policy in (state.policies.cluster, *state.policies.rooms.values())):
         yield "in force: retention by age, which removes messages that are now too old; --no-retention keeps them"
+    if days := state.audit_limit.days:
+        yield f"in force: the audit log's limit, which removes records after {days} days; --no-retention keeps them"
 
 
 def kept_in_trash(state: ChatState) -> Iterator[str]:

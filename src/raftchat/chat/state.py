@@ -34,6 +34,8 @@ from raftchat.chat.attention.quiet import QuietTimes
 from raftchat.chat.attention.read_before import ReadBefore
 from raftchat.chat.attention.threads import Threads
 from raftchat.chat.audit.audit import Audit
+from raftchat.chat.audit.downloads import Downloads
+from raftchat.chat.audit.limit import AuditLimit
 from raftchat.chat.bots.answers import Answers
 from raftchat.chat.bots.bot_endpoints import BotEndpoints
 from raftchat.chat.bots.bot_passes import BotPasses
@@ -171,6 +173,8 @@ class ChatState:
     mail_settings: MailSettings
     mailboxes: Mailboxes
     mail_queue: MailQueue
+    audit_limit: AuditLimit
+    downloads: Downloads
 
     def __init__(self) -> None:
         self.applied_index = 0

@@ -20,6 +20,7 @@ from raftchat.console.terminal import as_text
 OWN_PROCESS = object()
 """`Context.obj` if the command has the process to itself, unlike one that a test invokes."""
 COMMANDS = {
+    "audit-limit": "raftchat.cli.audit_limit",
     "backup": "raftchat.cli.backup",
     "bot": "raftchat.cli.bot",
     "certificate": "raftchat.cli.certificate",
@@ -71,7 +72,7 @@ COMMAND_GROUPS = {
         "key",
         "version",
     ),
-    "Data": ("backup", "restore", "recover", "verify", "trust", "import", "export"),
+    "Data": ("backup", "restore", "recover", "verify", "trust", "import", "export", "audit-limit"),
 }
 EPILOG = """
 \b

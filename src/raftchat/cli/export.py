@@ -13,18 +13,18 @@ from raftchat.cli.settings import option
 from raftchat.cli.source_directory import SOURCE_DEFAULT, source_directory
 from raftchat.console.exits import CORRUPT
 from raftchat.datadir import identity
-from raftchat.import_export import exporting
+from raftchat.import_export import exporting, personal
 
 EPILOG = """
 \b
 Examples:
   raft-chat export team.jsonl --data-dir /var/lib/raft-chat
   raft-chat export zoe.jsonl --as zoe         what zoe may read
+  raft-chat export zoe.zip --own-data zoe     what zoe wrote and uploaded
   raft-chat import jsonl team.jsonl --data-dir ./new
 
-Without --as or --public, the export holds private rooms, direct messages and password hashes: keep it like a backup. It
-never holds logins, tokens, invites, hooks, read marks, the audit log, the trash, deleted messages or earlier texts of
-edited ones.
+A whole export holds private rooms, direct messages and password hashes: keep it like a backup. It never holds logins,
+tokens, invites, hooks, read marks, the audit log, the trash, deleted messages or earlier texts of edited ones.
 
 Exit codes: 0 done, 2 wrong usage, 3 cannot read or write, 4 corrupt data, missing files, or an entry that cannot be
 applied and was left out.
@@ -41,6 +41,7 @@ applied and was left out.
 )
 @click.option("--as", "account", metavar="NAME", help="Only the rooms that this account may read.")
 @click.option("--public", is_flag=True, help="Only the public rooms.")
+@click.option("--own-data", metavar="NAME", help="The ZIP file that this account could download itself.")
 @click.option("--after", type=Number(0), default=0, metavar="ID", help="Only the messages with a higher ID.")
 @click.option(
     "--epoch",
@@ -54,6 +55,7 @@ def export(
     data_dir: str | None,
     account: str | None,
     public: bool,
+    own_data: str | None,
     after: int,
     epoch: int | None,
 ) -> None:
@@ -62,13 +64,20 @@ def export(
     if epoch:
         data_dir = _of_epoch(data_dir, epoch)
     source = source_directory(data_dir, node_id)
-    if destination == "-" or destination.lower().endswith((".zip", ".gz")):
+    if own_data is not None:
+        if account or public or after or not destination.lower().endswith(".zip"):
+            raise click.UsageError("--own-data needs a name like zoe.zip, and takes no --as, --public or --after")
+        with output.exit_on_error():
+            counts, missing, left_out, losses = personal.export_own_data(source, destination, own_data)
+    elif destination == "-" or destination.lower().endswith((".zip", ".gz")):
         raise click.UsageError("an export is a plain file with a folder beside it; name it like team.jsonl")
-    with output.exit_on_error(), output.progress(f"Exporting {source}") as on_progress:
-        counts, missing, left_out, losses = exporting.export(
-            source, destination, on_progress, seen_by="" if public else account, after=after
-        )
-    output.echo(f"{destination}: {counts}" + (f" in {exporting.files_folder(destination)}" if counts.files else ""))
+    else:
+        with output.exit_on_error(), output.progress(f"Exporting {source}") as on_progress:
+            counts, missing, left_out, losses = exporting.export(
+                source, destination, on_progress, seen_by="" if public else account, after=after
+            )
+    has_folder = counts.files and own_data is None
+    output.echo(f"{destination}: {counts}" + (f" in {exporting.files_folder(destination)}" if has_folder else ""))
     for what, count in Counter(loss.what for loss in losses).items():
         output.echo(f"{count:8} {what}")
     for what in missing:

@@ -21,6 +21,7 @@ from raftchat.client.link_previews import LinkPreviewCalls
 from raftchat.client.mail import MailCalls
 from raftchat.client.member_rights import MemberRightsCalls
 from raftchat.client.messages import MessageCalls
+from raftchat.client.own_data import OwnDataCalls
 from raftchat.client.people import PeopleCalls
 from raftchat.client.position_file import PositionFile
 from raftchat.client.push import PushCalls
@@ -47,6 +48,7 @@ class Client(
     FileCalls,
     RoomCalls,
     AccountCalls,
+    OwnDataCalls,
     PeopleCalls,
     MailCalls,
     TeamCalls,

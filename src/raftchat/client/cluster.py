@@ -110,6 +110,15 @@ class ClusterCalls(Connection):
         filters = only_given({"before": before, "by": by, "contains": contains})
         return tuple(await self._get("/audit", limit=limit, **filters))
 
+    async def audit_limit(self) -> int | None:
+        """After how many days records leave the audit log, or None if they stay. For administrators."""
+        days: int | None = (await self._get("/team/audit-limit"))["MaxDays"]
+        return days
+
+    async def set_audit_limit(self, max_days: int | None) -> None:
+        """Remove older audit records for good, now and from now on. None keeps all. For administrators."""
+        await self._request("PUT", "/team/audit-limit", json={"MaxDays": max_days})
+
     async def _change_nodes(self, method: str, path: str, **arguments: Any) -> None:
         # Such a change may wait for elections, so only `patience_s` ends it.
         timeout = httpx2.Timeout(None, connect=self._http.timeout.connect)

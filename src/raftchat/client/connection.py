@@ -205,7 +205,7 @@ class Connection:
                 if response.is_success:
                     self._learn_nodes(url)
                     return response
-                problem = _problem(response)
+                problem = problem_of(response)
                 why = reason = f"{url}: {problem}"
                 if response.status_code not in _RETRYABLE:
                     raise Unknown(key, why) if may_be_done else Refused(problem)
@@ -314,7 +314,7 @@ def names(given: Sequence[str]) -> list[str]:
     return [given] if isinstance(given, str) else list(given)
 
 
-def _problem(response: httpx2.Response) -> Problem:
+def problem_of(response: httpx2.Response) -> Problem:
     """Parse an error answer. One from a proxy has no code, and does not tell whether the request took effect."""
     try:
         value = response.json()

@@ -277,6 +277,7 @@ class SyncClient:
     upload = _call(Client.upload)
     room_files = _each(Client.room_files)
     download = _call(Client.download)
+    download_own_data = _call(Client.download_own_data)
     set_avatar = _call(Client.set_avatar)
     remove_avatar = _call(Client.remove_avatar)
     logo = _call(Client.logo)
@@ -415,3 +416,5 @@ class SyncClient:
     set_retention = _call(Client.set_retention)
     delete_retention = _call(Client.delete_retention)
     audit = _call(Client.audit)
+    audit_limit = _call(Client.audit_limit)
+    set_audit_limit = _call(Client.set_audit_limit)

@@ -7,7 +7,7 @@ import heapq
 import logging
 import os
 import shutil
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -50,6 +50,9 @@ class Written(NamedTuple):
     """What the team has and a whole export lacks, such as hooks. Empty for the export of one reader."""
 
 
+_Write = Callable[[ChatState, _log.LogReader, FileStore], Written]
+
+
 def files_folder(destination: str) -> Path:
     return Path(destination.removesuffix(".jsonl") + ".files")
 
@@ -64,11 +67,22 @@ def export(
     for path in (destination, files_folder(destination)):
         if os.path.lexists(path):
             raise StorageError(f"{path} exists; remove it, or choose another name")
+
+    def write(state: ChatState, reader: _log.LogReader, store: FileStore) -> Written:
+        return _write(
+            _Export(state, reader, store, files_folder(destination), seen_by), destination, on_progress, after
+        )
+
+    return read_directory(data_dir, write)
+
+
+def read_directory(data_dir: str, write: _Write) -> Written:
+    """Call `write` with the directory's state, log and files. If it meets damage, call it with an older snapshot's."""
     copy = Copy(data_dir)
     failure: Exception | None = None
     for candidate in _candidates(copy):
         try:
-            written = _write(copy, candidate, destination, on_progress, seen_by, after)
+            written = _replay_for(write, copy, candidate)
         except (CorruptFile, _log.LogError) as error:
             failure = failure or error  # In a copy of a running node, a snapshot may be ahead of the log.
             continue
@@ -85,10 +99,7 @@ def _candidates(copy: Copy) -> Iterator[RecoveryCandidate]:
     yield from (each for each in copy.candidates() if not each.lost)
 
 
-def _write(
-    copy: Copy, candidate: RecoveryCandidate, destination: str, on_progress: OnProgress, seen_by: str | None, after: int
-) -> Written:
-    store = FileStore(copy.directory)
+def _replay_for(write: _Write, copy: Copy, candidate: RecoveryCandidate) -> Written:
     with closing(_log.LogReader(copy.log_directory)) as reader:
         for segment in (*candidate.base, *candidate.tail):
             reader.add_segment(segment.sequence, segment.base_index, segment.revision)
@@ -96,22 +107,25 @@ def _write(
             state, left_out, _ = replayed(copy, candidate, candidate.last_index, (EntryFailed,))
         except NewerState as error:
             raise StorageError(f"{error}; export with that version of raft-chat") from error
-        writer = _Export(state, reader, store, files_folder(destination), seen_by)
-        try:
-            with open(destination + ".tmp", "wb", opener=private_opener) as file:
-                for line in writer.lines(on_progress, after):
-                    file.write(orjson.dumps(line, option=orjson.OPT_APPEND_NEWLINE))
-                file.flush()
-                os.fsync(file)
-            if files_folder(destination).exists():
-                sync_directory(str(files_folder(destination)))
-        except BaseException:
-            shutil.rmtree(files_folder(destination), ignore_errors=True)
-            Path(destination + ".tmp").unlink(missing_ok=True)
-            raise
+        return write(state, reader, FileStore(copy.directory))._replace(left_out=left_out)
+
+
+def _write(writer: _Export, destination: str, on_progress: OnProgress, after: int) -> Written:
+    try:
+        with open(destination + ".tmp", "wb", opener=private_opener) as file:
+            for line in writer.lines(on_progress, after):
+                file.write(orjson.dumps(line, option=orjson.OPT_APPEND_NEWLINE))
+            file.flush()
+            os.fsync(file)
+        if files_folder(destination).exists():
+            sync_directory(str(files_folder(destination)))
+    except BaseException:
+        shutil.rmtree(files_folder(destination), ignore_errors=True)
+        Path(destination + ".tmp").unlink(missing_ok=True)
+        raise
     os.rename(destination + ".tmp", destination)
     sync_directory(os.path.dirname(os.path.abspath(destination)))
-    return Written(writer.counts(), writer.missing, left_out, list(losses_in(writer.left_out)))
+    return Written(writer.counts(), writer.missing, [], list(losses_in(writer.left_out)))
 
 
 class _Export:

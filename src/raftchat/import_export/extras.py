@@ -8,6 +8,7 @@ from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
 from raftchat.chat.accounts.assistants import SetOAuth
 from raftchat.chat.accounts.names import check_account_name
 from raftchat.chat.accounts.profile_texts import fitted_time_zone
+from raftchat.chat.audit.limit import SetAuditLimit
 from raftchat.chat.conversation.mentions import means_everybody
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import ATTACHMENTS_MAX
@@ -60,6 +61,8 @@ class Extras:
             self._lose("setting: off, because not all exports have it on", "OAuth for assistants")
         if not all(team.keep_on_devices for _, team in staging.items(Team)):
             self._log.append(devices.SetKeepOnDevices(LOCAL_ADMIN, False).command(), "setting", "messages on devices")
+        if days := max((team.audit_max_days or 0 for _, team in staging.items(Team)), default=0):
+            self._log.append(SetAuditLimit(LOCAL_ADMIN, days).command(), "setting", "limit of the audit log")
         if template := next((team.call_url for _, team in staging.items(Team) if team.call_url), ""):
             try:
                 self._log.append(calls.set_calls(template).command(), "meeting service", template)

@@ -15,6 +15,7 @@ from raftchat.chat.accounts.profiles import MEMBERS, Profile
 from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.chat.attention import preferences
 from raftchat.chat.attention.quiet import day_bits
+from raftchat.chat.audit.limit import Days
 from raftchat.chat.bots.options import Options
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms.direct import PEOPLE_MAX
@@ -130,6 +131,7 @@ def _head(line: dict[str, Any]) -> Iterator[Item]:
     team.barred_sign_ons = convert(line.get("BarredSignOns", []), list[Digest])
     team.assistants_oauth = line.get("AssistantsOAuth") is True
     team.keep_on_devices = not line.get("NotOnDevices")
+    team.audit_max_days = convert(line["AuditMaxDays"], Days) if line.get("AuditMaxDays") else None
     if "DefaultRooms" in line:
         team.default_rooms = convert(line["DefaultRooms"]["Rooms"], list[str])
     team.push, team.mail = line.get("Push"), line.get("Mail")

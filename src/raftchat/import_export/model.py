@@ -65,6 +65,7 @@ class Team:
     call_url: str = ""
     assistants_oauth: bool = False
     keep_on_devices: bool = True
+    audit_max_days: int | None = None
     default_rooms: list[str] | None = None
     """The refs of the rooms in which new people start. None: all public rooms."""
     require_factor: str = ""

@@ -60,6 +60,7 @@ from raftchat.server.drivers.routes.team.links import announce_setup
 from raftchat.server.drivers.slack.http_mode.sending import HttpBots
 from raftchat.server.drivers.websocket.frames import HeartbeatFrame
 from raftchat.server.http_server import HttpServer
+from raftchat.server.jobs.audit_expiry import AuditExpiry
 from raftchat.server.jobs.domain.http_port import HttpPort
 from raftchat.server.jobs.domain.https_port import HttpsPort
 from raftchat.server.jobs.domain.ordering import Ordering
@@ -100,6 +101,7 @@ _OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
     Pinging: "pinging the monitor",
     Reachability.of: "checking the public addresses",
     TrashExpiry: "emptying the trash",
+    AuditExpiry: "removing old audit records",
     Timer: "posting what is scheduled",
     AccountDuties: "ending access and posting security alerts",
     AnswerDuties: "ending abandoned answers",
@@ -113,7 +115,7 @@ _OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
 _SENDING = "sending hooks, pushes and mails"
 _WRITING_UNASKED = (Purging, Refreshing, HealthWatch, AccountDuties, AnswerDuties, LatePreviews, Ordering, TurnWatch)
 """Tasks that write without a client's request, and so wait after a start with a doubted clock, as the sender does.
-The timer and the trash check the clock at each step instead."""
+The timer, the trash and the audit log check the clock at each step instead."""
 
 
 class WorkerServer:

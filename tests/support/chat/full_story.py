@@ -30,6 +30,8 @@ from raftchat.chat.addresses import target_of
 from raftchat.chat.attention import push, quiet, threads
 from raftchat.chat.attention.done_marks import MarkDone
 from raftchat.chat.attention.preferences import SetPreferences
+from raftchat.chat.audit.downloads import RecordDownload
+from raftchat.chat.audit.limit import ExpireRecords, SetAuditLimit
 from raftchat.chat.bots import answers, bot_endpoints, bot_passes, bot_places, bots, request_urls, subscriptions
 from raftchat.chat.bots.options import Options
 from raftchat.chat.commands import KIND_MEMBERSHIP, KIND_NOOP, KIND_POST, Command
@@ -509,6 +511,12 @@ class FullStory(Story):
             *[SetDefaultRooms(self.by.account, pick((None, [], *[[self.key.decode()]] * 4))).command()]
             * (self.state.level >= 6),
             *[SetKeepOnDevices(self.by.account, pick((True, False))).command()] * (self.state.level >= 6),
+            *[
+                SetAuditLimit(self.by.account, pick((None, 7, 7, 30))).command(),
+                ExpireRecords(self.random.randint(1, self.state.applied_index + 1), pick((7, 7, 30))).command(),
+                RecordDownload("::1").command(),
+            ]
+            * (self.state.level >= 6),
             *[profiles.set_profile(self.account, status=pick((None, "", "a", "b")), status_until_ms=now_ms + 1)] * 2,
             quiet.SetQuiet(self.account, quiet_days=pick((0, 96))).command(),
         ]

@@ -71,6 +71,7 @@ BODIES: dict[tuple[str, str], Any] = {
     ("put", "/team/assistants"): {"OAuth": False},
     ("post", "/me/assistants"): {"Request": ""},
     ("post", "/me/assistants/check"): {"Request": ""},
+    ("put", "/team/audit-limit"): {"MaxDays": 400},
     ("put", "/team/devices"): {"KeepOnDevices": True},
     ("put", "/team/default-rooms"): {"Rooms": []},
     ("put", "/team/calls"): {"URL": ""},

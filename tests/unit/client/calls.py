@@ -18,6 +18,7 @@ ARGUMENTS: dict[str, list[Any]] = {
     "Sequence[str] | None": [["a"], None],
     "str": ["🙂"],
     "int": [7],
+    "int | None": [7, None],
     "Literal['markdown', 'slack']": ["slack"],
     "Iterable[int]": [[7]],
     "Iterable[str] | None": [["x"], None],

@@ -66,6 +66,8 @@ def test_every_operation_of_the_api_has_a_call() -> None:
 
     def refuse(request: httpx2.Request) -> httpx2.Response:
         requests.add(f"{request.method} {request.url.path}")
+        if request.url.path == "/me/downloads":  # Its call goes on to a second request.
+            return httpx2.Response(201, json={"ID": 7})
         return problem(400, "refused", retryable=False)
 
     with SyncClient("http://a:1", transport=httpx2.MockTransport(refuse)) as chat:

@@ -132,19 +132,19 @@ SETTINGS = {
     "SetSwitches.rooms,invites,emoji": (LACKS, Reported("permissions of a role")),
     "ImportEmojiOwner.name SetCalls.template SetOAuth.is_on RequireFactor.required": both(LACKS),
     "SetMail.url,sender,chat_url,is_chat_url_chosen,is_on,has_texts,per_minute RemoveMail": both(LACKS),
-    "SetKeepOnDevices.is_on SetDefaultRooms.rooms": both(LACKS),
+    "SetKeepOnDevices.is_on SetDefaultRooms.rooms SetAuditLimit.days": both(LACKS),
     "SetLinkPreviews.key,on,allowed SetPolicy.on,contact,allowed": both(LACKS),
 }
 NO_SETTINGS = """
     rooms feature_level orphans purges reset_links read_before done_marks bot_passes bot_places bot_endpoints tickets
     renewals health trash join_tokens domain domain_names clock vacuum alerts answers takeovers offsite_copies
-    dismissals restart_turns time_corrections hooks mail_queue
+    dismissals restart_turns time_corrections hooks mail_queue downloads
 
     Record Note Delete BeginSession Revoke EndAccess SetUp CreateInvite RevokeInvite AcceptInvite LogIn Continue
     LinkByCode Unlink Bar BeginTotp ConfirmTotp RemoveTotp AddPasskey RemovePasskey SetRecoveryCodes SetLoginCode
     RemoveFactors ProveTotp ProveCode ProvePasskey GiveConsent IssueTokens EndReplayed SetKey AddDevice RemoveDevice
     SetPassword NoteProgress WarnDevices Change Cancel Stop Plan Fail
-    Message.PreviewRequested EndPreviewRequest SetMail.salt SetMail.secret
+    Message.PreviewRequested EndPreviewRequest SetMail.salt SetMail.secret ExpireRecords
     Mark.room Mark.invited_by Mark.posting Mark.added_by React.open_at
 """
 """The parts, commands and fields that run the cluster, a login or a hook. No other chat's export can have them."""

@@ -18,6 +18,7 @@ from raftchat.chat.accounts.writing import SetWriting
 from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.attention.quiet import SetQuiet
 from raftchat.chat.attention.threads import BeginThread, accounts_in, mark_thread
+from raftchat.chat.audit.limit import SetAuditLimit
 from raftchat.chat.bots import bots
 from raftchat.chat.commands import delete_message
 from raftchat.chat.health import CreateSender
@@ -182,6 +183,11 @@ def test_members_keep_their_rights_rooms_emoji_and_marks(team):
 def test_the_switch_for_assistants_moves_with_the_team(team, is_on):
     team.do(SetOAuth(ADMIN.account, is_on).command())
     assert team.moved()[1].assistants.is_on is is_on
+
+
+def test_limit_of_the_audit_log_moves_with_the_team(team):
+    team.do(SetAuditLimit(ADMIN.account, 30).command())
+    assert team.moved()[1].audit_limit.days == 30
 
 
 @pytest.mark.parametrize("is_on", [True, False])

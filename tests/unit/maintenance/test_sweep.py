@@ -9,16 +9,21 @@ from pathlib import Path
 import pytest
 
 from raftchat import _log
-from raftchat.chat.accounts.account_commands import register
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, register
+from raftchat.chat.audit.limit import ExpireRecords, SetAuditLimit
 from raftchat.chat.commands import KIND_POST, Command, remove_room
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.commands import note_upload
+from raftchat.chat.mail.commands import NoteOutcomes, Outcome, QueueInvite, Result
+from raftchat.chat.mail.settings import SetMail
 from raftchat.chat.messages import orphans
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.retention.policy import Policy
+from raftchat.chat.rooms.access_commands import make_private
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM
 from raftchat.chat.rooms.topics import set_topic
+from raftchat.chat.team.commands import CreateInvite
 from raftchat.config import KIB
 from raftchat.maintenance.reclaim import EMPTY_TRIM
 from raftchat.maintenance.sweep import period_ms
@@ -129,6 +134,28 @@ def upload_that_was_never_posted(store: Store) -> Removal:
     return lambda: wait(store, expires_ms - store.clock.now_ms)
 
 
+def address_of_an_audit_record(store: Store) -> Removal:
+    """The entry about the private room is the only command of its segment."""
+    do(store, raise_level(6))
+    account = do(store, register("zoe", "hash"))
+    do(store, SetAuditLimit(LOCAL_ADMIN, 7).command())
+    store.fill("stays")
+    record = do(store, make_private(b"r", By(account, MARKER)))
+    store.fill("stays")
+    return lambda: do(store, ExpireRecords(record, 7).command())
+
+
+def recipient_of_an_expired_invite(store: Store) -> Removal:
+    who, age_ms = {"by": LOCAL_ADMIN, "address": ""}, 2 * DEADLINE_MS
+    do(store, raise_level(6))
+    server = "smtp://localhost", "a" * 64, "chat@example.org", "https://chat.example.org"
+    do(store, SetMail("salt", *server, is_on=True, **who).command())
+    do(store, QueueInvite(CreateInvite("digest", age_ms, 1, [], **who), MARKER, "key", "").command())
+    do(store, NoteOutcomes([Outcome(1, Result.SENT)]).command())
+    expires_ms = store.clock.now_ms + age_ms
+    return lambda: wait(store, expires_ms - store.clock.now_ms)
+
+
 BY_ANY_NODE = [
     removed_room,
     deleted_before_its_room,
@@ -137,7 +164,15 @@ BY_ANY_NODE = [
     replaced_topic,
     topic_of_an_empty_room,
 ]
-BY_THE_LEADER = [expired, deleted_before_it_expired, reaction, file_name, upload_that_was_never_posted]
+BY_THE_LEADER = [
+    expired,
+    deleted_before_it_expired,
+    reaction,
+    file_name,
+    upload_that_was_never_posted,
+    address_of_an_audit_record,
+    recipient_of_an_expired_invite,
+]
 
 
 def assert_swept(store: Store) -> None:

@@ -121,6 +121,10 @@ class ThreadRows:
         """The rooms in whose threads the account has a place."""
         return [row[0] for row in self._rooms.scan(account)]
 
+    def roots_of(self, account: int, key: bytes) -> list[int]:
+        """Return the IDs of the room's threads that are listed for the account."""
+        return [row[-1] for row in self._listed.scan(account, key)]
+
     def bound_in(self, account: int, key: bytes) -> int:
         """None of the account's threads in a room has a later reply. Reads one row."""
         return int(next(self._listed.scan(account, key, reverse=True), (0,))[0])

@@ -120,6 +120,10 @@ class Audit(TablePart):
 
         return bisect_left(range(state.applied_index + 1), True, key=is_late) + 1
 
+    def remove_oldest(self, last_id: int, limit: int) -> None:
+        """Remove the oldest records up to `last_id`, but at most `limit`."""
+        self._rows.remove_oldest(last_id, limit)
+
     @on(AccountDeleted)
     def _forget_allowance(self, state: ChatState, deleted: AccountDeleted) -> None:
         self._rows.forget_allowance(deleted.account)

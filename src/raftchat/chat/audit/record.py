@@ -1,8 +1,8 @@
 """One record of the audit log.
 
-Records are kept for good, and every administrator reads them. So their values hold no secret, nothing that a private
-room hides from administrators, and no text whose erasure is promised: that of a message, a topic or a profile, and the
-label or URL of a token, a passkey, a device or a hook.
+Records stay unless the team sets a limit (`limit.py`), and every administrator reads them. So their values hold no
+secret, nothing that a private room hides from administrators, and no text whose erasure is promised: that of a message,
+a topic or a profile, and the label or URL of a token, a passkey, a device or a hook.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """The audit log as rows of the state's table.
 
 A member could fill the disks with records that no retention removes. So an account that is no administrator has a daily
-allowance of records that are kept for good. Of its *surplus* only the newest stay, and the last record of that day's
+allowance of records that always stay. Of its *surplus* only the newest stay, and the last record of that day's
 allowance counts the others. No account can push out a record of another.
 
 The limits below are not settings: nodes with different values would diverge.
@@ -10,7 +10,7 @@ The limits below are not settings: nodes with different values would diverge.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from itertools import groupby
+from itertools import groupby, islice
 from operator import itemgetter
 from typing import Any
 
@@ -83,8 +83,15 @@ class Rows:
             self._records.remove(id, number)
         self.count -= bool(chunks)
 
+    def remove_oldest(self, last_id: int, limit: int) -> None:
+        ids = [id for id, _ in islice(groupby(self._records.scan(stop=(last_id + 1,)), itemgetter(0)), limit)]
+        if ids:
+            # One range, or each look at the oldest record would step over all that were ever removed.
+            self._records.cut(stop=(ids[-1] + 1,))
+            self.count -= len(ids)
+
     def _drop(self, id: int, counter_id: int) -> None:
-        """Remove a surplus record, and count it in another. Either may be missing after a salvage."""
+        """Remove a surplus record, and count it in another. Either may have expired, or been lost in a salvage."""
         self.remove(id)
         for counter in list(self.between(counter_id - 1, counter_id + 1)):
             self._put(counter._replace(dropped=counter.dropped + 1))

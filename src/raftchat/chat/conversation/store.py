@@ -12,6 +12,8 @@ from functools import partial
 from itertools import count
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+import orjson
+
 from raftchat.chat.commands import KIND_POST
 from raftchat.chat.compact_json import compact_json
 from raftchat.chat.conversation._render import EMOJI_PER_MESSAGE_MAX, decorated
@@ -164,6 +166,16 @@ class Conversation(TablePart):
         keys = self._keys
         found = self.rows.changed(last.stamp, last.id, limit, lambda room: wanted(keys[room]))
         return [Changed(stamp, message_id, keys[room]) for stamp, message_id, room in found]
+
+    def reactions_of(
+        self, account: int, start: tuple[int, int], rows: int
+    ) -> tuple[list[tuple[bytes, int, str]], tuple[int, int] | None]:
+        """Read about `rows` rows from the cursor `start` on, and return room, ID and emoji of the account's reactions.
+
+        Also return the next cursor, or None at the end. The first is `(0, 0)`. The messages may be dead.
+        """
+        found, _, cursor = self.rows.reactions_by(frozenset((account,)), start, rows)
+        return [(self._keys[room], id, orjson.loads(self._emoji[tag])) for room, id, tag, _ in found], cursor
 
     def has_room_for(self, key: bytes, message_id: int, emoji: Iterable[str]) -> bool:
         """Whether all these emoji fit on the message, beside those that it has."""

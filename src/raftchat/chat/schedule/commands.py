@@ -20,6 +20,8 @@ NOW = 0
 """As the time of a change: the time of its entry."""
 
 _Time = Annotated[int, Meta(ge=0, lt=1 << 48)]
+REMINDER_SIGN = "⏰"
+"""Begins the direct message of each reminder. Unlike the member `Scheduled`, it outlasts an import."""
 
 
 class Content(Value):

@@ -20,6 +20,7 @@ from raftchat.chat.accounts.profiles import KIND_PROFILE
 from raftchat.chat.accounts.purges import KIND_PURGE
 from raftchat.chat.accounts.reset_links import KIND_RESET_LINK
 from raftchat.chat.accounts.sign_on import KIND_SIGN_ON
+from raftchat.chat.audit.limit import KIND_AUDIT_LIMIT
 from raftchat.chat.bots.bots import KIND_BOT
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, KIND_REMOVE_ROOM, KIND_RETENTION
 from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION
@@ -56,6 +57,7 @@ _KEYS = {KIND_POST: "posts", KIND_EDIT: "edits", KIND_DELETE: "deletions"} | dic
 _ACTS = {act: act for act in ("register", "disable", "delete", "password", "role", "revoke")} | {"enable": "other"}
 _KEYS_BY_ACT = {
     KIND_RESET_LINK: {"use": "password", "create": "other", "revoke": "other"},
+    KIND_AUDIT_LIMIT: {"set": "other"},
     KIND_SIGN_ON: {"link": "password", "unlink": "other"},
     KIND_ASSISTANT: {"switch": "other", "consent": "other", "replayed": "revoke"},
 }

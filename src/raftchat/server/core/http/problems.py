@@ -261,6 +261,7 @@ KINDS = {
         "- pushes: `endpoint_…`, `keys_invalid`, `page_invalid`, `contact_invalid`;\n"
         "- mail: `url_invalid`, `from_…`, `to_…`, `email_invalid`, `language_invalid`;\n"
         "- a retention policy: `retention_…` with `unknown_member`, `wrong_type`, `invalid` or `out_of_range`;\n"
+        "- the audit log's limit: `max_days_invalid`;\n"
         "- the body as a whole: `body_wrong_type`, `body_unknown_member`.",
     ),
     "room_is_person": Kind(

@@ -70,9 +70,9 @@ _ANSWER["200"]["content"]["text/csv"] = {"schema": {"type": "string"}}
     description=(
         f"{api.ADMINISTRATORS} The operations of administrators, of owners of private rooms, and of people on their own"
         " second factors. Each record says who did what, and from which address. An operation is recorded before it"
-        " runs, so the log can list one that was then refused. Each node also logs it. Records are kept for good, but"
-        f" if an account that is no administrator makes more than {DAILY_MAX:,} in a day, only its newest"
-        f" {SURPLUS_MAX:,} further ones stay."
+        " runs, so the log can list one that was then refused. Each node also logs it. Records stay until the age of"
+        f" `/team/audit-limit`, but if an account that is no administrator makes more than {DAILY_MAX:,} in a day,"
+        f" only its newest {SURPLUS_MAX:,} further ones stay."
     ),
     parameters=lambda config: [
         api.query(

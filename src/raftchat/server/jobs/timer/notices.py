@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from raftchat.chat.conversation.escaping import as_room, as_text
+from raftchat.chat.schedule.commands import REMINDER_SIGN
 from raftchat.chat.schedule.rows import Item
 from raftchat.chat.state import ChatState
 from raftchat.languages.catalog import sentences
@@ -38,17 +39,17 @@ def notice_of(services: Services, item: Item) -> Notice:
     note = state.schedule.rows.content(item.id).message
     if item.repeats:
         heading = words.t("<b>Reminder</b> (repeats until you delete it under Later › Scheduled)")
-        return Notice(f"⏰ {heading}\n{note}", members)
+        return Notice(f"{REMINDER_SIGN} {heading}\n{note}", members)
     if not item.saved_id:
         heading = words.t("<b>Reminder</b>")
-        return Notice(f"⏰ {heading}\n{note}", members)
+        return Notice(f"{REMINDER_SIGN} {heading}\n{note}", members)
     place = _place(state, item, words)
     is_saved = state.saved.has(item.account, item.key, item.saved_id) and state.may_read(item.account, item.key)
     if not is_saved or (message := stored_message(services, item.key, item.saved_id)) is None:
         # Translators: "It" is a message.
         gone = words.t("It was deleted, or you can no longer read it.")
-        return Notice(f"⏰ {sentences(_of_lost_message(words, place), gone)}\n{note}".rstrip(), members)
-    text = f"⏰ {_of_message(words, place, as_text(message.user))}\n{note}".rstrip()
+        return Notice(f"{REMINDER_SIGN} {sentences(_of_lost_message(words, place), gone)}\n{note}".rstrip(), members)
+    text = f"{REMINDER_SIGN} {_of_message(words, place, as_text(message.user))}\n{note}".rstrip()
     return Notice(text, members | {"Reminder": {"RoomName": item.key.decode(), "ID": item.saved_id}})
 
 

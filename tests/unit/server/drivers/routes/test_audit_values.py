@@ -83,6 +83,7 @@ ACTS = [
     ("PUT /team/member-rights", {"Emoji": False}, "member emoji off", {"Emoji": False}),
     ("POST /team/health/dismiss", {"Code": "off_since_restore"}, "dismiss", {"Code": "off_since_restore"}),
     ("PUT /team/assistants", {"OAuth": True}, "turn oauth", {"OAuth": True}),
+    ("PUT /team/audit-limit", {"MaxDays": 400}, "set audit limit", {"MaxDays": 400}),
     ("PUT /team/devices", {"KeepOnDevices": False}, "keep on devices off", {"KeepOnDevices": False}),
     ("PUT /team/default-rooms", {"Rooms": ["hall"]}, "set default rooms", {"Rooms": ["hall"]}),
     ("PUT /team/default-rooms", {"Rooms": None}, "remove default rooms", None),

@@ -115,7 +115,7 @@ def _restore(facts: Facts) -> Iterator[Finding]:
 
 
 def _takeover(facts: Facts) -> Iterator[Finding]:
-    """Report that retention or the trash is paused since a takeover, because lost entries may have changed them."""
+    """Report which removals are paused since a takeover, because lost entries may have changed their rules."""
     steps = {}
     if facts.state.policies.are_paused:
         steps["retention"] = "repeat any lost change of a retention policy, the rooms' first"
@@ -123,6 +123,8 @@ def _takeover(facts: Facts) -> Iterator[Finding]:
         steps[f"the trash ({rooms} room{'s' * (rooms > 1)})"] = (
             "bring back the rooms that you want to keep, with `raft-chat room restore NAME`"
         )
+    if facts.state.audit_limit.is_paused:
+        steps["the audit log's limit"] = "check that limit with `raft-chat audit-limit`"
     if steps:
         yield Finding(
             "paused_since_recover",
