@@ -21,6 +21,7 @@ pytestmark = pytest.mark.no_fork
 
 LOADED_ON_DEMAND = {
     "acme",
+    "aiosmtplib",
     "argon2",
     "cryptography",
     "dns",

@@ -69,9 +69,11 @@ NOT_REACHED = {
     *("get /login/oidc", "get /login/oidc/callback", "post /login/oidc", "post /login/share", "post /login/shared"),
     *("post /login", "post /login/reset", "post /login/reset/check", "post /me/passkeys", "put /me/totp"),
     *("post /team/check", "post /team/setup", "post /me/devices", "post /me/offers", "post /raft/transfer"),
+    *("put /team/mail", "post /team/mail/test", "post /team/mail/links", "post /login/forgot"),
+    *("post /me/mail/address", "put /me/mail/address"),
 }
-"""The routes that refuse the usual request. They need a secret, a provider, a device, a site or another node. They
-get the extreme values too, but may not look at them."""
+"""The routes that refuse the usual request. They need a secret, a provider, a device, a site or another server.
+They get the extreme values too, but may not look at them."""
 
 
 class Team:

@@ -127,6 +127,7 @@ def walk_routes(company, token, room, user, text="hi"):
     body |= {"Topic": "t", "Title": "t", "Following": True, "Starred": True, "Create": True, "Command": "/secret"}
     body |= {"Password": PASSWORD, "Offer": "x", "Context": room, "URL": "", "DoneID": id, "Marks": "slack"}
     body |= {"Question": text, "Options": ["yes", "no"], "Section": "own", "Sections": [], "Closed": True}
+    body |= {"Missed": True, "Email": "eve@example.org"}
     texts = {"q": "hello", "at": "2001-01-01T00:00:00Z", "time": "2001-01-01T00:00:00Z", "ids": id}
     for route, _ in sorted(declared_routes(), key=lambda each: each[0].method != "GET"):
         path = re.sub(r"{(\w+)[^}]*}", lambda found: quote(str(values.get(found[1], "x"))), route.path)
@@ -167,7 +168,7 @@ def test_the_walk_gets_past_the_checks_of_the_requests(company):
         *("POST /login", "POST /login/passkey", "POST /login/reset", "POST /login/reset/check", "POST /users"),
         *("POST /team/check", "POST /team/setup", "PUT /me/password", "PUT /me/totp", "POST /me/passkeys"),
         *("PUT /me/avatar", "POST /me/devices", "PUT /me/activity", "POST /mcp"),
-        *("POST /me/assistants", "POST /me/assistants/check"),
+        *("POST /me/assistants", "POST /me/assistants/check", "POST /login/forgot", "PUT /me/mail/address"),
     }
 
 

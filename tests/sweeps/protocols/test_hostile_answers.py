@@ -36,6 +36,11 @@ STATUS = {
     "Members": [{**ANYTHING, "RemovalHeldBack": {"Until": HOSTILE, "Reason": HOSTILE}}],
     "Recovery": {"Reason": HOSTILE, "Waiting": HOSTILE},
 }
+MAIL = {
+    **dict.fromkeys(("URL", "From", "Address", "SentAt", "FailedAt", "Error", "To", "Waiting", "Confirmed"), HOSTILE),
+    **dict.fromkeys(("NeedsPassword", "On", "Texts", "PerMinute", "WithoutLink"), True),
+    **{name: [HOSTILE] for name in ("Users", "WithoutAddress")},
+}
 ONE = [
     "room list",
     "room deleted",
@@ -73,6 +78,7 @@ ARGUMENTS = {
     "user reset-link": [HOSTILE],
     "user revoke": [HOSTILE],
     "domain drop": [HOSTILE],
+    "mail set": ["--on"],
     "dismiss": [HOSTILE],
     "user unlink": [HOSTILE],
     "user role": [HOSTILE, "admin"],
@@ -106,7 +112,7 @@ def password(tmp_path: Path) -> Path:
 
 @pytest.mark.parametrize("command", ASKING)
 def test_an_answer_is_shown_as_text(node: type[Recording], command: str, password: Path) -> None:
-    node.answer = [ANYTHING] if command in ONE else STATUS
+    node.answer = [ANYTHING] if command in ONE else MAIL if command.startswith("mail ") else STATUS
     said(command, password=password)
 
 

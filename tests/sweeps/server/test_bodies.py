@@ -74,6 +74,13 @@ BODIES: dict[tuple[str, str], Any] = {
     ("put", "/team/audit-limit"): {"MaxDays": 400},
     ("put", "/team/devices"): {"KeepOnDevices": True},
     ("put", "/team/default-rooms"): {"Rooms": []},
+    ("put", "/team/mail"): {"URL": "smtp://127.0.0.1", "From": "a@grün.example", "Address": URL, "On": False},
+    ("post", "/team/mail/test"): {"To": "a@grün.example"},
+    ("post", "/team/mail/links"): {"DryRun": True},
+    ("put", "/me/mail"): {"Missed": True},
+    ("post", "/me/mail/address"): {"Email": "a@grün.example"},
+    ("put", "/me/mail/address"): {"Code": "grün"},
+    ("post", "/login/forgot"): {"User": "grün"},
     ("put", "/team/calls"): {"URL": ""},
     ("put", "/me/activity"): {"Active": True},
     ("post", "/me/devices"): {"endpoint": "https://push.example.org/a", "keys": {"p256dh": POINT, "auth": "A" * 22}},
@@ -126,12 +133,13 @@ REFUSED_LATER = {
     "/rooms/{room}/answers/{id}": "not_author",
     **dict.fromkeys(("/me/assistants", "/me/assistants/check"), "oauth_off"),
     "/me/link-previews": "link_previews_off",
+    **dict.fromkeys(("/team/mail/test", "/team/mail/links", "/login/forgot"), "mail_off"),
     "/me/offers": "offer_ended",
     "/rooms/{room}/polls/{id}": "message_not_found",
     **dict.fromkeys(("/me/bots/{user}/shortcuts", "/me/bots/{user}/threads"), "not_offered"),
     "/rooms/{room}/messages/{id}/clicks": "not_offered",
 }
-"""These understand their body, but the house has no such link, provider, push service, command, item or offer."""
+"""These understand their body, but the house has no such link, provider, mail server, push service, item or offer."""
 
 
 class House:
@@ -224,6 +232,8 @@ def test_a_byte_order_mark_is_no_part_of_a_body(house: House, route: tuple[str, 
     marked = house.ask(route, MARK + to_bytes(BODIES[route], "utf-8") + b"\r\n", **{"Content-Encoding": "identity"})
     if route == ("put", "/me/totp"):
         assert marked.json()["code"] in ("totp_not_begun", "code_wrong")
+    elif route[1] == "/me/mail/address":
+        assert marked.json()["code"] == {"post": "mail_off", "put": "mail_link_invalid"}[route[0]]
     elif route[1] in REFUSED_LATER:
         assert marked.json()["code"] == REFUSED_LATER[route[1]]
     else:
