@@ -12,10 +12,14 @@ from raftchat.languages.catalog import Catalog
 _CONTROLS = r"[\x00-\x1f\x7f-\x9f\u2028\u2029\ud800-\udfff]+"
 _LINK_SIGNS = r"(?<=\S)(?=[.\u3002\uff0e\uff61@]\w|://)"
 _JOINER = "\u2060"
-_BLUE, _GREY = "#2557d6", "#5b6472"
-_BODY_STYLE = "margin:0;padding:20px 16px;background:#fff;color:#1c2129;font:16px/1.5 system-ui,Arial,sans-serif"
+_BLUE, _GREY = "#4a5fd9", "#5b6472"
+_BODY_STYLE = "margin:0;padding:16px 8px;background:#f3f4f6"
+_CARD_STYLE = (  # It has the font, because some mail programs drop the style of <body>.
+    "max-width:560px;margin:0 auto;padding:24px 20px;border:1px solid #e1e5ec;border-radius:10px;background:#fff;"
+    "color:#1c2129;font:16px/1.5 system-ui,Arial,sans-serif;overflow-wrap:anywhere;word-break:break-word"
+)
 _BUTTON_STYLE = (
-    f"display:inline-block;padding:10px 20px;border:0;border-radius:6px;background:{_BLUE};color:#fff;font:inherit;"
+    f"display:inline-block;padding:10px 20px;border:0;border-radius:8px;background:{_BLUE};color:#fff;font:inherit;"
     "font-weight:600;text-decoration:none;cursor:pointer"
 )
 
@@ -87,8 +91,7 @@ def as_html(document: Document) -> str:
     return (
         f'<!doctype html>\n<html lang="{words.language}" dir="{words.direction}"><head><meta charset="utf-8">'
         f'<meta name="viewport" content="width=device-width"><title>{_text(document.subject)}</title></head>\n'
-        f'<body style="{_BODY_STYLE}"><div dir="{words.direction}" style="max-width:600px;margin:0 auto;'
-        'overflow-wrap:anywhere;word-break:break-word">\n'
+        f'<body style="{_BODY_STYLE}"><div dir="{words.direction}" style="{_CARD_STYLE}">\n'
         f'<p style="margin:0 0 20px;font-size:20px;font-weight:700"><bdi>{_text(document.team)}</bdi></p>\n'
         + "\n".join(_block_html(block, "right" if words.direction == "rtl" else "left") for block in document.blocks)
         + "\n</div></body></html>\n"
@@ -100,9 +103,10 @@ def _block_html(block: Block, start: str) -> str:
         case Paragraph(text):
             return f'<p style="margin:0 0 16px">{_text(text)}</p>'
         case Button(label, ""):
-            return f'<form method="post"><button style="{_BUTTON_STYLE}">{_text(label)}</button></form>'
+            button = f'<button style="{_BUTTON_STYLE}">{_text(label)}</button>'
+            return f'<form method="post" style="margin:24px 0 0">{button}</form>'
         case Button(label, url):
-            return f'<p style="margin:24px 0">{_link(label, url, _BUTTON_STYLE)}</p>'
+            return f'<p style="margin:24px 0 0">{_link(label, url, _BUTTON_STYLE)}</p>'
         case Quote(heading, time, text, url):
             return (
                 f'<div style="margin:0 0 16px;padding:0 12px;border-{start}:3px solid #ccd3de">'

@@ -66,4 +66,6 @@ async def _page(services: Services, request: Request, account: int) -> Response:
         blocks = [Paragraph(words.t("You get a mail when mentions or direct messages stay unread.")), Button(title, "")]
     else:
         blocks = [Paragraph(sentences(words.t("You get no more mails about unread messages."), settings))]
+        if texts.url:
+            blocks.append(Button(words.t("Notification settings"), f"{texts.url}/#//notifications"))
     return Response(as_html(texts.document(title, blocks)), 200 if account else 404, _HEADERS, "text/html")
