@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from pathlib import Path
+from urllib.parse import urlencode
 
 import pytest
-from playwright.sync_api import Page, expect
+from playwright.sync_api import Page, Route, expect
 
 from tests.browser.conftest import QUICK
 from tests.support.browser.fixtures import NewContext
@@ -14,6 +16,7 @@ from tests.support.nodes.cluster import Cluster, Node, with_limits
 from tests.support.nodes.people import PASSWORD, device, register
 from tests.support.stand_ins import mail_server
 from tests.support.stand_ins.mail_server import MailServer
+from tests.support.stand_ins.oidc_provider import SECRET, serving
 
 ADA, BOB = "ada@example.org", "bob@example.org"
 
@@ -73,6 +76,10 @@ def test_team_sets_mail_up_confirms_an_address_invites_and_resets_a_password(
     assert device(node, "ada")("GET", "/me/mail").json()["Confirmed"] == ""
     other.keyboard.press("Enter")
     expect(other.locator("#confirm-mail-page h2")).to_have_text("Deine Adresse ist bestätigt")
+    open_page(other, "notifications")
+    other.press("#mail-missed", "Space")
+    expect(other.locator("#my-mail-status")).to_have_text("Gespeichert.")
+    assert device(node, "ada")("GET", "/me/mail").json()["Missed"] is False
 
     open_page(page, "team")
     page.click("#team-page .section-head .yes")
@@ -123,3 +130,38 @@ def test_link_to_a_missed_message_opens_it_after_the_login(
     expect(page.locator(f".message.marked[data-id='{id}']")).to_be_visible()
     expect(page.locator("#error")).to_be_hidden()
     assert page.url == link
+
+
+@pytest.mark.sampled(group="medium")
+def test_single_sign_on_returns_to_the_links_of_mails(
+    new_context: NewContext, new_cluster: Callable[..., Cluster], server: MailServer, tmp_path: Path
+) -> None:
+    (tmp_path / "secret").write_text(SECRET)
+    client = ("--oidc-client-id", "chat", "--oidc-client-secret-file", str(tmp_path / "secret"))
+    with serving() as provider:
+        node = new_cluster(1, "--oidc-issuer", provider.issuer, *client).start()[1]
+        register(node, "ada", Role="admin")
+        ada = device(node, "ada")
+        ada("PUT", "/team/mail", **server.settings() | {"Address": node.url})
+        id = ada("POST", "/rooms/ops", Message="Lunch?").json()["ID"]
+        page = new_context().pages[0]
+
+        def admit_bob(route: Route) -> None:
+            query = urlencode(provider.authorize(route.request.url, "bob", preferred_username="bob"))
+            route.fulfill(status=302, headers={"Location": f"{node.url}/login/oidc/callback?{query}"})
+
+        page.route(f"{provider.issuer}/auth?*", admit_bob)
+        page.goto(f"{node.url}/#/ops/{id}")
+        page.click("#to-account")
+        page.click("#sign-on")
+        expect(page.locator("#to-account")).to_have_text("bob")
+        assert page.url == f"{node.url}/#/ops/{id}"
+        open_page(page, "notifications")
+        type_in(page, "mail-address", email=BOB)
+        expect(page.locator("#mail-pending")).to_be_visible()
+        page.goto("about:blank")
+        page.context.clear_cookies()
+        page.goto(server.take(BOB).links[0])
+        page.click("#sign-on")
+        page.click("#confirm-mail-yes")
+        expect(page.locator("#confirm-mail-page h2")).to_have_text("Your address is confirmed")

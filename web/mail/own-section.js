@@ -93,7 +93,8 @@ export class OwnMail {
 
   /** @param {HTMLInputElement} box */
   async #switchMissed(box) {
-    await this.#change(this.#actions, () => this.#app.chat.setMyMail({ missed: box.checked }), t("Saved."));
+    const missed = box.checked;
+    await this.#change(this.#actions, () => this.#app.chat.setMyMail({ missed }), t("Saved."));
     box.checked = Boolean(this.#own?.Missed);
   }
 
@@ -103,8 +104,10 @@ export class OwnMail {
     return html`<section class="form" id="own-mail" aria-labelledby="own-mail-title">
       <div class="section-head">
         <div><h2 id="own-mail-title">${t("Mail")}</h2><p class="help" id="own-mail-about">${own && this.#about(own)}</p></div>
-        ${own?.On && own.Confirmed && html`<button id="mail-change" type="button" @click=${() => this.#showForm("")}>${t("Change address")}</button>`}
-        ${own?.Confirmed && html`<button id="mail-remove" type="button" @click=${() => this.#remove()}>${t("Remove address")}</button>`}
+        ${own?.Confirmed && html`<div class="buttons">
+          ${own.On && html`<button id="mail-change" type="button" @click=${() => this.#showForm("")}>${t("Change address")}</button>`}
+          <button id="mail-remove" type="button" @click=${() => this.#remove()}>${t("Remove address")}</button>
+        </div>`}
       </div>
       ${own?.On && this.#whileOn(own)}
       ${actions.status()}
@@ -136,7 +139,7 @@ export class OwnMail {
           ${tx("To confirm {address}, open the link that was mailed there. It works for a day.", { address: addressView(Unconfirmed) })}
         </p>
         <div class="buttons"><button id="mail-again" type="button" @click=${() => this.#showForm(Unconfirmed)}>${t("Send again, or to another address")}</button></div>`}
-      ${reason && html`<p class="status-line bad" id="own-mail-error">${t("The last mail to you could not be delivered.")} <bdi lang="en" dir="ltr">${reason}</bdi></p>`}
+      ${reason && html`<p class="status-line bad" id="own-mail-error">${t("The last mail to you could not be delivered.")} <span class="mail-reason" lang="en" dir="ltr">${reason}</span></p>`}
       ${delayView(IsDelayed)}
       ${hasForm && this.#formView(own)}`;
   }

@@ -122,7 +122,7 @@ export class MailPage {
       ${!On && html`<p class="status-line bad" id="mail-off">${t("Mail is off. Restoring a backup also turns it off.")}</p>`}
       ${NeedsPassword && html`<p class="status-line bad" id="mail-needs-password">${t("Enter the mail server's password again. Backups do not have it.")}</p>`}
       ${FailedAt && html`<p class="status-line bad" id="mail-error">
-        ${t("The last attempt failed: {time}.", { time: momentText(new Date(FailedAt)) })} <bdi lang="en" dir="ltr">${reason}</bdi>
+        ${t("The last attempt failed: {time}.", { time: momentText(new Date(FailedAt)) })} <span class="mail-reason" lang="en" dir="ltr">${reason}</span>
       </p>`}
       ${On && this.#own && !this.#own.Confirmed && html`<p class="status-line" id="mail-nudge">
         ${tx("<link>Confirm your own address</link> to get the servers' problems and security alerts by mail.", { link: settingsLink })}

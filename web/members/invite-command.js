@@ -2,7 +2,7 @@
 
 import { people, shownName } from "../state/people.js";
 import { teamLists } from "../state/team-lists.js";
-import { mayInvite } from "../state/member-rights.js";
+import { mayCreateInvite, mayInvite } from "../state/member-rights.js";
 import { listText, sentences, t } from "../text/i18n.js";
 import { cleanName, resolveName } from "../text/names.js";
 import { errorText } from "../text/words.js";
@@ -44,7 +44,11 @@ async function add({ chat, ask, notice }, room, users, isPrivate) {
 export async function invite(app, text, done, room) {
   const [{ store, notice }, { users, unknown }] = [app, namesIn(text)];
   const { role, direct } = store.rooms.get(room) ?? {};
-  if (unknown.length && MAIL_ADDRESS.test(text) && mayInvite(store)) return app.invite({ addresses: text.replaceAll("\\", "") });
+  if (unknown.length && MAIL_ADDRESS.test(text) && mayInvite(store)) {
+    // The dialog takes the addresses over only if it can mail them.
+    if (store.team.Mail && mayCreateInvite(store)) done();
+    return app.invite({ addresses: text });
+  }
   if (direct) return notice(t("Nobody can be added to a direct message. Begin a new one with all of them."));
   if (unknown.length) return notice(t("Nobody here is called {names}.", { names: listText(unknown.slice(0, 5)) }));
   if (!users.length) {
