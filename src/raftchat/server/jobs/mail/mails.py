@@ -91,8 +91,7 @@ class Mails(Kind[Delivery]):
             if self._is_sending():
                 try:
                     async with asyncio.TaskGroup() as tasks:
-                        tasks.create_task(self._release(wake))
-                        tasks.create_task(self._find_and_tell())
+                        tasks.create_task(self._find_and_tell(tasks.create_task(self._release(wake))))
                 finally:
                     self._close_all()
 
@@ -102,16 +101,18 @@ class Mails(Kind[Delivery]):
     def _is_sending(self) -> bool:
         return self._replica.state.mail_settings.is_on and self._leads()
 
-    async def _find_and_tell(self) -> None:
+    async def _find_and_tell(self, releasing: asyncio.Task[None]) -> None:
+        """End only with `releasing`. If each task ended by itself, a brief pause could end one and leave the other."""
         finder = None
         for number in count():
-            if not self._is_sending():
+            if releasing.done():
                 return
             try:
-                finder = finder or missed.MissedFinder(self._services)
-                await finder.run_round()
-                if number % _TELL_ROUNDS == 0:
-                    await tell_of_failures(self._services)
+                if self._is_sending():
+                    finder = finder or missed.MissedFinder(self._services)
+                    await finder.run_round()
+                    if number % _TELL_ROUNDS == 0:
+                        await tell_of_failures(self._services)
             except Problem:
                 pass  # The next round tries again, and health reports a cluster that takes no entries.
             except Exception as error:
@@ -140,10 +141,8 @@ class Mails(Kind[Delivery]):
         """Hand a mail to the sender, and return True, unless it has to wait for its turn."""
         state, now_ms, now_s = self._replica.state, self._replica.log_time_ms, self._services.clock_s()
         delivery = Delivery(next(self._ids), mail, Draft(self._services, mail))
-        trouble = state.mail_queue.trouble
-        if schedule.is_overdue(state, mail, now_ms):
-            why = f"It has waited too long. {mail.error or (trouble.error if trouble else '')}"
-            delivery.outcome = Outcome(mail.id, Result.UNDELIVERABLE, why.strip())
+        if overdue := self._overdue(mail):
+            delivery.outcome = overdue
         elif not has_reason(state, mail, now_ms):
             delivery.outcome = Outcome(mail.id, Result.DROPPED)
         elif now_s >= self._allowed_s and self._has_free_connection():
@@ -153,6 +152,14 @@ class Mails(Kind[Delivery]):
             return False
         self._deliveries[delivery.id] = delivery
         return True
+
+    def _overdue(self, mail: Mail) -> Outcome | None:
+        """Return the outcome of a mail that has waited too long, or None."""
+        state, trouble = self._replica.state, self._replica.state.mail_queue.trouble
+        if not schedule.is_overdue(state, mail, self._replica.log_time_ms):
+            return None
+        why = f"It has waited too long. {mail.error or (trouble.error if trouble else '')}"
+        return Outcome(mail.id, Result.UNDELIVERABLE, why.strip())
 
     def _has_free_connection(self) -> bool:
         """A server that is down gets one attempt at a time, after each pause."""
@@ -179,7 +186,9 @@ class Mails(Kind[Delivery]):
         return connection
 
     def _end(self, delivery: Delivery, result: Result, error: str = "") -> None:
-        delivery.outcome = Outcome(delivery.mail.id, result, error)
+        # An invite may expire during its attempt, and its inviter must hear of that too.
+        overdue = self._overdue(delivery.mail) if result is Result.DROPPED else None
+        delivery.outcome = overdue or Outcome(delivery.mail.id, result, error)
         if (connection := delivery.connection) is not None and connection.is_open:
             self._idle.append((connection, self._services.clock_s()))
         delivery.connection = None

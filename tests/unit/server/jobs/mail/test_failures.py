@@ -10,6 +10,7 @@ import pytest
 from raftchat.chat.events import Restored, Restoring
 from raftchat.net import dialling
 from raftchat.server.jobs.health import notices
+from raftchat.server.jobs.mail.mails import Mails
 from tests.support.certificates import Authority
 from tests.support.rest import problem
 from tests.support.server.mail import MINUTE_S, YAN, ZOE, Mailed, mailed, mailing
@@ -124,6 +125,13 @@ def test_inviter_hears_of_an_invite_that_expires_while_the_server_is_down(mailed
     assert "Busy" in wait_for("the notice", lambda: mailed.notices("zoe"))[0]
 
 
+def test_inviter_hears_of_an_invite_that_expires_during_the_login_at_the_server(mailed: Mailed):
+    mailed.server.on_login = lambda: mailed.wait(3600)
+    mailed.ask("POST", "/invites", mailed.zoe, {"Mail": [ANN], "ExpiresIn": "1h"}).raise_for_status()
+    mailed.settle()
+    assert "waited too long" in wait_for("the notice", lambda: mailed.notices("zoe"))[0]
+
+
 def test_owner_of_a_refused_address_is_told_once(mailed: Mailed):
     mailed.server.answers[YAN] = "550 5.1.1 User unknown"
     for _ in range(2):
@@ -175,6 +183,16 @@ def test_restored_copy_mails_nothing_until_it_gets_the_password_again(mailed: Ma
     mailed.write(mailed.zoe, "@yan after")
     mailed.wait(16 * MINUTE_S)
     assert "before" not in mailed.server.take(YAN).text
+
+
+def test_mail_goes_on_after_a_pause_that_only_one_of_the_leaders_tasks_has_seen(mailed: Mailed, monkeypatch):
+    mailed.rounds()
+    pauses, is_sending = [False], Mails._is_sending
+    monkeypatch.setattr(Mails, "_is_sending", lambda kind: pauses.pop() if pauses else is_sending(kind))
+    wait_for("the pause is over", lambda: not pauses)
+    mailed.write(mailed.zoe, "@yan after")
+    mailed.wait(16 * MINUTE_S)
+    assert "after" in mailed.server.take(YAN).text
 
 
 def logs(team: Mailed):
