@@ -8,13 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.browser.fixtures import launch, new_context, page, playwright
+from tests.support.browser.fixtures import QUICK, launch, new_context, page, playwright
 from tests.support.nodes.shared import SharedNode
 
 __all__ = ["launch", "new_context", "page", "playwright"]
-
-QUICK = {"password_memory_kib": 8, "password_passes": 1, "retention_interval_ms": 500, "brotli_delay_ms": 10**9}
-"""The shared node's limits: cheap password hashes, frequent retention and no Brotli, which make the tests quicker."""
 
 SAMPLE_SIZES = {"short": 15, "medium": 5, "long": 1, "longest": 1}
 """How many tests of each group CI runs. A short test takes up to 3 s of CPU time, a medium one 6, a long one 14.

@@ -9,8 +9,7 @@ from urllib.parse import urlencode
 import pytest
 from playwright.sync_api import Page, Route, expect
 
-from tests.browser.conftest import QUICK
-from tests.support.browser.fixtures import NewContext
+from tests.support.browser.fixtures import QUICK, NewContext
 from tests.support.browser.page import open_page, visit_as
 from tests.support.nodes.cluster import Cluster, Node, with_limits
 from tests.support.nodes.people import PASSWORD, device, register

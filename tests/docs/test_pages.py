@@ -38,7 +38,9 @@ def unknown(words: list[str]) -> str:
         if found is None:
             return name
         command = found
-    known = {option for parameter in command.params for option in parameter.opts} | {"--help"}
+    known = {option for parameter in command.params for option in (*parameter.opts, *parameter.secondary_opts)} | {
+        "--help"
+    }
     return " ".join(word for word in words if word.startswith("--") and word.partition("=")[0] not in known)
 
 

@@ -27,6 +27,8 @@ ARGUMENTS = [
 # How long it takes says nothing but how busy the machine is; Playwright's own 5 s are too few on a slow one.
 expect.set_options(timeout=20_000)
 
+QUICK = {"password_memory_kib": 8, "password_passes": 1, "retention_interval_ms": 500, "brotli_delay_ms": 10**9}
+"""The shared node's limits: cheap password hashes, frequent retention and no Brotli, which make the tests quicker."""
 NewContext = Callable[..., BrowserContext]
 
 

@@ -37,12 +37,14 @@ WITHOUT_TOKEN = {
     "POST /hooks/{id}/{secret}",
     "POST /hooks/{id}/{secret}/{format}",
     "POST /login",
+    "POST /login/forgot",
     "POST /login/oidc",
     "POST /login/passkey",
     "POST /login/passkey/options",
     "POST /login/reset",
     "POST /login/reset/check",
     "POST /login/shared",
+    "POST /login/unsubscribe/{code}",
 }
 """These have another credential. A token adds nothing to it."""
 

@@ -188,7 +188,8 @@ def test_every_route_is_in_the_document(shared: Worker) -> None:
     # Slack's documentation describes these.
     routed = {path for path in routed if not path.startswith(("/slack/", "/api/"))}
     only_for_the_page = {"/web/{path:path}", "/web/libraries/{path:path}", "/me/start", "/me/pages"}
-    assert routed - only_for_the_page == set(DOCUMENT["paths"])
+    only_for_mails = {"/login/unsubscribe/{code}"}
+    assert routed - only_for_the_page - only_for_mails == set(DOCUMENT["paths"])
 
 
 @pytest.mark.slow
@@ -489,6 +490,14 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/team/devices", "put"): [("/team/devices", b"{", 400)],
         ("/team/default-rooms", "get"): [("/team/default-rooms", b"", 200)],
         ("/team/default-rooms", "put"): [("/team/default-rooms", b"{", 400)],
+        ("/team/mail", "get"): [("/team/mail", b"", 200)],
+        ("/team/mail", "put"): [("/team/mail", b"{", 409)],
+        ("/team/mail", "delete"): [("/team/mail", b"", 409)],
+        ("/team/mail/test", "post"): [("/team/mail/test", b"", 409)],
+        ("/team/mail/links", "post"): [("/team/mail/links", b"", 409)],
+        **{("/me/mail", method): [("/me/mail", b"", 401)] for method in ("get", "put")},
+        **{("/me/mail/address", method): [("/me/mail/address", b"", 401)] for method in ("post", "put", "delete")},
+        ("/login/forgot", "post"): [("/login/forgot", b'{"User":"zoe"}', 409)],
         ("/team/calls", "get"): [("/team/calls", b"", 200)],
         ("/team/calls", "put"): [("/team/calls", b"{", 400)],
         ("/rooms/{room}/polls", "post"): [("/rooms/a/polls", b"", 401)],
@@ -598,7 +607,7 @@ def test_the_clients_modules_import_only_each_other_and_never_parse_markup() -> 
         if path.name == "render.js":  # It parses our own template literals, in one place.
             text = text.replace("template.innerHTML =", "", 1)
         assert not re.search(r"innerHTML|outerHTML|insertAdjacentHTML|document\.write|eval\(|new Function", text), path
-        text = re.sub(r'"(?:https)?://"|https://…', "", text)  # A scheme alone is no address.
+        text = re.sub(r'"(?:https)?://"|https://…|{scheme}://', "", text)  # A scheme alone is no address.
         text = text.replace('address: "http://10.0.0.1:12379"', "")  # An example address is shown, not loaded.
         text = text.replace('DEFAULT_PAGE = new URL("http://127.0.0.1:9121")', "")  # Links are only compared with it.
         text = re.sub(r'https://[a-z]+\.example\.org|xmlns="http://www\.w3\.org/2000/svg"', "", text)
