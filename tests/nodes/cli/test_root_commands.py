@@ -165,6 +165,7 @@ def settings(root: Root) -> None:
     root("rights --invites")
     assert root.as_alice("GET", "/team/member-rights")["Invites"]
     root("previews --on")
+    assert "365" in root("audit-limit --max-days 365")
     root("assistants --oauth")
     assert root.as_alice("GET", "/team/assistants")["OAuth"]
     root("factor require nobody")

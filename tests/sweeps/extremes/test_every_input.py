@@ -52,6 +52,7 @@ BODIES = {
     "post /rooms/{room}/polls": {"Options": ["yes", "no"]},
     "put /rooms/{room}/settings": {"Title": "Hall"},
     "put /team/default-rooms": {"Rooms": ["hall"]},
+    "put /team/audit-limit": {"MaxDays": 365},
     "put /team/profile": {"Name": "Team"},
     "put /users/{user}/profile": {"Title": "chief"},
     "post /hooks/{id}/{secret}": {"text": "hello"},

@@ -40,7 +40,7 @@ class TeamFeed(Feed):
     def applied(self, applied: Slice) -> None:
         for team in (changes := applied.events(TeamChanged)):
             self._broadcast(self._frame(team))
-        if (applied.events(KeepOnDevicesChanged) or applied.events(MailSwitched)) and not changes:
+        if not changes and any(map(applied.events, (KeepOnDevicesChanged, MailSwitched))):
             self._broadcast(self._frame(self._services.replica.state.team))
 
     def _frame(self, team: Team | TeamChanged) -> TeamFrame:
