@@ -808,7 +808,7 @@ export type GivenConsent = {
 
 export type Grant = {
   ID: string;
-  Kind: "account" | "bot" | "hook" | "invite" | "mail" | "passkey" | "request-urls" | "reset-link" | "sign-on" | "token";
+  Kind: "account" | "bot" | "hook" | "invite" | "mail" | "mail-server" | "passkey" | "request-urls" | "reset-link" | "sign-on" | "token";
   Description: string;
   CreatedAt: string | null;
   StoppedBy: ("delete" | "demote" | "disable" | "reset")[];

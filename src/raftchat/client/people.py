@@ -34,7 +34,7 @@ class Grant:
 
     id: str
     kind: str
-    """`token`, `invite`, `reset-link`, `hook`, `bot`, `request-urls`, `sign-on` or `account`."""
+    """`token`, `invite`, `reset-link`, `hook`, `bot`, `request-urls`, `sign-on`, `mail`, `mail-server` or `account`."""
     description: str
     created_at: datetime | None
     stopped_by: tuple[str, ...]

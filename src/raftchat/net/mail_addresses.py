@@ -40,11 +40,11 @@ def on_the_wire(address: str) -> str:
 
 
 def checked_address(address: str, config: Config | None = None) -> str:
-    """Return the address without surrounding spaces. Raises Refused `email_invalid`."""
-    if not on_the_wire(address := address.strip()):
+    """Return the address in its ASCII form, by which quotas count it. Raises Refused `email_invalid`."""
+    if not (plain := on_the_wire(address.strip())):
         detail = f"{address[:80]!r} is not an address like ann@example.org, without a name, and in ASCII before the @."
         raise Refused("email_invalid", detail)
-    return address
+    return plain
 
 
 class Server(NamedTuple):

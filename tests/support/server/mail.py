@@ -46,8 +46,9 @@ class Mailed(Office):
         self.commit(ImportMailbox(self.account(user), address, True, False).command())
 
     def wait(self, seconds: float) -> None:
-        """Let the log's time pass."""
+        """Let the time of the log and of the worker pass."""
         self.ahead_s += seconds
+        self.worker.server._time._wall_ms = lambda: int((time.time() + self.ahead_s) * 1000)
         time_passes(self.worker, seconds)
 
     def settle(self) -> None:

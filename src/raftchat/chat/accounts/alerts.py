@@ -44,6 +44,8 @@ class Alert(StrEnum):
     """`raft-chat recover` was run. Sent to all people but administrators. From feature level 6 on."""
     MAIL_CONFIRMED = "confirm mail address"
     """From feature level 6 on."""
+    MAIL_SERVER_SET = "set mail server"
+    """Only administrators get this alert. From feature level 6 on."""
     SUSPENDED = "disable by sign-on"
     """The provider kept refusing the person. Only administrators get this alert. From feature level 6 on."""
 

@@ -119,6 +119,7 @@ class EmailChanged(NamedTuple):
 
     account: int
     former: str
+    entry: Entry
 
 
 class EmailProved(NamedTuple):
@@ -162,13 +163,14 @@ class Profiles(Part):
             return "token_invalid"
         if given.account not in state.accounts.by_id:
             return "account_not_found"
-        self.change(state, given)
+        self.set_email(state, entry, given.account, given.email)
+        self.change(given)
         if given.status is not None or given.status_until_ms is not None:
             state.tell(StatusSet(given.account, given.status_until_ms or 0))
         return None
 
-    def change(self, state: ChatState, given: SetProfile) -> None:
-        """For an account that exists. A sign-on brings a name and an address, and applies them here."""
+    def change(self, given: SetProfile) -> None:
+        """For an account that exists. Other parts change the address by `set_email`."""
         before = self.of(given.account)
         after = before._replace(
             **{name: text for name in Profile._fields if (text := getattr(given, name)) is not None}
@@ -178,8 +180,13 @@ class Profiles(Part):
             if after == NO_PROFILE:
                 del self._of[given.account]
             self._journal.note(ProfileChanged(given.account))
-        if before.email not in ("", after.email):
-            state.tell(EmailChanged(given.account, before.email))
+
+    def set_email(self, state: ChatState, entry: Entry, account: int, email: str | None) -> None:
+        """Set the address, unless it is None, and tell the parts that rely on the former one."""
+        former = self.of(account).email
+        self.change(SetProfile(account, email=email))
+        if former.casefold() not in ("", self.of(account).email.casefold()):
+            state.tell(EmailChanged(account, former, entry))
 
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:

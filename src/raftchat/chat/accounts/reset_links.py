@@ -229,7 +229,9 @@ class ResetLinks(Part):
 
     def end_mailed(self, account: int, address: str) -> None:
         """End the account's link that was mailed to this address, if there is one."""
-        if (link := self.links.get(self._digests.get((account, True), ""))) and link.mailed_to == address:
+        if (
+            link := self.links.get(self._digests.get((account, True), ""))
+        ) and link.mailed_to.casefold() == address.casefold():
             self._end(link.slot)
 
     @command(KIND_RESET_LINK, since_level=LEVEL)

@@ -186,7 +186,7 @@ class SignOn(Part):
     def update(self, state: ChatState, entry: Entry, id: int, name: str, email: str, role: Role | None) -> None:
         """Take over what the provider says about a linked account between two sign-ons."""
         account = state.accounts.by_id[id]
-        self._set_profile(state, id, name, email)
+        self._set_profile(state, entry, id, name, email)
         if _set_role(state, entry, account, role):
             _audit(state, entry, account.name, "", f"role {role} by sign-on", account, role)
 
@@ -203,12 +203,13 @@ class SignOn(Part):
         state.tell(Alerting(id, Alert.SUSPENDED, entry, ""))
         self.suspended.add(id)
 
-    def _set_profile(self, state: ChatState, account: int, name: str, email: str) -> None:
+    def _set_profile(self, state: ChatState, entry: Entry, account: int, name: str, email: str) -> None:
         before = self.identities[account]
         self.identities[account] = before._replace(name=name, email=email)
         new_name = name if name not in ("", before.name) else None
         new_email = email if email not in ("", before.email) else None
-        state.profiles.change(state, SetProfile(account, display_name=new_name, email=new_email))
+        state.profiles.change(SetProfile(account, display_name=new_name))
+        state.profiles.set_email(state, entry, account, new_email)
 
     @command(KIND_SIGN_ON, since_level=LEVEL)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
@@ -263,7 +264,7 @@ class SignOn(Part):
         login = _begin_or_extend(state, entry, given, account)
         logins = (*(id for id in before.logins if id in account.sessions and id != login), login)
         self._add(account.id, Identity(person.issuer, person.subject, before.name, before.email, logins))
-        self._set_profile(state, account.id, person.name, person.email)
+        self._set_profile(state, entry, account.id, person.name, person.email)
         if has_new_role := _set_role(state, entry, account, person.role):
             done.append(f"role {person.role} by sign-on")
         if done:

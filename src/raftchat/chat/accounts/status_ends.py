@@ -61,7 +61,7 @@ class StatusEnds(Part):
     def _end(self, state: ChatState, passed: TimePassed) -> None:
         for account in [account for account, until_ms in self._ms.items() if until_ms <= passed.time_ms]:
             del self._ms[account]
-            state.profiles.change(state, SetProfile(account, status=""))
+            state.profiles.change(SetProfile(account, status=""))
 
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:

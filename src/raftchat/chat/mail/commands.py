@@ -12,7 +12,7 @@ from msgspec import field
 
 from raftchat.chat.accounts.reset_links import CreateLink
 from raftchat.chat.team.commands import CreateInvite
-from raftchat.chat.values import Digest, Filled, Omittable, Positive, Requested
+from raftchat.chat.values import Digest, Filled, Natural, Omittable, Positive, Requested
 
 KIND_MAIL_QUEUE = 110
 
@@ -53,7 +53,8 @@ class QueueConfirmation(QueueAct, tag="confirmation"):
 class QueueReset(QueueAct, tag="reset"):
     """Somebody has forgotten the account's password."""
 
-    account: Positive
+    account: Natural
+    """0: the name has no account with a confirmed address."""
     key: Filled
     address: str = field(name="From")
     digest: Omittable[Digest] = None

@@ -91,11 +91,12 @@ class ImportMailbox(MailboxAct, tag="import"):
 
 
 class AddressLeft(NamedTuple):
-    """An event: an account's own login has replaced or removed its confirmed address."""
+    """An event: an account's confirmed address was replaced or removed by its own login, or with its profile's."""
 
     account: int
     former: str
     entry: Entry
+    by_profile: bool = False
 
 
 class Mailboxes(Part):
@@ -197,8 +198,9 @@ class Mailboxes(Part):
     @on(EmailChanged)
     def _forget_former(self, state: ChatState, changed: EmailChanged) -> None:
         """The former address may be somebody else's by now."""
-        if self.of(changed.account).address == changed.former:
+        if (address := self.of(changed.account).address).casefold() == changed.former.casefold():
             self.change(changed.account, address="", error="")
+            state.tell(AddressLeft(changed.account, address, changed.entry, by_profile=True))
 
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:

@@ -14,7 +14,7 @@ import msgspec
 
 from raftchat.chat.accounts.reset_links import CreateLink
 from raftchat.chat.entries import Entry
-from raftchat.chat.events import OF_EVERY_PART, AccountDeleted, Restored, TimeSetBack
+from raftchat.chat.events import OF_EVERY_PART, AccountDeleted, EntriesLost, Restored, TimeSetBack
 from raftchat.chat.journal import Journal
 from raftchat.chat.mail import quotas
 from raftchat.chat.mail.commands import (
@@ -98,6 +98,7 @@ class Failure(NamedTuple):
     account: int
     to: str
     error: str
+    """Empty: no mail failed, but a change of the profile has ended the account's confirmed address."""
 
 
 class Trouble(NamedTuple):
@@ -158,7 +159,7 @@ class MailQueue(Part):
             case QueueConfirmation():
                 return self._queue_confirmation(state, entry, given)
             case QueueReset():
-                return self._queue_reset(state, entry, given)
+                self._queue_reset(state, entry, given)
             case QueueWelcome():
                 return self._queue_welcome(state, entry, given)
             case QueueInvite():
@@ -170,13 +171,6 @@ class MailQueue(Part):
         return None
 
     # Queueing
-
-    def may_reset(self, state: ChatState, account: int, now_ms: float) -> bool:
-        """Whether the account may get a further mail about its password. Changes nothing."""
-        if now_ms < state.reset_links.own_expiry_ms(account) - LINK_LIFETIME_MS + RESET_PAUSE_MS:
-            return False
-        began_ms, count = self._quotas.used.get(f"resets {account}", (0, 0))
-        return count < quotas.RESETS_MAX or began_ms + DAY_MS <= now_ms
 
     def _queue_confirmation(self, state: ChatState, entry: Entry, given: QueueConfirmation) -> str | None:
         if (account := state.accounts.by_id.get(given.account)) is None:
@@ -193,19 +187,27 @@ class MailQueue(Part):
         self._add(entry, Mail(Purpose.CONFIRMATION, given.key, given.to, account.id, account.id, given.digest))
         return None
 
-    def _queue_reset(self, state: ChatState, entry: Entry, given: QueueReset) -> str | None:
-        account, limits = given.account, {f"resets {given.account}": quotas.RESETS_MAX}
-        if not (to := state.mailboxes.reachable(state, account)):
-            return "account_not_found"
-        if not (self.may_reset(state, account, entry.time_ms) and self._quotas.allow(limits, entry.time_ms)):
-            return "too_many_mails"
+    def _queue_reset(self, state: ChatState, entry: Entry, given: QueueReset) -> None:
+        """A request that gets no mail queues one without an address. So all add as many entries to the public index."""
+        account, to = given.account, state.mailboxes.reachable(state, given.account)
+        if to and self._grant_reset(state, entry, given, to):
+            self._add(entry, Mail(Purpose.RESET, given.key, to, account, account, given.digest or ""))
+        else:
+            self._add(entry, Mail(Purpose.RESET, given.key, "", 0, 0))
+
+    def _grant_reset(self, state: ChatState, entry: Entry, given: QueueReset, to: str) -> bool:
+        """Count the request and create its link, unless the account has had too many or a very recent one."""
+        account, expires_ms = given.account, entry.time_ms + LINK_LIFETIME_MS
+        limits = {f"resets {account}": quotas.RESETS_MAX}
+        is_recent = expires_ms < state.reset_links.own_expiry_ms(account) + RESET_PAUSE_MS
+        if is_recent or not self._quotas.allow(limits, entry.time_ms):
+            return False
         if given.digest is not None:
-            link = CreateLink(account, given.digest, entry.time_ms + LINK_LIFETIME_MS, account, given.address)
-            if refusal := state.reset_links.create_mailed(state, entry, link, to):
-                return refusal
+            link = CreateLink(account, given.digest, expires_ms, account, given.address)
+            if state.reset_links.create_mailed(state, entry, link, to):
+                return False
         self._quotas.take(limits, entry.time_ms)
-        self._add(entry, Mail(Purpose.RESET, given.key, to, account, account, given.digest or ""))
-        return None
+        return True
 
     def _queue_welcome(self, state: ChatState, entry: Entry, given: QueueWelcome) -> str | None:
         link = given.link
@@ -261,6 +263,8 @@ class MailQueue(Part):
         if state.mail_settings.is_on:
             key = f"address left {left.entry.index}"
             self._add(left.entry, Mail(Purpose.ADDRESS_LEFT, key, left.former, left.account, left.account))
+            if left.by_profile:
+                self.failures[self.last_id] = Failure(left.account, left.account, left.former, "")
 
     def _add(self, entry: Entry, mail: Mail) -> None:
         self.last_id += 1
@@ -316,7 +320,8 @@ class MailQueue(Part):
     def _give_up(self, state: ChatState, mail: Mail, error: str) -> None:
         """End the mail's link, which nobody has, and note who must be told."""
         own = state.mailboxes.of(mail.account)
-        if mail.purpose is Purpose.ADDRESS_LEFT:
+        error = error or "No reason is known."
+        if mail.purpose is Purpose.ADDRESS_LEFT or not mail.to:
             return  # People often leave an address because it no longer works.
         if mail.purpose is Purpose.INVITE:
             state.team.invites.pop(mail.digest, None)
@@ -341,12 +346,19 @@ class MailQueue(Part):
             for mail in self.mails.values():
                 mail.deferrals = 0
         if not now.url:
-            for mail in list(self.mails.values()):
-                self._remove(mail)
-                if mail.purpose in (Purpose.INVITE, Purpose.WELCOME, Purpose.CONFIRMATION):
-                    self._give_up(state, mail, "An administrator removed the mail server.")
+            self._give_up_links(state, "An administrator removed the mail server.")
+            self._remove_if(lambda mail: True)
         elif not now.is_on:
             self._remove_if(lambda mail: mail.purpose is Purpose.MISSED)
+
+    @on(EntriesLost)
+    def _tell_of_ended_links(self, state: ChatState, lost: EntriesLost) -> None:
+        self._give_up_links(state, "Its link ended when the chat was recovered.")
+
+    def _give_up_links(self, state: ChatState, why: str) -> None:
+        for mail in [mail for mail in self.mails.values() if mail.digest]:
+            self._remove(mail)
+            self._give_up(state, mail, why)
 
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
+from raftchat.chat.accounts.alerts import Alert, Alerting
 from raftchat.chat.audit.record import AuditRecord, Values
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART, Exported, Restored, TeamExported, TurnedOn
@@ -86,6 +87,8 @@ class MailSettings(Part):
         """The entry in which an administrator first set mail up."""
         self.on_index = 0
         """The entry that last turned it on. No earlier message is mailed."""
+        self.url_by = self.chat_url_by = 0
+        """Who last changed these two settings, as `By.account`."""
 
     def __bool__(self) -> bool:
         return bool(self.salt or self.current.url)
@@ -107,6 +110,7 @@ class MailSettings(Part):
             after = before._replace(**changes)
             if not (after.url and after.sender and after.chat_url) or (after.is_on and not after.secret):
                 return "mail_off"  # Somebody has just removed the server.
+            self._note_who(state, entry, given, after)
             if given.salt and not self.salt:
                 self.salt, self.first_index = given.salt, entry.index
         self.current = after
@@ -122,6 +126,15 @@ class MailSettings(Part):
         state.audit.append(AuditRecord(entry.index, entry.time_ms, name, given.address, what, after.url, values))
         return None
 
+    def _note_who(self, state: ChatState, entry: Entry, given: SetMail, after: Settings) -> None:
+        """The server and the links' address both see reset links, so all administrators hear of a new one."""
+        before = self.current
+        self.url_by = self.url_by if after.url == before.url else given.by
+        self.chat_url_by = self.chat_url_by if after.chat_url == before.chat_url else given.by
+        is_new = (after.url, after.chat_url, True) != (before.url, before.chat_url, before.is_on)
+        if after.is_on and is_new and (self.salt or state.accounts.admins > 1):
+            state.tell(Alerting(0, Alert.MAIL_SERVER_SET, entry, given.address, f"{after.url} {after.chat_url}"))
+
     @on(Restored)
     def _fall_silent(self, state: ChatState, restored: Restored) -> None:
         """The copy may run beside its original, and has no password."""
@@ -134,11 +147,11 @@ class MailSettings(Part):
             exported.line["Mail"] = shown
 
     def to_json(self) -> Any:
-        return [list(self.current), self.salt, self.first_index, self.on_index]
+        return [list(self.current), self.salt, self.first_index, self.on_index, self.url_by, self.chat_url_by]
 
     def load(self, value: Any, state: ChatState) -> None:
-        stored = msgspec.convert(value, tuple[Settings, str, int, int])
-        self.current, self.salt, self.first_index, self.on_index = stored
+        stored = msgspec.convert(value, tuple[Settings, str, int, int, int, int])
+        self.current, self.salt, self.first_index, self.on_index, self.url_by, self.chat_url_by = stored
 
 
 def _shown(settings: Settings) -> Values:

@@ -23,7 +23,6 @@ from raftchat.chat.accounts.accounts import (
     RoleSet,
 )
 from raftchat.chat.accounts.profiles import EmailProved
-from raftchat.chat.accounts.profiles import SetProfile as SetAccountProfile
 from raftchat.chat.audit.record import AuditRecord, Values, list_value, time_value
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
@@ -356,7 +355,9 @@ def _accept(state: ChatState, entry: Entry, given: AcceptInvite) -> str | None:
     account = accounts.by_id[entry.index]
     state.team.invites[given.digest] = invite._replace(used=invite.used + 1, mailed_to="")
     if invite.mailed_to:
-        state.profiles.change(state, SetAccountProfile(account.id, email=invite.mailed_to))
+        own, invites = invite.mailed_to.casefold(), state.team.invites.items()
+        state.team.invites = {digest: each for digest, each in invites if each.mailed_to.casefold() != own}
+        state.profiles.set_email(state, entry, account.id, invite.mailed_to)
         state.tell(EmailProved(account.id, invite.mailed_to, entry))
     if invite.external:
         account.role = Role.EXTERNAL

@@ -27,7 +27,7 @@ from raftchat.server.core.services.services import Services
 _ANSWER_MAX = 300
 """Characters."""
 _LOGIN_REQUIRED = 530
-_BAD_ADDRESS = r"5\.[12]\.[0-6]\b|5\.1\.10\b|(?!5\.\d|.*(relay|auth))"
+_BAD_ADDRESS = r"(?s)(?!.*\b(sender|relay|auth))(5\.[12]\.[0-6]\b|5\.1\.10\b|(?!5\.\d))"
 """The beginning of a refusal that blames the recipient: by its status (RFC 3463), or for want of another reason."""
 
 
@@ -47,6 +47,7 @@ class Connection:
         self.settings = services.replica.state.mail_settings.current
         self._client: aiosmtplib.SMTP | None = None
         self._secrets: list[str] = []
+        self._recipient = ""
 
     @property
     def is_open(self) -> bool:
@@ -110,6 +111,7 @@ class Connection:
         assert self._client is not None
         if not (recipient := on_the_wire(to)):
             raise NotSent(Result.UNDELIVERABLE, "Mail cannot be sent to an address of this form.")
+        self._recipient = recipient
         async with self._step(Result.UNAVAILABLE):
             await self._client.mail(on_the_wire(self.settings.sender))
         # A server may hang or hang up on one address, which must not hold up the others.
@@ -163,11 +165,14 @@ class Connection:
             result = Result.UNAVAILABLE
         elif on_failure is Result.DEFERRED and error.code >= 500:
             is_of_address = isinstance(error, aiosmtplib.SMTPRecipientRefused)
-            blames_address = is_of_address and re.match(_BAD_ADDRESS, error.message, re.IGNORECASE)
+            blames_address = is_of_address and re.match(_BAD_ADDRESS, self._shown(error.message), re.IGNORECASE)
             result = Result.UNDELIVERABLE if blames_address else Result.REJECTED
         return NotSent(result, sentences(what, f"The mail server answered: {error.code} {self._shown(error.message)}"))
 
     def _shown(self, answer: str) -> str:
+        """Return an answer without the password or the recipient, because it is stored, and others may read it."""
+        if self._recipient:
+            answer = re.sub(re.escape(self._recipient), "…", answer, flags=re.IGNORECASE)
         for secret in self._secrets:
             answer = answer.replace(secret, "…")
         return single_line(answer)[:_ANSWER_MAX]

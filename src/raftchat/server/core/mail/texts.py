@@ -10,6 +10,7 @@ from raftchat.chat.mail.queue import Mail, Purpose
 from raftchat.common.units import rfc3339
 from raftchat.languages.catalog import Catalog, sentences
 from raftchat.net.mail_addresses import chat_url
+from raftchat.server.core.actions.login import is_upheld
 from raftchat.server.core.mail.document import Block, Button, Document, Footnote, Paragraph, unlinked
 from raftchat.server.core.services.services import Services
 
@@ -18,7 +19,7 @@ class Texts:
     """Writes mails in one language. The accounts and links that a mail names must exist."""
 
     def __init__(self, services: Services, words: Catalog) -> None:
-        self._state, self.words = services.replica.state, words
+        self._services, self._state, self.words = services, services.replica.state, words
         self.team = unlinked(self._state.team.name or "raft-chat")
         self.url = chat_url(services.config, self._state.mail_settings.current)
 
@@ -45,10 +46,19 @@ class Texts:
         lines = [line for line in map(one_line, mail.text.splitlines()) if line]
         if mail.purpose is Purpose.ALERT:
             subject = self.words.t("Security alert from {team}", team=self.team)
+            lines = self._withheld(mail.account) or lines
             return self.document(subject, [*(Paragraph(unlinked(line)) for line in lines), self.open_chat()])
-        return self.for_administrator(lines[0] if lines else "", lines)
+        return self.for_administrator(mail.account, lines[0] if lines else "", lines)
 
-    def for_administrator(self, title: str, paragraphs: Iterable[str]) -> Document:
+    def _withheld(self, account: int) -> list[str]:
+        """Return the paragraphs that replace a notice for somebody whose single sign-on has ended, or else none."""
+        if is_upheld(self._services, self._state.accounts.by_id[account]):
+            return []
+        return [self.words.t("Something needs your attention. Log in to see it.")]
+
+    def for_administrator(self, account: int, title: str, paragraphs: Iterable[str]) -> Document:
+        if withheld := self._withheld(account):
+            title, paragraphs = withheld[0], withheld
         why = Footnote(self.words.t("You get this mail because you administer {team}.", team=self.team))
         subject = f"{self.words.isolated(self.team)}: {title}"
         return self.document(subject, [*map(Paragraph, paragraphs), self.open_chat(), why])

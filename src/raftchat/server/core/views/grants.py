@@ -31,6 +31,7 @@ class GrantKind(StrEnum):
     ACCOUNT = "account"
     PASSKEY = "passkey"
     MAIL = "mail"
+    MAIL_SERVER = "mail-server"
 
 
 class AccountChange(StrEnum):
@@ -47,7 +48,7 @@ class Grant(Shape):
     id: Annotated[str, Rule("Its kind and a number, such as `token-17`.")]
     kind: GrantKind
     description: Annotated[str, Rule("For people. Its wording may change.")]
-    created_at: Annotated[api.Time | None, Rule("null for a reset link, sign-on and a mail address.")]
+    created_at: Annotated[api.Time | None, Rule("null for a reset link, sign-on and mail.")]
     stopped_by: Annotated[Sequence[AccountChange], Rule("After these changes of the account it does not work.")]
     orphaned: Annotated[bool, Rule("Its maker is unknown or deleted, so it is listed with every administrator.")]
 
@@ -64,6 +65,7 @@ def grants_of(
             *_links(catalog, state, account, now_ms),
             *_for_others(catalog, state, account, now_ms),
             *_passkeys(catalog, state, account),
+            *_mail_server(catalog, state, account),
         )
     return sorted(grants, key=lambda grant: (grant.kind is not GrantKind.ACCOUNT, grant.created_at or ""), reverse=True)
 
@@ -96,11 +98,23 @@ def _sign_on(catalog: Catalog, state: ChatState, account: Account, now_ms: float
 
 
 def _mail(catalog: Catalog, state: ChatState, account: Account) -> Iterator[Grant]:
-    """A confirmed address gets reset links, so a thief's outlasts a reset. Only administrators set the profile's."""
-    address = state.mailboxes.reachable(state, account.id)
-    if address not in ("", state.profiles.of(account.id).email):
+    """A confirmed address gets reset links, so a thief's outlasts a reset."""
+    if (address := state.mailboxes.reachable(state, account.id)) and account.password_hash:
         text = catalog.t("Mail address {email}, which can reset the password", email=address)
         yield _grant(GrantKind.MAIL, account.id, text, None, _LEAVING)
+
+
+def _mail_server(catalog: Catalog, state: ChatState, account: Account) -> Iterator[Grant]:
+    """Whoever runs the mail server, or the address in its links, gets everybody's reset links."""
+    settings = state.mail_settings.current
+    makers = {state.mail_settings.url_by, state.mail_settings.chat_url_by} - {LOOPBACK, LOCAL_ADMIN}
+    is_orphan = account.role is Role.ADMIN and not makers <= state.accounts.by_id.keys()
+    if settings.url and (account.id in makers or is_orphan):
+        text = catalog.t(
+            "Mail server {server}, with links to {address}", server=settings.url, address=settings.chat_url
+        )
+        note = "" if account.id in makers else f" {catalog.t('(maker deleted)')}"
+        yield _grant(GrantKind.MAIL_SERVER, 1, text + note, None, orphaned=bool(note))
 
 
 def _passkeys(catalog: Catalog, state: ChatState, account: Account) -> Iterator[Grant]:

@@ -15,6 +15,7 @@ from raftchat.chat.bots.request_urls import Http, RequestUrls
 from raftchat.chat.commands import Command
 from raftchat.chat.hooks.commands import remove_hook
 from raftchat.chat.mail.mailboxes import RemoveAddress
+from raftchat.chat.mail.settings import RemoveMail
 from raftchat.chat.team import commands as team
 from raftchat.languages.catalog import load_catalog
 from raftchat.server.core.access.administration import administrator, cluster_manager
@@ -127,6 +128,8 @@ async def _revocation(services: Services, caller: Caller, by: By | None, kind: s
             return RevokeLink(id, *by).command()
         case GrantKind.MAIL if state.mailboxes.of(id).address:
             return RemoveAddress(id, *(by or caller.acting_as(id))).command()
+        case GrantKind.MAIL_SERVER if by and id == 1 and state.mail_settings.current.url:
+            return RemoveMail(**commands.requester(by)).command()
         case GrantKind.PASSKEY if by:
             for owner, own in state.factors.by_account.items():
                 if any(passkey.id == id for passkey in own.passkeys):

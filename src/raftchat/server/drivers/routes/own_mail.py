@@ -12,6 +12,7 @@ from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.mail.commands import QueueConfirmation
 from raftchat.chat.mail.mailboxes import Confirm, RemoveAddress, SetMissed
 from raftchat.chat.team.commands import code_digest
+from raftchat.net.mail_addresses import on_the_wire
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.respond import json_response
@@ -28,7 +29,7 @@ from raftchat.server.core.mail.secret import new_link
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.mail_fields import MailAddress
 from raftchat.server.drivers.routes.request import own_session, settle_read
-from raftchat.server.jobs.mail.schedule import is_server_down
+from raftchat.server.jobs.mail.schedule import is_delayed
 
 declare("mail_link_invalid", Kind(403, False, "This link is incomplete, used or replaced, or is another account's."))
 declare("mail_link_expired", Kind(403, False, "This link has expired. Ask for a new one in your settings."))
@@ -71,7 +72,7 @@ def _response(services: Services, account: Account, status: int = 200) -> Respon
     own, now_ms = state.mailboxes.of(account.id), services.replica.log_time_ms
     shown = MyMail(
         state.mail_settings.is_on,
-        is_server_down(state),
+        is_delayed(state, services.config, now_ms),
         own.address,
         own.unconfirmed.address if own.unconfirmed and own.unconfirmed.expires_ms > now_ms else "",
         state.profiles.of(account.id).email,
@@ -132,7 +133,8 @@ async def _begin(services: Services, request: Request) -> Response:
     new, account = await read_shape(request, services.config, NewMailAddress), session.account
     await services.wait_current()
     key, digest = new_link(services)
-    if new.email != services.replica.state.profiles.of(account.id).email and _needs_password(services, account):
+    is_suggested = new.email == on_the_wire(services.replica.state.profiles.of(account.id).email)
+    if not is_suggested and _needs_password(services, account):
         if new.password is UNSET:
             raise Problem("password_missing", "Give your password to confirm this address.", kind="invalid_body")
         await confirm_password(services, caller_of(request.scope), account, new.password)

@@ -20,7 +20,7 @@ async def mail_outage(
     from raftchat.server.core.mail.smtp import NotSent, send_now
 
     to = services.replica.state.mailboxes.of(account).address
-    document = Texts(services, words).for_administrator(title, body)
+    document = Texts(services, words).for_administrator(account, title, body)
     try:
         # It takes no longer than a push, on which the nodes' turns rely.
         await send_now(services, document, to, f"outage {since_ms} {account} {title}", TIMEOUT_S)

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from contextlib import suppress
 
 from raftchat.chat.conversation.escaping import as_text
 from raftchat.chat.mail.commands import FailuresTold
 from raftchat.chat.mail.queue import Failure
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.actions.system_account import encode_notice, post_once, sender_account
+from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.translation import Markdown, load_catalog_for
 
@@ -16,30 +18,43 @@ _LISTED_MAX = 20
 
 
 async def tell_of_failures(services: Services) -> None:
-    """Post one message to each person concerned. Raises Problem."""
+    """Post one message to each person concerned."""
     state = services.replica.state
     by_requester: dict[int, dict[int, Failure]] = defaultdict(dict)
     for id, failure in state.mail_queue.failures.items():
         if len(own := by_requester[failure.by]) < _LISTED_MAX:
             own[id] = failure
     for by, failures in by_requester.items():
-        accounts = state.accounts.by_id
-        # Root on a server has no account.
-        readers = [by] if by > 0 else [id for id, each in accounts.items() if each.is_admin]
-        for reader in readers if services.auth != "open" else ():
-            if reader in accounts and not accounts[reader].disabled:
-                sender = await sender_account(services)
-                text = _text(Markdown(await load_catalog_for(state, reader)), list(failures.values()))
-                label = f"mail {min(failures)}-{max(failures)}"
-                await post_once(services, {sender.id, reader}, encode_notice(services, sender, text), label)
-        await commit_change(services, FailuresTold(list(failures)).command())
+        with suppress(Problem):  # This person is told next time.
+            await _tell(services, by, failures)
+
+
+async def _tell(services: Services, by: int, failures: dict[int, Failure]) -> None:
+    state, accounts = services.replica.state, services.replica.state.accounts.by_id
+    # Root on a server has no account.
+    readers = [by] if by > 0 else [id for id, each in accounts.items() if each.is_admin]
+    # Single sign-on confirms a changed address by itself.
+    news = [each for each in failures.values() if each.error or not state.mailboxes.of(each.account).address]
+    for reader in readers if news and services.auth != "open" else ():
+        if reader in accounts and not accounts[reader].disabled:
+            sender = await sender_account(services)
+            text = _text(Markdown(await load_catalog_for(state, reader)), news)
+            label = f"mail {min(failures)}-{max(failures)}"
+            await post_once(services, {sender.id, reader}, encode_notice(services, sender, text), label)
+    await commit_change(services, FailuresTold(list(failures)).command())
 
 
 def _text(words: Markdown, failures: list[Failure]) -> str:
     lines = []
     for each in failures:
         address = as_text(each.to)
-        if not each.account:
+        if not each.error:
+            what = words.t(
+                "The address in your profile has changed, so {address} gets no more mail. Confirm an address under"
+                " Settings › Notifications.",
+                address=address,
+            )
+        elif not each.account:
             what = words.t("<b>Not sent:</b> the invite for {address}, which has therefore ended.", address=address)
         elif each.account != each.by:
             what = words.t("<b>Not sent:</b> the personal link for {address}.", address=address)
@@ -48,5 +63,5 @@ def _text(words: Markdown, failures: list[Failure]) -> str:
                 "<b>Not sent:</b> a mail to your address {address}. Check it under Settings › Notifications.",
                 address=address,
             )
-        lines.append(f"{what}\n{as_text(each.error)}")
+        lines.append(f"{what}\n{as_text(each.error)}" if each.error else what)
     return "\n\n".join(lines)

@@ -10,7 +10,6 @@ import asyncio
 import logging
 from collections import deque
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass
 from itertools import count
 from typing import TYPE_CHECKING
@@ -26,7 +25,7 @@ from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.time_slices import TimeSlices
 from raftchat.server.jobs.mail import missed, schedule
 from raftchat.server.jobs.mail.failures import tell_of_failures
-from raftchat.server.jobs.mail.writing import Draft, has_reason
+from raftchat.server.jobs.mail.writing import Draft, outcome_without_sending
 from raftchat.server.jobs.outgoing.kind import Attempt, Kind, Post, Report, Verdict
 from raftchat.server.jobs.outgoing.request import Answer, Headers
 
@@ -86,12 +85,13 @@ class Mails(Kind[Delivery]):
                 continue
             await load_smtp()  # On followers too: when the alarm needs it, the disk may hang.
             if self._leads() and self._replica.state.mail_queue.failures:
-                with suppress(Problem):
-                    await tell_of_failures(self._services)
+                await tell_of_failures(self._services)
             if self._is_sending():
                 try:
                     async with asyncio.TaskGroup() as tasks:
-                        tasks.create_task(self._find_and_tell(tasks.create_task(self._release(wake))))
+                        finding = tasks.create_task(self._find_and_tell())
+                        await self._release(wake)
+                        finding.cancel()
                 finally:
                     self._close_all()
 
@@ -101,18 +101,14 @@ class Mails(Kind[Delivery]):
     def _is_sending(self) -> bool:
         return self._replica.state.mail_settings.is_on and self._leads()
 
-    async def _find_and_tell(self, releasing: asyncio.Task[None]) -> None:
-        """End only with `releasing`. If each task ended by itself, a brief pause could end one and leave the other."""
+    async def _find_and_tell(self) -> None:
         finder = None
         for number in count():
-            if releasing.done():
-                return
             try:
-                if self._is_sending():
-                    finder = finder or missed.MissedFinder(self._services)
-                    await finder.run_round()
-                    if number % _TELL_ROUNDS == 0:
-                        await tell_of_failures(self._services)
+                if number % _TELL_ROUNDS == 0:
+                    await tell_of_failures(self._services)
+                finder = finder or missed.MissedFinder(self._services)
+                await finder.run_round()
             except Problem:
                 pass  # The next round tries again, and health reports a cluster that takes no entries.
             except Exception as error:
@@ -139,27 +135,15 @@ class Mails(Kind[Delivery]):
 
     def _begin(self, mail: Mail) -> bool:
         """Hand a mail to the sender, and return True, unless it has to wait for its turn."""
-        state, now_ms, now_s = self._replica.state, self._replica.log_time_ms, self._services.clock_s()
-        delivery = Delivery(next(self._ids), mail, Draft(self._services, mail))
-        if overdue := self._overdue(mail):
-            delivery.outcome = overdue
-        elif not has_reason(state, mail, now_ms):
-            delivery.outcome = Outcome(mail.id, Result.DROPPED)
-        elif now_s >= self._allowed_s and self._has_free_connection():
+        state, now_s = self._replica.state, self._services.clock_s()
+        if (outcome := outcome_without_sending(state, mail, self._replica.log_time_ms)) is None:
+            if now_s < self._allowed_s or not self._has_free_connection():
+                return False
             interval_s = 60 / state.mail_settings.current.per_minute
             self._allowed_s = max(self._allowed_s, now_s - 2 * _POLL_S) + interval_s
-        else:
-            return False
+        delivery = Delivery(next(self._ids), mail, Draft(self._services, mail), outcome)
         self._deliveries[delivery.id] = delivery
         return True
-
-    def _overdue(self, mail: Mail) -> Outcome | None:
-        """Return the outcome of a mail that has waited too long, or None."""
-        state, trouble = self._replica.state, self._replica.state.mail_queue.trouble
-        if not schedule.is_overdue(state, mail, self._replica.log_time_ms):
-            return None
-        why = f"It has waited too long. {mail.error or (trouble.error if trouble else '')}"
-        return Outcome(mail.id, Result.UNDELIVERABLE, why.strip())
 
     def _has_free_connection(self) -> bool:
         """A server that is down gets one attempt at a time, after each pause."""
@@ -186,9 +170,7 @@ class Mails(Kind[Delivery]):
         return connection
 
     def _end(self, delivery: Delivery, result: Result, error: str = "") -> None:
-        # An invite may expire during its attempt, and its inviter must hear of that too.
-        overdue = self._overdue(delivery.mail) if result is Result.DROPPED else None
-        delivery.outcome = overdue or Outcome(delivery.mail.id, result, error)
+        delivery.outcome = Outcome(delivery.mail.id, result, error)
         if (connection := delivery.connection) is not None and connection.is_open:
             self._idle.append((connection, self._services.clock_s()))
         delivery.connection = None
@@ -255,7 +237,9 @@ class Mails(Kind[Delivery]):
         mail, secret = delivery.mail, secret_of(self._services)
         code = secret.code_for(mail.key) if secret else ""
         try:
-            if mail.digest and mail.digest != code_digest(code):
+            if outcome := outcome_without_sending(self._replica.state, mail, self._replica.log_time_ms):
+                self._end(delivery, outcome.result, outcome.error)
+            elif mail.digest and mail.digest != code_digest(code):
                 self._end(delivery, Result.UNDELIVERABLE, "Its link was lost with the mail server's password.")
             elif (document := delivery.draft.write(code)) is None:
                 self._end(delivery, Result.DROPPED)

@@ -37,22 +37,21 @@ class MissedFinder:
         self._services, self._replica = services, services.replica
         self._slices = TimeSlices(services.clock_s)
         self._postponed = Postponed(services.faults, services.clock_s, DOING)
-        self._read_index = self._last_old_index()
+        self._read_index = self._last_old_index(self._replica.log_time_ms)
         self._waiting: dict[int, float] = dict.fromkeys(self._replica.state.mailboxes.by_account, 0.0)
         """The accounts whose inbox is worth a look, and from which log time on."""
 
     async def run_round(self) -> None:
-        last_index = self._last_old_index()
+        last_index = self._last_old_index(now_ms := self._replica.log_time_ms)
         while self._read_index < last_index:
             await self._read_on(last_index)
-        if last_ids := await self._look(last_index):
+        if last_ids := await self._look(last_index, now_ms):
             await commit_change(self._services, QueueMissed(last_ids).command())
             for account, _ in last_ids:
                 del self._waiting[account]
 
-    def _last_old_index(self) -> int:
-        replica = self._replica
-        return index_at(replica.reader, replica.state, int(replica.log_time_ms) - self._delay_ms) - 1
+    def _last_old_index(self, now_ms: float) -> int:
+        return index_at(self._replica.reader, self._replica.state, int(now_ms) - self._delay_ms) - 1
 
     @property
     def _delay_ms(self) -> int:
@@ -88,12 +87,13 @@ class MissedFinder:
             *keywords_of(self._services).owners_in(fields["Message"]),
         ]
 
-    async def _look(self, last_old_index: int) -> list[tuple[int, int]]:
+    async def _look(self, last_old_index: int, now_ms: float) -> list[tuple[int, int]]:
         """Return accounts whose mail is due, each with the ID of its last message."""
-        services, state, now_ms = self._services, self._replica.state, self._replica.log_time_ms
+        services, state = self._services, self._replica.state
         queued = sum(is_due(state, services.config, mail, now_ms) for mail in state.mail_queue.missed.values())
         until_s, found = services.clock_s() + _LOOK_S, list[tuple[int, int]]()
-        for account in [account for account, from_ms in self._waiting.items() if from_ms <= now_ms]:
+        # A time further ahead is from before the log's time was set back.
+        for account in [id for id, at_ms in self._waiting.items() if not now_ms < at_ms < now_ms + 2 * self._delay_ms]:
             if queued + len(found) >= QUEUED_MAX or services.clock_s() >= until_s:
                 break
             if account not in state.mail_queue.missed and account not in self._postponed:

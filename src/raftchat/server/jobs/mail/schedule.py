@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from raftchat.chat.attention.rule import is_quiet
 from raftchat.chat.mail.commands import Result
-from raftchat.chat.mail.queue import Mail, Purpose
+from raftchat.chat.mail.queue import LINK_LIFETIME_MS, Mail, Purpose
 from raftchat.chat.mail.quotas import DAY_MS
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
@@ -18,6 +18,13 @@ _RANKS = {purpose: rank for rank, purpose in enumerate(Purpose)}
 
 def is_server_down(state: ChatState) -> bool:
     return (trouble := state.mail_queue.trouble) is not None and trouble.result is Result.UNAVAILABLE
+
+
+def is_delayed(state: ChatState, config: Config, now_ms: float) -> bool:
+    """Whether a new mail would have to wait for the server. An old failure may be over, since nothing has tried."""
+    trouble = state.mail_queue.trouble
+    recent_ms = now_ms - 2 * _PAUSES[-1] * config.mail_retry_ms
+    return trouble is not None and is_server_down(state) and trouble.tried_ms > recent_ms
 
 
 def is_pausing(state: ChatState, config: Config, now_ms: float) -> bool:
@@ -35,6 +42,8 @@ def is_overdue(state: ChatState, mail: Mail, now_ms: float) -> bool:
         and (invite := state.team.invites.get(mail.digest))
         and invite.expires_ms <= now_ms
     ):
+        return True
+    if mail.purpose in (Purpose.RESET, Purpose.CONFIRMATION) and mail.queued_ms + LINK_LIFETIME_MS <= now_ms:
         return True
     is_failing = bool(mail.error) or (is_server_down(state) and mail.purpose is not Purpose.MISSED)
     return is_failing and mail.queued_ms + AGE_MAX_MS <= now_ms

@@ -11,7 +11,7 @@ from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.attention.rule import Fields, Reason
 from raftchat.chat.state import ChatState
 from raftchat.chat.time_zones import zone_named
-from raftchat.server.core.actions.login import may_use_password
+from raftchat.server.core.actions.login import is_upheld
 from raftchat.server.core.mail.document import Block, Document, Footnote, Paragraph, Quote, unlinked
 from raftchat.server.core.mail.secret import unsubscribe_code
 from raftchat.server.core.mail.texts import Texts
@@ -70,9 +70,10 @@ class Unread:
 
 def missed_mail(services: Services, texts: Texts, account: int, missed: list[Missed]) -> Document:
     state, words = services.replica.state, texts.words
-    count = words.tn("{count} unread message", "{count} unread messages", len(missed))
+    shown = str(len(missed)) if len(missed) < COUNT_MAX else f"{COUNT_MAX - 1}+"
+    count = words.tn("{count} unread message", "{count} unread messages", len(missed), count=shown)
     subject, blocks = f"{words.isolated(texts.team)}: {count}", list[Block]()
-    if _may_log_in(services, state.accounts.by_id[account]):
+    if is_upheld(services, state.accounts.by_id[account]):
         blocks += (quotes := _quotes(services, texts, account, missed[-SHOWN_MAX:]))
         subject += f" · {quotes[-1].heading}"
     if len(missed) > len(blocks):
@@ -81,18 +82,6 @@ def missed_mail(services: Services, texts: Texts, account: int, missed: list[Mis
     why = words.t("You get this mail because these messages stayed unread. To answer, open the chat.")
     blocks += texts.open_chat(), Footnote(why, words.t("Stop these mails"), url)
     return texts.document(subject, blocks, url)
-
-
-def _may_log_in(services: Services, account: Account) -> bool:
-    """Whether the account has a password that it may use, or a login that the provider of single sign-on upholds.
-
-    Without either, the person may have left the company, and must learn nothing more of the chat.
-    """
-    now_ms, identity = services.replica.log_time_ms, services.replica.state.sign_on.identities.get(account.id)
-    if may_use_password(services, account) and (account.password_hash or identity is None):
-        return True
-    logins = (account.sessions.get(id) for id in (identity.logins if identity else ()))
-    return any(login is not None and login.expires_ms > now_ms for login in logins)
 
 
 def _quotes(services: Services, texts: Texts, account: int, missed: list[Missed]) -> list[Quote]:

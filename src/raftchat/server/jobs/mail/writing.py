@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from raftchat.chat.mail.commands import Outcome, Result
 from raftchat.chat.mail.queue import Mail, Purpose
 from raftchat.chat.state import ChatState
 from raftchat.languages.catalog import ENGLISH, load_catalog
@@ -11,10 +12,23 @@ from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.time_slices import TimeSlices
 from raftchat.server.core.services.translation import language_of
 from raftchat.server.core.views.inbox import Item
+from raftchat.server.jobs.mail.schedule import is_overdue, is_server_down
 from raftchat.server.jobs.mail.unread import Unread, missed_mail, recipient
 
 
-def has_reason(state: ChatState, mail: Mail, now_ms: float) -> bool:
+def outcome_without_sending(state: ChatState, mail: Mail, now_ms: float) -> Outcome | None:
+    """Return the outcome of a mail that is overdue or has lost its reason, or None if it is to be sent."""
+    if mail.id in state.mail_queue.mails and mail.to:
+        if is_overdue(state, mail, now_ms):
+            trouble = state.mail_queue.trouble if is_server_down(state) else None
+            why = f"It has waited too long. {mail.error or (trouble.error if trouble else '')}"
+            return Outcome(mail.id, Result.UNDELIVERABLE, why.strip())
+        if _has_reason(state, mail, now_ms):
+            return None
+    return Outcome(mail.id, Result.DROPPED)
+
+
+def _has_reason(state: ChatState, mail: Mail, now_ms: float) -> bool:
     """Whether the mail's link still works, or its address is still that of somebody who should get it."""
     own = state.mailboxes.of(mail.account)
     if mail.purpose is Purpose.INVITE:
@@ -56,10 +70,8 @@ class Draft:
         return bool(self._items)
 
     def write(self, code: str) -> Document | None:
-        """Return the mail after `gather`, or None if it has lost its reason since. `code`: that of its link."""
-        services, replica, mail = self._services, self._services.replica, self._mail
-        if mail.id not in replica.state.mail_queue.mails or not has_reason(replica.state, mail, replica.log_time_ms):
-            return None
+        """Return a mail that is to be sent, or None if its messages are no longer missed. `code`: that of its link."""
+        services, mail = self._services, self._mail
         texts = Texts(services, self._words)
         if self._unread is None:
             return texts.of_queued(mail, code)

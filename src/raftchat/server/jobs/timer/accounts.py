@@ -24,8 +24,8 @@ from raftchat.server.core.services.trusted_time import trusted_time
 log = logging.getLogger(__name__)
 
 _LOOK_S = 0.5
-_NOT_MAILED = (Alert.MAIL_CONFIRMED,)
-"""It is the former address that must hear of a new one, and it gets a mail of its own."""
+_NOT_MAILED = (Alert.MAIL_CONFIRMED, Alert.MAIL_SERVER_SET)
+"""Their mail would go to the very address or server that they warn of."""
 
 
 def alert_text(pending: Pending, words: Markdown) -> str:
@@ -89,6 +89,16 @@ def _suspension_text(name: str, words: Markdown) -> str:
         "The account {name} was disabled, because single sign-on no longer admits this person. What they set up for"
         " others, such as bots, may still work. The account’s menu under Users lists it.",
         name=as_text(name),
+    )
+
+
+def _mail_server_text(pending: Pending, words: Markdown) -> str:
+    server, _, address = pending.detail.partition(" ")
+    return "🔐 " + words.t(
+        "Mail now goes through {server}, with links to {address}. Both see reset links, so if you did not expect this,"
+        " check the audit log.",
+        server=as_text(server),
+        address=as_text(address),
     )
 
 
@@ -158,9 +168,11 @@ class AccountDuties:
         if pending.alert is Alert.ENTRIES_LOST:  # Administrators have a notice of their own.
             people = [id for id, each in accounts.items() if not (each.is_admin or each.is_bot or each.disabled)]
             return people, partial(_loss_text, int(pending.detail))
-        if pending.alert not in (Alert.SIGNED_UP, Alert.SUSPENDED):
+        if pending.alert not in (Alert.SIGNED_UP, Alert.SUSPENDED, Alert.MAIL_SERVER_SET):
             return [pending.account], partial(alert_text, pending)
         admins = [id for id, account in accounts.items() if account.is_admin and not account.disabled]
+        if pending.alert is Alert.MAIL_SERVER_SET:
+            return admins, partial(_mail_server_text, pending)
         if pending.alert is Alert.SUSPENDED:
             return admins, partial(_suspension_text, accounts[pending.account].name)
         return admins, partial(_sign_up_text, accounts[pending.account].name, pending)

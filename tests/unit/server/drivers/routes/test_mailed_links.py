@@ -3,19 +3,21 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 
 import pytest
 
-from raftchat.chat.accounts.account_commands import Role, register
+from raftchat.chat.accounts.account_commands import Role, disable, register
 from raftchat.chat.accounts.profiles import set_profile
 from raftchat.chat.accounts.sign_on import Import
 from raftchat.chat.mail.mailboxes import NoteVerified
 from raftchat.chat.team.commands import set_name
 from tests.support.blocks import next_frame
 from tests.support.rest import problem
-from tests.support.server.mail import BOB, MINUTE_S, YAN, Mailed, mailed
-from tests.support.server.people import PASSWORD
+from tests.support.server.mail import BOB, MINUTE_S, YAN, Mailed, mailed, mailing
+from tests.support.server.people import FAST, PASSWORD
 from tests.support.server.team import ADMIN
+from tests.support.stand_ins.mail_server import MailServer
 from tests.support.waiting import wait_for
 
 __all__ = ["mailed"]
@@ -46,6 +48,7 @@ def test_mailed_invite_is_for_one_person_whose_address_it_confirms(mailed: Maile
     assert code not in answer.text
     assert code.encode() not in mailed.worker.call(mailed.state.encode)
     assert 'lang="de"' in mail.html
+    mailed.ask("POST", "/invites", mailed.zoe, {"Mail": [ANN]}).raise_for_status()
     mailed.ask("POST", "/users", body={"User": "ann", "Password": PASSWORD, "Invite": code}).raise_for_status()
     assert mailed.state.mailboxes.of(mailed.account("ann")).address == ANN
     mailed.settle()
@@ -54,9 +57,9 @@ def test_mailed_invite_is_for_one_person_whose_address_it_confirms(mailed: Maile
 
 
 def test_no_spelling_of_an_address_gets_more_than_three_mails_a_day(mailed: Mailed):
-    spellings = [ANN, "a.nn@example.org", "ann+1@example.org", "ANN+2@example.org", BOB]
+    spellings = [ANN, "a.nn@example.org", "ann+1@example.org", "ANN+2@\uff45xample.org", BOB]
     answer = mailed.ask("POST", "/invites", mailed.zoe, {"Mail": spellings}).json()
-    assert [(each["Mail"], each["Code"]) for each in answer["Unsent"]] == [(spellings[3], "too_many_mails")]
+    assert [(each["Mail"], each["Code"]) for each in answer["Unsent"]] == [("ANN+2@example.org", "too_many_mails")]
     own = {"Email": ANN, "Password": PASSWORD}
     problem(mailed.ask("POST", "/me/mail/address", mailed.bob, own), 409, "too_many_mails", retryable=False)
     mailed.wait(86_400)
@@ -89,6 +92,66 @@ def test_reset_form_answers_alike_for_all_names_and_is_limited_in_rate(mailed: M
     problem(forget(mailed, "nobody"), 429, "too_many_resets", retryable=True)
     mailed.settle()
     assert [each.to for each in mailed.server.mails] == [YAN], "an unconfirmed address gets none, and yan only one"
+
+
+def test_reset_form_adds_as_many_entries_for_an_unknown_name_as_for_a_known_one(mailed: Mailed):
+    def entries_for(name: str) -> int:
+        before = mailed.state.applied_index
+        forget(mailed, name)
+        mailed.settle()
+        return mailed.state.applied_index - before
+
+    assert entries_for("nobody") == entries_for("yan") == entries_for("yan")
+    assert len(mailed.server.mails) == 1
+
+
+def test_reset_form_mails_no_disabled_account_and_no_link_past_required_sign_on(tmp_path, monkeypatch):
+    with mailing(tmp_path, monkeypatch, MailServer()) as team:
+        team.settings(**team.server.settings(), PerMinute=6000).raise_for_status()
+        team.confirm("bob", BOB)
+        team.commit(disable(team.account("bob"), ADMIN))
+        object.__setattr__(team.worker.server._services, "config", replace(FAST, oidc_only=True))
+        for name in ("bob", "yan"):
+            forget(team, name)
+        team.settle()
+        assert [(each.to, each.links) for each in team.server.mails] == [(YAN, ["https://chat.example.org/"])]
+
+
+def test_daily_quotas_limit_an_accounts_resets_confirmations_and_invites(mailed: Mailed):
+    for _ in range(6):
+        forget(mailed, "yan")
+        mailed.settle()
+        mailed.wait(6 * MINUTE_S)
+    assert len(mailed.server.to(YAN)) == 5
+    mailed.commit(set_profile(mailed.account("bob"), email=BOB))
+    confirmations = [mailed.ask("POST", "/me/mail/address", mailed.bob, {"Email": BOB}) for _ in range(6)]
+    assert [each.is_success for each in confirmations] == [True] * 5 + [False]
+    mailed.settings(PerMinute=1).raise_for_status()
+    mailed.ask("PUT", "/team/member-rights", mailed.zoe, {"Invites": True}).raise_for_status()
+    for number in range(25):
+        (sent,) = mailed.ask("POST", "/invites", mailed.bob, {"Mail": [f"p{number}@example.org"]}).json()["Invites"]
+        mailed.ask("DELETE", f"/invites/{sent['ID']}", mailed.bob)
+    assert mailed.ask("POST", "/invites", mailed.bob, {"Mail": [ANN]}).json()["code"] == "too_many_mails"
+
+
+def test_confirmation_needs_a_login_and_expires(mailed: Mailed):
+    mailed.commit(set_profile(mailed.account("bob"), email=BOB))
+    token = mailed.ask("POST", "/me/tokens", mailed.bob, {"Label": "a script"}).json()["Token"]
+    assert mailed.ask("POST", "/me/mail/address", token, {"Email": BOB}).json()["code"] == "api_token"
+    mailed.ask("POST", "/me/mail/address", mailed.bob, {"Email": BOB}).raise_for_status()
+    link = {"Code": mailed.server.take(BOB).code}
+    mailed.wait(86_400)
+    assert mailed.ask("PUT", "/me/mail/address", mailed.bob, link).json()["code"] == "mail_link_expired"
+
+
+def test_new_address_in_the_profile_ends_the_confirmed_one_and_its_owner_is_told(mailed: Mailed):
+    for address in (YAN, YAN.upper()):
+        mailed.commit(set_profile(mailed.account("yan"), email=address))
+    assert [each["Kind"] for each in mailed.ask("GET", "/me/grants", mailed.yan).json()] == ["mail"]
+    mailed.commit(set_profile(mailed.account("yan"), email=ANN))
+    assert "no longer gets its mails" in mailed.server.take(YAN).text
+    assert "gets no more mail" in wait_for("the notice", lambda: mailed.notices("yan"))[0]
+    assert not mailed.state.mailboxes.of(mailed.account("yan")).address
 
 
 def test_own_reset_link_ignores_the_host_header_and_spares_an_administrators_link(mailed: Mailed):

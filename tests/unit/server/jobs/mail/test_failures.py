@@ -3,18 +3,23 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import partial
 from unittest.mock import AsyncMock
 
 import pytest
 
+from raftchat.chat.accounts.account_commands import Role, register, set_role
+from raftchat.chat.accounts.alerts import Alert, Pending
+from raftchat.chat.accounts.sign_on import Import
 from raftchat.chat.events import Restored, Restoring
 from raftchat.net import dialling
 from raftchat.server.jobs.health import notices
-from raftchat.server.jobs.mail.mails import Mails
+from raftchat.server.jobs.mail import mails
 from tests.support.certificates import Authority
 from tests.support.rest import problem
 from tests.support.server.mail import MINUTE_S, YAN, ZOE, Mailed, mailed, mailing
 from tests.support.server.people import FAST
+from tests.support.server.team import ADMIN
 from tests.support.stand_ins.mail_server import PASSWORD, USER, MailServer
 from tests.support.waiting import wait_for
 
@@ -92,7 +97,13 @@ def test_lasting_deferral_is_a_health_problem_and_the_inviter_hears_when_it_is_g
 
 @pytest.mark.parametrize(
     ("answer", "is_problem"),
-    [("550 5.1.1 User unknown", False), ("550 Invalid recipient", False), ("554 5.7.1 Relay access denied", True)],
+    [
+        ("550 5.1.1 User unknown", False),
+        ("550 Invalid recipient", False),
+        ("554 5.7.1 Relay access denied", True),
+        ("550 5.1.0 Sender address rejected", True),
+        ("550 Sender verify failed", True),
+    ],
 )
 def test_refused_invite_ends_and_its_inviter_is_told(mailed: Mailed, answer, is_problem):
     mailed.server.answers[ANN] = answer
@@ -125,13 +136,6 @@ def test_inviter_hears_of_an_invite_that_expires_while_the_server_is_down(mailed
     assert "Busy" in wait_for("the notice", lambda: mailed.notices("zoe"))[0]
 
 
-def test_inviter_hears_of_an_invite_that_expires_during_the_login_at_the_server(mailed: Mailed):
-    mailed.server.on_login = lambda: mailed.wait(3600)
-    mailed.ask("POST", "/invites", mailed.zoe, {"Mail": [ANN], "ExpiresIn": "1h"}).raise_for_status()
-    mailed.settle()
-    assert "waited too long" in wait_for("the notice", lambda: mailed.notices("zoe"))[0]
-
-
 def test_owner_of_a_refused_address_is_told_once(mailed: Mailed):
     mailed.server.answers[YAN] = "550 5.1.1 User unknown"
     for _ in range(2):
@@ -141,6 +145,56 @@ def test_owner_of_a_refused_address_is_told_once(mailed: Mailed):
     mailed.rounds()
     assert (len(mailed.notices("yan")), mailed.server.asked) == (1, [YAN, YAN])
     assert "User unknown" in mailed.ask("GET", "/me/mail", mailed.yan).json()["Error"]
+
+
+def test_sending_goes_on_after_a_pause_that_is_shorter_than_a_round(mailed: Mailed, monkeypatch):
+    mailed.rounds()
+    monkeypatch.setattr(mails, "_ROUND_S", 60)
+    with mailed.following():
+        invite(mailed, ANN)
+    mailed.server.take(ANN)
+
+
+def test_health_reports_due_mails_that_nobody_tries(mailed: Mailed, monkeypatch):
+    monkeypatch.setattr(mails.Mails, "_begin", lambda *_: False)
+    invite(mailed, ANN)
+    assert "mail_failing" not in mailed.problems()
+    mailed.wait(31 * MINUTE_S)
+    assert "no attempt" in mailed.problems()["mail_failing"]
+
+
+def test_stored_answer_of_the_server_lacks_the_recipient(mailed: Mailed):
+    mailed.server.answers[ANN] = f"450 4.2.0 <{ANN.upper()}>: Greylisted"
+    invite(mailed, ANN)
+    assert wait_for("the failure", lambda: mailed.status()["Error"]).endswith("450 4.2.0 <…>: Greylisted")
+
+
+def test_invite_that_expires_while_the_server_greets_is_reported(mailed: Mailed):
+    mailed.server.on_login = lambda: mailed.wait(8 * 86_400)
+    invite(mailed, ANN)
+    assert "waited too long" in wait_for("the notice", lambda: mailed.notices("zoe"))[0]
+
+
+def test_new_mail_server_alerts_the_administrators_and_stays_a_grant_after_its_maker_is_deleted(mailed: Mailed):
+    mailed.commit(set_role(mailed.account("bob"), Role.ADMIN, ADMIN))
+    mailed.ask("PUT", "/team/mail", mailed.bob, {"URL": "smtp://localhost:1"}).raise_for_status()
+    assert "localhost:1" in wait_for("the alert", lambda: mailed.notices("zoe"))[0]
+    mailed.settings(Address="https://chat.example.org/new").raise_for_status()
+    mailed.commit(set_role(mailed.account("yan"), Role.ADMIN, ADMIN))
+    mailed.ask("DELETE", "/users/bob", mailed.zoe).raise_for_status()
+    (grant,) = (each for each in mailed.ask("GET", "/users/yan/grants", mailed.zoe).json() if each["Orphaned"])
+    mailed.ask("DELETE", f"/team/grants/{grant['ID']}", mailed.zoe).raise_for_status()
+    assert mailed.status()["URL"] == ""
+
+
+def test_security_alert_is_mailed_but_without_its_text_once_single_sign_on_has_ended(mailed: Mailed):
+    mailed.commit(register("ann", "", Role.MEMBER, ADMIN))
+    mailed.commit(Import(mailed.account("ann"), "https://id.example.org", "17").command())
+    mailed.confirm("ann", ANN)
+    for id, name in enumerate(("yan", "ann"), 1):
+        alert = Pending(mailed.account(name), Alert.PASSKEY_ADDED, "", "laptop")
+        mailed.worker.call(partial(mailed.state.alerts.pending.__setitem__, id, alert))
+    assert ["laptop" in mailed.server.take(each).text for each in (YAN, ANN)] == [True, False]
 
 
 def test_rate_holds_mails_back_and_a_reset_link_overtakes_them(mailed: Mailed):
@@ -183,16 +237,6 @@ def test_restored_copy_mails_nothing_until_it_gets_the_password_again(mailed: Ma
     mailed.write(mailed.zoe, "@yan after")
     mailed.wait(16 * MINUTE_S)
     assert "before" not in mailed.server.take(YAN).text
-
-
-def test_mail_goes_on_after_a_pause_that_only_one_of_the_leaders_tasks_has_seen(mailed: Mailed, monkeypatch):
-    mailed.rounds()
-    pauses, is_sending = [False], Mails._is_sending
-    monkeypatch.setattr(Mails, "_is_sending", lambda kind: pauses.pop() if pauses else is_sending(kind))
-    wait_for("the pause is over", lambda: not pauses)
-    mailed.write(mailed.zoe, "@yan after")
-    mailed.wait(16 * MINUTE_S)
-    assert "after" in mailed.server.take(YAN).text
 
 
 def logs(team: Mailed):

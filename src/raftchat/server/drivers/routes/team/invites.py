@@ -50,7 +50,7 @@ from raftchat.server.drivers.routes.request import query_of
 from raftchat.server.drivers.routes.rooms import redirect_to_room
 from raftchat.server.drivers.routes.sessions import ROOMS, LifetimeMs
 from raftchat.server.drivers.routes.team.links import inviter
-from raftchat.server.jobs.mail.schedule import is_server_down
+from raftchat.server.jobs.mail.schedule import is_delayed
 
 _LIFETIME_DAYS = 7
 _MAILS_MAX = 100
@@ -258,7 +258,9 @@ async def _mail_invites(services: Services, request: Request, wish: InviteWish, 
     present = filter(None, map(state.team.invites.get, invites))
     shown = [InviteShape.of(services, invite, mail_waits=True) for invite in present]
     unsent = [UnsentInvite(address, each.code, each.detail) for address, each in refusals.items()]
-    return json_response(services, MailedInvites(shown, unsent, is_server_down(state)), 202)
+    return json_response(
+        services, MailedInvites(shown, unsent, is_delayed(state, services.config, services.replica.log_time_ms)), 202
+    )
 
 
 @api.Route(

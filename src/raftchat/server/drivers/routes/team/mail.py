@@ -168,7 +168,7 @@ async def _put_mail(services: Services, request: Request) -> Response:
         raise refused_body(refused) from None
     command = SetMail(
         services.random_bytes(16).hex(),
-        url,
+        None if password is None else url,  # Another administrator may just have set another server and its password.
         None if password is None else await store_password(services, password),
         given(change.sender),
         address,

@@ -10,6 +10,7 @@ from raftchat.chat.addresses import target_of
 from raftchat.chat.attention.push import Device
 from raftchat.chat.mail.commands import Result
 from raftchat.server.jobs.health.facts import DAY_MS, Facts, Finding, listed
+from raftchat.server.jobs.mail.schedule import is_due
 
 _RECENT_DEVICES = 10
 _DEFERRAL_RETRIES = 30
@@ -44,19 +45,28 @@ def _pushes(facts: Facts) -> Iterator[Finding]:
 
 def _mail(facts: Facts) -> Iterator[Finding]:
     """Report a mail server that takes no mail. Greylisting ends by itself, and a wrong address is no fault of it."""
-    queue, trouble = facts.state.mail_queue, facts.state.mail_queue.trouble
-    if trouble is None or not facts.state.mail_settings.is_on:
-        return
-    is_brief = trouble.tried_ms - trouble.since_ms < _DEFERRAL_RETRIES * facts.config.mail_retry_ms
-    is_old = trouble.tried_ms < facts.now_ms - _PUSH_AGE_MAX_MS
-    if not (is_old or (trouble.result is Result.DEFERRED and (is_brief or not queue.mails))):
+    if facts.state.mail_settings.is_on and (why := _why_mail_fails(facts)):
         yield Finding(
             "mail_failing",
             0,
-            f"Mail is not sent. {trouble.error.rstrip('.')}.",
+            f"Mail is not sent. {why.rstrip('.')}.",
             "Check the server under Team settings › Mail, or with `raft-chat mail status`. Every voting node must "
             "reach it. This ends with the next mail that it takes, such as that of `raft-chat mail test`.",
         )
+
+
+def _why_mail_fails(facts: Facts) -> str:
+    queue, trouble = facts.state.mail_queue, facts.state.mail_queue.trouble
+    long_ms = _DEFERRAL_RETRIES * facts.config.mail_retry_ms
+    if trouble is not None and trouble.tried_ms > facts.now_ms - _PUSH_AGE_MAX_MS:
+        is_lasting = bool(queue.mails) and trouble.tried_ms - trouble.since_ms >= long_ms
+        if trouble.result is not Result.DEFERRED or is_lasting:
+            return trouble.error
+    if max(queue.sent_ms, trouble.tried_ms if trouble else 0) < facts.now_ms - long_ms:
+        old = (mail for mail in queue.mails.values() if mail.queued_ms < facts.now_ms - long_ms)
+        if any(is_due(facts.state, facts.config, mail, facts.now_ms) for mail in old):
+            return "Mails are due, but the leader makes no attempt"
+    return ""
 
 
 def _hooks(facts: Facts) -> Iterator[Finding]:
