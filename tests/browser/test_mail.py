@@ -9,7 +9,7 @@ from urllib.parse import urlencode
 import pytest
 from playwright.sync_api import Page, Route, expect
 
-from tests.support.browser.fixtures import QUICK, NewContext
+from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import open_page, visit_as
 from tests.support.nodes.cluster import Cluster, Node, with_limits
 from tests.support.nodes.people import PASSWORD, device, register
@@ -29,7 +29,7 @@ def server() -> Iterator[MailServer]:
 @pytest.fixture
 def node(new_cluster: Callable[..., Cluster]) -> Node:
     cluster = new_cluster(1)
-    with_limits(cluster[1], **QUICK, mail_delay_ms=100)
+    with_limits(cluster[1], password_memory_kib=8, password_passes=1, brotli_delay_ms=10**9, mail_delay_ms=100)
     node = cluster.start()[1]
     register(node, "ada", Role="admin")
     register(node, "bob")

@@ -103,8 +103,7 @@ def _block_html(block: Block, start: str) -> str:
         case Paragraph(text):
             return f'<p style="margin:0 0 16px">{_text(text)}</p>'
         case Button(label, ""):
-            button = f'<button style="{_BUTTON_STYLE}">{_text(label)}</button>'
-            return f'<form method="post" style="margin:24px 0 0">{button}</form>'
+            return f'<form method="post"><button style="{_BUTTON_STYLE}">{_text(label)}</button></form>'
         case Button(label, url):
             return f'<p style="margin:24px 0 0">{_link(label, url, _BUTTON_STYLE)}</p>'
         case Quote(heading, time, text, url):
