@@ -17,7 +17,8 @@ export class AuditLimit {
 
   /** @param {import("../app.js").App} app @param {() => void} draw @param {() => void} saved */
   constructor(app, draw, saved) {
-    [this.#app, this.#saved] = [app, saved];
+    this.#app = app;
+    this.#saved = saved;
     this.#form = new Form("audit-limit", draw);
   }
 

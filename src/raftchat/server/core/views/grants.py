@@ -113,7 +113,7 @@ def _mail_server(catalog: Catalog, state: ChatState, account: Account) -> Iterat
         text = catalog.t(
             "Mail server {server}, with links to {address}", server=settings.url, address=settings.chat_url
         )
-        note = "" if account.id in makers else f" {catalog.t('(maker deleted)')}"
+        note = "" if account.id in makers else " " + catalog.t("(maker deleted)")
         yield _grant(GrantKind.MAIL_SERVER, 1, text + note, None, orphaned=bool(note))
 
 
