@@ -90,7 +90,7 @@ def test_lasting_deferral_is_a_health_problem_and_the_inviter_hears_when_it_is_g
     invite(mailed, ANN)
     wait_for("the deferral", lambda: mailed.status()["Error"])
     mailed.wait(31 * MINUTE_S)
-    assert "451 4.3.0 Lookup failure" in wait_for("the problem", lambda: mailed.problems().get("mail_failing"))
+    wait_for("the problem", lambda: "451 4.3.0 Lookup failure" in mailed.problems().get("mail_failing", ""))
     mailed.wait(3 * 86_400)
     assert "waited too long" in wait_for("the notice", lambda: mailed.notices("zoe"))[0]
 

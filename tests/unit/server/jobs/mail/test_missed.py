@@ -118,7 +118,7 @@ def test_link_unsubscribes_by_post_but_not_when_a_scanner_opens_it(mailed: Maile
         in mail.raw.decode()
     )
     path, client = urlsplit(mail.links[-1]).path, mailed.worker.client
-    assert '<form method="post">' in client.get(path).text
+    assert '<form method="post"' in client.get(path).text
     assert client.post(path[:-1] + "1").status_code == 404
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(mailed.state.mail_settings, "salt", "")  # As after an import.
