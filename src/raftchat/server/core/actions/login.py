@@ -13,6 +13,7 @@ from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import TOKEN_SIZE_BYTES, digest_of, new_token
 from raftchat.server.core.access.login_attempts import begin_attempt
+from raftchat.server.core.access.login_methods import may_use_password
 from raftchat.server.core.actions.credential_checks import SecondFactor, pass_second_factor, spend_assertion
 from raftchat.server.core.factors import passkeys
 from raftchat.server.core.factors.site import Site
@@ -108,31 +109,6 @@ async def account_of_link(services: Services, code: str) -> Account:
     if refusal := state.reset_links.refusal(state.accounts, digest, services.replica.log_time_ms):
         raise Problem(refusal)
     return state.accounts.by_id[state.reset_links.links[digest].account]
-
-
-def may_use_password(services: Services, account: Account) -> bool:
-    """Administrators always may, so that a provider that is down does not lock everybody out. External people have
-    no account at the team's provider."""
-    return account.is_admin or account.is_external or not services.config.oidc_only
-
-
-def has_password_login(services: Services, account: Account) -> bool:
-    """Whether the account logs in by a password, or may choose one.
-
-    An account that has only single sign-on may not: that would let in somebody whom the provider has locked out.
-    """
-    has_only_sign_on = account.id in services.replica.state.sign_on.identities and not account.password_hash
-    return may_use_password(services, account) and not has_only_sign_on
-
-
-def is_upheld(services: Services, account: Account) -> bool:
-    """Whether the account has a way in by password, or a login that the provider of single sign-on still upholds.
-
-    Without either, the person may have left the company, so mails must tell them nothing more of the chat.
-    """
-    now_ms, identity = services.replica.log_time_ms, services.replica.state.sign_on.identities.get(account.id)
-    logins = (account.sessions.get(id) for id in (identity.logins if identity else ()))
-    return has_password_login(services, account) or any(each and each.expires_ms > now_ms for each in logins)
 
 
 def new_login(services: Services, label: str, lifetime_ms: int, *, proved: bool = False) -> tuple[str, NewLogin]:

@@ -10,7 +10,7 @@ from raftchat.chat.mail.queue import Mail, Purpose
 from raftchat.common.units import rfc3339
 from raftchat.languages.catalog import Catalog, sentences
 from raftchat.net.mail_addresses import chat_url
-from raftchat.server.core.actions.login import is_upheld
+from raftchat.server.core.access.login_methods import is_upheld
 from raftchat.server.core.mail.document import Block, Button, Document, Footnote, Paragraph, unlinked
 from raftchat.server.core.services.services import Services
 

@@ -19,8 +19,8 @@ from raftchat.net.mail_addresses import on_the_wire
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.login_attempts import too_many
+from raftchat.server.core.access.login_methods import has_password_login
 from raftchat.server.core.access.respond import json_response
-from raftchat.server.core.actions.login import has_password_login
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.problems import Kind, declare

@@ -22,9 +22,9 @@ from raftchat.server.core.access.administration import administrator, cluster_ma
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of
+from raftchat.server.core.access.login_methods import may_use_password
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.access.rights import refuse_api_token, require_all_rooms
-from raftchat.server.core.actions.login import may_use_password
 from raftchat.server.core.http import api
 from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.http.query import whole_number

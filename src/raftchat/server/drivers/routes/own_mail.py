@@ -15,10 +15,10 @@ from raftchat.chat.team.commands import code_digest
 from raftchat.net.mail_addresses import on_the_wire
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, require_current
+from raftchat.server.core.access.login_methods import may_use_password
 from raftchat.server.core.access.respond import json_response
 from raftchat.server.core.access.rights import require_all_rooms
 from raftchat.server.core.actions.credential_checks import confirm_password
-from raftchat.server.core.actions.login import may_use_password
 from raftchat.server.core.actions.writing import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape

@@ -13,8 +13,9 @@ from raftchat.chat.team.commands import new_code
 from raftchat.server.core.access.administration import administrator, require_password_login
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, session_of
+from raftchat.server.core.access.login_methods import may_use_password
 from raftchat.server.core.access.respond import json_response
-from raftchat.server.core.actions.login import account_of_link, log_in_by_link, may_use_password
+from raftchat.server.core.actions.login import account_of_link, log_in_by_link
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_object, read_shape
 from raftchat.server.core.http.passwords import ChosenPassword

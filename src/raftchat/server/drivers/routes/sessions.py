@@ -33,10 +33,10 @@ from raftchat.server.core.access.identity import (
     session_of,
     token_invalid,
 )
+from raftchat.server.core.access.login_methods import may_use_password
 from raftchat.server.core.access.origins import header_of, is_of_domain, is_own_page
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.access.rights import require_all_rooms
-from raftchat.server.core.actions.login import may_use_password
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.problems import Problem, refused_name

@@ -11,7 +11,7 @@ from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.attention.rule import Fields, Reason
 from raftchat.chat.state import ChatState
 from raftchat.chat.time_zones import zone_named
-from raftchat.server.core.actions.login import is_upheld
+from raftchat.server.core.access.login_methods import is_upheld
 from raftchat.server.core.mail.document import Block, Document, Footnote, Paragraph, Quote, unlinked
 from raftchat.server.core.mail.secret import unsubscribe_code
 from raftchat.server.core.mail.texts import Texts

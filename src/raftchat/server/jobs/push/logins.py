@@ -9,7 +9,7 @@ from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.attention.push import WARNING_LEVEL, NoteProgress, Outcome, WarnDevices
 from raftchat.server.core.access.commits import commit_change
-from raftchat.server.core.actions.login import may_use_password
+from raftchat.server.core.access.login_methods import may_use_password
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.trusted_time import trusted_time

@@ -117,6 +117,7 @@ def test_reset_form_mails_no_disabled_account_and_no_link_past_required_sign_on(
         assert [(each.to, each.links) for each in team.server.mails] == [(YAN, ["https://chat.example.org/"])]
 
 
+@pytest.mark.slow
 def test_daily_quotas_limit_an_accounts_resets_confirmations_and_invites(mailed: Mailed):
     for _ in range(6):
         forget(mailed, "yan")

@@ -102,7 +102,7 @@ def test_every_frame_of_a_stored_notice_is_recognised():
 
 
 def test_every_security_alert_goes_through_the_catalog():
-    # These three are not about the reader's account.
-    for alert in set(Alert) - {Alert.SIGNED_UP, Alert.ENTRIES_LOST, Alert.SUSPENDED}:
+    # These are not about the reader's account.
+    for alert in set(Alert) - {Alert.SIGNED_UP, Alert.ENTRIES_LOST, Alert.SUSPENDED, Alert.MAIL_SERVER_SET}:
         text = alert_text(Pending(1, alert, "192.0.2.1", "5"), Bracketed(ENGLISH))
         assert [piece.partition("⟦")[0].strip() for piece in text.split("⟧")] == ["🔐"] + [""] * text.count("⟧")
