@@ -18,13 +18,16 @@ class Refusals:
     One refusal proves nothing: while its directory is down, LemonLDAP::NG refuses everybody as it does a leaver.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, login_age_ms: int) -> None:
+        self._login_age_ms = login_age_ms
         self._confirmations = 0
+        self._newest_until_ms = 0
         self._first: dict[int, tuple[int, int]] = {}
         """By account: `Renewal.until_ms` and the number of confirmations at the first refusal."""
 
-    def note_confirmation(self) -> None:
+    def note_confirmation(self, until_ms: int) -> None:
         self._confirmations += 1
+        self._newest_until_ms = until_ms
 
     def note_refusal(self, account: int, renewal: Renewal) -> None:
         if not self.has(account, renewal):
@@ -33,11 +36,13 @@ class Refusals:
     def has(self, account: int, renewal: Renewal) -> bool:
         return account in self._first and self._first[account][0] == renewal.until_ms
 
-    def is_singled_out(self, account: int, renewals: Mapping[int, Renewal]) -> bool:
-        """Whether the person was refused, and somebody else was confirmed since, or there is nobody else to ask for."""
-        if not self.has(account, renewals[account]):
-            return False
-        return len(renewals) == 1 or self._first[account][1] < self._confirmations
+    def is_singled_out(self, account: int, renewal: Renewal) -> bool:
+        """Whether somebody else was confirmed after the person's first refusal, and long after their last confirmation.
+
+        An outage may reach one person before the others, so an early confirmation proves nothing.
+        """
+        is_late = self._newest_until_ms - renewal.until_ms >= self._login_age_ms // 2
+        return self.has(account, renewal) and self._first[account][1] < self._confirmations and is_late
 
     def has_everybody(self, renewals: Mapping[int, Renewal]) -> bool:
         return len(renewals) > 1 and all(self.has(account, renewal) for account, renewal in renewals.items())

@@ -45,7 +45,7 @@ class Refreshing:
         self._retry_s: dict[int, float] = {}
         """By account: when an attempt that failed may be repeated."""
         self._postponed = Postponed(services.faults, services.clock_s, "renewing a sign-on")
-        self._refusals = Refusals()
+        self._refusals = Refusals(config.oidc_login_age_ms)
 
     async def run(self) -> None:
         """For one worker of each node."""
@@ -106,7 +106,9 @@ class Refreshing:
     async def _refresh(self, account: int, renewal: Renewal, has_login: bool) -> None:
         services, provider, revision = self._services, self._provider, renewal.revision
         # Decided before the request: an outage may end, and another person be confirmed, while its answer is under way.
-        is_singled_out = self._refusals.is_singled_out(account, services.replica.state.renewals.by_account)
+        is_singled_out = self._refusals.is_singled_out(account, renewal)
+        is_alone = len(services.replica.state.renewals.by_account) == 1 and self._refusals.has(account, renewal)
+        claims: Claims | None = None
         if provider is None:
             raise unavailable("this node leads, and has no --oidc-issuer")
         with self._reporting_outage():
@@ -129,13 +131,15 @@ class Refreshing:
         except Failed as failed:
             is_first = not self._refusals.has(account, renewal)
             if self._is_watched(account) and failed.code != "sign_on_unavailable":
-                await self._follow_refusal(account, revision, failed, is_singled_out)
+                # With nobody else to compare, an error that may be the client's or the provider's must not count.
+                is_about_person = failed.code in _FINAL or claims is not None
+                await self._follow_refusal(account, revision, failed, is_singled_out or (is_alone and is_about_person))
             elif failed.code in _FINAL:
                 await self._commit(Drop(account, revision))
             if failed.code == "sign_on_not_admitted" and is_first:  # A refused token may merely have expired.
                 await tell_of_leaver(services, account, revision)
             raise
-        self._refusals.note_confirmation()
+        self._refusals.note_confirmation(until_ms)
         known = services.replica.state.accounts.by_id.get(account)
         if known and known.is_admin and person.role and not (tokens.get("id_token") or person.has_groups_claim):
             raise invalid("the role cannot be checked: there is no ID token, and UserInfo has no groups")

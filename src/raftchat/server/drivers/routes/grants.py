@@ -119,6 +119,8 @@ async def _revocation(services: Services, caller: Caller, by: By | None, kind: s
             if by is None and not (account := state.accounts.by_id[id]).is_admin:
                 if not may_use_password(services, account):
                     raise Problem("passwords_off", "Sign-on is your only way in. Ask an administrator for a link.")
+                if services.config.oidc_disable_leavers:  # Or a leaver could keep the account, with its password.
+                    raise Problem("admin_only", "With --oidc-disable-leavers, only administrators unlink a sign-on.")
                 await services.require_level(GRANTORS_LEVEL)
             return unlink(id, by or caller.acting_as(id))
         case GrantKind.INVITE if invite := next((each for each in state.team.invites.values() if each.id == id), None):

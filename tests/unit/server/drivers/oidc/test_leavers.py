@@ -9,12 +9,13 @@ from typing import Any
 import httpx2
 import pytest
 
-from raftchat.chat.accounts import account_commands
+from raftchat.chat.accounts import account_commands, sign_on
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
 from raftchat.server.core.services.job_failures import JobFailures
 from raftchat.server.drivers.oidc import refreshing
 from raftchat.server.jobs.timer.accounts import AccountDuties
 from tests.support.server.sign_on import Office, code_of, who
+from tests.support.stand_ins.oidc_provider import answer
 
 
 class Company:
@@ -97,6 +98,36 @@ def test_provider_that_refuses_everybody_is_a_health_problem_and_disables_nobody
     company.provider.refresh_tokens = tokens
     company.go_by(1, 1)
     assert (who(company.script), JobFailures.of(company.services).current()) == ("ann", [])
+
+
+def test_outage_that_reaches_one_person_before_the_others_disables_nobody(new_company: NewCompany) -> None:
+    company = new_company()
+    del company.provider.refresh_tokens["ann"]
+    company.go_by(1, 1)
+    company.provider.refresh_tokens.clear()
+    company.go_by(1, 22)
+    assert who(company.script) == "ann"
+
+
+@pytest.mark.parametrize(("error", "user"), [("invalid_client", "ann"), ("invalid_grant", None)])
+def test_only_person_with_a_token_is_disabled_unless_the_provider_refuses_the_client(
+    new_company: NewCompany, error: str, user: str | None
+) -> None:
+    company = new_company()
+    office = company.office
+    office.commit(sign_on.unlink(who(company.ada, "ID"), By(LOCAL_ADMIN, "")), office.worker.raft.time_ms)
+    company.provider.faults["/token"] = lambda handler: answer(handler, 400, b'{"error": "%b"}' % error.encode())
+    company.go_by(1, 12, 12)
+    assert who(company.script) == user
+
+
+@pytest.mark.parametrize(("is_on", "status"), [(True, 403), (False, 204)])
+def test_member_with_a_password_cannot_escape_by_unlinking(new_company: NewCompany, is_on: bool, status: int) -> None:
+    company = new_company(oidc_disable_leavers=is_on)
+    office, account = company.office, who(company.ann, "ID")
+    office.commit(account_commands.set_password(account, "hash", if_password=None), office.worker.raft.time_ms)
+    assert company.sign_on("ann").delete(f"/team/grants/sign-on-{account}").status_code == status
+    assert (account in office.state.sign_on.identities) == is_on
 
 
 def test_short_refusal_logs_nobody_out(new_company: NewCompany) -> None:
