@@ -43,6 +43,8 @@ from raftchat.chat.join_tokens import CreateToken
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.links.requests import PreviewRequest
 from raftchat.chat.links.state import SetLinkPreviews
+from raftchat.chat.mail.commands import QueueConfirmation
+from raftchat.chat.mail.settings import SetMail
 from raftchat.chat.messages.saved import save
 from raftchat.chat.offsite import NoteOffsite
 from raftchat.chat.restart_turns import Claim, TakeTurn
@@ -148,6 +150,10 @@ COMMANDS += (TakeOver(1, 1, 2, 100, 1000).command(), CreateToken("b" * 64, 10).c
 COMMANDS += (TakeTurn(Claim(1, "start", "ticket"), 0).command(), NoteOffsite([1], []).command())
 COMMANDS += (ChangeBot(BOT, http=Http(RequestUrls("https://bot.example")), by=9, address="::1").command(),)
 COMMANDS += (SetKeepOnDevices(9, False).command(), SetDefaultRooms(9, []).command(), SetAuditLimit(9, 7).command())
+COMMANDS += (
+    SetMail("salt", "smtp://localhost:25", "secret", "a@b", "https://b", is_on=True, by=9, address="").command(),
+)
+COMMANDS += (QueueConfirmation(10, "c@b", "key", "c" * 64).command(),)
 ONLY_ROWS = ["saved", "threads"]
 STATELESS = ["clock", "restores", "time_corrections", "downloads"]
 NO_BOTS = dict.fromkeys(("Bots", "BotPasses", "BotPlaces", "BotEndpoints"))
