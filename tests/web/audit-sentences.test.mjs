@@ -24,6 +24,10 @@ test("a record is a sentence that keeps its names apart", () => {
     [said("role member and end token 7 of R and D, 9 of cy", "bob"), "[ada] made [bob] a member. These API tokens were ended: [7 of R and D, 9 of cy]."],
     [said("turn pushes", "off"), "[ada] asked to turn push notifications off."],
     [said("require second factor of everybody", ""), "[ada] required two-step login for everyone."],
+    [said("mail reset link", "bob"), "[ada] had a reset link mailed to [bob]."],
+    [said("get reset link by mail", "ada"), "Somebody asked for a reset link by mail for the account [ada]."],
+    [said("log in by reset link", "bob"), "[bob] logged in with a reset link from [ada]."],
+    [said("log in by reset link", "ada"), "[ada] logged in with a reset link."],
     [said("paint shed", "red"), "[ada] asked for the action “[paint shed]” on [red]."],
   ]) assert.equal(found, expected);
 });

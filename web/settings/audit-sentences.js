@@ -49,8 +49,11 @@ const WORDINGS = {
   "remove avatar": ({ actor, of }) => tx("{actor} asked to remove the picture of {user}.", { actor, user: of }),
   "create reset link": ({ actor, of }) => tx("{actor} created a reset link for {user}.", { actor, user: of }),
   "revoke reset link": ({ actor, of }) => tx("{actor} revoked the reset link of {user}.", { actor, user: of }),
+  "mail reset link": ({ actor, of }) => tx("{actor} had a reset link mailed to {user}.", { actor, user: of }),
+  // The record names the account, but anybody can type that name into the form.
+  "get reset link by mail": ({ of }) => tx("Somebody asked for a reset link by mail for the account {user}.", { user: of }),
   "log in by reset link": ({ of, by }) => firstComplete(
-    tx("{user} logged in with a reset link from {creator}.", { user: of, creator: by }),
+    by.name === of.name ? [] : tx("{user} logged in with a reset link from {creator}.", { user: of, creator: by }),
     tx("{user} logged in with a reset link.", { user: of }),
   ),
   "confirm mail address": ({ actor }) => tx("{actor} confirmed a mail address.", { actor }),

@@ -61,6 +61,8 @@ IMPORT_LIFETIME_DAYS = 30
 _DAY_MS = 86_400_000
 _IMPORT_CODE = re.compile("([0-9]{5})[a-z2-7]{32}")
 _NO_ADMINISTRATOR = requester(None)
+ASKED_BY_ANYBODY = "get reset link by mail"
+"""The action of a forgotten password. Its audit record names the account, but anybody can type that name."""
 
 
 class NewLogin(Value):
@@ -268,8 +270,7 @@ class ResetLinks(Part):
         link = ResetLink(account.id, given.by, account.password_id, given.expires_ms, mailed_to)
         self._end(link.slot)
         self._add(given.digest, link)
-        # Anybody can ask for an account's own link, so its record does not say that the account did.
-        what = "get reset link by mail" if link.is_own else "mail reset link" if mailed_to else "create reset link"
+        what = ASKED_BY_ANYBODY if link.is_own else "mail reset link" if mailed_to else "create reset link"
         _audit(state, entry, given.by, given.address, what, account.id, given.expires_ms, is_own=link.is_own)
         return None
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import logging
 
+from raftchat.chat.accounts.reset_links import ASKED_BY_ANYBODY
 from raftchat.chat.audit.audit import Audited
 from raftchat.server.core.services.applying.applied import Slice
 from raftchat.server.core.services.applying.replica import Replica
@@ -23,6 +24,9 @@ def log_actions(replica: Replica) -> None:
             fields = {"entry": record.id, "by": record.by or "loopback", "from": record.address, "what": record.what}
             fields |= {"of": record.of} | ({"values": dict(record.values)} if record.values else {})
             who = "An administrator" if is_of_admin else "An owner"
+            if record.what == ASKED_BY_ANYBODY:
+                who = "Somebody"
+                del fields["by"]
             log.info("%s acts: %s", who, f"{record.what} {record.of}".strip(), extra=fields)
 
     replica.subscribe(log_new, only=(Audited,), recover=carry_on)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import logging
 import re
 from dataclasses import replace
 
@@ -64,6 +65,15 @@ def test_no_spelling_of_an_address_gets_more_than_three_mails_a_day(mailed: Mail
     problem(mailed.ask("POST", "/me/mail/address", mailed.bob, own), 409, "too_many_mails", retryable=False)
     mailed.wait(86_400)
     assert mailed.ask("POST", "/me/mail/address", mailed.bob, own).status_code == 202
+
+
+def test_nodes_log_does_not_say_that_the_account_asked_for_its_reset_link(mailed: Mailed, caplog):
+    with caplog.at_level(logging.INFO):
+        forget(mailed, "yan")
+        mailed.server.take(YAN)
+    (record,) = [each for each in caplog.records if getattr(each, "of", "") == "yan"]
+    assert record.message == "Somebody acts: get reset link by mail yan"
+    assert not hasattr(record, "by")
 
 
 def test_new_address_needs_the_password_and_its_owners_login_and_the_former_one_is_told(mailed: Mailed):
