@@ -262,7 +262,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"StatusEnds": None, "TeamEmoji": None, "Calls": None}, ["status_ends", "emoji", "calls"]),
         (
             dict.fromkeys(("Private", "Accounts", "MyRooms", "Direct", "Profiles", "ResetLinks", "SignOn", "Renewals"))
-            | dict.fromkeys(("Trash", "Groups", "Externals", "Factors", "Alerts", "Sections"))
+            | dict.fromkeys(("Trash", "Groups", "Externals", "Factors", "Alerts", "Sections", "Mailboxes"))
             | NO_BOTS,
             [
                 "accounts",
@@ -284,6 +284,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
                 "alerts",
                 "audit",
                 "sections",
+                "mailboxes",
             ],
         ),
         (dict.fromkeys(("Externals", "Factors", "Alerts")), ["externals", "factors", "alerts"]),

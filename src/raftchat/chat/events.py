@@ -14,6 +14,8 @@ from raftchat.chat.entries import Entry
 class AccountDeleted(NamedTuple):
     account: int
     entry_index: int
+    by_import: bool = False
+    """It only stood in for an account that was deleted before the export, whose rooms must come back whole."""
 
 
 class ReadersChanged(NamedTuple):

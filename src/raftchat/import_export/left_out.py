@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from raftchat.chat.accounts.account_commands import SessionKind
+from raftchat.chat.accounts.account_commands import IMPORT_ADDRESS, SessionKind
 from raftchat.chat.state import ChatState
-from raftchat.import_export.model import IMPORT_ADDRESS, Loss, text
+from raftchat.import_export.model import Loss, text
 
 _WHAT = {
     "Trash": "room in the trash: not exported, and its name stays private",

@@ -8,12 +8,12 @@ from typing import Annotated, Any
 
 import msgspec
 
-from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
+from raftchat.chat.accounts.account_commands import IMPORT_ADDRESS, LOCAL_ADMIN
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.errors import Refused
 from raftchat.chat.mail.mailboxes import NO_MAILBOX, ImportMailbox
 from raftchat.chat.mail.settings import DEFAULT_PER_MINUTE, PER_MINUTE_MAX, SetMail
-from raftchat.import_export.model import IMPORT_ADDRESS, Lose
+from raftchat.import_export.model import Lose
 from raftchat.import_export.new_log import NewLog
 from raftchat.net.mail_addresses import WEB_ADDRESS, checked_address, parse_url
 

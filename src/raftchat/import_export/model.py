@@ -24,8 +24,6 @@ DELETED = "it was deleted"
 NAMELESS_BOT = "bot"
 MISSING_FILE = "(file not imported: "
 """Begins the line that stands for a file in a message's text."""
-IMPORT_ADDRESS = "import"
-"""Stands for the client's address in the audit records that an import writes."""
 _FIELD_MAX_CHARACTERS = 60
 
 Lose = Callable[[str, str], None]

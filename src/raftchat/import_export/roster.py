@@ -19,7 +19,7 @@ import xxhash
 
 from raftchat.chat import commands, invisible
 from raftchat.chat.accounts import account_commands, externals, profiles, reset_links, sign_on
-from raftchat.chat.accounts.account_commands import DIGEST_SIZE_BYTES, LOCAL_ADMIN, By, Role
+from raftchat.chat.accounts.account_commands import DIGEST_SIZE_BYTES, IMPORT_ADDRESS, LOCAL_ADMIN, By, Role
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.accounts.names import check_account_name, guards
 from raftchat.chat.accounts.writing import SetWriting
@@ -44,7 +44,6 @@ from raftchat.import_export.look_alikes import look_alikes
 from raftchat.import_export.mail import add_mail_settings, add_mailbox
 from raftchat.import_export.memberships import Memberships
 from raftchat.import_export.model import (
-    IMPORT_ADDRESS,
     NAMELESS_BOT,
     BadExport,
     Lose,

@@ -20,6 +20,14 @@ def test_export_and_import_both_report_that_the_audit_log_is_not_exported(tmp_pa
         assert reported(team.moved()[0], "audit log") == ["all records"]
 
 
+def test_older_exports_alerts_of_a_deleted_account_are_imported_whole(tmp_path):
+    sender = {"Account": "raft-chat", "Bot": {"Commands": [], "Cluster": True}}
+    room = {"Room": "dm-1", "Kind": "direct", "Members": [{"User": "raft-chat"}], "DeletedMembers": 1}
+    alert = {"RoomName": "dm-1", "PostedAt": "2026-01-01T00:00:00Z", "User": "raft-chat", "Message": "an alert"}
+    out = Outcome(tmp_path, ("jsonl", lines(tmp_path / "a.jsonl", {"Export": 1}, sender, room, alert)))
+    assert out.column("Message") == ["an alert"]
+
+
 def test_audit_log_after_an_import_has_no_temporary_account_and_no_token(tmp_path):
     ann = {"Account": "ann", "Role": "admin", "PasswordHash": "hash"}
     members = [{"User": "ann", "Joined": True, "ByDefault": False}]

@@ -22,6 +22,8 @@ LOOPBACK = 0
 """`By` of a client on a node's own machine, as long as there is no administrator."""
 LOCAL_ADMIN = -1
 """`By` of a client on the machine of a node with `Config.local_admin`, even if there are administrators."""
+IMPORT_ADDRESS = "import"
+"""Stands for the client's address in the commands and audit records that an import writes."""
 DIGEST_SIZE_BYTES = 32
 READ_ONLY_LEVEL = 3
 """The feature level that a read-only session needs."""

@@ -20,6 +20,7 @@ from raftchat.chat.accounts import names
 from raftchat.chat.accounts.account_commands import (
     DIGEST_SIZE_BYTES,
     GRANTORS_LEVEL,
+    IMPORT_ADDRESS,
     KIND_ACCOUNT,
     LOCAL_ADMIN,
     LOOPBACK,
@@ -430,7 +431,7 @@ class Accounts(Part):
         if isinstance(given, Revoke) and refusal is None:
             state.tell(SessionsRevoked(given.account))
         if isinstance(given, Delete) and refusal is None:
-            state.tell(AccountDeleted(given.account, entry.index))
+            state.tell(AccountDeleted(given.account, entry.index, by_import=given.address == IMPORT_ADDRESS))
         if given.by is not None and refusal is None:
             if type(given) in _MEANS and not (isinstance(given, SetRole) and given.role is not Role.ADMIN):
                 state.tell(Granted(account, _MEANS[type(given)], given.by, entry, given.session))

@@ -15,6 +15,7 @@ from msgspec import convert, field
 
 from raftchat.chat.accounts.account_commands import (
     GRANTORS_LEVEL,
+    IMPORT_ADDRESS,
     LOCAL_ADMIN,
     BeginSession,
     By,
@@ -149,7 +150,7 @@ def import_code_expires_ms(code: str) -> int:
 
 def import_link(account: int, code: str) -> Command:
     """Raises as `import_code_expires_ms`."""
-    return create_link(account, code, import_code_expires_ms(code), By(LOCAL_ADMIN, "import"))
+    return create_link(account, code, import_code_expires_ms(code), By(LOCAL_ADMIN, IMPORT_ADDRESS))
 
 
 class ResetLink(NamedTuple):

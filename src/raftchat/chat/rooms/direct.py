@@ -136,7 +136,8 @@ class Directs(Part):
     @on(AccountDeleted)
     def _remove_room_of_notices(self, state: ChatState, deleted: AccountDeleted) -> None:
         """Remove the account's room with the cluster's own account. Nobody else can read its reminders and alerts."""
-        if state.level < NOTICES_LEVEL or (sender := state.health.sender) is None or sender.id == deleted.account:
+        sender = state.health.sender
+        if state.level < NOTICES_LEVEL or deleted.by_import or sender is None or sender.id == deleted.account:
             return
         if (key := self.key_of((deleted.account, sender.id))) is not None and not state.access.is_vacant(key):
             state.rooms.remove(state, key)

@@ -123,6 +123,14 @@ def keep_the_data(day):
     day.run("guest", "verify copy", varies=OF_FILES)
     day.run("guest", "export all.jsonl --data-dir copy")
     lines = [json.loads(line) for line in (day.folder / "all.jsonl").read_text().splitlines()]
+    # A deleted account's security alerts are now erased with it.
+    alone = (
+        line
+        for line in lines
+        if line.get("DeletedMembers") and [each["User"] for each in line["Members"]] == ["raft-chat"]
+    )
+    erased = {line["Room"] for line in alone}
+    lines = [line for line in lines if line.get("Room", line.get("RoomName")) not in erased]
     # Direct rooms come in the order of their random names.
     day.note("the export", sorted(lines, key=lambda line: str(line["Members"]) if line.get("Kind") == "direct" else ""))
     day.run("guest", f"import jsonl all.jsonl --data-dir imported --cluster {peer} --address {day.url} --epoch 5")

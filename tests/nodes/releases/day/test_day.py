@@ -21,6 +21,7 @@ _MCP_REPLY = "Corrected: a reply by MCP marks its thread as read again, as in 0.
 _LEVEL = "The data format is new."
 _SIZE = "A post's entry names the right by which it was written, so that it is refused once that has ended."
 _MARKS = "A post stores `Bot` or `ByAssistant`."
+_ALERTS = "Corrected: a deleted account's security alerts, which nobody could read, are erased with it."
 DIFFERENCES = {
     "assistant: GET /me/threads/hall?ids=… → body[0] ReadID: was *, is 2*": _MCP_REPLY,
     "assistant: GET /me/threads/hall?ids=… → body[0] Unread: was 1, is 0": _MCP_REPLY,
@@ -37,7 +38,8 @@ DIFFERENCES = {
     "*: MCP tools/list → body result tools post description: *": "It begins direct messages, and marks its posts.",
     'ada: raft-chat room list → *: was "* 5       736 B  *Z  alerts", is "* 5       752 B  *Z  alerts"': _SIZE,
     'ada: raft-chat room list → *: was "* 1       120 B  *Z  dm-*", is "* 1       128 B  *Z  dm-*"': _SIZE,
-    "guest: raft-chat restore * line[6] of 11, now of 14: *--ids-above*": "Corrected: a restore avoids lost IDs.",
+    'guest: raft-chat *port * line[0]*: was "* 10 rooms, 58 messages, *", is "* 9 rooms, 52 messages, *"': _ALERTS,
+    'guest: raft-chat restore * line[0] of 11, now of 14: was "* 58 messages in 8 *", is "* 52 *': _ALERTS,
 }
 """Each intended difference, as a pattern for its line of the failure, with the reason. `*` stands for any text."""
 LEFT_OUT = {
