@@ -116,6 +116,8 @@ def test_sections_show_and_change_without_a_websocket(new_context, node):
     register(node, "Ada")
     device(node, "Ada")("PUT", "/me/rooms/ops", Section="Work")
     page = visit_as(new_context().pages[0], node, "Ada")
+    # The page has had its one reload for a blocked socket. Otherwise that could come between the steps below.
+    page.add_init_script("localStorage.setItem('raft-chat.socket.worked', 'false')")
     page.route_web_socket("**/ws*", lambda socket: socket.close())
     page.reload()
     expect(section(page, "Work")).to_have_text(["ops"])
