@@ -41,6 +41,14 @@ export type Feeds = {
     Growth: GrowthFrame;
     Hint: HintFrame;
   };
+  built_in_calls: {
+    Call: CallFrame;
+    CallJoined: CallJoinedFrame;
+    CallLeft: CallLeftFrame;
+    CallDropped: CallDroppedFrame;
+    CallSignalled: CallSignalledFrame;
+    CallRefused: CallRefusedFrame;
+  };
   calls: {
     Calls: CallsFrame;
   };
@@ -177,6 +185,7 @@ export type Answers = {
     "rooms/{}/at": {
       ID: number | null;
     };
+    "rooms/{}/call": RoomCall;
     "rooms/{}/commands": SlashCommand[];
     "rooms/{}/files": Message[];
     "rooms/{}/hooks": Hook[];
@@ -304,6 +313,7 @@ export type Answers = {
     "rooms/{}/typing": null;
     "team/bots": BotWithTokens;
     "team/bots/{}/tokens": BotWithTokens;
+    "team/calls/credentials": CallCredentials;
     "team/certificates/order": null;
     "team/certificates/replace": null;
     "team/check": LinkFacts;
@@ -429,6 +439,13 @@ export type AddedPasskey = {
   RecoveryCodes?: string[];
 };
 
+export type Admission = {
+  RoomName: string;
+  ID: string;
+  IceServers: IceServer[];
+  RelayOnly: boolean;
+};
+
 export type AllReadFrame = {
   AllRead: AllReadMark;
 };
@@ -551,8 +568,59 @@ export type BotsFrame = {
   Bots: BotOffers[];
 };
 
+export type CallCredentials = {
+  IceServers: IceServer[];
+  RelayOnly: boolean;
+};
+
+export type CallDroppedFrame = {
+  CallDropped: DroppedPeers;
+};
+
+export type CallEnd = {
+  RoomName: string;
+  ID: string;
+  Code: string;
+  Detail: string;
+};
+
+export type CallFrame = {
+  RoomName: string;
+  Call: RoomCall;
+};
+
+export type CallJoinedFrame = {
+  CallJoined: Admission;
+};
+
+export type CallLeftFrame = {
+  CallLeft: CallEnd;
+};
+
+export type CallParticipant = {
+  ID: string;
+  User: string;
+};
+
+export type CallRefusal = {
+  Code: string;
+  Detail: string;
+};
+
+export type CallRefusedFrame = {
+  CallRefused: CallRefusal;
+};
+
 export type CallService = {
   URL: string;
+  BuiltIn?: boolean;
+  Servers?: string[];
+  HasSecret?: boolean;
+  RelayOnly?: boolean;
+};
+
+export type CallSignalledFrame = {
+  CallSignalled: IncomingSignal;
 };
 
 export type CallsFrame = {
@@ -561,6 +629,7 @@ export type CallsFrame = {
 
 export type CallsState = {
   On: boolean;
+  BuiltIn?: boolean;
 };
 
 export type Certificates = {
@@ -680,6 +749,10 @@ export type DnsReport = {
   Problems: string[];
   Notes: string[];
   PublicAccess: PublicAccess;
+};
+
+export type DroppedPeers = {
+  IDs: string[];
 };
 
 export type DryRun = {
@@ -904,6 +977,12 @@ export type HookRequests = {
   LastAt: string;
 };
 
+export type IceServer = {
+  URLs: string[];
+  Username?: string;
+  Credential?: string;
+};
+
 export type InboxCount = {
   Unread: number;
 };
@@ -913,6 +992,12 @@ export type InboxItem = {
   Post: Message;
   Reason: "direct" | "mention" | "keyword" | "reply";
   Read: boolean;
+};
+
+export type IncomingSignal = {
+  From: string;
+  User: string;
+  Data: string;
 };
 
 export type Invite = {
@@ -1253,6 +1338,11 @@ export type Message = {
     ID: number;
   };
   Call?: string;
+  BuiltInCall?: {
+    State: "open" | "ended" | "missed" | "declined";
+    People?: string[];
+    Seconds?: number;
+  };
   Poll?: {
     Question: string;
     Options: {
@@ -1754,6 +1844,13 @@ export type Room = {
   Role?: "owner" | "member" | null;
 };
 
+export type RoomCall = {
+  Participants: CallParticipant[];
+  Ringing: string[];
+  Declined: string[];
+  StartedAt?: string;
+};
+
 export type RoomLimits = {
   MaxAge?: number;
   MaxMessages?: number;
@@ -1968,6 +2065,7 @@ export type StreamStart = {
   Compact?: boolean;
   Focus?: boolean;
   Claims?: boolean;
+  BuiltInCalls?: boolean;
   Behind?: boolean;
 };
 

@@ -83,6 +83,7 @@ from raftchat.chat.rooms.trash import Trash
 from raftchat.chat.schedule.clock import Clock
 from raftchat.chat.schedule.schedule import Schedule
 from raftchat.chat.takeovers import Takeovers
+from raftchat.chat.team.built_in_calls import BuiltInCalls
 from raftchat.chat.team.calls import Calls
 from raftchat.chat.team.default_rooms import DefaultRooms
 from raftchat.chat.team.devices import Devices
@@ -175,6 +176,7 @@ class ChatState:
     mail_queue: MailQueue
     audit_limit: AuditLimit
     downloads: Downloads
+    built_in_calls: BuiltInCalls
 
     def __init__(self) -> None:
         self.applied_index = 0

@@ -61,6 +61,7 @@ from raftchat.server.drivers.slack.http_mode.sending import HttpBots
 from raftchat.server.drivers.websocket.frames import HeartbeatFrame
 from raftchat.server.http_server import HttpServer
 from raftchat.server.jobs.audit_expiry import AuditExpiry
+from raftchat.server.jobs.call_lines import CallLines
 from raftchat.server.jobs.domain.http_port import HttpPort
 from raftchat.server.jobs.domain.https_port import HttpsPort
 from raftchat.server.jobs.domain.ordering import Ordering
@@ -106,6 +107,7 @@ _OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
     AccountDuties: "ending access and posting security alerts",
     AnswerDuties: "ending abandoned answers",
     LatePreviews: "adding previews of links",
+    CallLines: "writing the lines of calls",
     Ordering: "ordering certificates",
     HttpPort: "serving port 80",
     TurnWatch: "ending turns to restart",
@@ -113,7 +115,17 @@ _OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
 }
 """The background tasks of a node's primary worker, and what each is doing, for `Faults`."""
 _SENDING = "sending hooks, pushes and mails"
-_WRITING_UNASKED = (Purging, Refreshing, HealthWatch, AccountDuties, AnswerDuties, LatePreviews, Ordering, TurnWatch)
+_WRITING_UNASKED = (
+    Purging,
+    Refreshing,
+    HealthWatch,
+    AccountDuties,
+    AnswerDuties,
+    LatePreviews,
+    CallLines,
+    Ordering,
+    TurnWatch,
+)
 """Tasks that write without a client's request, and so wait after a start with a doubted clock, as the sender does.
 The timer, the trash and the audit log check the clock at each step instead."""
 

@@ -238,7 +238,7 @@ def try_frames(team, extremes):
         answers = list(itertools.takewhile(lambda text: not text.endswith('"Key":"end"}'), socket))
         return not any(answer.startswith('{"Error"') for answer in answers)
 
-    shapes = (*FROM_CLIENT, *(feed.takes for feed in declared_feeds() if feed.takes))
+    shapes = (*FROM_CLIENT, *(frame for feed in declared_feeds() for frame in feed.takes))
     # A wrong token closes the socket.
     schemas = {shape.__name__: team.schemas[shape.__name__] for shape in shapes if shape.name() != "Token"}
     # First, because the refusal of an extreme value may come late.

@@ -57,6 +57,7 @@ CORE = {
     "bot_endpoints": "http services files",
     "mail": "http http_client services access bot_endpoints",
     "actions": "http services access views feeds files factors bot_endpoints",
+    "calls": "http services access bot_endpoints actions",
     "__init__": "",
 }
 """What each part of `server/core/` may import of the others."""

@@ -29,6 +29,7 @@ MEMBERS: dict[str, type] = {
     "Scheduled": int,
     "Reminder": dict,
     "Call": str,
+    "BuiltInCall": dict,
     "Poll": dict,
     "Layout": list,
     "Fallback": bool,

@@ -84,7 +84,12 @@ class Changes(TablePart, ChangeRows):
             return "message_not_found"  # It would undo an edit, or add a card that is no longer wanted.
         if change.ends_answer:  # Also in an archived room, where it would stay open for ever.
             return None if change.id in state.answers.open else "answer_ended"
-        if change.text is not None and state.room_settings.is_archived(key):
+        # The line of a call that ended with the archiving must not stay open either.
+        if (
+            change.text is not None
+            and state.room_settings.is_archived(key)
+            and change.id not in state.built_in_calls.lines
+        ):
             return "room_archived"
         return None if self.quotas is None else self.quotas.refusal(change.id, change.by, _right(state, key, change))
 

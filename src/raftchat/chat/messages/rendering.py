@@ -45,8 +45,8 @@ def render_edited(reader: Reader, message_id: int, change: Change) -> bytes:
     (edit,) = reader.entries(change.entry, change.entry)
     decoded = orjson.loads(edit.value)
     served = {"ID": message_id, "PostedAt": rfc3339(post.time_ms).decode(), **fields_of(decoded)}
-    # A streamed answer's end, the title of an assistant's thread and a late card correct nothing that was read.
-    if decoded.keys().isdisjoint(("Streaming", "Assistant", "Amends")):
+    # A streamed answer's or a call's end, an assistant's title and a late card correct nothing that was read.
+    if decoded.keys().isdisjoint(("Streaming", "BuiltInCall", "Assistant", "Amends")):
         served["EditedAt"] = rfc3339(edit.time_ms).decode()
     return compact_json(served)
 

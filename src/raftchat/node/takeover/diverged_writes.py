@@ -34,6 +34,7 @@ from raftchat.chat.rooms.settings import KIND_SETTINGS
 from raftchat.chat.rooms.topics import KIND_TOPIC
 from raftchat.chat.rooms.trash import KIND_TRASH
 from raftchat.chat.schedule.commands import KIND_SCHEDULE
+from raftchat.chat.team.built_in_calls import KIND_CALL_SETTINGS
 from raftchat.chat.team.calls import KIND_CALLS
 from raftchat.chat.team.commands import KIND_TEAM
 from raftchat.chat.team.default_rooms import KIND_DEFAULT_ROOMS
@@ -50,7 +51,7 @@ _OTHER_KINDS = (
     *(KIND_GROUP, KIND_HOOK, KIND_MEMBER_RIGHTS, KIND_PICTURE, KIND_PIN, KIND_PROFILE),
     *(KIND_PURGE, KIND_REACTION, KIND_REMOVE_ROOM, KIND_SAVE, KIND_SCHEDULE, KIND_SETTINGS),
     *(KIND_TEAM, KIND_TOPIC, KIND_TRASH, KIND_CALLS, KIND_LINK_PREVIEWS, KIND_RETENTION),
-    *(KIND_DEFAULT_ROOMS, KIND_DEVICES),
+    *(KIND_DEFAULT_ROOMS, KIND_DEVICES, KIND_CALL_SETTINGS),
 )
 """The entry kinds that count as other changes. Read marks and a node's own entries do not count."""
 _KEYS = {KIND_POST: "posts", KIND_EDIT: "edits", KIND_DELETE: "deletions"} | dict.fromkeys(_OTHER_KINDS, "other")

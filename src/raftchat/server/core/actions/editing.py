@@ -43,6 +43,7 @@ _OF_CONTENT = ("Mentions", "EditedAt", "Call", "Layout", "Fallback", "Source", "
 _NEW_BOTS_LEVEL = 4
 
 declare("answer_open", Kind(409, False, "This answer is still being streamed. End it before you edit it."))
+declare("call_not_editable", Kind(409, False, "The line of a call cannot be edited."))
 declare("poll_not_editable", Kind(409, False, "A poll cannot be edited. Delete it, and post a new one."))
 
 
@@ -127,6 +128,8 @@ def _require_editable(services: Services, session: Session, room: bytes, found: 
         raise Problem("answer_open")
     if "Poll" in found.members:  # Also one without votes: the first may be on its way.
         raise Problem("poll_not_editable")
+    if "BuiltInCall" in found.members:
+        raise Problem("call_not_editable")
 
 
 def edit_command(

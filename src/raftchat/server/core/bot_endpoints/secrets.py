@@ -1,4 +1,4 @@
-"""Keeps the bots' signing secrets and the mail's secret on every node, but out of the log, backups and exports.
+"""Keeps the secrets of bots, mail and TURN servers on every node, but out of the log, backups and exports.
 
 The log has each secret's hash. A node that lacks a secret asks the others for it, by a signal.
 """
@@ -87,7 +87,8 @@ class SigningSecrets(Feature):
     def _used(self) -> set[str]:
         state = self._services.replica.state
         of_bots = (each.secret for each in state.bot_endpoints.by_bot.values())
-        return {digest for digest in (*of_bots, state.mail_settings.current.secret) if digest}
+        others = state.mail_settings.current.secret, state.built_in_calls.settings.secret
+        return {digest for digest in (*of_bots, *others) if digest}
 
     def _learn(self, secret: str) -> None:
         self._known.setdefault(signing_secrets.digest_of(secret), (secret, self._services.clock_s()))

@@ -1,16 +1,19 @@
-"""Whether the team has a meeting service. A call itself is a message."""
+"""Whether the team has a meeting service, and built-in calls. Those have a feed of their own."""
 
 from __future__ import annotations
+
+from typing import Annotated
 
 from raftchat.chat.team.calls import CallsChanged
 from raftchat.server.core.feeds.feed import Feed, Subscription
 from raftchat.server.core.feeds.frame import Frame
-from raftchat.server.core.http.shape import Shape
+from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.applying.applied import Slice
 
 
-class CallsState(Shape):
-    on: bool
+class CallsState(Shape, omit_defaults=True):
+    on: Annotated[bool, Rule("There is a meeting service.")]
+    built_in: bool = False
 
 
 class CallsFrame(Frame):
@@ -23,7 +26,8 @@ class CallsFeed(Feed):
     events = (CallsChanged,)
 
     def _frame(self) -> CallsFrame:
-        return CallsFrame(CallsState(bool(self._services.replica.state.calls)))
+        state = self._services.replica.state
+        return CallsFrame(CallsState(bool(state.calls), state.built_in_calls.settings.is_on))
 
     def opened(self, subscription: Subscription) -> None:
         super().opened(subscription)

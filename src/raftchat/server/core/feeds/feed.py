@@ -134,8 +134,8 @@ class Feed(Feature, abstract=True):
 
     flag: ClassVar[str]
     frames: ClassVar[tuple[type[Frame], ...]]
-    takes: ClassVar[type[Frame] | None] = None
-    """The frame that clients with the flag may send."""
+    takes: ClassVar[tuple[type[Frame], ...]] = ()
+    """The frames that clients with the flag may send."""
     note: ClassVar[str] = ""
     """More about the flag, for the reference."""
     stage: ClassVar[Stage] = Stage.FEATURES
@@ -200,7 +200,7 @@ class Feed(Feature, abstract=True):
         """Called after `opened` if the socket has a login, and after each later `Token` frame."""
 
     def received(self, subscription: Subscription, frame: Any) -> None:
-        """Called with each frame of the class `takes`."""
+        """Called with each frame of a class in `takes`."""
 
     def closed(self, subscription: Subscription) -> None:
         self._subscriptions.pop(subscription, None)

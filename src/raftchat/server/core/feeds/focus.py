@@ -51,7 +51,7 @@ def shown_keys(names: Iterable[str], config: Config) -> frozenset[bytes]:
 
 
 class FocusFeed(Feed):
-    flag, frames, takes = "focus", (MissedFrame,), ShowRequest
+    flag, frames, takes = "focus", (MissedFrame,), (ShowRequest,)
     note = (
         "Without `room`, an account then gets only these of the public rooms: those that it has joined or starred,"
         " those of `Show`, the first message of a new room, and a room from the moment that a message in it names the"

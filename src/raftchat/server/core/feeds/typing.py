@@ -56,7 +56,7 @@ class _Typed(NamedTuple):
 
 
 class TypingFeed(ShownRoomFeed):
-    flag, frames, takes = "presence", (TypingFrame,), TypingRequest
+    flag, frames, takes = "presence", (TypingFrame,), (TypingRequest,)
 
     def __init__(self, services: Services) -> None:
         super().__init__(services)

@@ -36,6 +36,8 @@ COUNTERS = {
     "pushes_failed": "Attempts to push that a service refused or did not answer. A device that is gone does not count.",
     "mails_sent": "Mails that the mail server took.",
     "mails_failed": "Attempts to mail that the server refused, deferred or did not answer.",
+    "calls_joined": "Times that somebody joined or began a built-in call.",
+    "call_connections_failed": "Times that a participant of a built-in call could not connect to another.",
 }
 GAUGES = {
     "sockets_open": "WebSockets open now.",
@@ -67,6 +69,8 @@ class Counters:
         self.pushes_failed = 0
         self.mails_sent = 0
         self.mails_failed = 0
+        self.calls_joined = 0
+        self.call_connections_failed = 0
         self._post_buckets = [0] * len(_BUCKETS)
         self._post_seconds = 0.0
 

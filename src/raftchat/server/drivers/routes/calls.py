@@ -1,45 +1,83 @@
-"""Calls: the team's meeting service, and the message that invites a room to a meeting there."""
+"""Calls: the team's settings, the message that invites a room to a meeting service, and who is in a built-in call."""
 
 from __future__ import annotations
 
+import re
 from hashlib import sha256
 from typing import Annotated
 
+from msgspec import UNSET, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.accounts.logins import login_of
+from raftchat.chat.audit.record import Values
 from raftchat.chat.errors import Refused
+from raftchat.chat.team import built_in_calls
+from raftchat.chat.team.built_in_calls import SetBuiltInCalls
 from raftchat.chat.team.calls import LEVEL, PLACEHOLDER, TEMPLATE_MAX_CHARACTERS, set_calls
-from raftchat.server.core.access.administration import cluster_manager, settled_administrator
+from raftchat.server.core.access.administration import Manager, cluster_manager, settled_administrator
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.respond import json_response
 from raftchat.server.core.actions import posting
+from raftchat.server.core.actions.read_access import reach_room
 from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.bot_endpoints.secrets import SigningSecrets
+from raftchat.server.core.calls.ice_servers import SERVERS_MAX, IceServer, checked_servers, ice_servers
+from raftchat.server.core.calls.rosters import PARTICIPANTS_MAX, Rosters
+from raftchat.server.core.calls.view import RoomCall, shown_call
 from raftchat.server.core.http import api
-from raftchat.server.core.http.body import read_shape
+from raftchat.server.core.http.body import read_object
 from raftchat.server.core.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.core.http.problems import Kind, Problem, declare
-from raftchat.server.core.http.shape import Rule, Shape
+from raftchat.server.core.http.shape import Rule, Shape, given, missing, parse
 from raftchat.server.core.services.services import Services
-from raftchat.server.drivers.routes.request import destination_of, own_session, query_of
+from raftchat.server.drivers.routes.request import destination_of, own_session, query_of, room_of
 from raftchat.slack_text.markdown import finished, link
 
-declare("calls_off", Kind(409, False, "No administrator has chosen a meeting service."))
+declare("calls_off", Kind(409, False, "No administrator has set up this kind of calls."))
 declare("call_url_invalid", Kind(422, False, f"The URL of a meeting service is `https` and has `{PLACEHOLDER}`."))
+declare("call_secret_missing", Kind(422, False, "A TURN server needs its secret: coturn's `static-auth-secret`."))
+declare("call_secret_invalid", Kind(422, False, "The secret has 16 to 256 ASCII characters, without spaces."))
 
 _NAME_BYTES = 16
+_SECRET = re.compile(r"[!-~]{16,256}")
 
 
-class CallService(Shape):
-    url: Annotated[
-        str,
-        Rule(
-            f"Such as `https://meet.example.org/{PLACEHOLDER}`. Each call puts 128 random bits there. Empty: no calls.",
-            schema={"maxLength": TEMPLATE_MAX_CHARACTERS},
-        ),
-    ]
+_URL = Rule(
+    f"Of the meeting service, such as `https://meet.example.org/{PLACEHOLDER}`. Each call puts 128 random bits there."
+    " Empty: there is none.",
+    schema={"maxLength": TEMPLATE_MAX_CHARACTERS},
+)
+_BUILT_IN = Rule(f"Up to {PARTICIPANTS_MAX} people can talk in the page itself.")
+_SERVERS = Rule(
+    "STUN and TURN servers for built-in calls, such as `turn:turn.example.org:3478`.", schema={"maxItems": SERVERS_MAX}
+)
+_RELAY_ONLY = Rule("Built-in calls go only through a TURN server, so participants do not learn each other's addresses.")
+
+
+class CallService(Shape, omit_defaults=True):
+    url: Annotated[str, _URL]
+    built_in: Annotated[bool, _BUILT_IN] = False
+    servers: Annotated[tuple[str, ...], _SERVERS] = ()
+    has_secret: bool = False
+    relay_only: Annotated[bool, _RELAY_ONLY] = False
+
+
+class CallServiceChange(Shape):
+    url: Annotated[str | UnsetType, _URL] = UNSET
+    built_in: Annotated[bool | UnsetType, _BUILT_IN] = UNSET
+    servers: Annotated[list[str] | UnsetType, _SERVERS] = UNSET
+    secret: Annotated[str | UnsetType, Rule("coturn's `static-auth-secret`. No answer, backup or export has it.")] = (
+        UNSET
+    )
+    relay_only: Annotated[bool | UnsetType, _RELAY_ONLY, Rule(restricts=True)] = UNSET
+
+
+class CallCredentials(Shape):
+    ice_servers: list[IceServer]
+    relay_only: bool
 
 
 class StartedCall(Shape):
@@ -50,7 +88,7 @@ class StartedCall(Shape):
 @api.Route(
     "GET /team/calls",
     "getCallService",
-    "The team's meeting service",
+    "The team's settings for calls",
     answers=api.answer(CallService),
     errors=(400, 401, 403, 503),
     description=api.ADMINISTRATORS,
@@ -58,29 +96,96 @@ class StartedCall(Shape):
 )
 async def _get_service(services: Services, request: Request) -> Response:
     await settled_administrator(services, caller_of(request.scope), query_of(services, request))
-    return json_response(services, CallService(services.replica.state.calls.template))
+    return json_response(services, _shown(services))
+
+
+def _shown(services: Services) -> CallService:
+    is_on, servers, secret, is_relay_only = services.replica.state.built_in_calls.settings
+    return CallService(services.replica.state.calls.template, is_on, servers, bool(secret), is_relay_only)
 
 
 @api.Route(
     "PUT /team/calls",
     "putCallService",
-    "Choose the team's meeting service",
+    "Choose the team's meeting service, or set up built-in calls",
     answers=api.answer(CallService, "Committed"),
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 503, 507),
-    description=f"{api.ADMINISTRATORS} The service must open a meeting for any new name, as Jitsi Meet does.",
-    body=api.json_body(CallService),
+    description=f"{api.ADMINISTRATORS} What is left out stays as it is. The service must open a meeting for any new"
+    " name, as Jitsi Meet does.",
+    body=api.json_body(CallServiceChange),
 )
 async def _put_service(services: Services, request: Request) -> Response:
     manager = cluster_manager(services, caller_of(request.scope))
-    template = (await read_shape(request, services.config, CallService)).url.strip()
+    body = await read_object(request, services.config)
+    change = parse(CallServiceChange, body, services.config)
+    if change == CallServiceChange():
+        raise missing("URL", body)
     try:
-        command = set_calls(template).command()
+        link_calls = None if change.url is UNSET else set_calls(change.url.strip())
     except Refused as refused:
         raise Problem(refused.code, refused.detail) from None
     await services.require_level(LEVEL)
-    await manager.audit(services, "set calls", template[:200], {"URL": template})
-    await commit_account_change(services, manager.session, command, principal=manager.principal(services))
-    return json_response(services, CallService(template))
+    if change != CallServiceChange(change.url):
+        await _set_built_in(services, manager, change)
+    if link_calls is not None:
+        await manager.audit(services, "set calls", link_calls.template[:200], {"URL": link_calls.template})
+        command = link_calls.command()
+        await commit_account_change(services, manager.session, command, principal=manager.principal(services))
+    return json_response(services, _shown(services))
+
+
+async def _set_built_in(services: Services, manager: Manager, change: CallServiceChange) -> None:
+    servers, secret = None if change.servers is UNSET else checked_servers(change.servers), given(change.secret)
+    if secret is not None and not _SECRET.fullmatch(secret := secret.strip()):
+        raise Problem("call_secret_invalid")
+    await services.require_level(built_in_calls.LEVEL)
+    await services.wait_current()
+    command = SetBuiltInCalls(services.random_bytes(32).hex(), given(change.built_in), servers)
+    command.is_relay_only = given(change.relay_only)
+    after = command.applied_to(services.replica.state.built_in_calls.settings)
+    if after.is_relay_only and not after.relays:
+        raise Problem("call_relay_missing", "Relay only needs a server whose URL begins with turn: or turns:.")
+    # After a restore the secret is missing, and calls can still be turned off.
+    if after.relays and not (after.secret or secret) and (servers or command.is_relay_only):
+        raise Problem("call_secret_missing")
+    if secret and not after.relays:
+        raise Problem("call_servers_invalid", "The secret needs a server whose URL begins with turn: or turns:.")
+    shown: Values = {"BuiltIn": after.is_on, "Servers": " ".join(after.servers), "RelayOnly": after.is_relay_only}
+    await manager.audit(services, "set built-in calls", "", shown | {"NewSecret": bool(secret)})
+    command.secret = secret and await SigningSecrets.of(services).store(secret)
+    await commit_account_change(services, manager.session, command.command(), principal=manager.principal(services))
+
+
+@api.Route(
+    "POST /team/calls/credentials",
+    "createCallCredentials",
+    "Get the STUN and TURN servers with credentials, to check them",
+    answers=api.answer(CallCredentials),
+    errors=(400, 401, 403, 409, 503),
+    description=f"{api.ADMINISTRATORS} Participants get theirs by the frame `CallJoined`.",
+)
+async def _create_credentials(services: Services, request: Request) -> Response:
+    caller = caller_of(request.scope)
+    await settled_administrator(services, caller, query_of(services, request))
+    servers = ice_servers(services, caller.session.account.id if caller.session else 0)
+    is_relay_only = services.replica.state.built_in_calls.settings.is_relay_only
+    return json_response(services, CallCredentials(servers, is_relay_only))
+
+
+@api.Route(
+    "GET /rooms/{room}/call",
+    "getRoomCall",
+    "Who is in a room's built-in call",
+    answers=api.answer(RoomCall),
+    errors=(400, 401, 403, 404, 503),
+    description="For accounts. The flag `built_in_calls` of `/ws` streams the changes.",
+    parameters=api.CONSISTENCY,
+)
+async def _get_call(services: Services, request: Request) -> Response:
+    own_session(request)
+    room = room_of(services, request)
+    await reach_room(services, caller_of(request.scope), room, query_of(services, request))
+    return json_response(services, shown_call(services, Rosters.of(services).calls.get(room)))
 
 
 @api.Route(
@@ -101,7 +206,7 @@ async def _start_call(services: Services, request: Request) -> Response:
     await services.wait_current()
     require_current(services, session)
     if not (template := services.replica.state.calls.template):
-        raise Problem("calls_off")
+        raise Problem("calls_off", "No administrator has chosen a meeting service.")
     # A repeated request must make the same message. The login's digest keeps a weak key from giving a weak name.
     secret = (login_of(session) or session).digest
     name = services.random_bytes(_NAME_BYTES) if key is None else sha256(secret + key).digest()

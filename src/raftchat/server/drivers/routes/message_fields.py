@@ -70,6 +70,12 @@ def served_schemas() -> dict[str, Json]:
         "Reminder": api.shape({"RoomName": {"type": "string"}, "ID": api.ID})
         | {"description": "The saved message that this reminds of."},
         "Call": {"type": "string", "description": "The URL of the meeting that it invites to. An edit removes it."},
+        "BuiltInCall": api.shape(
+            {"State": {"type": "string", "enum": ["open", "ended", "missed", "declined"]}},
+            People={"type": "array", "items": {"type": "string"}},
+            Seconds={"type": "integer", "minimum": 0},
+        )
+        | {"description": "The line of a call in the page. `Seconds` is missing if the cluster was down at its end."},
         "Poll": api.shape(
             {
                 "Question": {"type": "string"},

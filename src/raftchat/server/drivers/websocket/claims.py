@@ -58,7 +58,7 @@ _Waiting = list[tuple[Subscription, Session, Claim]]
 
 
 class ClaimFeed(Feed):
-    flag, frames, takes = "claims", (ClaimedFrame,), ClaimRequest
+    flag, frames, takes = "claims", (ClaimedFrame,), (ClaimRequest,)
 
     def __init__(self, services: Services) -> None:
         super().__init__(services)

@@ -120,7 +120,7 @@ def _from_node() -> dict[type[Frame], str]:
 
 
 def _from_client() -> dict[type[Frame], str]:
-    return dict.fromkeys(FROM_CLIENT, "") | {feed.takes: feed.flag for feed in declared_feeds() if feed.takes}
+    return dict.fromkeys(FROM_CLIENT, "") | {frame: feed.flag for feed in declared_feeds() for frame in feed.takes}
 
 
 def _frame_schemas() -> Json:

@@ -36,6 +36,7 @@ from raftchat.server.core.access.rights import covers, require_rooms, settle_gue
 from raftchat.server.core.feeds.conversation import ConversationFeed
 from raftchat.server.core.feeds.feed import Feed, Subscription, declared_feeds
 from raftchat.server.core.feeds.focus import ROOMS_MAX, FocusFeed, shown_keys
+from raftchat.server.core.feeds.frame import Frame
 from raftchat.server.core.feeds.late_previews import LatePreviewsFeed
 from raftchat.server.core.feeds.me import MeFeed
 from raftchat.server.core.http.problems import Problem, no_leader, refused_name
@@ -44,6 +45,7 @@ from raftchat.server.core.services.fanout.hub import Detail, Rooms
 from raftchat.server.core.services.room_addresses import room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.websocket.answers import SocketAnswers
+from raftchat.server.drivers.websocket.calls import BuiltInCallsFeed
 from raftchat.server.drivers.websocket.claims import ClaimFeed
 from raftchat.server.drivers.websocket.frames import HeartbeatFrame, HelloFrame, LoginFrame, LoginUser, StreamStart
 from raftchat.server.drivers.websocket.marks import MarkBatches, SocketMarks
@@ -171,7 +173,7 @@ class Stream:
                 subscription.start(self._send_heartbeats(subscription, options.heartbeat_s))
             send_record = partial(MeFeed.of(services).send_record, subscription)
             take_mark = SocketMarks(self._marks, socket, login, send_record).take if options.compact else None
-            takers = {feed.takes.name(): feed for feed in options.feeds if feed.takes}
+            takers = {shape.name(): (feed, shape) for feed in options.feeds for shape in feed.takes}
 
             def take_at_once(payload: str | bytes) -> bool:
                 with services.faults.contained("handling a client's frame", socket.fail):
@@ -258,19 +260,14 @@ class Stream:
         """Send `Hello` and `Reset` as needed, then subscribe the socket or start the task that sends history."""
         services = self._services
         replica = services.replica
-        focus, claims = (feed.of(services) in options.feeds for feed in (FocusFeed, ClaimFeed))
-        hello = StreamStart(
-            replica.epoch, since, compact=options.compact or UNSET, focus=focus or UNSET, claims=claims or UNSET
-        )
+        flags = [feed.flag for feed in (FocusFeed, ClaimFeed, BuiltInCallsFeed) if feed.of(services) in options.feeds]
+        hello = StreamStart(replica.epoch, since, compact=options.compact or UNSET)
+        for flag in flags:
+            setattr(hello, flag, True)
         if options.heartbeat_s is not None:
             hello.heartbeat, hello.ready = options.heartbeat_s, services.is_ready
             hello.behind = since < replica.applied_index or UNSET
-        if (
-            options.compact
-            or focus
-            or claims
-            or (options.epoch, options.since, options.heartbeat_s) != (None, None, None)
-        ):
+        if options.compact or flags or (options.epoch, options.since, options.heartbeat_s) != (None, None, None):
             socket.write(HelloFrame(hello).encoded())
         if reset is not None:
             socket.write(reset_frame(reset, since, replica.epoch))
@@ -338,13 +335,14 @@ def _tell_login(subscription: Subscription, feeds: list[Feed]) -> None:
             feed.logged_in(subscription, session)
 
 
-def _feed_takes(subscription: Subscription, takers: dict[str, Feed], payload: str | bytes) -> bool:
+def _feed_takes(subscription: Subscription, takers: dict[str, tuple[Feed, type[Frame]]], payload: str | bytes) -> bool:
     """Hand a client's frame to the feed that takes it. Returns False if there is none, or the frame is malformed."""
     first = _FIRST_FIELD.match(payload) if isinstance(payload, str) else None
-    if first is None or (feed := takers.get(first[1])) is None:
+    if first is None or first[1] not in takers:
         return False
+    feed, shape = takers[first[1]]
     try:
-        frame = msgspec.convert(orjson.loads(payload), feed.takes)
+        frame = msgspec.convert(orjson.loads(payload), shape)
     except (ValueError, msgspec.ValidationError):
         return False
     feed.received(subscription, frame)

@@ -22,8 +22,10 @@ from raftchat.chat.attention.threads import accounts_in
 from raftchat.chat.commands import KIND_EDIT, KIND_POST, parse_change
 from raftchat.chat.conversation.mentions import EVERYBODY
 from raftchat.chat.entries import Entry
+from raftchat.chat.team.built_in_calls import call_state, is_ringing
 from raftchat.config import KIB
 from raftchat.search.find import index_at
+from raftchat.server.core.calls.rosters import Rosters
 from raftchat.server.core.services.keywords import keywords_of
 from raftchat.server.core.services.services import Services
 from raftchat.server.jobs.push.activity import ActivePeople
@@ -51,6 +53,8 @@ class Waiting(NamedTuple):
     time_ms: int
     message_id: int = 0
     """The message to push. It differs from `id` if the cause is the edit that ends a streamed answer."""
+    is_call: bool = False
+    """It rings for a built-in call in a direct room, and so cannot wait for somebody to read it."""
 
 
 @dataclass(slots=True)
@@ -137,7 +141,7 @@ class Backlog:
                 return
         is_answer = edit is not None or "Streaming" in fields or b'"Streaming":' in entry.value
         first_piece = self._as_posted(message_id, fields) if is_answer else None
-        waiting = Waiting(entry.index, key, entry.time_ms, message_id)
+        waiting = Waiting(entry.index, key, entry.time_ms, message_id, is_ringing(state, key, fields))
 
         def rings(account: Account) -> bool:
             if first_piece is not None:
@@ -209,6 +213,7 @@ class Backlog:
         if queue.due_id < messages[-1].id:
             wait_ms = UNREAD_FOR_S * 1000 if ActivePeople.of(self._services).is_active(device.account) else None
             since_ms = self._replica.log_time_ms
+            queue.due_id = max((queue.due_id, *(each.id for each in messages if each.is_call)))
             for waiting in messages:
                 posted_ms = state.time_corrections.ordered_ms(waiting.id, waiting.time_ms)
                 if wait_ms is not None and posted_ms + wait_ms > since_ms:
@@ -227,5 +232,11 @@ class Backlog:
         session = account.sessions.get(device.session)
         if session is None or not self._services.visibility.sees(session, waiting.key):
             return None
+        if waiting.is_call and not self._is_called(account, waiting.key, fields):
+            return None
         reason = rule.should_ring(state, self._keywords, account, waiting.key, waiting.message_id, fields, now_ms)
         return None if reason is None else (fields, reason)
+
+    def _is_called(self, account: Account, key: bytes, fields: Fields) -> bool:
+        rosters = Rosters.of(self._services)
+        return call_state(fields) == "open" and key in rosters.calls and account in rosters.ringing(rosters.calls[key])

@@ -16,6 +16,7 @@ from raftchat.chat.addresses import is_allowed, target_of
 from raftchat.chat.attention.push import Device, NoteProgress, Outcome
 from raftchat.chat.commands import Command
 from raftchat.server.core.access.commits import commit_change
+from raftchat.server.core.calls.rosters import RING_S
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.time_slices import TimeSlices
@@ -157,7 +158,7 @@ class Devices(Kind[Device]):
         if (found := backlog.judge(device, waiting)) is None:
             return None
         about = device, waiting.key, waiting.message_id, *found, self._badges.get(device.id)
-        return notification.of_message(self._services, *about), TTL_S
+        return notification.of_message(self._services, *about), RING_S if waiting.is_call else TTL_S
 
     def _warning_for(self, device: Device, warning: int) -> tuple[bytes, int] | None:
         state, now_ms = self._replica.state, int(self._replica.log_time_ms)

@@ -12,6 +12,7 @@ from raftchat.chat.attention.push import Device
 from raftchat.chat.attention.rule import Fields, Reason, is_quiet
 from raftchat.chat.conversation.markdown import one_line
 from raftchat.chat.state import ChatState
+from raftchat.chat.team.built_in_calls import call_state, is_ringing
 from raftchat.languages.catalog import Catalog, sentences
 from raftchat.languages.choice import SOURCE
 from raftchat.server.core.services.services import Services
@@ -38,14 +39,18 @@ def of_message(
     words = catalog_for(state, device.account)
     title, body = title_of(services, words, key, message_id, fields, reason), excerpt_of(words, fields, _BODY_MAX)
     options = {"silent": True} if state.preferences.of(device.account).sound == "none" else {}
-    if "Call" in fields and key in state.directs.people:
+    if rings := is_ringing(state, key, fields) or ("Call" in fields and key in state.directs.people):
         author = _author(services, words, message_id, fields)
         title, body = words.t("{author} is calling", author=author), words.t("Open the chat to join.")
         options = {"requireInteraction": True}
     # A repeated push replaces the first by its tag, and so does the page's own notification.
     fragment = f"#/{quote(key, safe='')}/{message_id}"
     # The page withdraws read notifications by `data`, and Safari runs no service worker that would add it.
-    tag, data = f"message-{message_id}", {"fragment": fragment}
+    tag, data = f"message-{message_id}", dict[str, object](fragment=fragment)
+    if "BuiltInCall" in fields and key in state.directs.people:
+        # "Missed call" replaces "is calling", and the next call must ring although that is still shown.
+        tag, options["renotify"] = f"call-{key.decode()}", rings
+        data |= {"ring": True} if rings else {}
     return _declared(words, title, words.isolated(body), device.page + fragment, tag, badge, data=data, **options)
 
 
@@ -71,6 +76,8 @@ def excerpt_of(words: Catalog, fields: Fields, length_max: int) -> str:
     elif "Call" in fields:
         # Translators: a noun. The link to a video meeting follows.
         text = text.replace("Call:", words.t("Call:"), 1)
+    elif "BuiltInCall" in fields:
+        text = "📞 " + (words.t("Missed call") if call_state(fields) == "missed" else words.t("Started a call"))
     return text if len(text) <= length_max and len(message) <= _READ_MAX else text[:length_max] + "…"
 
 

@@ -1,0 +1,190 @@
+"""The settings of the calls that take place in the page (kind 111), and the calls whose line is still open (kind 114).
+
+Who is in a call is not chat state (`server/core/calls/`). The log has only what its line in the room will need: the
+post with `"BuiltInCall":{"State":"open"}`, who has taken part, and the end.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Literal, NamedTuple
+
+import msgspec
+
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import (
+    AccountDeleted,
+    MessageDeleted,
+    MessageExported,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomRemoved,
+    TeamExported,
+)
+from raftchat.chat.journal import Journal
+from raftchat.chat.messages.message import Members
+from raftchat.chat.part import Part, command, on
+from raftchat.chat.rooms.rooms import RichPost
+from raftchat.chat.team.calls import CallsChanged
+from raftchat.chat.values import Digest, Natural, Omittable, Positive, Requested, Value
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
+
+KIND_CALL_SETTINGS = 111
+KIND_CALL_LINE = 114
+LEVEL = 6
+LISTED_MAX = 50
+"""The most people whom the line of a call names."""
+
+
+class CallSettings(NamedTuple):
+    is_on: bool = False
+    servers: tuple[str, ...] = ()
+    """The URLs of STUN and TURN servers."""
+    secret: str = ""
+    """The digest of the secret that the TURN servers share. Empty after a restore."""
+    is_relay_only: bool = False
+
+    @property
+    def relays(self) -> list[str]:
+        return [url for url in self.servers if url.startswith("turn")]
+
+
+class SetBuiltInCalls(Requested):
+    """Has the fields of `CallSettings`. None leaves a value as it is."""
+
+    kind = KIND_CALL_SETTINGS
+    key: Omittable[Digest] = None
+    """For `BuiltInCalls.key`, unless there is one."""
+    is_on: Omittable[bool] = None
+    servers: Omittable[tuple[str, ...]] = None
+    secret: Omittable[str] = None
+    is_relay_only: Omittable[bool] = None
+
+    def applied_to(self, settings: CallSettings) -> CallSettings:
+        changes = {name: value for name in CallSettings._fields if (value := getattr(self, name)) is not None}
+        return settings._replace(**changes)
+
+
+class CallSummary(Value):
+    """A message's member `BuiltInCall`, as it is stored, served and exported."""
+
+    state: Literal["open", "ended", "missed", "declined"]
+    people: Omittable[list[str]] = None
+    seconds: Omittable[Natural] = None
+
+    def to_members(self) -> dict[str, Any]:
+        return {"BuiltInCall": msgspec.to_builtins(self)}
+
+
+def call_state(members: Members) -> str | None:
+    """Return the `State` of a call's line, or None for any other message."""
+    state: str | None = members.get("BuiltInCall", {}).get("State")
+    return state
+
+
+def is_ringing(state: ChatState, key: bytes, members: Members) -> bool:
+    """Whether a message begins a call in a direct room."""
+    return call_state(members) == "open" and key in state.directs.people
+
+
+class LineAct(Value, tag_field="Act"):
+    kind = KIND_CALL_LINE
+    id: Positive
+    """Of the line's message."""
+
+
+class AddParticipants(LineAct, tag="add"):
+    accounts: list[Positive]
+
+
+class CloseLine(LineAct, tag="close"):
+    """The message has its last text, or is gone."""
+
+
+class OpenLine(NamedTuple):
+    key: bytes
+    accounts: list[int]
+    """Who has taken part so far."""
+
+    def names(self, state: ChatState) -> list[str]:
+        return [state.accounts.by_id[id].name for id in self.accounts]
+
+
+class BuiltInCalls(Part):
+    member = "BuiltInCalls"
+    # A call whose message is gone keeps its record to its end, or it would get a second message.
+    unaffected_by = (ReadersChanged, MessageDeleted, MessagesRemoved)
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
+        self.settings = CallSettings()
+        self.key = ""
+        """Seals the IDs of participants. After a restore or an import it is empty, until the leader has made one."""
+        self.lines: dict[int, OpenLine] = {}
+        """By the ID of the message, ascending."""
+
+    def __bool__(self) -> bool:
+        return bool(self.key or self.lines or any(self.settings))
+
+    @command(KIND_CALL_SETTINGS, since_level=LEVEL, may_change_rights=False)
+    def _set(self, state: ChatState, entry: Entry) -> str | None:
+        given = SetBuiltInCalls.parse(entry)
+        if state.accounts.session_ended(given.session, entry.time_ms):
+            return "token_invalid"
+        settings = given.applied_to(self.settings)
+        if settings.is_relay_only and not settings.relays:
+            return "call_relay_missing"
+        self.settings = settings if settings.relays else settings._replace(secret="")
+        self.key = self.key or given.key or ""
+        self._journal.note(CallsChanged())
+        return None
+
+    @on(RichPost)
+    def _open(self, state: ChatState, post: RichPost) -> None:
+        if call_state(post.members) == "open":
+            self.lines[post.entry.index] = OpenLine(post.entry.key, [])
+
+    @command(KIND_CALL_LINE, since_level=LEVEL, may_change_rights=False)
+    def _change_line(self, state: ChatState, entry: Entry) -> None:
+        given = LineAct.parse(entry)
+        if not isinstance(given, AddParticipants):
+            self.lines.pop(given.id, None)
+        elif (line := self.lines.get(given.id)) is not None:
+            known = (id for id in given.accounts if id in state.accounts.by_id)
+            line.accounts[:] = list(dict.fromkeys((*line.accounts, *known)))[:LISTED_MAX]
+
+    @on(AccountDeleted)
+    def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
+        for line in self.lines.values():
+            if deleted.account in line.accounts:
+                line.accounts.remove(deleted.account)
+
+    @on(RoomRemoved)
+    def _forget_room(self, state: ChatState, removed: RoomRemoved) -> None:
+        self.lines = {id: line for id, line in self.lines.items() if line.key != removed.key}
+
+    @on(Restored)
+    def _forget_secrets(self, state: ChatState, restored: Restored) -> None:
+        """A backup does not have the TURN servers' secret. "Relay only" stays, so that no address leaks meanwhile."""
+        self.key, self.settings = "", self.settings._replace(secret="")
+
+    @on(TeamExported)
+    def _export_settings(self, state: ChatState, exported: TeamExported) -> None:
+        if exported.is_whole and any(self.settings):
+            is_on, servers, _, is_relay_only = self.settings
+            exported.line["BuiltInCalls"] = {"On": is_on, "Servers": list(servers), "RelayOnly": is_relay_only}
+
+    @on(MessageExported)
+    def _export_as_ended(self, state: ChatState, exported: MessageExported) -> None:
+        if (line := self.lines.get(exported.id)) and call_state(exported.line) == "open":
+            exported.line.update(CallSummary("ended", line.names(state)).to_members())
+
+    def to_json(self) -> Any:
+        return [list(self.settings), self.key, [(id, key.decode(), ids) for id, (key, ids) in self.lines.items()]]
+
+    def load(self, value: Any, state: ChatState) -> None:
+        stored = msgspec.convert(value, tuple[CallSettings, str, list[tuple[Positive, str, list[Positive]]]])
+        self.settings, self.key, lines = stored
+        self.lines = {id: OpenLine(room.encode(), accounts) for id, room, accounts in lines}

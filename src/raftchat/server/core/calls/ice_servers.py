@@ -1,0 +1,71 @@
+"""The STUN and TURN servers that browsers are given. No node ever contacts them.
+
+The credentials are those of coturn's `use-auth-secret` (draft-uberti-behave-turn-rest-00).
+"""
+
+from __future__ import annotations
+
+import base64
+import hmac
+import re
+from collections.abc import Sequence
+from typing import Annotated
+
+import msgspec
+
+from raftchat.server.core.bot_endpoints.secrets import SigningSecrets
+from raftchat.server.core.http.problems import Kind, Problem, declare
+from raftchat.server.core.http.shape import Rule, Shape
+from raftchat.server.core.services.services import Services
+
+LIFETIME_S = 3600
+SERVERS_MAX = 4
+"""Firefox warns that more slow each connection down."""
+
+_HOST = r"(?:[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?|\[[0-9a-f:.]{2,45}\])"
+_URL = re.compile(rf"(stun|turn|turns):{_HOST}(?::([0-9]{{1,5}}))?(\?transport=(?:udp|tcp))?", re.ASCII)
+
+declare("call_servers_invalid", Kind(422, False, "A server's URL begins with `stun:`, `turn:` or `turns:`."))
+declare("call_relay_missing", Kind(409, False, "Calls are limited to a relay, and no TURN server is set up."))
+
+
+class IceServer(Shape, omit_defaults=True):
+    urls: list[str] = msgspec.field(name="URLs")
+    username: Annotated[str, Rule("Of TURN servers.")] = ""
+    credential: Annotated[str, Rule(f"It is valid for {LIFETIME_S // 60} minutes.")] = ""
+
+
+def checked_servers(given: Sequence[str]) -> tuple[str, ...]:
+    """Raises Problem `call_servers_invalid` for what a browser would refuse: then no call could connect."""
+    if len(given) > SERVERS_MAX:
+        raise Problem("call_servers_invalid", f"Name at most {SERVERS_MAX} servers.")
+    urls = tuple(dict.fromkeys(url.strip().lower() for url in given))
+    for url in urls:
+        found = _URL.fullmatch(url)
+        if found is None or not 0 < int(found[2] or 1) < 2**16 or (found[1] == "stun" and found[3]):
+            raise Problem(
+                "call_servers_invalid",
+                "Write each server like turn:turn.example.org:3478 or stun:stun.example.org:3478, without //.",
+            )
+    return urls
+
+
+def relay_secret(services: Services) -> str | None:
+    """None if there is none, or this node has not got it yet."""
+    return SigningSecrets.of(services).get(services.replica.state.built_in_calls.settings.secret)
+
+
+def ice_servers(services: Services, account: int) -> list[IceServer]:
+    """Return the servers with fresh credentials. Raises Problem `call_relay_missing`."""
+    settings, secret = services.replica.state.built_in_calls.settings, relay_secret(services)
+    servers = []
+    if stun := [url for url in settings.servers if url not in settings.relays and not settings.is_relay_only]:
+        servers.append(IceServer(stun))
+    if settings.relays and secret:
+        # coturn counts its quota for each user by the part after the colon.
+        username = f"{services.time_ms() // 1000 + LIFETIME_S}:{account}"
+        credential = base64.b64encode(hmac.digest(secret.encode(), username.encode(), "sha1")).decode()
+        servers.append(IceServer(settings.relays, username, credential))
+    elif settings.is_relay_only:
+        raise Problem("call_relay_missing", "Calls are limited to a relay, and this node lacks its secret.")
+    return servers

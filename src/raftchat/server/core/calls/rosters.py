@@ -1,0 +1,224 @@
+"""Who is in each room's call. Every worker of every node keeps all lists, from signals.
+
+A browser repeats that it is in its call, and whoever is no longer heard is taken off the list. So lost signals and
+killed nodes need no handling of their own. Each worker applies the same rules to what it hears, and so they agree
+without a leader: the first eight to join are in, and of one account only the last.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable
+from dataclasses import dataclass, field
+
+from raftchat.chat.accounts.accounts import Account
+from raftchat.server.core.calls.participants import Participant, is_ahead, participant_of, refusal_of
+from raftchat.server.core.http.problems import Kind, Problem, declare
+from raftchat.server.core.services.feature import Feature
+from raftchat.server.core.services.services import Services
+
+PARTICIPANTS_MAX = 8
+REPEAT_S = 2
+EXPIRY_S = 8
+RING_S = 45
+RETURN_S = 30
+"""How long a call outlasts participants who fell silent. They may be talking on, while their node is down."""
+_TOMBSTONE_S = 60
+_FAILURES_MAX = 100
+
+declare("call_full", Kind(409, False, f"A call has at most {PARTICIPANTS_MAX} people, and this one is full."))
+declare("moved", Kind(409, False, "This account has joined a call in another tab, or on another device."))
+
+
+@dataclass(eq=False, slots=True)
+class Call:
+    key: bytes
+    started_ms: int
+    heard_ms: int
+    """When somebody was last known to be in it."""
+    participants: dict[str, Participant] = field(default_factory=dict)
+    """By ID."""
+    accounts: dict[int, None] = field(default_factory=dict)
+    """All who have taken part, in order."""
+    declined: set[int] = field(default_factory=set)
+    silent_s: dict[int, float] = field(default_factory=dict)
+    """By account: when it was taken off the list without having left."""
+    is_ringing: bool = False
+    is_over: bool = False
+
+    def in_order(self) -> list[str]:
+        return sorted(self.participants, key=lambda id: _rank(id, self.participants[id]))
+
+
+def _rank(id: str, participant: Participant) -> tuple[int, str]:
+    return participant.joined_ms, id
+
+
+class Rosters(Feature):
+    def __init__(self, services: Services) -> None:
+        super().__init__(services)
+        self.calls: dict[bytes, Call] = {}
+        """By room key. A call without participants is waiting for silent ones."""
+        self.participants: dict[str, Participant] = {}
+        """Of all calls, by ID."""
+        self.failures_ms: deque[int] = deque(maxlen=_FAILURES_MAX)
+        """When participants last reported that they could not connect."""
+        self.on_change: list[Callable[[Call], None]] = []
+        self.on_refusal: Callable[[str, Problem], None] = lambda id, problem: None
+        self._heard_s: dict[str, float] = {}
+        self._of_account: dict[int, str] = {}
+        self._left_s: dict[str, float] = {}
+        """Tombstones, so that a late signal brings nobody back."""
+        services.signals.on("in call", self._hear, str)
+        services.signals.on("left call", self._on_leave, str)
+        services.signals.on("declined call", self._on_decline, str, int)
+        services.signals.on("failed call", lambda: self.failures_ms.append(services.time_ms()))
+
+    # What a client says. The caller has checked that it may.
+
+    def repeat(self, id: str) -> None:
+        self._services.signals.send("in call", id)
+
+    def leave(self, id: str) -> None:
+        self._services.signals.send("left call", id)
+
+    def decline(self, key: bytes, account: int) -> None:
+        self._services.signals.send("declined call", key.decode(), account)
+
+    def report_failure(self) -> None:
+        self._services.counters.call_connections_failed += 1
+        self._services.signals.send("failed call")
+
+    # Questions
+
+    def joined_ms(self, account: int) -> int:
+        """When the account joined the call that it is in, or 0."""
+        return self.participants[self._of_account[account]].joined_ms if account in self._of_account else 0
+
+    def ringing(self, call: Call) -> list[Account]:
+        """The people of a direct room who have yet to answer."""
+        state = self._services.replica.state
+        people = state.directs.people.get(call.key, ()) if call.is_ringing and call.participants else ()
+        waiting = (state.accounts.by_id.get(id) for id in people if id not in call.accounts and id not in call.declined)
+        return [account for account in waiting if account is not None and not account.disabled]
+
+    def must_drop(self, id: str, key: bytes) -> bool:
+        """Whether the others in this room's call must disconnect from a peer. Mere silence is no reason."""
+        participant = self.participants.get(id) or participant_of(self._services, id)
+        if participant is None or participant.key != key or id in self._left_s:
+            return True
+        return not is_ahead(self._services, participant) and self.refusal(id, participant) is not None
+
+    def refusal(self, id: str, participant: Participant) -> Problem | None:
+        """Return why a participant is not admitted, or None."""
+        if (refusal := refusal_of(self._services, participant)) is not None or id in self.participants:
+            return refusal
+        rank, own = _rank(id, participant), self._of_account.get(participant.account)
+        if own is not None and _rank(own, self.participants[own]) > rank:
+            return Problem("moved")
+        others = self.calls[participant.key].participants if participant.key in self.calls else {}
+        if sum(each != own and _rank(each, other) < rank for each, other in others.items()) >= PARTICIPANTS_MAX:
+            return Problem("call_full")
+        return None
+
+    # Signals and time
+
+    def _hear(self, id: str) -> None:
+        services = self._services
+        if id not in self.participants:
+            participant = None if id in self._left_s else participant_of(services, id)
+            if participant is None:
+                return
+            if (refusal := self.refusal(id, participant)) is not None:
+                if not is_ahead(services, participant):
+                    self.on_refusal(id, refusal)
+                return
+            self._add(id, participant)
+        self._heard_s[id] = services.clock_s()
+        self.calls[self.participants[id].key].heard_ms = services.time_ms()
+
+    def _add(self, id: str, participant: Participant) -> None:
+        key, now_ms = participant.key, self._services.time_ms()
+        call = self.calls.get(key)
+        if call is not None and not call.participants and participant.joined_ms > call.heard_ms:
+            self._end(call)  # Whoever calls now must ring, although the last call still waits for somebody.
+            call = None
+        if call is None:
+            call = self.calls[key] = Call(key, participant.joined_ms, now_ms)
+        self.participants[id] = call.participants[id] = participant
+        self._heard_s[id] = self._services.clock_s()
+        call.started_ms = min(call.started_ms, participant.joined_ms)
+        call.is_ringing = self._rings(call)
+        call.accounts[participant.account] = None
+        call.declined.discard(participant.account)
+        call.silent_s.pop(participant.account, None)
+        if (earlier := self._of_account.get(participant.account)) is not None:
+            self._expel(earlier, Problem("moved"), told=call)
+        self._of_account[participant.account] = id
+        if len(call.participants) > PARTICIPANTS_MAX:
+            self._expel(call.in_order()[-1], Problem("call_full"), told=call)
+        self._changed(call)
+
+    def _on_leave(self, id: str) -> None:
+        self._left_s[id] = self._services.clock_s()
+        participant = self.participants.get(id) or participant_of(self._services, id)
+        if participant is None or (call := self.calls.get(participant.key)) is None:
+            return
+        if id in self.participants:
+            self._remove(id)
+        elif call.silent_s.pop(participant.account, None) is None:
+            return
+        call.heard_ms = self._services.time_ms()
+        self._changed(call)
+
+    def _on_decline(self, room: str, account: int) -> None:
+        call = self.calls.get(room.encode())
+        if call is not None and any(each.id == account for each in self.ringing(call)):
+            call.declined.add(account)
+            self._changed(call)
+
+    def tick(self) -> None:
+        services, now_s = self._services, self._services.clock_s()
+        self._left_s = {id: left_s for id, left_s in self._left_s.items() if left_s > now_s - _TOMBSTONE_S}
+        for id, participant in list(self.participants.items()):
+            if (refusal := refusal_of(services, participant)) is not None and not is_ahead(services, participant):
+                self._expel(id, refusal)
+            elif self._heard_s[id] <= now_s - EXPIRY_S:
+                call = self._remove(id)
+                call.silent_s[participant.account] = now_s
+                self._changed(call)
+        for call in list(self.calls.values()):
+            call.silent_s = {id: since_s for id, since_s in call.silent_s.items() if since_s > now_s - RETURN_S}
+            if not (call.participants or call.silent_s):
+                self._end(call)
+            elif call.is_ringing and not self._rings(call):
+                call.is_ringing = False
+                self._changed(call)
+
+    def _rings(self, call: Call) -> bool:
+        is_direct = call.key in self._services.replica.state.directs.people
+        return is_direct and self._services.time_ms() < call.started_ms + RING_S * 1000
+
+    def _expel(self, id: str, refusal: Problem, told: Call | None = None) -> None:
+        """`told`: a call whose change the caller announces."""
+        call = self._remove(id)
+        self._left_s[id] = self._services.clock_s()
+        self.on_refusal(id, refusal)
+        if call is not told:
+            self._changed(call)
+
+    def _remove(self, id: str) -> Call:
+        participant = self.participants.pop(id)
+        call = self.calls[participant.key]
+        del self._heard_s[id], self._of_account[participant.account], call.participants[id]
+        return call
+
+    def _changed(self, call: Call) -> None:
+        if not (call.participants or call.silent_s):
+            self._end(call)
+        for listener in self.on_change:
+            listener(call)
+
+    def _end(self, call: Call) -> None:
+        call.is_over = True
+        del self.calls[call.key]

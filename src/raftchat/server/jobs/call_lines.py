@@ -1,0 +1,176 @@
+"""On the leader: posts the line of each built-in call, notes who takes part, and gives the line its last text.
+
+The open lines are chat state (`chat/team/built_in_calls.py`), so a new leader goes on where the old one stopped.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from contextlib import suppress
+from dataclasses import dataclass
+from functools import partial
+
+from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message
+from raftchat.chat.conversation.escaping import as_sentence
+from raftchat.chat.team.built_in_calls import (
+    LISTED_MAX,
+    AddParticipants,
+    CallSummary,
+    CloseLine,
+    OpenLine,
+    SetBuiltInCalls,
+    call_state,
+)
+from raftchat.ipc.outcome import Failure
+from raftchat.server.core.access.commits import commit_change, outcome_of
+from raftchat.server.core.actions.posting import check_as
+from raftchat.server.core.actions.writing import propose
+from raftchat.server.core.calls.rosters import RETURN_S, Call, Rosters
+from raftchat.server.core.http.problems import Problem, failed_post
+from raftchat.server.core.services.faults import Postponed
+from raftchat.server.core.services.services import Services
+
+log = logging.getLogger(__name__)
+
+_LOOK_S = 1.0
+_TEXTS = {"open": "📞 Call", "ended": "📞 Call", "missed": "📞 Missed call", "declined": "📞 Declined call"}
+
+
+@dataclass(slots=True)
+class _Followed:
+    """What this leader knows of the call of an open line."""
+
+    call: Call | None
+    live_s: float
+    """When the call was last seen to go on, or else when this leader found its line."""
+
+
+class CallLines:
+    def __init__(self, services: Services) -> None:
+        self._services = services
+        self._rosters = Rosters.of(services)
+        self._has_news = asyncio.Event()
+        self._rosters.on_change.append(lambda _: self._has_news.set())
+        self._followed: dict[bytes, _Followed] = {}
+        self._postponed = Postponed(services.faults, services.clock_s, "writing the line of a call")
+
+    async def run(self) -> None:
+        """For one worker of each node."""
+        services, failure = self._services, ""
+        while True:
+            with suppress(TimeoutError):
+                await asyncio.wait_for(self._has_news.wait(), _LOOK_S)
+            self._has_news.clear()
+            if not (services.replica.replayed and services.is_ready and services.link.leads):
+                self._followed.clear()
+                continue
+            try:
+                await self.look()
+                failure = ""
+            except Problem as problem:
+                if problem.code != failure:
+                    log.warning("The line of a call cannot be written yet: %s", problem.code)
+                failure = problem.code
+
+    async def look(self) -> None:
+        """Bring all lines up to date. Raises Problem."""
+        services, part = self._services, self._services.replica.state.built_in_calls
+        if part.settings.is_on and not part.key:
+            await commit_change(services, SetBuiltInCalls(services.random_bytes(32).hex()).command())
+        if not (part.lines or self._rosters.calls):
+            self._followed.clear()
+            return
+        if self._rosters.calls.keys() - {line.key for line in part.lines.values()}:
+            await services.wait_current()  # The last leader may have posted the line.
+        first = {line.key: id for id, line in reversed(part.lines.items())}
+        self._followed = {key: each for key, each in self._followed.items() if key in first}
+        for id, line in list(part.lines.items()):
+            with self._postponed.on_error(id):
+                if id != first[line.key]:  # A post whose outcome was unknown was repeated.
+                    await _change_message(services, delete_message(line.key, id, 0))
+                    await commit_change(services, CloseLine(id).command())
+                elif id not in self._postponed:
+                    await self._follow(id, line)
+        for key, call in list(self._rosters.calls.items()):
+            with self._postponed.on_error(key):
+                if key not in first and key not in self._postponed and call.participants:
+                    author = call.participants[call.in_order()[0]].account
+                    await self._post(key, author, CallSummary("open"), None)
+                    self._followed[key] = _Followed(call, services.clock_s())
+
+    async def _follow(self, id: int, line: OpenLine) -> None:
+        services, now_s = self._services, self._services.clock_s()
+        followed = self._followed.setdefault(line.key, _Followed(None, now_s))
+        if not _is_complete(followed.call, line) and line.key in self._rosters.calls:
+            followed.call = self._rosters.calls[line.key]
+        if (call := followed.call) is not None:
+            known = services.replica.state.accounts.by_id
+            new = [each for each in call.accounts if each in known and each not in line.accounts]
+            if new and len(line.accounts) < LISTED_MAX:
+                await commit_change(services, AddParticipants(id, new[:LISTED_MAX]).command())
+            if not call.is_over:
+                followed.live_s = now_s
+                return
+        # A worker that has just started has not heard of everybody who is still talking.
+        if _is_complete(call, line) or now_s >= followed.live_s + RETURN_S:
+            await self._finish(id, line, call)
+            await commit_change(services, CloseLine(id).command())
+            self._has_news.set()
+
+    async def _finish(self, id: int, line: OpenLine, call: Call | None) -> None:
+        """Give the message its last text. It is safe to repeat."""
+        services, replica = self._services, self._services.replica
+        post, fields = replica.post(id), replica.stored_fields(line.key, id)
+        if post is None or fields is None or call_state(fields) != "open":
+            return
+        author = replica.state.accounts.named(fields["User"])
+        by, others = author.id if author else 0, len(replica.state.directs.people.get(line.key, ())) - 1
+        # Without `call`, the cluster was down at its end, and somebody may have answered meanwhile.
+        if call is not None and others > 0 and len({*line.accounts, *call.accounts}) < 2:
+            summary = CallSummary("declined" if len(call.declined) == others else "missed")
+        else:
+            seconds = max(0, call.heard_ms - min(call.started_ms, post.time_ms)) // 1000 if call else None
+            summary = CallSummary("ended", line.names(replica.state), seconds)
+        # Only a new message is pushed. No client's key has a line feed.
+        if summary.state == "missed" and await self._post(line.key, by, summary, b"missed call\n%d" % id):
+            command = delete_message(line.key, id, by)
+        else:
+            content = fields["User"], _text_of(summary), services.config, fields | summary.to_members()
+            command = edit_message(line.key, id, by, *content)
+        await _change_message(services, command)
+
+    async def _post(self, key: bytes, author: int, summary: CallSummary, idempotency_key: bytes | None) -> bool:
+        """Returns False if the author may no longer post there. Raises Problem."""
+        services = self._services
+        try:
+            account = services.replica.state.accounts.by_id[author]
+            value = check_as(services, account, key, {"Message": _text_of(summary)}, summary.to_members())
+        except (KeyError, Problem):
+            return False
+        outcome = await outcome_of(partial(propose, services, b"", idempotency_key), Command(KIND_POST, key, value))
+        if isinstance(outcome, Failure):
+            if outcome.is_refusal:
+                return False
+            raise failed_post(outcome, keyed=idempotency_key is not None)
+        return True
+
+
+async def _change_message(services: Services, command: Command) -> None:
+    """Raises Problem, unless the message is gone."""
+    outcome = await outcome_of(partial(propose, services, b"", None), command)
+    if isinstance(outcome, Failure) and not outcome.is_refusal:
+        raise failed_post(outcome, keyed=False)
+
+
+def _is_complete(call: Call | None, line: OpenLine) -> bool:
+    """Whether this worker has heard of all whom the line knows."""
+    return call is not None and call.accounts.keys() >= set(line.accounts)
+
+
+def _text_of(summary: CallSummary) -> str:
+    """In English, for search and for programs that do not know the member."""
+    parts = [as_sentence(", ".join(summary.people))] if summary.people else []
+    if summary.seconds is not None:
+        parts.append(f"{summary.seconds} s" if summary.seconds < 60 else f"{round(summary.seconds / 60)} min")
+    return ": ".join(filter(None, (_TEXTS[summary.state], " · ".join(parts))))
