@@ -39,10 +39,9 @@ class Participant(msgspec.Struct, frozen=True, array_like=True):
         return self.login == (login_of(session) or session).id
 
 
-def admit_participant(services: Services, session: Session, room: str, after_ms: int) -> str:
-    """Return the ID of a new participant that has joined after that time. Raises Problem."""
+def admit_participant(services: Services, session: Session, room: str, joined_ms: int) -> str:
+    """Return the ID of a new participant. Raises Problem."""
     replica, login = services.replica, login_of(session) or session
-    joined_ms = max(services.time_ms(), after_ms + 1)
     participant = Participant(room, session.account.id, login.id, joined_ms, replica.epoch, replica.applied_index)
     if (refusal := refusal_of(services, participant)) is not None:
         raise refusal

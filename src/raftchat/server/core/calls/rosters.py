@@ -50,6 +50,10 @@ class Call:
         return sorted(self.participants, key=lambda id: _rank(id, self.participants[id]))
 
 
+def not_in_call() -> Problem:
+    return Problem("token_invalid", "This login is not in that call.")
+
+
 def _rank(id: str, participant: Participant) -> tuple[int, str]:
     return participant.joined_ms, id
 
@@ -67,8 +71,8 @@ class Rosters(Feature):
         self.on_refusal: Callable[[str, Problem], None] = lambda id, problem: None
         self._heard_s: dict[str, float] = {}
         self._of_account: dict[int, str] = {}
-        self._left_s: dict[str, float] = {}
-        """Tombstones, so that a late signal brings nobody back."""
+        self._tombstones: dict[str, tuple[float, Problem]] = {}
+        """By ID: when and why it ended. So neither a late signal nor a tab that was offline brings it back."""
         services.signals.on("in call", self._hear, str)
         services.signals.on("left call", self._on_leave, str)
         services.signals.on("declined call", self._on_decline, str, int)
@@ -91,9 +95,11 @@ class Rosters(Feature):
 
     # Questions
 
-    def joined_ms(self, account: int) -> int:
-        """When the account joined the call that it is in, or 0."""
-        return self.participants[self._of_account[account]].joined_ms if account in self._of_account else 0
+    def joining_ms(self, account: int, key: bytes) -> int:
+        """The time for somebody who joins now. It follows all that it is compared with, whatever the clocks say."""
+        call, own = self.calls.get(key), self.participants.get(self._of_account.get(account, ""))
+        earlier = [call.heard_ms, *(each.joined_ms for each in call.participants.values())] if call else []
+        return max(self._services.time_ms(), max([*earlier, own.joined_ms if own else 0]) + 1)
 
     def ringing(self, call: Call) -> list[Account]:
         """The people of a direct room who have yet to answer."""
@@ -105,12 +111,14 @@ class Rosters(Feature):
     def must_drop(self, id: str, key: bytes) -> bool:
         """Whether the others in this room's call must disconnect from a peer. Mere silence is no reason."""
         participant = self.participants.get(id) or participant_of(self._services, id)
-        if participant is None or participant.key != key or id in self._left_s:
+        if participant is None or participant.key != key or id in self._tombstones:
             return True
         return not is_ahead(self._services, participant) and self.refusal(id, participant) is not None
 
     def refusal(self, id: str, participant: Participant) -> Problem | None:
         """Return why a participant is not admitted, or None."""
+        if id in self._tombstones:
+            return self._tombstones[id][1]
         if (refusal := refusal_of(self._services, participant)) is not None or id in self.participants:
             return refusal
         rank, own = _rank(id, participant), self._of_account.get(participant.account)
@@ -126,8 +134,7 @@ class Rosters(Feature):
     def _hear(self, id: str) -> None:
         services = self._services
         if id not in self.participants:
-            participant = None if id in self._left_s else participant_of(services, id)
-            if participant is None:
+            if (participant := participant_of(services, id)) is None:
                 return
             if (refusal := self.refusal(id, participant)) is not None:
                 if not is_ahead(services, participant):
@@ -139,8 +146,8 @@ class Rosters(Feature):
 
     def _add(self, id: str, participant: Participant) -> None:
         key, now_ms = participant.key, self._services.time_ms()
-        call = self.calls.get(key)
-        if call is not None and not call.participants and participant.joined_ms > call.heard_ms:
+        call, is_direct = self.calls.get(key), key in self._services.replica.state.directs.people
+        if is_direct and call is not None and not call.participants and participant.joined_ms > call.heard_ms:
             self._end(call)  # Whoever calls now must ring, although the last call still waits for somebody.
             call = None
         if call is None:
@@ -160,7 +167,7 @@ class Rosters(Feature):
         self._changed(call)
 
     def _on_leave(self, id: str) -> None:
-        self._left_s[id] = self._services.clock_s()
+        self._tombstones[id] = self._services.clock_s(), not_in_call()
         participant = self.participants.get(id) or participant_of(self._services, id)
         if participant is None or (call := self.calls.get(participant.key)) is None:
             return
@@ -179,7 +186,7 @@ class Rosters(Feature):
 
     def tick(self) -> None:
         services, now_s = self._services, self._services.clock_s()
-        self._left_s = {id: left_s for id, left_s in self._left_s.items() if left_s > now_s - _TOMBSTONE_S}
+        self._tombstones = {id: each for id, each in self._tombstones.items() if each[0] > now_s - _TOMBSTONE_S}
         for id, participant in list(self.participants.items()):
             if (refusal := refusal_of(services, participant)) is not None and not is_ahead(services, participant):
                 self._expel(id, refusal)
@@ -202,7 +209,8 @@ class Rosters(Feature):
     def _expel(self, id: str, refusal: Problem, told: Call | None = None) -> None:
         """`told`: a call whose change the caller announces."""
         call = self._remove(id)
-        self._left_s[id] = self._services.clock_s()
+        if refusal.code != "call_full":  # This worker may have missed that somebody left.
+            self._tombstones[id] = self._services.clock_s(), refusal.with_traceback(None)
         self.on_refusal(id, refusal)
         if call is not told:
             self._changed(call)

@@ -17,7 +17,7 @@ from raftchat.chat.team.calls import CallsChanged
 from raftchat.server.core.actions.auto_join import Joining
 from raftchat.server.core.calls.ice_servers import ice_servers, relay_secret
 from raftchat.server.core.calls.participants import Participant, admit_participant, is_ahead, participant_of, refusal_of
-from raftchat.server.core.calls.rosters import Call, Rosters
+from raftchat.server.core.calls.rosters import Call, Rosters, not_in_call
 from raftchat.server.core.calls.view import shown_call
 from raftchat.server.core.feeds.feed import AccountFeed, Subscription
 from raftchat.server.core.feeds.frame import Frame
@@ -136,7 +136,7 @@ class BuiltInCallsFeed(AccountFeed):
                 raise Problem("login_required")
             if self._join_limit.take(session.account.id, services.clock_s()):
                 raise Problem("too_many_posts", "You have joined too many calls. Wait a few seconds.")
-            id = admit_participant(services, session, room, self._rosters.joined_ms(session.account.id))
+            id = admit_participant(services, session, room, self._rosters.joining_ms(session.account.id, room.encode()))
             participant = participant_of(services, id)
             assert participant is not None
             if (refusal := self._rosters.refusal(id, participant)) is not None:
@@ -156,7 +156,7 @@ class BuiltInCallsFeed(AccountFeed):
             if not services.replica.state.built_in_calls.key:
                 return  # This worker has yet to apply the entry that turned calls on.
             if (participant := participant_of(services, id)) is None or not participant.belongs_to(session):
-                subscription.send(_left("", id, Problem("token_invalid", "This login is not in that call.")))
+                subscription.send(_left("", id, not_in_call()))
                 return
             if (refusal := self._rosters.refusal(id, participant)) is not None:
                 if not is_ahead(services, participant):

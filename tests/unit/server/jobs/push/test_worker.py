@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import time
 from collections.abc import Callable
 from contextlib import nullcontext
@@ -18,6 +19,7 @@ from raftchat.chat.commands import edit_message
 from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
+from raftchat.chat.team.built_in_calls import SetBuiltInCalls
 from raftchat.chat.team.calls import set_calls
 from raftchat.server.core.access.identity import digest_of, new_token
 from raftchat.server.core.services.services import Services
@@ -70,6 +72,23 @@ def test_a_direct_call_stays_on_the_screen_and_keeps_its_link_out_of_the_push(aw
     (push,) = wait_for("a push", lambda: away.phone.pushes)
     assert (push["notification"]["title"], push["notification"]["requireInteraction"]) == ("zoe is calling", True)
     assert link not in str(push)
+
+
+def test_a_built_in_call_rings_a_phone_at_once_and_is_replaced_by_a_missed_call(away: Away) -> None:
+    away.commit(raise_level(6), SetBuiltInCalls("a" * 64, is_on=True).command())
+    room = away.ask("POST", "/direct", away.zoe, {"Users": ["yan"]}).json()["Name"]
+    assert away.ask("PUT", "/me/activity", away.yan, {"Active": True}).status_code == 204
+    with away.socket(away.zoe, "?built_in_calls=true") as stream:
+        stream.send(json.dumps({"JoinCall": {"RoomName": room}}))
+        own = next(frame["CallJoined"]["ID"] for frame in map(json.loads, stream) if "CallJoined" in frame)
+        wait_for("a push", lambda: away.phone.pushes)
+        assert away.ask("PUT", "/me/activity", away.yan, {"Active": False}).status_code == 204
+        stream.send(json.dumps({"LeaveCall": {"ID": own}}))
+        wait_for("a second push", lambda: len(away.phone.pushes) == 2)
+    ringing, missed = (push["notification"] for push in away.phone.pushes)
+    assert (ringing["title"], ringing["data"]["ring"], ringing["renotify"]) == ("zoe is calling", True, True)
+    assert (missed["title"], missed["body"], missed["tag"]) == ("zoe", "📞 Missed call", ringing["tag"])
+    assert "ring" not in missed["data"]
 
 
 def test_the_push_of_an_assistants_post_says_so_beside_the_author(away: Away) -> None:

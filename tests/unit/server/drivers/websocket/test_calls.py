@@ -1,0 +1,435 @@
+"""Built-in calls on one worker: who is in them, their signals, and their line in the room."""
+
+from __future__ import annotations
+
+import base64
+import hmac
+import json
+from contextlib import ExitStack
+
+import pytest
+
+from raftchat.chat.accounts import account_commands
+from raftchat.chat.commands import KIND_POST, Command
+from raftchat.chat.events import Restored
+from raftchat.chat.feature_level import raise_level
+from raftchat.chat.team.built_in_calls import CallSummary, SetBuiltInCalls
+from raftchat.server.core.actions.posting import check_as
+from raftchat.server.core.calls import rosters
+from raftchat.server.core.calls.participants import Participant
+from raftchat.server.core.calls.rosters import EXPIRY_S, RETURN_S, RING_S, Rosters
+from raftchat.server.core.services.sealing import seal
+from raftchat.server.drivers.websocket import call_frames
+from raftchat.server.drivers.websocket.calls import BuiltInCallsFeed
+from raftchat.server.jobs import call_lines
+from tests.support.server.fake_raft import TIME_MS
+from tests.support.server.people import login
+from tests.support.server.team import ADMIN
+from tests.support.waiting import wait_for
+from tests.unit.server.social_team import team
+
+__all__ = ["team"]
+
+TURN, STUN, SECRET = "turn:turn.example.org:3478", "stun:turn.example.org", "a-secret-of-coturn"
+
+
+class Tab:
+    """A socket with the flag, and the frames that it has not looked at."""
+
+    def __init__(self, office, token):
+        self.office, self.id, self.unseen = office, "", []
+        self.stream = office.sockets.enter_context(office.team.socket(token, "?built_in_calls=true"))
+
+    def send(self, name, **members):
+        self.stream.send(json.dumps({name: members}))
+        self.catch_up()
+
+    def catch_up(self):
+        """The first answer shows that the socket's frames were taken, the read that their signals are back."""
+        for _ in range(2):
+            self.office.team.ask("GET", "/rooms")
+            self.stream.send("{}")
+            while "Error" not in (frame := json.loads(self.stream.recv(timeout=20))):
+                self.unseen.append(frame)
+
+    def got(self, name):
+        self.catch_up()
+        found, self.unseen = (
+            [each[name] for each in self.unseen if name in each],
+            [e for e in self.unseen if name not in e],
+        )
+        return found
+
+    def join(self, room="vault"):
+        self.send("JoinCall", RoomName=room)
+        (self.admission,) = self.got("CallJoined")
+        self.id = self.admission["ID"]
+        return self
+
+    def refusal(self, room="vault"):
+        self.send("JoinCall", RoomName=room)
+        assert self.got("CallJoined") == []
+        return self.ends()
+
+    def stay(self, *peers):
+        self.send("InCall", ID=self.id, Peers=[peer.id for peer in peers])
+
+    def leave(self):
+        self.send("LeaveCall", ID=self.id)
+
+    def ends(self):
+        return [each["Code"] for each in self.got("CallLeft")]
+
+    def dropped(self):
+        return [id for each in self.got("CallDropped") for id in each["IDs"]]
+
+    def lists(self):
+        return [[each["User"] for each in call["Participants"]] for call in self.got("Call")]
+
+
+class Office:
+    def __init__(self, team, sockets):
+        self.team, self.sockets, self.services = team, sockets, team.worker.server._services
+
+    def tab(self, name):
+        return Tab(self, getattr(self.team, name, name))
+
+    def set(self, **change):
+        return self.team.ask("PUT", "/team/calls", self.team.zoe, change)
+
+    def wait(self, seconds, *staying):
+        """Let time pass, while these tabs repeat that they are in their call."""
+        for passed in range(0, seconds, EXPIRY_S - 1):
+            for tab in staying:
+                tab.stay()
+            self.team.clock.now_s += min(EXPIRY_S - 1, seconds - passed)
+            for feature in (Rosters, BuiltInCallsFeed):
+                self.team.worker.call(feature.of(self.services).tick)
+
+    def lines(self, room="vault"):
+        messages = self.team.ask("GET", f"/rooms/{room}", self.team.zoe).json()
+        return [each for each in messages if "BuiltInCall" in each]
+
+    def last_line(self, room="vault"):
+        wait_for("no line is open", lambda: not self.team.state.built_in_calls.lines)
+        (line,) = self.lines(room)
+        return line
+
+    def noted(self, people):
+        lines = self.team.state.built_in_calls.lines
+        wait_for("the line knows them", lambda: [len(each.accounts) for each in list(lines.values())] == [people])
+
+    def direct(self):
+        return self.team.direct(self.team.zoe, "yan").json()["Name"]
+
+    def restart(self):
+        """As far as the lists of calls go."""
+        self.team.worker.call(
+            lambda: [each.clear() for each in vars(Rosters.of(self.services)).values() if type(each) is dict]
+        )
+
+
+@pytest.fixture(autouse=True)
+def _quick_looks(monkeypatch):
+    monkeypatch.setattr(call_lines, "_LOOK_S", 0.02)
+
+
+@pytest.fixture
+def office(team):
+    start_s = team.clock.now_s
+    team.worker.server._time._wall_ms = lambda: TIME_MS + int(team.clock.now_s - start_s) * 1000
+    team.commit(raise_level(6), account_commands.set_role(team.account("zoe"), account_commands.Role.ADMIN, ADMIN))
+    with ExitStack() as sockets:
+        office = Office(team, sockets)
+        assert office.set(BuiltIn=True).json() == {"URL": "", "BuiltIn": True}
+        yield office
+    assert team.worker.raft.faults == []
+
+
+def test_two_who_call_at_once_get_one_call_and_one_line(office):
+    zoe, yan, room = office.tab("zoe"), office.tab("yan"), office.direct()
+    for tab in (zoe, yan):
+        tab.stream.send(json.dumps({"JoinCall": {"RoomName": room}}))
+    for tab in (zoe, yan):
+        tab.id = tab.got("CallJoined")[0]["ID"]
+    call = yan.got("Call")[-1]
+    assert ({each["ID"] for each in call["Participants"]}, call["Ringing"]) == ({zoe.id, yan.id}, [])
+    assert office.team.ask("GET", f"/rooms/{room}/call", office.team.yan).json() == call
+    office.noted(2)
+    assert [line["BuiltInCall"] for line in office.lines(room)] == [{"State": "open"}]
+
+
+def test_a_long_call_adds_a_few_entries_and_its_line_says_who_and_how_long(office):
+    before = office.team.state.applied_index
+    zoe, yan = office.tab("zoe").join(), office.tab("yan").join()
+    office.noted(2)
+    office.wait(63, zoe, yan)
+    zoe.leave()
+    yan.leave()
+    line = office.last_line()
+    assert line["BuiltInCall"] == {"State": "ended", "People": ["zoe", "yan"], "Seconds": 63}
+    assert (line["User"], line["Message"], "EditedAt" in line) == ("zoe", "📞 Call: zoe, yan · 1 min", False)
+    assert office.team.state.applied_index - before <= 5
+    answer = office.team.ask("PATCH", f"/rooms/vault/messages/{line['ID']}", office.team.zoe, {"Message": "no"})
+    assert answer.json()["code"] == "call_not_editable"
+
+
+def test_signals_pass_only_between_the_participants_of_one_call(office):
+    zoe, yan, bob = office.tab("zoe").join(), office.tab("yan").join(), office.tab("bob").join("hall")
+    idle = office.tab("yan")
+    for sender, receiver in ((zoe, yan), (zoe, bob), (bob, zoe), (idle, zoe)):
+        sender.send("CallSignal", To=receiver.id, Data="offer")
+    assert yan.got("CallSignalled") == [{"From": zoe.id, "User": "zoe", "Data": "offer"}]
+    assert zoe.got("CallSignalled") == bob.got("CallSignalled") == idle.got("CallSignalled") == []
+
+
+def test_somebody_outside_the_room_gets_no_list_no_credentials_and_no_use_of_an_id(office):
+    office.set(Servers=[TURN], Secret=SECRET)
+    early, zoe = office.tab("bob"), office.tab("zoe").join()
+    bob, guest = office.tab("bob"), Tab(office, "")
+    assert bob.refusal() == bob.refusal("nowhere") == ["room_not_found"]
+    assert guest.refusal("hall") == ["login_required"]
+    bob.id = zoe.id
+    bob.stay()
+    bob.leave()
+    assert (bob.ends(), bob.got("CallJoined")) == (["token_invalid"], [])
+    office.tab("yan").join("hall")
+    assert early.lists() == bob.lists() == [["yan"]]
+    assert guest.lists() == []
+    assert zoe.lists() == [["zoe"], ["yan"]]
+    for token, path, code in ((office.team.bob, "vault", "room_not_found"), ("", "hall", "login_required")):
+        assert office.team.ask("GET", f"/rooms/{path}/call", token).json()["code"] == code
+    assert office.team.ask("POST", "/team/calls/credentials", office.team.bob).json()["code"] == "admin_only"
+    office.team.let_in("bob")
+    assert bob.lists() == [["zoe"]]
+
+
+@pytest.mark.parametrize("is_heard", [True, False])
+@pytest.mark.parametrize("loss", ["room", "login", "account"])
+def test_whoever_loses_a_right_is_dropped_by_the_others_even_if_its_node_is_down(office, loss, is_heard):
+    team = office.team
+    zoe, yan = office.tab("zoe").join(), office.tab("yan").join()
+    if not is_heard:
+        office.wait(EXPIRY_S, zoe)
+        assert len(team.ask("GET", "/rooms/vault/call", team.zoe).json()["Participants"]) == 1
+    zoe.stay(yan)
+    assert zoe.dropped() == []
+    if loss == "room":
+        team.take_out("yan")
+    elif loss == "login":
+        assert team.ask("POST", "/logout", team.yan).is_success
+    else:
+        team.commit(account_commands.delete(team.account("yan"), ADMIN))
+    zoe.send("CallSignal", To=yan.id, Data="late")
+    office.wait(1)
+    assert (zoe.dropped(), zoe.lists()[-1]) == ([yan.id], ["zoe"])
+    if loss == "room":
+        assert (yan.ends(), yan.got("CallSignalled")) == (["room_not_found"], [])
+
+
+def test_a_participant_resumes_at_a_worker_that_never_heard_of_it(office):
+    zoe, yan = office.tab("zoe").join(), office.tab("yan").join()
+    office.noted(2)
+    office.restart()
+    again = office.tab("zoe")
+    again.id = zoe.id
+    again.stay(yan)
+    assert ([each["ID"] for each in again.got("CallJoined")], again.dropped()) == ([zoe.id], [])
+    yan.stay(zoe)
+    assert again.lists() == [["zoe"], ["zoe", "yan"]]
+    assert len(office.lines()) == 1
+
+
+def test_a_worker_that_is_behind_drops_nobody_whose_right_it_does_not_know_yet(office):
+    zoe, state = office.tab("zoe").join(), office.team.state
+    bob = state.accounts.named("bob")
+
+    def bobs_id(applied_index):
+        participant = Participant("vault", bob.id, max(bob.sessions), 1, office.services.replica.epoch, applied_index)
+        key = bytes.fromhex(state.built_in_calls.key)
+        return seal(participant, key, "participant of a call", office.services.random_bytes)
+
+    ahead, known = bobs_id(state.applied_index + 100), bobs_id(state.applied_index)
+    office.team.signal("in call", ahead)
+    zoe.send("InCall", ID=zoe.id, Peers=[ahead, known, "made up"])
+    assert (zoe.dropped(), zoe.lists()) == ([known, "made up"], [["zoe"]])
+
+
+def test_a_second_device_replaces_the_first_which_cannot_come_back(office):
+    zoe, laptop = office.tab("zoe").join(), office.tab("yan").join()
+    phone = office.tab(login(office.team.worker, "yan")).join()
+    zoe.stay(laptop, phone)
+    assert (laptop.ends(), zoe.dropped(), zoe.lists()[-1]) == (["moved"], [laptop.id], ["zoe", "yan"])
+    phone.leave()
+    laptop.stay()
+    assert (laptop.ends(), zoe.lists()) == (["moved"], [["zoe"]])
+
+
+def test_joining_in_another_room_leaves_the_first_call(office):
+    zoe = office.tab("zoe").join()
+    office.noted(1)
+    zoe.join("hall")
+    assert (zoe.ends(), zoe.lists()) == (["moved"], [["zoe"], [], ["zoe"]])
+    wait_for("the first line ends", lambda: office.lines()[0]["BuiltInCall"]["State"] == "ended")
+
+
+def test_one_too_many_is_told_why_and_yields_to_somebody_who_was_there_before(office, monkeypatch):
+    monkeypatch.setattr(rosters, "PARTICIPANTS_MAX", 2)
+    zoe, yan, bob = office.tab("zoe").join("hall"), office.tab("yan").join("hall"), office.tab("bob")
+    assert bob.refusal("hall") == ["call_full"]
+    office.wait(EXPIRY_S, zoe)
+    bob.join("hall")
+    yan.stay()
+    assert (bob.ends(), bob.lists()[-1]) == (["call_full"], ["zoe", "yan"])
+
+
+def test_a_direct_call_rings_until_it_is_answered_on_any_device(office):
+    room, laptop, phone = office.direct(), office.tab("yan"), office.tab("yan")
+    office.tab("zoe").join(room)
+    phone.join(room)
+    phone.leave()
+    assert [call["Ringing"] for call in laptop.got("Call")] == [["yan"], [], []]
+
+
+def test_an_unanswered_call_stops_ringing_and_becomes_a_new_message(office):
+    room, yan = office.direct(), office.tab("yan")
+    zoe = office.tab("zoe").join(room)
+    office.noted(1)
+    (ringing,) = office.lines(room)
+    office.wait(RING_S, zoe)
+    assert [call["Ringing"] for call in yan.got("Call")] == [["yan"], []]
+    zoe.leave()
+    line = office.last_line(room)
+    assert (line["BuiltInCall"], line["Message"]) == ({"State": "missed"}, "📞 Missed call")
+    assert line["ID"] > ringing["ID"]
+
+
+def test_a_declined_call_says_so_and_the_next_one_rings_again(office):
+    room, yan = office.direct(), office.tab("yan")
+    zoe = office.tab("zoe").join(room)
+    office.noted(1)
+    office.tab("bob").send("DeclineCall", RoomName=room)
+    yan.send("DeclineCall", RoomName=room)
+    assert [(call["Ringing"], call["Declined"]) for call in zoe.got("Call")] == [(["yan"], []), ([], ["yan"])]
+    zoe.leave()
+    assert office.last_line(room)["BuiltInCall"] == {"State": "declined"}
+    assert zoe.join(room).got("Call")[-1]["Ringing"] == ["yan"]
+
+
+def test_a_new_call_rings_while_the_last_one_waits_for_a_closed_lid(office):
+    room = office.direct()
+    zoe, yan = office.tab("zoe").join(room), office.tab("yan").join(room)
+    office.noted(2)
+    office.wait(EXPIRY_S, zoe)
+    zoe.leave()
+    office.wait(1)
+    zoe.join(room)
+    assert yan.got("Call")[-1]["Ringing"] == ["yan"]
+    wait_for("two lines", lambda: [each["BuiltInCall"]["State"] for each in office.lines(room)] == ["ended", "open"])
+
+
+def test_the_line_outlasts_silent_participants_and_then_ends_at_their_last_sign(office):
+    zoe = office.tab("zoe").join()
+    office.noted(1)
+    office.wait(RETURN_S)
+    zoe.stay()
+    assert zoe.lists() == [["zoe"], [], ["zoe"]]
+    office.wait(EXPIRY_S + RETURN_S + EXPIRY_S)
+    assert office.last_line()["BuiltInCall"]["Seconds"] == RETURN_S
+
+
+def test_a_line_whose_call_ended_while_the_cluster_was_down_gets_no_length_and_a_duplicate_goes(office):
+    team, room = office.team, office.direct()
+    zoe = team.state.accounts.named("zoe")
+    value = check_as(office.services, zoe, room.encode(), {"Message": "Call"}, CallSummary("open").to_members())
+    team.commit(*[Command(KIND_POST, room.encode(), value)] * 2)
+    wait_for("one is left", lambda: len(team.state.built_in_calls.lines) == len(office.lines(room)) == 1)
+    wait_for("it ends", lambda: office.wait(RETURN_S) or not team.state.built_in_calls.lines)
+    assert office.last_line(room)["BuiltInCall"] == {"State": "ended", "People": []}
+
+
+def test_a_deleted_line_is_not_posted_again(office):
+    zoe = office.tab("zoe").join()
+    office.noted(1)
+    office.team.ask("DELETE", f"/rooms/vault/messages/{office.lines()[0]['ID']}", office.team.zoe)
+    yan = office.tab("yan").join()
+    office.noted(2)
+    zoe.leave()
+    yan.leave()
+    wait_for("it is closed", lambda: not office.team.state.built_in_calls.lines)
+    assert office.lines() == []
+
+
+@pytest.mark.parametrize("code", ["room_archived", "calls_off"])
+def test_archiving_the_room_or_turning_calls_off_ends_the_call_and_its_line(office, code):
+    yan = office.tab("yan").join()
+    office.noted(1)
+    archive = "PUT", "/rooms/vault/settings", office.team.zoe, {"Archived": True}
+    assert (office.team.ask(*archive) if code == "room_archived" else office.set(BuiltIn=False)).is_success
+    office.wait(1)
+    assert yan.ends() == yan.refusal() == [code]
+    assert office.last_line()["BuiltInCall"]["State"] == "ended"
+
+
+def test_signals_and_joins_are_limited_in_size_and_rate(office):
+    zoe, yan = office.tab("zoe").join(), office.tab("yan").join()
+    largest = "x" * call_frames.SIGNAL_MAX_BYTES
+    for data in (largest + "x", *[largest] * 32):
+        zoe.stream.send(json.dumps({"CallSignal": {"To": yan.id, "Data": data}}))
+        yan.catch_up()
+    zoe.stay()
+    assert [each["Code"] for each in zoe.got("CallRefused")] == ["signal_too_long", "too_many_signals"]
+    assert len(yan.got("CallSignalled")) == 31
+    for _ in range(10):
+        yan.stream.send('{"JoinCall":{"RoomName":"vault"}}')
+    assert "too_many_posts" in yan.ends()
+
+
+def test_credentials_are_coturns_and_follow_the_settings_and_the_secret_stays_out_of_sight(office):
+    zoe = office.tab("zoe").join()
+    assert (zoe.admission["IceServers"], zoe.admission["RelayOnly"]) == ([], False)
+    answer = office.set(Servers=[STUN, f" {TURN.upper()}"], Secret=f"{SECRET}\n")
+    assert answer.json() == {"URL": "", "BuiltIn": True, "Servers": [STUN, TURN], "HasSecret": True}
+    office.wait(1)
+    stun, turn = zoe.got("CallJoined")[-1]["IceServers"]
+    signature = base64.b64encode(hmac.digest(SECRET.encode(), turn["Username"].encode(), "sha1")).decode()
+    assert (stun, turn["URLs"], turn["Credential"]) == ({"URLs": [STUN]}, [TURN], signature)
+    assert int(turn["Username"].split(":")[0]) == office.services.time_ms() // 1000 + 3600
+    office.set(RelayOnly=True)
+    office.wait(1)
+    (admission,) = zoe.got("CallJoined")
+    assert ([each["URLs"] for each in admission["IceServers"]], admission["RelayOnly"]) == ([[TURN]], True)
+    stored = b"".join(path.read_bytes() for path in (office.team.worker.directory / "log").iterdir())
+    assert SECRET.encode() not in stored + office.team.state.encode()
+
+
+def test_without_the_relays_secret_relay_only_lets_nobody_join(office):
+    office.set(Servers=[TURN], Secret=SECRET, RelayOnly=True)
+    state = office.team.state
+    office.team.worker.call(
+        lambda: state.built_in_calls.handlers[Restored](state.built_in_calls, state, Restored(True))
+    )
+    office.team.commit(SetBuiltInCalls().command())
+    wait_for("the leader has made a key", lambda: state.built_in_calls.key)
+    assert office.tab("zoe").refusal() == ["call_relay_missing"]
+    assert office.set(BuiltIn=False).json() == {"URL": "", "Servers": [TURN], "RelayOnly": True}
+
+
+@pytest.mark.parametrize(
+    ("change", "code"),
+    [
+        ({}, "url_missing"),
+        ({"Servers": ["turn://turn.example.org"]}, "call_servers_invalid"),
+        ({"Servers": ["stun:a?transport=udp"]}, "call_servers_invalid"),
+        ({"Servers": ["stun:a:70000"]}, "call_servers_invalid"),
+        ({"Servers": [f"stun:a{n}" for n in range(5)]}, "call_servers_invalid"),
+        ({"Servers": [TURN]}, "call_secret_missing"),
+        ({"Servers": [TURN], "Secret": "short"}, "call_secret_invalid"),
+        ({"Servers": [STUN], "RelayOnly": True}, "call_relay_missing"),
+        ({"URL": "http://meet/{id}", "BuiltIn": False}, "call_url_invalid"),
+        ({"URL": "https://meet.example.org/{id}", "RelayOnly": True}, "call_relay_missing"),
+    ],
+)
+def test_settings_that_cannot_work_are_refused_whole(office, change, code):
+    assert office.set(**change).json()["code"] == code
+    assert office.team.ask("GET", "/team/calls", office.team.zoe).json() == {"URL": "", "BuiltIn": True}
