@@ -8,6 +8,8 @@ const JOIN_MS = 15_000;
 const FAREWELL_MS = 30_000;
 
 /** @typedef {Pick<import("../../client.js").RaftChat, "on" | "setFlag" | "sendFrame" | "wake" | "account">} Chat */
+/** @typedef {import("../../protocol.js").Feeds["built_in_calls"]} Feed */
+/** @typedef {Partial<Feed["Call"] & Feed["CallJoined"] & Feed["CallLeft"] & Feed["CallDropped"] & Feed["CallSignalled"] & { Hello: object }>} Frame */
 /**
  * @typedef {object} Owner
  * @property {() => boolean} isAwake Ends the call if the tab has slept.
@@ -24,7 +26,7 @@ const abandoned = new Set();
 
 export class Participation {
   id = "";
-  /** @type {{ ID: string, User: string }[]} The others, as far as the current socket has told. */
+  /** @type {import("../../protocol.js").CallParticipant[]} The others, as far as the current socket has told. */
   listed = [];
   /** Whether the current socket's node has confirmed it. */
   isConfirmed = false;
@@ -71,7 +73,7 @@ export class Participation {
     this.isConfirmed = false;
     const tell = () => this.id && this.#send({ LeaveCall: { ID: this.id } });
     tell();
-    const unsubscribe = this.#chat.on("frame", (/** @type {any} */ { Hello, CallJoined, CallLeft }) => {
+    const unsubscribe = this.#chat.on("frame", (/** @type {Frame} */ { Hello, CallJoined, CallLeft }) => {
       const answer = CallJoined ?? (CallLeft?.ID ? null : CallLeft);
       const isAnswer = this.#isAsking && answer?.RoomName === this.#room && !abandoned.has(answer.ID);
       if (isAnswer && CallJoined) abandoned.add((this.id = CallJoined.ID));
@@ -100,19 +102,19 @@ export class Participation {
     this.#owner.changed();
   }
 
-  /** @param {any} frame */
+  /** @param {Frame} frame */
   #take({ Hello, RoomName, Call, CallJoined, CallLeft, CallDropped, CallSignalled }) {
     if (Hello) {
       this.#loseSocket();
       this.#announce();
-    } else if (Call?.Participants && RoomName === this.#room) {
-      this.listed = Call.Participants.filter((/** @type {{ User: string }} */ { User }) => User !== this.#chat.account?.User);
+    } else if (Call && RoomName === this.#room) {
+      this.listed = Call.Participants.filter(({ User }) => User !== this.#chat.account?.User);
       this.#owner.changed();
     } else if (CallJoined?.RoomName === this.#room && (this.id ? CallJoined.ID === this.id : !abandoned.has(CallJoined.ID))) {
       this.id = CallJoined.ID;
       this.isConfirmed = true;
       this.#isAsking = false;
-      this.#owner.joined({ IceServers: CallJoined.IceServers ?? [], RelayOnly: Boolean(CallJoined.RelayOnly) });
+      this.#owner.joined({ IceServers: CallJoined.IceServers, RelayOnly: CallJoined.RelayOnly });
     } else if (CallLeft && (CallLeft.ID ? CallLeft.ID === this.id : !this.id && CallLeft.RoomName === this.#room)) {
       this.id = "";
       this.#isAsking = false;

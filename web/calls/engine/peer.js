@@ -200,6 +200,7 @@ export class Peer {
     const isBroken = connection?.isBroken && !this.#failure;
     const pause = isBroken ? RESTART_MS : { restart: RESTART_MS, rebuild: REBUILD_MS, retry: RETRY_MS }[this.#remedy];
     if (now() - this.#attemptedAt < pause + (this.#isPolite ? POLITE_DELAY_MS : 0)) return;
+    if (this.#failure) this.#fail(); // the reason may have changed
     if (this.#remedy !== "restart" || isBroken || !this.#mayRestart) return this.#build(this.generation + 1);
     this.#attemptedAt = now();
     this.#remedy = "rebuild";

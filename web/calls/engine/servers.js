@@ -1,6 +1,6 @@
 // The team's STUN and TURN servers: their form for the browser, and what they say about a connection that failed.
 
-/** @typedef {{ URLs: string[], Username?: string, Credential?: string }} IceServer */
+/** @typedef {import("../../protocol.js").IceServer} IceServer */
 /** @typedef {{ IceServers?: IceServer[], RelayOnly?: boolean }} Settings */
 /** @typedef {"no_servers" | "no_relay" | "relay_unreachable" | "relay_refused" | "unreachable"} Failure */
 
