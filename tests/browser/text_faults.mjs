@@ -65,8 +65,15 @@
 
   /** Whether a text reaches out of a box around it. A line with users' content may end in an ellipsis. */
   function sticksOut(node) {
+    // Under `pre-wrap`, the space at a line's end hangs out of the box, so the words decide.
+    const words = () => [...node.data.matchAll(/\S+/g)].some(({ 0: word, index }) => partSticksOut(node, index, index + word.length));
+    return partSticksOut(node, 0, node.length) && words();
+  }
+
+  function partSticksOut(node, start, end) {
     const range = new Range();
-    range.selectNode(node);
+    range.setStart(node, start);
+    range.setEnd(node, end);
     const text = range.getBoundingClientRect();
     const slack = (range.getClientRects()[0]?.height ?? 0) / 3; // A font is higher than a tight line.
     let [floats, scrolls, isOut] = [false, false, false];
