@@ -46,7 +46,13 @@ _BATCH_SIZE = 20
 class Act(Shape):
     id: int
     at: api.Time
-    by: Annotated[str, Rule("Empty: a client on a node's own machine, or the cluster itself.")]
+    by: Annotated[
+        str,
+        Rule(
+            "Empty: a client on a node's own machine, or the cluster itself. With `guess codes` and `get reset link"
+            " by mail`, it is the name that somebody typed."
+        ),
+    ]
     from_: Annotated[str, Rule("The client's address, or `root on server 2` for a command there without a token.")]
     what: str
     of: Annotated[str, Rule("The account, room or member that it is about.")]

@@ -55,8 +55,10 @@ async def _get_own(services: Services, request: Request) -> Response:
     await settle_read(services, request)
     only_own = not session.account.is_admin
     grants = grants_of(replica.state, session.account, replica.log_time_ms, only_own=only_own, catalog=catalog)
-    # Removing one's own passkey takes the password.
-    return json_response(services, [grant for grant in grants if grant.kind is not GrantKind.PASSKEY])
+    kept = {GrantKind.PASSKEY}  # Removing one's own passkey takes the password.
+    if only_own and services.config.oidc_disable_leavers:
+        kept.add(GrantKind.SIGN_ON)
+    return json_response(services, [grant for grant in grants if grant.kind not in kept])
 
 
 @api.Route(

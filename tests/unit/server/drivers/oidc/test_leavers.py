@@ -128,6 +128,7 @@ def test_member_with_a_password_cannot_escape_by_unlinking(new_company: NewCompa
     office.commit(account_commands.set_password(account, "hash", if_password=None), office.worker.raft.time_ms)
     assert company.sign_on("ann").delete(f"/team/grants/sign-on-{account}").status_code == status
     assert (account in office.state.sign_on.identities) == is_on
+    assert "sign-on" not in company.ann.get("/me/grants").text.replace("_", "-")
 
 
 def test_short_refusal_logs_nobody_out(new_company: NewCompany) -> None:
