@@ -236,6 +236,24 @@ export class Calls {
     return this.#call("PUT", "team/calls", { URL: url });
   }
 
+  /**
+   * What is left out stays. `secret` is the TURN server's `static-auth-secret`.
+   * @param {{ url?: string, builtIn?: boolean, servers?: string[], secret?: string, relayOnly?: boolean }} settings
+   */
+  setCalls({ url, builtIn, servers, secret, relayOnly }) {
+    return this.#call("PUT", "team/calls", { URL: url, BuiltIn: builtIn, Servers: servers, Secret: secret, RelayOnly: relayOnly });
+  }
+
+  /** The STUN and TURN servers with short-lived credentials, for an administrator's check. */
+  callCredentials() {
+    return this.#call("POST", "team/calls/credentials");
+  }
+
+  /** Who is in the room's built-in call. @param {string} room */
+  roomCall(room) {
+    return this.#call("GET", `${roomPath(room)}/call`);
+  }
+
   /** @param {string} room */
   startCall(room) {
     return this.#postOnce(`${roomPath(room)}/calls`, randomKey());

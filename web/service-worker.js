@@ -15,6 +15,8 @@ const PATIENCE_MS = 2000;
 const SINGLE_NODE_PATIENCE_MS = 10_000;
 const FIRST_LOAD_ONLY = "X-First-Load-Only"; // this header marks a page that was cached without its on-demand files
 const ASSET_NAME = /[\w-]+\.[0-9a-f]{16}\.\w+/g;
+const RING_MS = 45_000; // as on the server
+const RING_CHECK_MS = 3000;
 const ANY_ENCODING = { cacheName: CACHE, ignoreVary: true };
 
 /** Marks a text. The server translates it while it serves this file. @param {string} text */
@@ -34,13 +36,31 @@ function parse(data) {
 
 /**
  * Even a push that cannot be read is shown: browsers end a subscription whose pushes show nothing.
- * @param {{ notification?: Record<string, string>, app_badge?: number }} push
+ * @param {{ notification?: Record<string, string> & { data?: { ring?: boolean } }, app_badge?: number }} push
  */
 async function show({ notification, app_badge: count }) {
-  const { title, body, lang, dir, tag, navigate, silent, requireInteraction } = notification ?? {};
-  const options = { body, lang, dir, tag, silent, requireInteraction, icon: `${HOME}web/push/icon-192.png`, data: { fragment: fragmentOf(navigate) } };
+  const { title, body, lang, dir, tag, navigate, silent, requireInteraction, data: given } = notification ?? {};
+  const data = { fragment: fragmentOf(navigate), ...(given?.ring && { ring: true, until: Date.now() + RING_MS }) };
+  // A call alerts although the last one is still shown as missed, but not again after the page's own notification.
+  const renotify = given?.ring && !(await worker.registration.getNotifications({ tag }))[0]?.data?.ring;
+  const options = { body, lang, dir, tag, silent, renotify, requireInteraction, icon: `${HOME}web/push/icon-192.png`, data };
   await worker.registration.showNotification(title || t("New message"), options);
   if (Number.isInteger(count)) await worker.navigator.setAppBadge?.(count).catch(() => {});
+  // In an event of its own, because Chrome delivers no other push until this one is done.
+  if (given?.ring) worker.registration.active.postMessage({ ringing: tag });
+}
+
+/** Withdraws "… is calling" once the call rings no longer. If the browser ends this worker first, the page does. @param {string} tag */
+async function withdrawAfterRinging(tag) {
+  const address = `${HOME}rooms/${encodeURIComponent(tag.replace("call-", ""))}/call`;
+  for (;;) {
+    await new Promise((resolve) => setTimeout(resolve, RING_CHECK_MS));
+    const call = await fetch(address, { signal: AbortSignal.timeout(RING_CHECK_MS) }).then((answer) => answer.json()).catch(() => null);
+    // The push of a missed call has the same tag, and stays.
+    const [shown] = await worker.registration.getNotifications({ tag });
+    if (!shown?.data?.ring) return;
+    if (Date.now() >= shown.data.until || (call?.Participants && !call.Ringing.length)) return shown.close();
+  }
 }
 
 /** @param {string} fragment */
@@ -132,6 +152,7 @@ worker.addEventListener("fetch", (/** @type {any} */ event) => {
   else if (url.startsWith(ASSETS)) event.respondWith(assetFor(event.request));
 });
 worker.addEventListener("message", (/** @type {any} */ event) => {
+  if (event.data?.ringing) event.waitUntil(withdrawAfterRinging(event.data.ringing));
   if (event.data !== "keep" && event.data !== "keep first load") return;
   latestWish = event.data;
   event.waitUntil(fetch(HOME).then((page) => keep(page, latestWish !== "keep"), () => {}));

@@ -92,7 +92,7 @@ export type Dialect = { name: string; bold: string; struck: string; toMarkdown(t
 
 export type MemberRight = keyof import("./protocol.js").MemberRights;
 
-export type Notification = { title: string; body: string; id: number; fragment: string; silent: boolean };
+export type Notification = { title: string; body: string; tag: string; fragment: string; silent: boolean };
 
 export type Proof = { code?: string; passkey?: object };
 

@@ -48,6 +48,8 @@ export const slots = {
   sidebarSections: new Slot(),
   /** @type {Slot<(grip: HTMLElement) => import("./slot-items.js").SidebarDrag | null>} Lets a room's link or a section's heading be dragged. */
   sidebarDrags: new Slot(),
+  /** @type {Slot<(room: string) => { icon: string, label: string } | null>} After a room's name. Only the first one is shown. */
+  sidebarSigns: new Slot(),
   /** @type {Slot<() => View>} Below the rooms. Only the first one is shown. */
   sidebarOffers: new Slot(),
   /** @type {Slot<() => View>} Below the account's name. */
@@ -72,10 +74,12 @@ export const slots = {
 
   /** @type {Slot<(room: string, message: Message) => MenuItems>} In a message's menu. */
   messageActions: new Slot(),
-  /** @type {Slot<(message: Message) => Message | null>} A newer version to show. The same object means no change. */
+  /** @type {Slot<(message: Message, room: string) => Message | null>} A newer version to show. The same object means no change. */
   liveMessages: new Slot(),
   /** @type {Slot<(message: Partial<Message>, tabIndex: number, actions?: import("./room/actions.js").MessageActions) => View>} In place of a message's text. */
   messageBodies: new Slot(),
+  /** @type {Slot<(message: Partial<Message>) => string | undefined>} In place of its stored text, where a message is quoted, found or spoken. */
+  messageTexts: new Slot(),
   /** @type {Slot<(message: Message, emoji: string) => unknown>} Whether the message's body shows this reaction, which then gets no chip. */
   shownReactions: new Slot(),
   /** @type {Slot<(placed: import("./slot-items.js").Placed) => Node | null>} Controls that keep their state between draws. */

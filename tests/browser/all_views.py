@@ -6,6 +6,7 @@ dialog needs a step, and the whole walk of test_all_views.py fails until it has 
 
 from __future__ import annotations
 
+import socket
 from collections.abc import Callable, Iterator
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -14,6 +15,7 @@ from typing import Any
 import httpx2
 from playwright.sync_api import expect
 
+from tests.browser.callers import on_the_list
 from tests.browser.walker import Walker
 from tests.support.bolt_programs import bolt
 from tests.support.bots import MadeBot
@@ -293,6 +295,26 @@ def own_account(walker: Walker, team: Team) -> None:
     walker.look("#connect-name")
 
 
+def calls(walker: Walker, team: Team) -> None:
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        server = f"turn:127.0.0.1:{closed.getsockname()[1]}?transport=tcp"
+        team.ask("PUT", "/team/calls", BuiltIn=True, Servers=[server], Secret="0" * 16)
+        walker.go("#//calls", "#call-check")
+        walker.click("#call-check", "[data-result]")
+    team.ask("PUT", "/team/calls", Servers=[])
+    walker.go(f"#/{team.direct}", "#to-call.built-in")
+    with on_the_list(team.node, MEMBER, team.direct), walker.excusing([r"Fake [\w ]+", r"fake_device_\d"]):
+        walker.look("#call-answer")
+        walker.look("[data-call=live]")
+        walker.click("#call-answer", "#call-bar [data-peer]")
+        walker.click("#call-resize", "#call-stage")
+        walker.peek("#call-devices")
+        walker.click("#call-leave", "#call-strip")
+    walker.look("[data-call=ended]")
+    team.ask("PUT", "/team/calls", BuiltIn=False)
+
+
 def bots(walker: Walker, team: Team) -> None:
     walker.show("bots")
     menu = "#bot-list [aria-haspopup=menu]"
@@ -364,7 +386,7 @@ def offline(walker: Walker, team: Team) -> None:
 
 PARTS = [
     {first_start, as_guest, empty_pages, as_newcomer, mail},
-    {sidebar, room, room_settings},
+    {sidebar, room, room_settings, calls},
     {messages, composer, files, search, lists_for_later},
     {users, own_account, filled_pages, bots},
 ]
@@ -381,6 +403,6 @@ def scenes(team: Team) -> Iterator[Callable[[Walker, Team], None]]:
     team.fill()
     with bolt(HERE / "shop_bot.py", team.node.url, team.bot):
         yield from (inbox, sidebar, room, room_settings, messages, composer, files, search, lists_for_later)
-        yield from (users, own_account, filled_pages, bots, mail, as_newcomer)
+        yield from (users, own_account, filled_pages, bots, calls, mail, as_newcomer)
     team.node.kill()
     yield offline

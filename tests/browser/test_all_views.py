@@ -13,6 +13,7 @@ import pytest
 
 from raftchat.languages.choice import PSEUDO, offered
 from tests.browser.all_views import PARTS, Team, scenes
+from tests.browser.callers import FAKE_DEVICES
 from tests.browser.looks import PHONE, ROOT
 from tests.browser.walker import Walker
 from tests.support.browser.fixtures import NewContext
@@ -22,13 +23,12 @@ from tests.support.sample import sample
 from tests.support.stand_ins.oidc_provider import SECRET, serving
 
 SCREENS = {"wide": {"viewport": {"width": 1280, "height": 720}}, "phone": PHONE}
-MICROPHONE = ("--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream")
 DIALOG = r'new (?:FormDialog|Dialog|Host)\(\{[^{}]*?\b(?:name|id): "([\w-]+)"(?!,\s+id:)|addDialog\([\w.]+, "([\w-]+)"'
 
 
 def walker_on(screen: str, language: str, new_context: NewContext) -> Walker:
     options = {"locale": language, "timezone_id": "UTC", "reduced_motion": "reduce", **SCREENS[screen]}
-    return Walker(new_context(arguments=MICROPHONE, **options).pages[0], language, screen)
+    return Walker(new_context(arguments=FAKE_DEVICES, **options).pages[0], language, screen)
 
 
 def missed_views(walker: Walker) -> set[str]:

@@ -1,67 +1,139 @@
-// For administrators: the meeting service where the team's calls take place.
+// For administrators: built-in calls with their servers, and the meeting service for link calls.
 
 import { isRefusal } from "../state/rights.js";
-import { t } from "../text/i18n.js";
+import { t, tx } from "../text/i18n.js";
 import { refusalView } from "../ui/controls.js";
 import { Form } from "../ui/form.js";
 import { html } from "../ui/render.js";
+import { builtInChoice } from "./choice.js";
+import { ServerCheck } from "./server-check.js";
 
-const FIELD = {
+/** @typedef {import("../protocol.js").Answers["GET"]["team/calls"]} Settings */
+
+const MEETING_URL = {
   name: "url",
   label: t("Meeting URL"),
-  hint: t("For example, {example}. Each call replaces {variable} with a name that cannot be guessed. Leave this empty to turn calls off.", {
+  hint: t("For example, {example}. Each call replaces {variable} with a name that cannot be guessed. Leave this empty to use no service.", {
     example: "https://meet.example.org/{id}",
     variable: "{id}",
   }),
   codes: /^call_url/,
 };
+const SERVERS = {
+  name: "servers",
+  label: t("STUN and TURN servers"),
+  hint: t("One per line, such as {stun} and {turn}. Without them, calls work only within one network or VPN.", {
+    stun: "stun:turn.example.org:3478",
+    turn: "turn:turn.example.org:3478",
+  }),
+  codes: /^call_(servers|relay)/,
+};
+const SECRET = { name: "secret", label: t("Secret of the TURN server"), type: "password", autocomplete: "new-password", optional: true, codes: /^call_secret/ };
 
 export class CallsPage {
   #chat;
-  #form;
-  /** @type {string | null} */
-  #url = null;
+  #builtIn;
+  #service;
+  #check;
+  /** @type {Settings | null} */
+  #settings = null;
   /** @type {any} */
   #refusal = null;
 
   /** @param {import("../app.js").App} app @param {() => void} draw */
   constructor({ chat }, draw) {
     this.#chat = chat;
-    this.#form = new Form("calls", draw);
+    this.#builtIn = new Form("built-in", draw);
+    this.#service = new Form("calls", draw);
+    this.#check = new ServerCheck(chat, draw);
   }
 
   enter() {
-    this.#form.run(async (/** @type {() => boolean} */ isCurrent) => {
-      const service = await this.#chat.callService().catch((problem) => {
+    this.#service.run(async (/** @type {() => boolean} */ isCurrent) => {
+      const settings = await this.#chat.callService().catch((problem) => {
         if (!isRefusal(problem)) throw problem;
         if (isCurrent()) this.#refusal = problem;
       });
-      if (isCurrent()) this.#url = service?.URL ?? null;
+      if (isCurrent()) this.#settings = settings ?? null;
     });
   }
 
   leave() {
-    this.#url = this.#refusal = null;
-    this.#form.reset();
+    this.#settings = this.#refusal = null;
+    for (const part of [this.#builtIn, this.#service, this.#check]) part.reset();
   }
 
-  view() {
-    const form = this.#form;
-    if (this.#refusal) return refusalView("calls", this.#refusal);
-    if (this.#url === null) return form.status();
-    const save = async (/** @type {{ url: string }} */ { url }) => {
-      await form.run(() => this.#chat.setCallService(url), url.trim() ? t("Saved. Every room now has a call button.") : t("Calls are off."));
+  /** @param {Form} form @param {Parameters<import("../app.js").Chat["setCalls"]>[0]} change @param {string} done */
+  #save(form, change, done) {
+    return form.run(async (/** @type {() => boolean} */ isCurrent) => {
+      const settings = await this.#chat.setCalls(change);
+      if (isCurrent()) this.#settings = settings;
+    }, done);
+  }
+
+  /** @param {Settings} settings */
+  #builtInView({ BuiltIn = false, Servers = [], HasSecret, RelayOnly = false }) {
+    const form = this.#builtIn;
+    const save = async (/** @type {Record<string, string>} */ { calls, servers, secret, relay }) => {
+      const urls = servers.split(/\s+/).filter(Boolean);
+      // What is unchanged is left out, so it does not undo what another administrator has set meanwhile.
+      const change = {
+        builtIn: Boolean(calls),
+        servers: String(urls) === String(Servers) ? undefined : urls,
+        secret: secret.trim() || undefined,
+        relayOnly: Boolean(relay) === RelayOnly ? undefined : !RelayOnly,
+      };
+      if (!(await this.#save(form, change, calls ? t("Saved. Every room now has a call button.") : t("Saved. Calls in the chat are off.")))) return;
+      const field = document.getElementById("built-in-secret");
+      if (field instanceof HTMLInputElement) field.value = "";
+      this.#check.reset();
     };
-    return html`
+    const hint = HasSecret
+      ? t("A secret is stored. Leave this empty to keep it.")
+      : tx("The value of {option} in its configuration. It is never shown again.", { option: html`<code>static-auth-secret</code>` });
+    return form.view(save, html`
+      <h2>${t("Calls in the chat")}</h2>
+      ${builtInChoice("built-in-on", BuiltIn)}
+      ${form.labelled(SERVERS, (/** @type {any} */ { id, invalid, noteID }) => html`
+        <textarea id=${id} name="servers" dir="ltr" rows="3" autocapitalize="none" spellcheck="false"
+          .value=${Servers.join("\n")} aria-invalid=${invalid} aria-describedby=${noteID}></textarea>`)}
+      ${form.field({ ...SECRET, hint })}
+      <div class="form-field">
+        <label class="form-check">
+          <input id="built-in-relay" name="relay" type="checkbox" ?checked=${RelayOnly} aria-describedby="built-in-relay-note" />${t("Relay only")}
+        </label>
+        <small id="built-in-relay-note">${t("All calls go through the TURN server. Otherwise, the people in a call learn each other’s network addresses.")}</small>
+      </div>
+      <div class="buttons">${form.submitButton(t("Save"))}</div>
+      ${form.status()}`);
+  }
+
+  /** @param {Settings} settings */
+  #serviceView({ URL, BuiltIn }) {
+    const form = this.#service;
+    const save = async (/** @type {{ url: string }} */ { url }) => {
+      const done = BuiltIn ? t("Saved.") : url.trim() ? t("Saved. Every room now has a call button.") : t("Calls are off.");
+      await this.#save(form, { url }, done);
+    };
+    return html`<section>
       <h2>${t("Meeting service")}</h2>
       <p class="help">${t("A call posts a link to a new meeting, and rings in a direct room. " +
         "Video and audio go through the service, which must open a meeting for any new name, as Jitsi Meet does.")}</p>
+      <p class="help">${BuiltIn && t("Beside calls in the chat, a room’s menu offers it as “Post a meeting link”.")}</p>
       ${form.view(save, html`
-        ${form.labelled(FIELD, (/** @type {any} */ { id, invalid, noteID }) => html`<div class="form-pair">
+        ${form.labelled(MEETING_URL, (/** @type {any} */ { id, invalid, noteID }) => html`<div class="form-pair">
           <input id=${id} name="url" inputmode="url" autocomplete="off" autocapitalize="none" spellcheck="false"
-            .value=${this.#url} aria-invalid=${invalid} aria-describedby=${noteID} />
+            .value=${URL} aria-invalid=${invalid} aria-describedby=${noteID} />
           ${form.submitButton(t("Save"))}
         </div>`)}
-        ${form.status()}`)}`;
+        ${form.status()}`)}
+    </section>`;
+  }
+
+  view() {
+    const settings = this.#settings;
+    if (this.#refusal) return refusalView("calls", this.#refusal);
+    if (!settings) return this.#service.status();
+    return html`${this.#builtInView(settings)}${Boolean(settings.Servers?.length) && this.#check.view()}${this.#serviceView(settings)}`;
   }
 }

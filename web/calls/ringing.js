@@ -1,4 +1,4 @@
-// Rings when somebody starts a call in a direct room. In quiet times, the banner comes without a sound.
+// Rings when somebody starts a link call in a direct room. In quiet times, the banner comes without a sound.
 
 import { isMuted, roomOf } from "../frame/rooms.js";
 import { slots } from "../slots.js";
@@ -9,28 +9,10 @@ import { element } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, render } from "../ui/render.js";
 import { callOf } from "./card.js";
+import { repeat, RING } from "./tones.js";
 
 const RING_MS = 30_000;
 const FRESH_MS = 120_000; // a resumed stream also brings the calls that are long over
-const BELLS = [[0, 660], [0.25, 880], [0.5, 660], [0.75, 880]]; // seconds and hertz
-const PERIOD_S = 3;
-
-/** Browsers allow no sound before the first click in a page. @param {AbortSignal} signal */
-async function sound(signal) {
-  if (signal.aborted) return;
-  const audio = new AudioContext();
-  for (let begin = 0; begin < RING_MS / 1000; begin += PERIOD_S) {
-    for (const [after, frequency] of BELLS) {
-      const [tone, volume, at] = [new OscillatorNode(audio, { frequency }), new GainNode(audio), begin + after];
-      volume.gain.setValueAtTime(0.15, at).exponentialRampToValueAtTime(0.001, at + 0.24);
-      tone.connect(volume).connect(audio.destination);
-      tone.start(at);
-      tone.stop(at + 0.25);
-    }
-  }
-  await new Promise((resolve) => signal.addEventListener("abort", resolve));
-  await audio.close();
-}
 
 /** Returns the function that takes each arrived message. @param {import("../app.js").App} app */
 export function mountRinging(app) {
@@ -62,8 +44,8 @@ export function mountRinging(app) {
     </div>`, banner);
     setTimeout(stop, RING_MS, message.ID);
     if (slots.quietTimes.first()) return;
-    if (navigator.locks) navigator.locks.request(storedAs(`ringing ${message.ID}`), { ifAvailable: true }, (lock) => lock && sound(signal));
-    else sound(signal);
+    if (navigator.locks) navigator.locks.request(storedAs(`ringing ${message.ID}`), { ifAvailable: true }, (lock) => lock && repeat(RING, signal));
+    else repeat(RING, signal);
   };
 
   tabs?.addEventListener("message", ({ data }) => stop(data));

@@ -58,6 +58,8 @@ export function mountNotify({ store, chat, threads, notice }) {
 
   const isDue = ({ room: name, message, mentioned }) => {
     const room = roomOf(store, name);
+    // It rings instead.
+    if (room.direct && message.BuiltInCall?.State === "open") return false;
     const isMeant = mentioned || threads.follows(message.Thread) || hasKeyword(store, name, message);
     const isCandidate = isWanted(room, isMeant) && !isSilenced(store, name, message) && !threads.isRead(name, message);
     // Looking at a room does not show what stays in its threads.
@@ -74,9 +76,10 @@ export function mountNotify({ store, chat, threads, notice }) {
     const isPersonal = mentioned || direct || threads.follows(message.Thread);
     const sound = preferencesOf(store)?.Sound;
     const silent = !mayRing || (shown.has(name) && !isPersonal) || sound === "none" || (sound === "chime" && chime());
-    if (slots.notifiers.first({ title, body: excerpt(message, TEXT_MAX), id: message.ID, fragment, silent })) return;
     // A push of this message has the same tag, and so replaces it.
-    const note = make(title, { body: excerpt(message, TEXT_MAX), tag: `message-${message.ID}`, silent: silent || null });
+    const tag = direct && message.BuiltInCall ? `call-${name}` : `message-${message.ID}`;
+    if (slots.notifiers.first({ title, body: excerpt(message, TEXT_MAX), tag, fragment, silent })) return;
+    const note = make(title, { body: excerpt(message, TEXT_MAX), tag, silent: silent || null });
     if (!note) return;
     withdraw(name);
     shown.set(name, { note, message });

@@ -229,7 +229,8 @@ function row(store, name, isTabStop, openMenu, hasDraft) {
   const inThreads = store.threadNews.get(name)?.length ?? 0;
   const count = badgeCount(store, name);
   const isDraft = hasDraft && !isCurrent;
-  const looks = [isDraft, inThreads, count, isBold(store, name), title, partner && people.revision, isOnline, room.archived];
+  const sign = slots.sidebarSigns.first(name);
+  const looks = [sign?.label, isDraft, inThreads, count, isBold(store, name), title, partner && people.revision, isOnline, room.archived];
   return memo([...looks, unread, some, mentions, notify, role, isCurrent, isTabStop], () => html`
     <li data-room=${name}>
       <a href=${permalink(name)} class=${isBold(store, name) ? "has-unread" : isMuted(room) ? "muted" : ""} title=${title}
@@ -238,10 +239,12 @@ function row(store, name, isTabStop, openMenu, hasDraft) {
           describe(title, room, isOnline),
           inThreads && /* Translators: unread mentions */ tn("{count} in threads", "{count} in threads", inThreads),
           isDraft && t("draft"),
+          sign?.label,
         ].filter(Boolean).join(", ")}
         data-unread=${unread}>
         ${roomIconName(room) === "lock" ? LOCK : roomIcon(store, room)}
         <span class="name" dir="auto">${partner ? nameView(partner) : title}${statusView(people.get(partner))}</span>
+        ${sign && html`<span class="room-sign">${icon(sign.icon)}</span>`}
         ${isDraft && icon("edit")}
         ${isMuted(room) && icon("bell-off")}
         <span class="unread">${count > 0 && badgeText(count)}</span>

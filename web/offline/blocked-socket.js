@@ -27,7 +27,7 @@ export function watchForBlockedSocket({ store, chat }) {
   let mayRecover = read("socket.worked", Boolean(navigator.serviceWorker?.controller));
   let outage = { failures: 0 };
   let isConnectingHome = false;
-  for (const use of ["keydown", "pointerdown", "input", "drop", "wheel"]) addEventListener(use, () => (wasUsed = true), { capture: true, once: true, passive: true });
+  for (const use of ["keydown", "pointerdown", "click", "input", "drop", "wheel"]) addEventListener(use, () => (wasUsed = true), { capture: true, once: true, passive: true });
 
   const reset = () => {
     outage = { failures: 0 };

@@ -3,7 +3,7 @@
 import { read, storedAs, write } from "../state/storage.js";
 import { t } from "../text/i18n.js";
 
-/** @typedef {{ title: string, body: string, id: number, fragment: string, silent?: boolean }} Note */
+/** @typedef {{ title: string, body: string, tag: string, fragment: string, silent?: boolean }} Note */
 /** @typedef {typeof import("./subscription.js")} Browser */
 
 const REPEAT_MS = 3_600_000; // an installed page can live for weeks without a start

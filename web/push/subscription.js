@@ -37,8 +37,8 @@ export async function unsubscribe() {
 }
 
 /** With the tag of the message's push, which so replaces it. @param {import("./device.js").Note} note */
-export async function show({ title, body, id, fragment, silent }) {
-  const options = { body, tag: `message-${id}`, icon: "web/push/icon-192.png", data: { fragment }, ...(silent && { silent }) };
+export async function show({ title, body, tag, fragment, silent }) {
+  const options = { body, tag, icon: "web/push/icon-192.png", data: { fragment }, ...(silent && { silent }) };
   await (await ownRegistration())?.showNotification(title, options);
 }
 

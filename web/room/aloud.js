@@ -1,6 +1,7 @@
 // Tells screen readers about new messages in the open room, and about own messages that could not be sent.
 // The log is not a live region itself, because its rows also hold times and buttons.
 
+import { slots } from "../slots.js";
 import { authorName } from "../state/people.js";
 import { sentences, t, tn } from "../text/i18n.js";
 import { plainText } from "../text/markdown.js";
@@ -21,7 +22,7 @@ export function mountAnnouncer(store, find, openThread = () => null) {
   let clear = 0;
 
   const announce = soon(() => {
-    const each = (message) => `${authorName(message)}: ${plainText(message.Message).slice(0, TEXT_MAX)}`;
+    const each = (message) => `${authorName(message)}: ${slots.messageTexts.first(message) ?? plainText(message.Message).slice(0, TEXT_MAX)}`;
     const lines = arrived.length > EACH_MAX ? [tn("{count} new message", "{count} new messages", arrived.length)] : arrived.map(each);
     lines.push(...problems);
     arrived = [];

@@ -32,8 +32,8 @@ const classes = (flags) => Object.keys(flags).filter((name) => flags[name]).join
 // Changes when a mention has to be drawn anew.
 const mentioned = (names = []) => String(names.map((name) => people.get(name) ? `@${shownName(name)}` : name));
 // Otherwise a screen reader names a row by all that it contains, and ends with its buttons.
-const spokenText = ({ Message, Poll, Call, Files = [] }) =>
-  [excerpt({ Message: Message.slice(0, 2 * LABEL_MAX), Poll, Call }, LABEL_MAX), ...Files.map(({ Alt, Name }) => Alt || Name)].filter(Boolean).join(", ");
+const spokenText = ({ Message, Files = [], ...rest }) =>
+  [excerpt({ ...rest, Message: Message.slice(0, 2 * LABEL_MAX) }, LABEL_MAX), ...Files.map(({ Alt, Name }) => Alt || Name)].filter(Boolean).join(", ");
 const hookIcon = ({ Icon }) => html`<span class="avatar hook" data-initials=${Icon} aria-hidden="true"></span>`;
 
 // A grouped row shows only its time, in the margin. Screen readers still get the name.
@@ -61,7 +61,7 @@ export function messageContent(message, time, grouped, { me, rooms, actions }, q
 }
 
 function messageRow({ key, message: stored, grouped, quotes }, context) {
-  const message = slots.liveMessages.first(stored) ?? stored;
+  const message = slots.liveMessages.first(stored, context.timeline.room) ?? stored;
   const { timeline, me, rooms, actions, currentKey, hoveredKey, markedID } = context;
   const { ID, PostedAt, Pinned, Reactions, Replies } = message;
   const { room, thread } = timeline;

@@ -161,8 +161,9 @@ const WORDINGS = {
   dismiss: ({ actor, of }) => tx("{actor} asked to dismiss the warning {code} in the cluster’s health.", { actor, code: of }),
   "set calls": ({ actor, of }) => firstComplete(
     tx("{actor} asked to set the service for calls to {url}.", { actor, url: of }),
-    tx("{actor} asked to turn calls off.", { actor }),
+    tx("{actor} asked to use no meeting service for calls.", { actor }),
   ),
+  "set built-in calls": ({ actor }) => tx("{actor} asked to change the settings of calls in the chat.", { actor }),
   "set default rooms": ({ actor }) => tx("{actor} chose the rooms in which new people start.", { actor }),
   "remove default rooms": ({ actor }) => tx("{actor} let new people start in all public rooms.", { actor }),
   "keep on devices on": ({ actor }) => tx("{actor} allowed keeping messages on people's devices.", { actor }),

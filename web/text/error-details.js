@@ -81,6 +81,10 @@ const DETAILS = [
   [/^An administrator has to allow (?:the push service )?(\S+?)(?: first)?\.$/, (address) => t("The address is {address}.", { address })],
   [/^The URL must begin with https:/, () => /* Translators: "it" is a URL. */ t("It must begin with {start}.", { start: "https://" })],
   [/^The URL needs (\S+) where each call/, (placeholder) => t("It needs {placeholder} where each call gets its own name.", { placeholder })],
+  [/^Name at most (\d+) servers/, atMost],
+  [/^Write each server like (\S+)/, (example) => t("Write it like {example}.", { example })],
+  [/^The secret needs a server/, () => t("A secret needs a TURN server.")],
+  [/^A call's signal has at most ([\d,]+) bytes/, (bytes) => largest(bytes.replaceAll(",", ""))],
   [/^(?:The site answered with status) (\d+)/, (status) => t("The site answered with status {status}.", { status })],
   [/^The page has no title|neither a page nor a picture|^The picture is too large/, () => /* Translators: "it" is a link. */ t("It has no title or picture that can be shown.")],
   [/no public website/, () => t("It is not a public website. An administrator can allow sites of the intranet.")],
@@ -99,6 +103,7 @@ const REPETITIONS = [
   /has reached its limit of|^The account or the cluster has too many uploads|^The account has too many logins/,
   /^Pushes are off|^This hook is off|^The file is above|^The form or message is too large|^These members use `--peer-cert`|^The other voter does not answer/,
   /^An outgoing hook needs its receiver's URL|^There is nothing at this path|^There is no such file/,
+  /^Calls are limited to a relay|^Relay only needs a server|^This account sends too many frames|^You have joined too many calls/,
   /^The site redirects more than|^Links to this chat are not fetched|^Only http and https links/,
 ];
 

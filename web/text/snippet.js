@@ -1,5 +1,6 @@
 // The part of a found message that a list shows: the text around its first marked word. Only code keeps its looks.
 
+import { slots } from "../slots.js";
 import { translatedStart } from "./excerpt.js";
 import { plainText } from "./markdown.js";
 
@@ -22,7 +23,9 @@ function lettersOf(text) {
 }
 
 // Returns [{ text, marked, code, block }]. Marks: [start, end] in code points of the Markdown source.
-export function snippet({ Post: { Message, Poll, Call }, Marks = [] }) {
+export function snippet({ Post, Marks = [] }) {
+  const [{ Message, Poll, Call }, worded] = [Post, slots.messageTexts.first(Post)];
+  if (worded) return [{ ...lettersOf(worded)[0], text: worded }];
   const source = [...Message.replace(/[\ufdd0-\ufdd2]/g, " ")];
   for (const [start, end] of Marks) {
     source[start] = EDGE + source[start];

@@ -8,7 +8,7 @@ from functools import cache
 from typing import Literal
 
 import pytest
-from playwright.sync_api import Browser, BrowserContext, Page, Playwright, expect, sync_playwright
+from playwright.sync_api import Browser, BrowserContext, Dialog, Page, Playwright, expect, sync_playwright
 
 from tests.support.browser.page import visit
 from tests.support.nodes.cluster import Cluster, Node
@@ -72,7 +72,15 @@ def new_context(launch: Callable[..., Browser]) -> Iterator[NewContext]:
     contexts: list[BrowserContext] = []
     complaints: list[str] = []
 
-    def make(*, arguments: Sequence[str] = (), **options: object) -> BrowserContext:
+    def answer(dialog: Dialog, confirms_leaving: bool) -> None:
+        if confirms_leaving and dialog.type == "beforeunload":
+            dialog.accept()
+        else:
+            complaints.append(f"dialog: {dialog.message}")
+            dialog.dismiss()
+
+    def make(*, arguments: Sequence[str] = (), confirms_leaving: bool = False, **options: object) -> BrowserContext:
+        """`confirms_leaving`: for a test that reloads a page during a call, which the browser asks about."""
         # A service worker takes time to install, and hides requests from `page.route`.
         options.setdefault("service_workers", "block")
         # Tests would wait for each menu to come to rest, and measure colours and places while it fades in.
@@ -81,7 +89,7 @@ def new_context(launch: Callable[..., Browser]) -> Iterator[NewContext]:
         contexts.append(context)
         context.on("weberror", lambda error: complaints.append(str(error.error)))
         context.on("console", lambda line: complaints.append(line.text) if "Content Security" in line.text else None)
-        context.on("dialog", lambda dialog: (complaints.append(f"dialog: {dialog.message}"), dialog.dismiss()))
+        context.on("dialog", lambda dialog: answer(dialog, confirms_leaving))
         context.set_default_timeout(20_000)
         context.new_page()
         return context
