@@ -126,9 +126,10 @@ def test_member_with_a_password_cannot_escape_by_unlinking(new_company: NewCompa
     company = new_company(oidc_disable_leavers=is_on)
     office, account = company.office, who(company.ann, "ID")
     office.commit(account_commands.set_password(account, "hash", if_password=None), office.worker.raft.time_ms)
-    assert company.sign_on("ann").delete(f"/team/grants/sign-on-{account}").status_code == status
+    ann, grant = company.sign_on("ann"), f"sign-on-{account}"
+    assert (grant in [each["ID"] for each in ann.get("/me/grants").json()]) != is_on
+    assert ann.delete(f"/team/grants/{grant}").status_code == status
     assert (account in office.state.sign_on.identities) == is_on
-    assert "sign-on" not in company.ann.get("/me/grants").text.replace("_", "-")
 
 
 def test_short_refusal_logs_nobody_out(new_company: NewCompany) -> None:
