@@ -324,6 +324,17 @@ def test_a_call_rings_softly_during_another_and_answering_changes_over(team):
 
 
 @pytest.mark.deep
+def test_a_double_click_joins_or_leaves_and_does_not_undo_that(team):
+    ben = team.browser("ben")
+    with on_the_list(team.node, "ada", "general"):
+        for button, successor in (("#call-strip button", "#call-leave"), ("#call-leave", "#call-strip button")):
+            ben.click(button)
+            ben.dispatch_event(successor, "click", {"detail": 2})
+            expect(ben.locator(successor)).to_be_visible()
+        assert ben.evaluate("asked") == 1
+
+
+@pytest.mark.deep
 def test_a_quiet_time_has_no_sound_and_a_muted_room_no_banner(team):
     own = device(team.node, "ben")
     own("PUT", "/me/settings", PausedUntil=(datetime.now(UTC) + timedelta(hours=1)).isoformat())

@@ -9,6 +9,7 @@ import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
 import { showDevices } from "./devices.js";
 import { cameraOffIcon, enlargeIcon, hangUpIcon, mutedIcon, screenIcon, shrinkIcon, warningIcon } from "./icons.js";
+import { singleClick } from "./single-click.js";
 import { connectionText, connectionWarning } from "./words.js";
 
 /** @typedef {import("./engine/call.js").Call} Call */
@@ -30,7 +31,7 @@ function faceView(peer) {
 }
 
 /** A switch keeps its label, which screen readers say with its state. The tooltip says what a click does. */
-const button = (/** @type {{ id: string, label: string, title?: string, sign: unknown, run(event: Event): unknown, pressed?: boolean, keys?: string, opens?: string }} */
+const button = (/** @type {{ id: string, label: string, title?: string, sign: unknown, run(event: MouseEvent): unknown, pressed?: boolean, keys?: string, opens?: string }} */
   { id, label, title = label, sign, run, pressed, keys, opens }) => html`
   <button class="call-button" id=${id} type="button" aria-label=${label} title=${title} aria-pressed=${pressed} aria-keyshortcuts=${keys}
     aria-haspopup=${opens} @click=${run}>${sign}</button>`;
@@ -65,8 +66,8 @@ export function barView(store, call, status, actions) {
         id: "call-devices", label: t("Choose devices"), sign: icon("gear"), opens: "menu",
         run: ({ currentTarget }) => showDevices(/** @type {HTMLElement} */ (currentTarget), call),
       })}
-      ${button({ id: "call-resize", label: size, sign: [isLarge ? shrinkIcon() : enlargeIcon(), offer && html`<span>${offer}</span>`], run: actions.resize })}
-      ${button({ id: "call-leave", label: t("Leave the call"), sign: hangUpIcon(), run: actions.leave })}
+      ${button({ id: "call-resize", label: size, sign: offer ? html`${icon("eye")}<span>${offer}</span>` : isLarge ? shrinkIcon() : enlargeIcon(), run: actions.resize })}
+      ${button({ id: "call-leave", label: t("Leave the call"), sign: hangUpIcon(), run: singleClick(actions.leave) })}
     </div>
   </section>`;
 }

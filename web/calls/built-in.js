@@ -10,8 +10,11 @@ import { loader, preload } from "../ui/on-demand.js";
 import { html, render } from "../ui/render.js";
 import { mountIncoming } from "./incoming.js";
 import { lineCard, namesText } from "./line.js";
+import { singleClick } from "./single-click.js";
 
 /** @typedef {import("../protocol.js").Message} Message */
+
+const HEADER_PX = 48;
 
 /**
  * @param {import("../app.js").App} app @param {import("./lists.js").CallLists} lists
@@ -24,7 +27,9 @@ export function mountBuiltIn(app, lists, mayJoin) {
   find("head").after(area);
   find("main").classList.add("with-calls");
   // Notices and banners float below the header, and must not cover the call's buttons.
-  new ResizeObserver(() => document.body.style.setProperty("--call-area", `${store.shown === "call" ? 0 : area.offsetHeight}px`)).observe(area);
+  const reach = () => (store.shown === "call" || !area.offsetHeight ? 0 : area.offsetTop + area.offsetHeight - HEADER_PX);
+  const observer = new ResizeObserver(() => document.body.style.setProperty("--call-area", `${reach()}px`));
+  for (const each of [area, find("head")]) observer.observe(each);
 
   /** @type {import("./ongoing.js").Ongoing | undefined} */
   let ongoing;
@@ -42,7 +47,7 @@ export function mountBuiltIn(app, lists, mayJoin) {
   };
   const labelOf = (/** @type {string} */ room) => (isIn(room) ? t("Show the call") : lists.has(room) ? t("Join the call") : t("Start a call"));
   const joinButton = (/** @type {string} */ room, /** @type {number | null} */ tabIndex) => mayJoin(room) && !isIn(room) && html`
-    <button class="yes" type="button" tabindex=${tabIndex} data-act="call" @click=${() => enter(room)}>
+    <button class="yes" type="button" tabindex=${tabIndex} data-act="call" @click=${singleClick(() => enter(room))}>
       ${usersIn(room).includes(store.name) ? /* Translators: moves a call from another device or tab */ t("Continue here") : tc("a call", "Join")}
     </button>`;
 

@@ -15,10 +15,15 @@ import { hangUpIcon } from "./icons.js";
 import { notifyOfRing, withdrawRings } from "./ring-notification.js";
 import { KNOCK, repeat, RING } from "./tones.js";
 
+const UNUSED_TAB_MS = 500;
+
 /** Plays in one tab of the browser. If that tab is closed, another goes on. @param {import("./tones.js").Tune} tune @param {AbortSignal} signal */
 function sound(tune, signal) {
-  if (!navigator.locks) repeat(tune, signal);
-  else navigator.locks.request(storedAs("ringing"), { signal }, () => repeat(tune, signal)).catch(() => {});
+  const play = () => repeat(tune, signal);
+  const queue = () => (navigator.locks?.request(storedAs("ringing"), { signal }, play) ?? play()).catch(() => {});
+  // A tab that nobody has clicked in may not be allowed a sound, so the others come first.
+  if (navigator.userActivation?.hasBeenActive === false) setTimeout(queue, UNUSED_TAB_MS);
+  else queue();
 }
 
 /**
@@ -87,8 +92,7 @@ export function mountIncoming(app, lists, { answer, current }) {
       ringing = room ? { room, sound: null, withdraw: null } : null;
     }
     if (!ringing || hushed.has(keyOf(room)) || slots.quietTimes.first()) return fallSilent();
-    // A tab that nobody has clicked in would take the turn and stay silent.
-    if (!ringing.sound && navigator.userActivation?.hasBeenActive !== false) sound(isBusy() ? KNOCK : RING, (ringing.sound = new AbortController()).signal);
+    if (!ringing.sound) sound(isBusy() ? KNOCK : RING, (ringing.sound = new AbortController()).signal);
     if (!attention.isAttentive && app.notifier.state() === "on") ringing.withdraw ??= notifyOfRing(room, headingOf(room), groupOf(room));
   }
 

@@ -119,7 +119,7 @@ export class CallsPage {
       <h2>${t("Meeting service")}</h2>
       <p class="help">${t("A call posts a link to a new meeting, and rings in a direct room. " +
         "Video and audio go through the service, which must open a meeting for any new name, as Jitsi Meet does.")}</p>
-      <p class="help">${BuiltIn && t("Beside calls in the chat, a room’s menu offers it as “Post a meeting link”.")}</p>
+      ${BuiltIn && html`<p class="help">${t("Beside calls in the chat, a room’s menu offers it as “Post a meeting link”.")}</p>`}
       ${form.view(save, html`
         ${form.labelled(MEETING_URL, (/** @type {any} */ { id, invalid, noteID }) => html`<div class="form-pair">
           <input id=${id} name="url" inputmode="url" autocomplete="off" autocapitalize="none" spellcheck="false"

@@ -4,7 +4,7 @@ import { shownName } from "../state/people.js";
 import { t } from "../text/i18n.js";
 import { avatar } from "../ui/avatar.js";
 import { html, keyed } from "../ui/render.js";
-import { fullScreenIcon, mutedIcon, screenIcon } from "./icons.js";
+import { fullScreenIcon, mutedIcon, screenIcon, warningIcon } from "./icons.js";
 import { connectionText, connectionWarning } from "./words.js";
 
 /** @typedef {import("./engine/call.js").Call} Call */
@@ -18,7 +18,7 @@ const videoView = (stream, label) => html`<video autoplay playsinline aria-label
 /** @param {string} user @param {string} name @param {{ camera: MediaStream | null, isMuted: boolean }} state @param {string} warning */
 const tileContent = (user, name, { camera, isMuted }, warning) => html`
   ${camera ? videoView(camera, name) : avatar(user)}
-  ${warning && html`<span class="call-warning">${warning}</span>`}
+  ${warning && html`<span class="call-warning">${warningIcon()}<span>${warning}</span></span>`}
   <span class="call-name">${isMuted && html`<span role="img" aria-label=${t("Microphone off")}>${mutedIcon()}</span>`}<bdi>${name}</bdi></span>`;
 
 /** @param {Peer} peer */
@@ -53,7 +53,10 @@ export function stageView({ self, peers }, me) {
     <ul class="call-screens" ?hidden=${!sharing.length}>${keyed(sharing, idOf, screenView)}</ul>
     <ul class="call-tiles" data-count=${peers.length + 1} aria-label=${t("People in the call")}>
       ${keyed(peers, idOf, tileView)}
-      <li class="call-tile own" ?data-speaking=${self.isSpeaking && !self.isMuted}>${tileContent(me, /* Translators: below one's own picture in a call */ t("You"), self, "")}</li>
+      <li class="call-tile own" ?data-speaking=${self.isSpeaking && !self.isMuted}>
+        ${tileContent(me, /* Translators: below one's own picture in a call */ t("You"), self, "")}
+        ${self.screen && html`<span class="call-warning" role="img" aria-label=${t("You are sharing your screen.")} title=${t("You are sharing your screen.")}>${screenIcon()}</span>`}
+      </li>
     </ul>
   </div>`;
 }

@@ -26,7 +26,7 @@ let cleanups = [];
 function forwardedText() {
   const { app, room, message } = asked;
   if (!roomOf(app.store, room).role) return `${new URL(permalink(room, message.ID), location.href).href} `;
-  const lines = [`${asText(authorName(message))}:`, message.Message.trimEnd() || asText(excerpt(message, Infinity))];
+  const lines = [`${asText(authorName(message))}:`, (!message.BuiltInCall && message.Message.trimEnd()) || asText(excerpt(message, Infinity))];
   return `${lines.join("\n").replace(/^/gm, "> ")}\n\n`;
 }
 
