@@ -13,7 +13,7 @@ import shutil
 import socket
 import subprocess
 from abc import ABC, abstractmethod
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
@@ -160,10 +160,11 @@ def _connect(port: int) -> socket.socket:
 
 
 @contextmanager
-def firefox(home: Path, inside: Sequence[str] = ()) -> Iterator[Browser]:
+def firefox(home: Path, inside: Sequence[str] = (), more: Mapping[str, object] | None = None) -> Iterator[Browser]:
     """`RAFTCHAT_TEST_FIREFOX` names another one than Debian's, such as the oldest that should work.
 
     `inside`: the prefix for a network namespace with a DNS of its own, which the calling thread has entered.
+    `more`: further preferences.
     """
     program, port = _program(os.environ.get("RAFTCHAT_TEST_FIREFOX", "firefox-esr")), free_port()
     preferences = {
@@ -171,6 +172,7 @@ def firefox(home: Path, inside: Sequence[str] = ()) -> Iterator[Browser]:
         "network.dns.disabled": not inside,  # It reaches the node, and none of Mozilla's services.
         "ui.primaryPointerCapabilities": 6,  # a mouse: fine, and able to hover
         "ui.allPointerCapabilities": 6,
+        **(more or {}),
     }
     lines = [f'user_pref("{name}", {json.dumps(value)});\n' for name, value in preferences.items()]
     (home / "user.js").write_text("".join(lines))
