@@ -200,7 +200,7 @@ export class World {
       play = async () => (world.blocksSound ? Promise.reject({ name: "NotAllowedError" }) : void (this.paused = false));
     }
     Object.defineProperty(globalThis, "navigator", { value: { mediaDevices: this.devices }, configurable: true });
-    Object.assign(globalThis, { window: new EventTarget(), isSecureContext: true, Audio, MediaStream: Stream, RTCPeerConnection: Rtc, RTCRtpReceiver: {} });
+    Object.assign(globalThis, { window: new EventTarget(), isSecureContext: true, Audio, MediaStream: Stream, RTCPeerConnection: Rtc });
   }
 
   get open() {
@@ -244,7 +244,8 @@ export class World {
   }
 
   listFrame() {
-    return { RoomName: "r", Call: { Participants: [...this.listed].map(([ID, { account }]) => ({ ID, User: account.User })) } };
+    const inOrder = [...this.listed].sort(([one], [other]) => parseInt(one) - parseInt(other));
+    return { RoomName: "r", Call: { Participants: inOrder.map(([ID, { account }]) => ({ ID, User: account.User })) } };
   }
 
   unlist(id) {
@@ -267,7 +268,7 @@ export class World {
   take(chat, frame) {
     const { JoinCall, InCall, LeaveCall, CallSignal } = frame;
     chat.sent.push(frame);
-    if (JoinCall) this.#admit(chat, `${chat.account.User}${(World.#joins += 1)}`);
+    if (JoinCall) this.#admit(chat, `${(World.#joins += 1)}${chat.account.User}`);
     if (InCall && !(chat.id && this.listed.has(InCall.ID))) this.#admit(chat, InCall.ID);
     if (LeaveCall) this.unlist(LeaveCall.ID);
     if (!CallSignal || !this.listed.has(chat.id)) return;

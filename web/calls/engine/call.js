@@ -209,12 +209,13 @@ export class Call {
 
   #followList() {
     const participation = this.#participation;
-    if (!participation?.isConfirmed) return;
-    for (const { ID: id, User: user } of participation.listed) {
-      if (this.#peers.has(id) || this.#departed.has(id)) continue;
+    const own = participation?.isConfirmed ? participation.listed.findIndex(({ ID }) => ID === participation.id) : -1;
+    if (!participation || own < 0) return;
+    for (const [place, { ID: id, User: user }] of participation.listed.entries()) {
+      if (place === own || this.#peers.has(id) || this.#departed.has(id)) continue;
       // They have reloaded, or moved to another device.
       for (const old of this.#peers.values()) if (old.user === user && !this.#isListed(old.id)) this.#remove(old, false);
-      const who = { id, user, isPolite: participation.id > id, generation: (this.#generations.get(id) ?? 0) + 1 };
+      const who = { id, user, isPolite: own > place, generation: (this.#generations.get(id) ?? 0) + 1 };
       const peer = new Peer(who, this.#settings, this.#outgoing(this.#peers.size + 1), {
         signal: (signal) => participation.signal(id, signal),
         changed: () => this.#update(),
@@ -262,12 +263,16 @@ export class Call {
     if (this.ended) return;
     this.state = "ended";
     this.ended = { code, detail };
-    this.#capture.stop();
-    for (const cleanup of this.#cleanups) cleanup();
-    for (const peer of this.#peers.values()) peer.leave(hungUp);
-    this.#peers.clear();
-    this.#participation?.leave();
-    this.#drawSoon();
+    try {
+      // These come first, because a tab that is closed may be stopped at any line.
+      for (const peer of this.#peers.values()) peer.leave(hungUp);
+      this.#participation?.leave();
+    } finally {
+      this.#capture.stop();
+      for (const cleanup of this.#cleanups) cleanup();
+      this.#peers.clear();
+      this.#drawSoon();
+    }
   }
 
   #drawSoon() {

@@ -19,12 +19,6 @@ const NOTE_LENGTH_MAX = 1000;
  * @property {() => void} changed
  */
 
-/** Every browser has VP8. Without the others, a description is a third as long. @param {RTCRtpTransceiver} transceiver */
-function offerOnlyVp8(transceiver) {
-  const codecs = RTCRtpReceiver.getCapabilities?.("video")?.codecs.filter(({ mimeType }) => /\/(vp8|rtx)$/i.test(mimeType));
-  if (codecs?.some(({ mimeType }) => /vp8/i.test(mimeType))) transceiver.setCodecPreferences?.(codecs);
-}
-
 export class Connection {
   gathered = { hasRelay: false, wasRefused: false };
   /** @type {import("./quality.js").Reading | null} */
@@ -139,7 +133,10 @@ export class Connection {
 
   /** Steps run one at a time, so an offer is never half made when the other side's arrives. @param {() => Promise<void>} step */
   #step(step) {
-    this.#steps = this.#steps.then(() => (this.#isClosed || this.isBroken ? undefined : step())).catch(() => this.#break());
+    this.#steps = this.#steps.then(() => (this.#isClosed || this.isBroken ? undefined : step())).catch((error) => {
+      if (!this.#isClosed) console.warn("A call's connection is replaced:", error);
+      this.#break();
+    });
   }
 
   #break() {
@@ -149,7 +146,6 @@ export class Connection {
 
   async #offerFirst() {
     this.#transceivers = SOURCES.map((source) => this.#rtc.addTransceiver(source === "voice" ? "audio" : "video"));
-    this.#transceivers.slice(1).forEach(offerOnlyVp8);
     await this.#describe();
   }
 

@@ -26,7 +26,7 @@ const abandoned = new Set();
 
 export class Participation {
   id = "";
-  /** @type {import("../../protocol.js").CallParticipant[]} The others, as far as the current socket has told. */
+  /** @type {import("../../protocol.js").CallParticipant[]} In the order of joining, on which all nodes agree. From the current socket. */
   listed = [];
   /** Whether the current socket's node has confirmed it. */
   isConfirmed = false;
@@ -108,7 +108,7 @@ export class Participation {
       this.#loseSocket();
       this.#announce();
     } else if (Call && RoomName === this.#room) {
-      this.listed = Call.Participants.filter(({ User }) => User !== this.#chat.account?.User);
+      this.listed = Call.Participants;
       this.#owner.changed();
     } else if (CallJoined?.RoomName === this.#room && (this.id ? CallJoined.ID === this.id : !abandoned.has(CallJoined.ID))) {
       this.id = CallJoined.ID;
