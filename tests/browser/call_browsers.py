@@ -13,7 +13,7 @@ from pathlib import Path
 import psutil
 
 from tests.browser.call_network import HUB, NAME, page_url
-from tests.browser.webdriver import firefox
+from tests.browser.webdriver import display, firefox
 from tests.support.browser.fixtures import ARGUMENTS
 from tests.support.nodes.people import PASSWORD
 from tests.support.waiting import wait_for
@@ -63,11 +63,11 @@ class Caller:
     def until(self, what, script, *arguments):
         return self.wait(what, lambda: self.run(script, *arguments))
 
-    def wait(self, what, probe, timeout_s=45):
+    def wait(self, what, probe, timeout_s=40):
         try:
             return wait_for(f"{self.user}: {what}", probe, timeout_s, 0.2)
         except TimeoutError as error:
-            error.add_note(f"Received: {self.readings()}\nThe page says: {self.text()}")
+            error.add_note(f"Received: {self.readings()}\nThe page says: {self.text()!r}")
             error.add_note(
                 "\n".join(frame[:300] for frame in self.run("return window.probe?.received.slice(-8) ?? []"))
             )
@@ -174,7 +174,8 @@ class Recording:
 
 
 class InChromium(Caller):
-    def __init__(self, net, playwright, machine, user, node, room="general"):
+    def __init__(self, net, playwright, machine, user, node, room="general", has_screen=True):
+        """It always has a fake screen."""
         home = Path(tempfile.mkdtemp(dir=net.directory))
         program = shutil.which("chromium-headless-shell") or shutil.which("chromium")
         (wrapper := home / "chromium").write_text(f'#!/bin/sh\nexec {" ".join(machine.inside)} {program} "$@"\n')
@@ -211,10 +212,11 @@ class InChromium(Caller):
 
 
 class InFirefox(Caller):
-    def __init__(self, net, playwright, machine, user, node, room="general"):
+    def __init__(self, net, playwright, machine, user, node, room="general", has_screen=False):
         home = Path(tempfile.mkdtemp(dir=net.directory))
+        shown_on = net.enter_context(display(home, machine.inside)) if has_screen else ""
         with machine.entered():
-            self.browser = net.enter_context(firefox(home, machine.inside, FIREFOX))
+            self.browser = net.enter_context(firefox(home, machine.inside, FIREFOX, shown_on))
         self.run, self.click, self._visit = self.browser.run, self.browser.click, self.browser.visit
         net.push(lambda kind, *_: None if kind else self._check_errors())
         super().__init__(net, machine, user, node, room)

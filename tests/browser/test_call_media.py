@@ -63,8 +63,8 @@ def test_sound_goes_on_and_a_camera_starts_after_the_node_is_killed(net, playwri
 @EITHER_WAY
 def test_chromium_and_firefox_on_different_nodes_hear_see_and_share(net, playwright, browsers, figure):
     cluster = net.start_nodes(3, "bob")
-    ada = browsers[0](net, playwright, net.machine(), "ada", cluster[1])
-    bob = browsers[1](net, playwright, net.machine(), "bob", cluster[2])
+    ada = browsers[0](net, playwright, net.machine(), "ada", cluster[1], has_screen=True)
+    bob = browsers[1](net, playwright, net.machine(), "bob", cluster[2], has_screen=True)
     talk(ada.join(), bob.join())
     for caller in (ada, bob):
         caller.run("location.hash = '#//call'")
@@ -189,7 +189,6 @@ def test_both_sides_restart_ice_at_once(net, playwright, browsers):
     for caller in (ada, bob):
         caller.run("probe.losesSignals = false")
     talk(ada, bob)
-    assert [caller.run("return probe.connections.length") for caller in (ada, bob)] == [1, 1]
 
 
 @pytest.mark.deep

@@ -160,11 +160,21 @@ def _connect(port: int) -> socket.socket:
 
 
 @contextmanager
-def firefox(home: Path, inside: Sequence[str] = (), more: Mapping[str, object] | None = None) -> Iterator[Browser]:
+def display(home: Path, inside: Sequence[str] = ()) -> Iterator[str]:
+    """Yields the name of a new X display."""
+    with _running([*inside, _program("Xvfb"), "-displayfd", "1", "-screen", "0", "1440x900x24"], home) as screen:
+        assert screen.stdout
+        yield f":{int(screen.stdout.readline())}"
+
+
+@contextmanager
+def firefox(
+    home: Path, inside: Sequence[str] = (), more: Mapping[str, object] | None = None, shown_on: str = ""
+) -> Iterator[Browser]:
     """`RAFTCHAT_TEST_FIREFOX` names another one than Debian's, such as the oldest that should work.
 
     `inside`: the prefix for a network namespace with a DNS of its own, which the calling thread has entered.
-    `more`: further preferences.
+    `more`: further preferences. `shown_on`: a `display`; without one it is headless.
     """
     program, port = _program(os.environ.get("RAFTCHAT_TEST_FIREFOX", "firefox-esr")), free_port()
     preferences = {
@@ -176,8 +186,16 @@ def firefox(home: Path, inside: Sequence[str] = (), more: Mapping[str, object] |
     }
     lines = [f'user_pref("{name}", {json.dumps(value)});\n' for name, value in preferences.items()]
     (home / "user.js").write_text("".join(lines))
-    command = [*inside, program, "--headless", "--marionette", "--no-remote", "--profile", str(home)]
-    with _running(command, home), _connect(port) as connection:
+    command = [
+        *inside,
+        program,
+        *([] if shown_on else ["--headless"]),
+        "--marionette",
+        "--no-remote",
+        "--profile",
+        str(home),
+    ]
+    with _running(command, home, **({"DISPLAY": shown_on} if shown_on else {})), _connect(port) as connection:
         browser = _Firefox(connection)
         browser.send("NewSession")
         browser.send("SetWindowRect", **WINDOW)
@@ -188,14 +206,12 @@ def firefox(home: Path, inside: Sequence[str] = (), more: Mapping[str, object] |
 def webkit(home: Path) -> Iterator[Browser]:
     """WebKitGTK has Safari's engine. It cannot run without a display."""
     driver, port = _program("WebKitWebDriver"), free_port()
-    with _running([_program("Xvfb"), "-displayfd", "1", "-screen", "0", "1440x900x24"], home) as screen:
-        assert screen.stdout
-        display = f":{int(screen.stdout.readline())}"
-        with (
-            _running([driver, f"--port={port}"], home, DISPLAY=display, WEBKIT_DISABLE_COMPOSITING_MODE="1"),
-            httpx2.Client(base_url=f"http://127.0.0.1:{port}", timeout=TIMEOUT_S) as client,
-        ):
-            _connect(port).close()
-            browser = _WebKit(client)
-            browser.send("NewSession", capabilities={})
-            yield browser
+    with (
+        display(home) as shown_on,
+        _running([driver, f"--port={port}"], home, DISPLAY=shown_on, WEBKIT_DISABLE_COMPOSITING_MODE="1"),
+        httpx2.Client(base_url=f"http://127.0.0.1:{port}", timeout=TIMEOUT_S) as client,
+    ):
+        _connect(port).close()
+        browser = _WebKit(client)
+        browser.send("NewSession", capabilities={})
+        yield browser

@@ -49,7 +49,16 @@ for (const seed of [1, 2, 3, 4, 5, 6]) {
   });
 }
 
-test("a change of network restarts ICE on the same connection, and replaces the socket once", async (t) => {
+test("a change of network restarts ICE on the same connection", async (t) => {
+  const world = new World(t);
+  const [ada, bob] = await world.talk("ada", "bob");
+  world.network += 1;
+  await world.pass(2000);
+  assertTalking(ada, bob);
+  assert.equal(world.connections.length, 2);
+});
+
+test("a socket that may be dead is replaced once, and offers that collide are never rolled back", async (t) => {
   const world = new World(t);
   const [ada, bob] = await world.talk("ada", "bob");
   world.delays = () => [];
@@ -61,7 +70,7 @@ test("a change of network restarts ICE on the same connection, and replaces the 
   world.delays = () => [1];
   await world.pass(4000);
   assertTalking(ada, bob);
-  assert.deepEqual([world.connectionOf(ada).rollbacks, world.connectionOf(bob).rollbacks, world.connections.length], [0, 1, 2]);
+  assert.deepEqual(world.connections.map(({ rollbacks }) => rollbacks), [0, 0, 0, 0]);
 });
 
 for (const side of [0, 1]) {
@@ -78,6 +87,7 @@ for (const side of [0, 1]) {
 test("nonsense from a peer breaks at most its own connection, and cannot make many", async (t) => {
   const world = new World(t);
   const [ada, bob, cy] = await world.talk("ada", "bob", "cy");
+  t.mock.method(console, "warn", () => {});
   const batch = (generation, ...items) => ({ generation, first: 0, ack: 0, items });
   for (const Data of ["", "{", "null", "7", '{"generation":1,"first":-1}', '{"generation":1,"first":0,"ack":1e9,"items":{}}']) {
     bob.chat.receive({ CallSignalled: { From: ada.chat.id, Data } });

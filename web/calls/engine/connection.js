@@ -58,7 +58,7 @@ export class Connection {
     channel.onopen = () => this.#noteSources();
     channel.onmessage = ({ data }) => this.#isClosed || data.length > NOTE_LENGTH_MAX || owner.noted(parseObject(data));
     channel.onclose = () => this.#break();
-    // Browsers disagree on how to roll back a first offer, so the polite side only says that it is there.
+    // First offers would always collide, so the polite side only says that it is there.
     if (isPolite) this.#signals.push({});
     else this.#step(() => this.#offerFirst());
   }
@@ -168,10 +168,11 @@ export class Connection {
   /** @param {{ type: unknown, sdp: string }} description */
   async #takeDescription({ type, sdp }) {
     if ((type !== "offer" && type !== "answer") || String(sdp.match(/^m=\w*/gm)) !== SECTIONS) throw new Error("not a call's description");
-    this.#isIgnoringOffer = type === "offer" && this.#rtc.signalingState !== "stable" && !this.#isPolite;
-    if (this.#isIgnoringOffer) return;
+    this.#isIgnoringOffer = type === "offer" && this.#rtc.signalingState !== "stable";
+    // The polite side gives way with a new connection, since this one is down anyway. After the rollback of an ICE
+    // restart, Firefox says "connected" and receives nothing, and Chromium does not recover either.
+    if (this.#isIgnoringOffer) return this.#isPolite ? this.#break() : undefined;
     this.#candidates = 0;
-    // This rolls back the polite side's own offer.
     await this.#rtc.setRemoteDescription({ type, sdp: withDtx(sdp) });
     if (type === "answer") return this.#applyOutgoing();
     this.#transceivers = this.#rtc.getTransceivers();
