@@ -1,6 +1,7 @@
 """On the leader: posts the line of each built-in call, notes who takes part, and gives the line its last text.
 
 The open lines are chat state (`chat/team/built_in_calls.py`), so a new leader goes on where the old one stopped.
+Followers watch the calls of these lines too, because one may end during an election.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 
+from raftchat._log import LogError
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message
 from raftchat.chat.conversation.escaping import as_sentence
 from raftchat.chat.team.built_in_calls import (
@@ -26,6 +28,7 @@ from raftchat.ipc.outcome import Failure
 from raftchat.server.core.access.commits import commit_change, outcome_of
 from raftchat.server.core.actions.posting import check_as
 from raftchat.server.core.actions.writing import propose
+from raftchat.server.core.calls.participants import refusal_of
 from raftchat.server.core.calls.rosters import RETURN_S, Call, Rosters
 from raftchat.server.core.http.problems import Problem, failed_post
 from raftchat.server.core.services.faults import Postponed
@@ -33,17 +36,20 @@ from raftchat.server.core.services.services import Services
 
 log = logging.getLogger(__name__)
 
+_DOING = "writing the line of a call"
 _LOOK_S = 1.0
 _TEXTS = {"open": "📞 Call", "ended": "📞 Call", "missed": "📞 Missed call", "declined": "📞 Declined call"}
 
 
 @dataclass(slots=True)
 class _Followed:
-    """What this leader knows of the call of an open line."""
+    """What this node knows of the call of an open line."""
 
     call: Call | None
     live_s: float
     """When the call was last seen to go on, or else when this leader found its line."""
+    has_gap: bool = False
+    """This node lost sight of the call for a while."""
 
 
 class CallLines:
@@ -51,19 +57,21 @@ class CallLines:
         self._services = services
         self._rosters = Rosters.of(services)
         self._has_news = asyncio.Event()
-        self._rosters.on_change.append(lambda _: self._has_news.set())
-        self._followed: dict[bytes, _Followed] = {}
-        self._postponed = Postponed(services.faults, services.clock_s, "writing the line of a call")
+        self._rosters.on_change.append(self._on_change)
+        self._followed: dict[int, _Followed] = {}
+        """By the ID of the line."""
+        self._postponed = Postponed(services.faults, services.clock_s, _DOING)
 
     async def run(self) -> None:
         """For one worker of each node."""
-        services, failure = self._services, ""
+        services, failure, leads = self._services, "", False
         while True:
             with suppress(TimeoutError):
                 await asyncio.wait_for(self._has_news.wait(), _LOOK_S)
             self._has_news.clear()
-            if not (services.replica.replayed and services.is_ready and services.link.leads):
-                self._followed.clear()
+            if not leads:
+                self._stand_by()
+            if not (leads := services.replica.replayed and services.is_ready and services.link.leads):
                 continue
             try:
                 await self.look()
@@ -73,37 +81,68 @@ class CallLines:
                     log.warning("The line of a call cannot be written yet: %s", problem.code)
                 failure = problem.code
 
+    def _on_change(self, call: Call) -> None:
+        self._has_news.set()
+        for id, line in self._services.replica.state.built_in_calls.lines.items():
+            if line.key == call.key:
+                self._match(id, line)
+
+    def _stand_by(self) -> None:
+        """Account for the time in which this node did not lead, and so may have been cut off."""
+        self._match_all()
+        for followed in self._followed.values():
+            followed.live_s = self._services.clock_s()
+            if followed.call is not None and followed.call.has_faded:
+                followed.call, followed.has_gap = None, True
+
+    def _match_all(self) -> None:
+        lines = self._services.replica.state.built_in_calls.lines
+        self._followed = {id: self._match(id, line) for id, line in lines.items()}
+
+    def _match(self, id: int, line: OpenLine) -> _Followed:
+        """Take the room's call for the line's own, unless that is known to have ended, or the call is a later one."""
+        followed = self._followed.setdefault(id, _Followed(None, self._services.clock_s()))
+        own, call = followed.call, self._rosters.calls.get(line.key)
+        is_sought = own is None or own.has_faded or (own.is_over and not _is_complete(own, line))
+        if is_sought and call is not None and (call.began_index < id or call.is_resumed):
+            followed.call = call
+            followed.has_gap |= own is not None
+        return followed
+
     async def look(self) -> None:
         """Bring all lines up to date. Raises Problem."""
         services, part = self._services, self._services.replica.state.built_in_calls
+        self._match_all()
         if part.settings.is_on and not part.key:
             await commit_change(services, SetBuiltInCalls(services.random_bytes(32).hex()).command())
-        if not (part.lines or self._rosters.calls):
-            self._followed.clear()
-            return
         if self._rosters.calls.keys() - {line.key for line in part.lines.values()}:
             await services.wait_current()  # The last leader may have posted the line.
         first = {line.key: id for id, line in reversed(part.lines.items())}
-        self._followed = {key: each for key, each in self._followed.items() if key in first}
         for id, line in list(part.lines.items()):
             with self._postponed.on_error(id):
                 if id != first[line.key]:  # A post whose outcome was unknown was repeated.
                     await _change_message(services, delete_message(line.key, id, 0))
                     await commit_change(services, CloseLine(id).command())
                 elif id not in self._postponed:
-                    await self._follow(id, line)
+                    try:
+                        await self._follow(id, line)
+                    except (LogError, OSError) as error:  # It is tried again, and a repair may have helped by then.
+                        services.faults.note(_DOING, error, item=id)
         for key, call in list(self._rosters.calls.items()):
             with self._postponed.on_error(key):
-                if key not in first and key not in self._postponed and call.participants:
-                    author = call.participants[call.in_order()[0]].account
-                    await self._post(key, author, CallSummary("open"), None)
-                    self._followed[key] = _Followed(call, services.clock_s())
+                if key not in first and key not in self._postponed:
+                    await self._open(call)
+
+    async def _open(self, call: Call) -> None:
+        # The list may be a second behind, and a post would bring back a room that was just removed.
+        listed = (call.participants[id] for id in call.in_order())
+        author = next((each.account for each in listed if refusal_of(self._services, each) is None), None)
+        if author is not None and (id := await self._post(call.key, author, CallSummary("open"), None)):
+            self._followed[id] = _Followed(call, self._services.clock_s())
 
     async def _follow(self, id: int, line: OpenLine) -> None:
         services, now_s = self._services, self._services.clock_s()
-        followed = self._followed.setdefault(line.key, _Followed(None, now_s))
-        if not _is_complete(followed.call, line) and line.key in self._rosters.calls:
-            followed.call = self._rosters.calls[line.key]
+        followed = self._match(id, line)
         if (call := followed.call) is not None:
             known = services.replica.state.accounts.by_id
             new = [each for each in call.accounts if each in known and each not in line.accounts]
@@ -112,23 +151,28 @@ class CallLines:
             if not call.is_over:
                 followed.live_s = now_s
                 return
-        # A worker that has just started has not heard of everybody who is still talking.
-        if _is_complete(call, line) or now_s >= followed.live_s + RETURN_S:
-            await self._finish(id, line, call)
+        # A worker that has just started has not heard of everybody who is still talking. A new call cannot wait for
+        # them if it has to ring.
+        later = self._rosters.calls.get(line.key)
+        if _is_complete(call, line) or now_s >= followed.live_s + RETURN_S or (later is not None and later.is_ringing):
+            await self._finish(id, line, followed)
             await commit_change(services, CloseLine(id).command())
             self._has_news.set()
 
-    async def _finish(self, id: int, line: OpenLine, call: Call | None) -> None:
+    async def _finish(self, id: int, line: OpenLine, followed: _Followed) -> None:
         """Give the message its last text. It is safe to repeat."""
-        services, replica = self._services, self._services.replica
+        services, replica, call = self._services, self._services.replica, followed.call
         post, fields = replica.post(id), replica.stored_fields(line.key, id)
         if post is None or fields is None or call_state(fields) != "open":
             return
         author = replica.state.accounts.named(fields["User"])
         by, others = author.id if author else 0, len(replica.state.directs.people.get(line.key, ())) - 1
-        # Without `call`, the cluster was down at its end, and somebody may have answered meanwhile.
-        if call is not None and others > 0 and len({*line.accounts, *call.accounts}) < 2:
-            summary = CallSummary("declined" if len(call.declined) == others else "missed")
+        is_alone = call is not None and others > 0 and len({*line.accounts, *call.accounts}) < 2
+        if call and is_alone and len(call.declined) == others:
+            summary = CallSummary("declined")
+        # Somebody may have answered while this node was down or cut off.
+        elif call and is_alone and not (call.is_resumed or followed.has_gap):
+            summary = CallSummary("missed")
         else:
             seconds = max(0, call.heard_ms - min(call.started_ms, post.time_ms)) // 1000 if call else None
             summary = CallSummary("ended", line.names(replica.state), seconds)
@@ -140,20 +184,20 @@ class CallLines:
             command = edit_message(line.key, id, by, *content)
         await _change_message(services, command)
 
-    async def _post(self, key: bytes, author: int, summary: CallSummary, idempotency_key: bytes | None) -> bool:
-        """Returns False if the author may no longer post there. Raises Problem."""
+    async def _post(self, key: bytes, author: int, summary: CallSummary, idempotency_key: bytes | None) -> int:
+        """Returns its ID, or 0 if the author may no longer post there. Raises Problem."""
         services = self._services
         try:
             account = services.replica.state.accounts.by_id[author]
             value = check_as(services, account, key, {"Message": _text_of(summary)}, summary.to_members())
         except (KeyError, Problem):
-            return False
+            return 0
         outcome = await outcome_of(partial(propose, services, b"", idempotency_key), Command(KIND_POST, key, value))
         if isinstance(outcome, Failure):
             if outcome.is_refusal:
-                return False
+                return 0
             raise failed_post(outcome, keyed=idempotency_key is not None)
-        return True
+        return outcome.id
 
 
 async def _change_message(services: Services, command: Command) -> None:

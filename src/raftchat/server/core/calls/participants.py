@@ -6,6 +6,8 @@ is down, and the browsers are the only ones that have to remember a call.
 
 from __future__ import annotations
 
+from base64 import urlsafe_b64decode
+
 import msgspec
 
 from raftchat.chat.accounts.accounts import Session
@@ -13,7 +15,7 @@ from raftchat.chat.accounts.logins import login_of
 from raftchat.server.core.access.rights import require_writable
 from raftchat.server.core.actions.posting import require_may_post
 from raftchat.server.core.http.problems import Problem
-from raftchat.server.core.services.sealing import seal, unseal
+from raftchat.server.core.services.sealing import base64url, seal, unseal
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.web_sessions import is_usable
 
@@ -30,6 +32,8 @@ class Participant(msgspec.Struct, frozen=True, array_like=True):
     epoch: int
     applied_index: int
     """Of the worker that admitted it. One that is behind that entry cannot refuse it."""
+    is_relay_only: bool = False
+    """The team's setting at that entry."""
 
     @property
     def key(self) -> bytes:
@@ -42,7 +46,8 @@ class Participant(msgspec.Struct, frozen=True, array_like=True):
 def admit_participant(services: Services, session: Session, room: str, joined_ms: int) -> str:
     """Return the ID of a new participant. Raises Problem."""
     replica, login = services.replica, login_of(session) or session
-    participant = Participant(room, session.account.id, login.id, joined_ms, replica.epoch, replica.applied_index)
+    known = replica.epoch, replica.applied_index, replica.state.built_in_calls.settings.is_relay_only
+    participant = Participant(room, session.account.id, login.id, joined_ms, *known)
     if (refusal := refusal_of(services, participant)) is not None:
         raise refusal
     return seal(participant, bytes.fromhex(replica.state.built_in_calls.key), _CONTEXT, services.random_bytes)
@@ -51,7 +56,9 @@ def admit_participant(services: Services, session: Session, room: str, joined_ms
 def participant_of(services: Services, id: str) -> Participant | None:
     """None if this cluster has not given out the ID."""
     key = services.replica.state.built_in_calls.key
-    return unseal(id, bytes.fromhex(key), _CONTEXT, Participant) if key else None
+    participant = unseal(id, bytes.fromhex(key), _CONTEXT, Participant) if key else None
+    # Base64 has many spellings of the same bytes, and IDs are compared as text.
+    return participant if participant and base64url(urlsafe_b64decode(f"{id}==")) == id else None
 
 
 def is_ahead(services: Services, participant: Participant) -> bool:

@@ -36,15 +36,21 @@ class Call:
     started_ms: int
     heard_ms: int
     """When somebody was last known to be in it."""
+    began_index: int
+    """It began before any later entry was committed."""
     participants: dict[str, Participant] = field(default_factory=dict)
     """By ID."""
     accounts: dict[int, None] = field(default_factory=dict)
     """All who have taken part, in order."""
     declined: set[int] = field(default_factory=set)
-    silent_s: dict[int, float] = field(default_factory=dict)
-    """By account: when it was taken off the list without having left."""
+    silent: dict[int, tuple[float, Participant]] = field(default_factory=dict)
+    """By account: who was taken off the list without having left, and when."""
     is_ringing: bool = False
+    is_resumed: bool = False
+    """It is older than this worker, which so may not know all who took part."""
     is_over: bool = False
+    has_faded: bool = False
+    """It is over because nobody was heard any more. The reason may be that this node is cut off."""
 
     def in_order(self) -> list[str]:
         return sorted(self.participants, key=lambda id: _rank(id, self.participants[id]))
@@ -69,13 +75,16 @@ class Rosters(Feature):
         """When participants last reported that they could not connect."""
         self.on_change: list[Callable[[Call], None]] = []
         self.on_refusal: Callable[[str, Problem], None] = lambda id, problem: None
+        self._since_s = services.clock_s()
         self._heard_s: dict[str, float] = {}
         self._of_account: dict[int, str] = {}
         self._tombstones: dict[str, tuple[float, Problem]] = {}
         """By ID: when and why it ended. So neither a late signal nor a tab that was offline brings it back."""
         services.signals.on("in call", self._hear, str)
         services.signals.on("left call", self._on_leave, str)
+        services.signals.on("moved call", self._on_move, str)
         services.signals.on("declined call", self._on_decline, str, int)
+        services.signals.on("call answers", self._on_answers, str, int, list, list)
         services.signals.on("failed call", lambda: self.failures_ms.append(services.time_ms()))
 
     # What a client says. The caller has checked that it may.
@@ -139,31 +148,37 @@ class Rosters(Feature):
             if (refusal := self.refusal(id, participant)) is not None:
                 if not is_ahead(services, participant):
                     self.on_refusal(id, refusal)
+                if refusal.code == "moved" and id in self._tombstones:  # Its own worker has missed the later join.
+                    services.signals.send("moved call", id)
                 return
             self._add(id, participant)
         self._heard_s[id] = services.clock_s()
         self.calls[self.participants[id].key].heard_ms = services.time_ms()
 
     def _add(self, id: str, participant: Participant) -> None:
-        key, now_ms = participant.key, self._services.time_ms()
-        call, is_direct = self.calls.get(key), key in self._services.replica.state.directs.people
+        key, now_ms, replica = participant.key, self._services.time_ms(), self._services.replica
+        call, is_direct = self.calls.get(key), key in replica.state.directs.people
+        index = participant.applied_index if participant.epoch == replica.epoch else 0
         if is_direct and call is not None and not call.participants and participant.joined_ms > call.heard_ms:
             self._end(call)  # Whoever calls now must ring, although the last call still waits for somebody.
             call = None
         if call is None:
-            call = self.calls[key] = Call(key, participant.joined_ms, now_ms)
+            call = self.calls[key] = Call(key, participant.joined_ms, now_ms, index)
         self.participants[id] = call.participants[id] = participant
         self._heard_s[id] = self._services.clock_s()
         call.started_ms = min(call.started_ms, participant.joined_ms)
+        call.began_index = min(call.began_index, index)
+        call.is_resumed |= now_ms - participant.joined_ms > (self._services.clock_s() - self._since_s) * 1000
         call.is_ringing = self._rings(call)
         call.accounts[participant.account] = None
         call.declined.discard(participant.account)
-        call.silent_s.pop(participant.account, None)
-        if (earlier := self._of_account.get(participant.account)) is not None:
-            self._expel(earlier, Problem("moved"), told=call)
+        call.silent.pop(participant.account, None)
+        earlier = self._of_account.get(participant.account)
+        if earlier is not None and (left := self._expel(earlier, Problem("moved"))) is not call:
+            self._changed(left)
         self._of_account[participant.account] = id
         if len(call.participants) > PARTICIPANTS_MAX:
-            self._expel(call.in_order()[-1], Problem("call_full"), told=call)
+            self._expel(call.in_order()[-1], Problem("call_full"))
         self._changed(call)
 
     def _on_leave(self, id: str) -> None:
@@ -173,10 +188,14 @@ class Rosters(Feature):
             return
         if id in self.participants:
             self._remove(id)
-        elif call.silent_s.pop(participant.account, None) is None:
+        elif call.silent.pop(participant.account, None) is None:
             return
         call.heard_ms = self._services.time_ms()
         self._changed(call)
+
+    def _on_move(self, id: str) -> None:
+        if id in self.participants:
+            self._changed(self._expel(id, Problem("moved")))
 
     def _on_decline(self, room: str, account: int) -> None:
         call = self.calls.get(room.encode())
@@ -184,36 +203,58 @@ class Rosters(Feature):
             call.declined.add(account)
             self._changed(call)
 
+    def _on_answers(self, room: str, started_ms: int, accounts: list[int], declined: list[int]) -> None:
+        call = self.calls.get(room.encode())
+        if call is None or call.started_ms != started_ms:  # The sender may have missed the end of an earlier call.
+            return
+        before = self.ringing(call)
+        call.accounts |= dict.fromkeys(accounts)
+        call.declined = call.declined.union(declined).difference(call.accounts)
+        if self.ringing(call) != before:
+            self._changed(call)
+
     def tick(self) -> None:
         services, now_s = self._services, self._services.clock_s()
         self._tombstones = {id: each for id, each in self._tombstones.items() if each[0] > now_s - _TOMBSTONE_S}
+        # Each call is announced once, also if a dead node takes all its participants off the list.
+        changed = set()
         for id, participant in list(self.participants.items()):
-            if (refusal := refusal_of(services, participant)) is not None and not is_ahead(services, participant):
-                self._expel(id, refusal)
+            if (refusal := self._final_refusal(participant)) is not None:
+                changed.add(self._expel(id, refusal))
             elif self._heard_s[id] <= now_s - EXPIRY_S:
-                call = self._remove(id)
-                call.silent_s[participant.account] = now_s
-                self._changed(call)
+                changed.add(call := self._remove(id))
+                call.silent[participant.account] = now_s, participant
         for call in list(self.calls.values()):
-            call.silent_s = {id: since_s for id, since_s in call.silent_s.items() if since_s > now_s - RETURN_S}
-            if not (call.participants or call.silent_s):
-                self._end(call)
-            elif call.is_ringing and not self._rings(call):
+            for account, (since_s, participant) in list(call.silent.items()):
+                if since_s <= now_s - RETURN_S or self._final_refusal(participant) is not None:
+                    del call.silent[account]
+            if call.is_ringing and not self._rings(call):
                 call.is_ringing = False
+                changed.add(call)
+            if call in changed:
                 self._changed(call)
+            elif not (call.participants or call.silent):
+                call.has_faded = True
+                self._end(call)
+            # Nobody repeats that they have declined, or have joined and left again.
+            if call.is_ringing and call.participants and (call.declined or len(call.accounts) > len(call.participants)):
+                answers = list(call.accounts), list(call.declined)
+                services.signals.send("call answers", call.key.decode(), call.started_ms, *answers)
+
+    def _final_refusal(self, participant: Participant) -> Problem | None:
+        return None if is_ahead(self._services, participant) else refusal_of(self._services, participant)
 
     def _rings(self, call: Call) -> bool:
         is_direct = call.key in self._services.replica.state.directs.people
         return is_direct and self._services.time_ms() < call.started_ms + RING_S * 1000
 
-    def _expel(self, id: str, refusal: Problem, told: Call | None = None) -> None:
-        """`told`: a call whose change the caller announces."""
+    def _expel(self, id: str, refusal: Problem) -> Call:
+        """Returns its call, whose change the caller announces."""
         call = self._remove(id)
         if refusal.code != "call_full":  # This worker may have missed that somebody left.
             self._tombstones[id] = self._services.clock_s(), refusal.with_traceback(None)
         self.on_refusal(id, refusal)
-        if call is not told:
-            self._changed(call)
+        return call
 
     def _remove(self, id: str) -> Call:
         participant = self.participants.pop(id)
@@ -222,7 +263,7 @@ class Rosters(Feature):
         return call
 
     def _changed(self, call: Call) -> None:
-        if not (call.participants or call.silent_s):
+        if not (call.participants or call.silent):
             self._end(call)
         for listener in self.on_change:
             listener(call)

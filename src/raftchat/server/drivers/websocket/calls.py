@@ -5,6 +5,7 @@ This feed is not in `server/core/feeds/`, because the rules of calls are above t
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import dataclass, field
 from math import inf
@@ -78,16 +79,19 @@ class BuiltInCallsFeed(AccountFeed):
                 each.renew_at_s = -inf
         # Somebody may have gained the room.
         keys = {change.key for change in applied.events(AccessChanged)}
+        externals = {change.account for change in applied.events(ExternalChanged)}
         for key, call in list(self._rosters.calls.items()):
-            if key in keys or applied.events(ExternalChanged):
+            if key in keys:
                 self._announce(call)
+            elif externals:
+                self._announce(call, externals)
 
-    def _announce(self, call: Call) -> None:
+    def _announce(self, call: Call, only_to: Iterable[int] = ()) -> None:
         key, services = call.key, self._services
         with self.serving_room(key):
             data = call_frames.CallFrame(key.decode(), shown_call(services, call)).encoded()
             private = services.replica.state.access.rooms.get(key)
-            for account in list(self._by_account if private is None else private.members):
+            for account in list(only_to or (self._by_account if private is None else private.members)):
                 for each, session in list(self._by_account.get(account, {}).items()):
                     if each.watches(key) and services.visibility.sees(session, key):
                         each.socket.write(data)
@@ -162,6 +166,9 @@ class BuiltInCallsFeed(AccountFeed):
                 if not is_ahead(services, participant):
                     subscription.send(_left(participant.room, id, refusal))
                 return
+            # An old ID can begin a call as a join does. The client repeats itself, so it needs no answer.
+            if id not in self._rosters.participants and self._join_limit.take(participant.account, services.clock_s()):
+                return
             self._attend(own := _Attendance(id, participant, subscription))
             self._renew(own)
         own.peers = heartbeat.peers
@@ -179,6 +186,8 @@ class BuiltInCallsFeed(AccountFeed):
         services = self._services
         servers = ice_servers(services, to.participant.account)
         is_relay_only = services.replica.state.built_in_calls.settings.is_relay_only
+        if to.participant.is_relay_only and not is_relay_only and is_ahead(services, to.participant):
+            raise Problem("call_relay_missing")  # With the earlier settings, its peers would learn its address.
         to.subscription.send(
             call_frames.CallJoinedFrame(call_frames.Admission(to.participant.room, to.id, servers, is_relay_only))
         )
@@ -208,7 +217,7 @@ class BuiltInCallsFeed(AccountFeed):
 
     def _renew(self, of: _Attendance) -> None:
         if self._services.clock_s() >= of.renew_at_s or (not of.has_secret and relay_secret(self._services)):
-            with suppress(Problem):  # It is tried again until this node has the secret.
+            with suppress(Problem):  # It is tried again until this node has the settings and the secret.
                 self._send_admission(of)
 
     def _drop_peers(self, of: _Attendance) -> None:

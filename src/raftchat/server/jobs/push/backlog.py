@@ -234,6 +234,8 @@ class Backlog:
             return None
         if waiting.is_call and not self._is_called(account, waiting.key, fields):
             return None
+        if call_state(fields) == "declined" or account.name in fields.get("BuiltInCall", {}).get("People", ()):
+            return None
         reason = rule.should_ring(state, self._keywords, account, waiting.key, waiting.message_id, fields, now_ms)
         return None if reason is None else (fields, reason)
 

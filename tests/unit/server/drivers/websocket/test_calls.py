@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import base64
 import hmac
 import json
@@ -9,17 +10,22 @@ from contextlib import ExitStack
 
 import pytest
 
+from raftchat._log import LogError
 from raftchat.chat.accounts import account_commands
+from raftchat.chat.accounts.externals import ExternalChanged
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
+from raftchat.chat.rooms.trash import RestoreRoom, TrashRoom
 from raftchat.chat.team.built_in_calls import CallSummary, SetBuiltInCalls
+from raftchat.ipc.frames import Refusal
 from raftchat.server.core.actions.posting import check_as
 from raftchat.server.core.calls import rosters
 from raftchat.server.core.calls.participants import Participant
 from raftchat.server.core.calls.rosters import EXPIRY_S, RETURN_S, RING_S, Rosters
 from raftchat.server.core.services.sealing import seal
 from raftchat.server.drivers.websocket import call_frames
+from raftchat.server.drivers.websocket import calls as calls_feed
 from raftchat.server.drivers.websocket.calls import BuiltInCallsFeed
 from raftchat.server.jobs import call_lines
 from tests.support.server.fake_raft import TIME_MS
@@ -122,16 +128,52 @@ class Office:
     def direct(self):
         return self.team.direct(self.team.zoe, "yan").json()["Name"]
 
-    def restart(self):
-        """As far as the lists of calls go."""
-        self.team.worker.call(
-            lambda: [each.clear() for each in vars(Rosters.of(self.services)).values() if type(each) is dict]
-        )
+    def states(self, room="vault"):
+        return [each["BuiltInCall"]["State"] for each in self.lines(room)]
+
+    def looked(self):
+        """Wait for a whole round of the job that writes the lines."""
+        before = self.job.rounds
+        wait_for("the job has looked", lambda: self.job.rounds > before + 1)
+
+    def lead(self, node):
+        self.team.worker.call(lambda: self.team.worker.raft.lead(node))
+        self.team.ask("GET", "/rooms")
+        self.looked()
+
+    def restart(self, after_s=0):
+        """As far as calls go."""
+
+        def forget():
+            self.team.clock.now_s += after_s
+            lists = Rosters.of(self.services)
+            lists._since_s = self.team.clock.now_s
+            for each in (*vars(lists).values(), self.job._followed):
+                if type(each) is dict:
+                    each.clear()
+
+        self.looked()
+        self.team.worker.call(forget)
 
 
 @pytest.fixture(autouse=True)
 def _quick_looks(monkeypatch):
+    class Counted(asyncio.Event):
+        def __init__(self, job):
+            super().__init__()
+            self.job, job.rounds = job, 0
+
+        def clear(self):
+            super().clear()
+            self.job.rounds += 1
+
+    async def run(job, run=call_lines.CallLines.run):
+        job._has_news = Counted(job)
+        monkeypatch.setattr(Office, "job", job, raising=False)
+        await run(job)
+
     monkeypatch.setattr(call_lines, "_LOOK_S", 0.02)
+    monkeypatch.setattr(call_lines.CallLines, "run", run)
 
 
 @pytest.fixture
@@ -433,3 +475,169 @@ def test_without_the_relays_secret_relay_only_lets_nobody_join(office):
 def test_settings_that_cannot_work_are_refused_whole(office, change, code):
     assert office.set(**change).json()["code"] == code
     assert office.team.ask("GET", "/team/calls", office.team.zoe).json() == {"URL": "", "BuiltIn": True}
+
+
+def test_a_call_does_not_bring_its_removed_room_back(office):
+    zoe = office.tab("zoe").join("hall")
+    office.noted(1)
+    assert office.team.ask("DELETE", "/rooms/hall", office.team.zoe).is_success
+    office.tab("yan").join()
+    wait_for("the leader has looked since", lambda: office.lines())
+    office.wait(1)
+    assert (office.team.state.is_listed(b"hall"), zoe.ends()) == (False, ["room_not_found"])
+
+
+def test_the_call_of_a_new_room_has_nobody_from_the_removed_room_of_that_name(office):
+    team = office.team
+    office.tab("yan").join()
+    office.noted(1)
+    office.wait(EXPIRY_S)
+    assert team.ask("DELETE", "/rooms/vault", team.zoe).is_success
+    office.wait(1)
+    assert team.put(team.zoe).is_success
+    office.tab("zoe").join().leave()
+    assert b"vault" not in Rosters.of(office.services).calls
+
+
+def test_the_line_of_a_room_in_the_trash_has_ended_when_the_room_is_back(office):
+    team, yan = office.team, office.tab("yan").join()
+    office.noted(1)
+    team.commit(TrashRoom(team.account("zoe")).command(b"vault"))
+    office.wait(1)
+    assert yan.ends() == ["room_not_found"]
+    wait_for("it is closed", lambda: not team.state.built_in_calls.lines)
+    team.commit(RestoreRoom().command(b"vault"))
+    assert office.last_line()["BuiltInCall"]["State"] == "ended"
+
+
+def test_a_call_that_is_given_up_during_an_election_is_missed_and_the_next_has_its_own_line(office):
+    room = office.direct()
+    zoe = office.tab("zoe").join(room)
+    office.noted(1)
+    office.lead(2)
+    zoe.leave()
+    office.wait(1)
+    zoe.join(room)
+    office.lead(1)
+    wait_for("two lines", lambda: office.states(room) == ["missed", "open"])
+
+
+def test_a_new_leader_that_was_cut_off_does_not_end_a_call_that_goes_on(office):
+    zoe = office.tab("zoe").join()
+    office.noted(1)
+    office.lead(2)
+    office.wait(EXPIRY_S + RETURN_S + EXPIRY_S)
+    office.lead(1)
+    zoe.stay()
+    zoe.leave()
+    assert office.last_line()["BuiltInCall"]["Seconds"] == EXPIRY_S + RETURN_S + EXPIRY_S
+
+
+def test_a_leader_that_was_down_does_not_say_that_nobody_answered(office):
+    room = office.direct()
+    zoe = office.tab("zoe").join(room)
+    office.noted(1)
+    office.wait(1)
+    office.restart()
+    zoe.stay()
+    office.looked()
+    zoe.leave()
+    assert office.last_line(room)["BuiltInCall"]["State"] == "ended"
+
+
+@pytest.mark.parametrize("is_direct", [True, False])
+def test_the_first_call_after_an_outage_does_not_take_over_the_line_that_was_left_open(office, is_direct):
+    room = office.direct() if is_direct else "vault"
+    office.tab("zoe").join(room)
+    office.noted(1)
+    office.restart(after_s=3600)
+    yan = office.tab("yan").join(room)
+    office.looked()
+    if not is_direct:  # Those of the last call may still come back.
+        office.wait(RETURN_S, yan)
+    wait_for("two lines", lambda: office.states(room) == ["ended", "open"])
+    assert office.lines(room)[0]["BuiltInCall"] == {"State": "ended", "People": ["zoe"]}
+
+
+def test_a_line_that_cannot_be_read_holds_up_no_other(office, monkeypatch):
+    zoe, replica = office.tab("zoe").join(), office.services.replica
+    office.noted(1)
+    read = replica.stored_fields
+
+    def damaged(key, id):
+        if key == b"vault":
+            raise LogError("segment", 0, "a wrong checksum")
+        return read(key, id)
+
+    monkeypatch.setattr(replica, "stored_fields", damaged)
+    zoe.leave()
+    office.tab("yan").join("hall")
+    wait_for("the other line", lambda: office.states("hall") == ["open"])
+    monkeypatch.setattr(replica, "stored_fields", read)
+    wait_for("it ends after the repair", lambda: office.wait(RETURN_S) or office.states() == ["ended"])
+
+
+def test_calls_that_end_while_the_disk_is_full_get_their_last_text_afterwards(office):
+    raft, zoe = office.team.worker.raft, office.tab("zoe").join()
+    office.noted(1)
+    raft.refuse = Refusal.DISK_FULL
+    yan = office.tab("yan").join()
+    office.wait(5, zoe, yan)
+    zoe.leave()
+    yan.leave()
+    office.looked()
+    raft.refuse = None
+    assert office.last_line()["BuiltInCall"] == {"State": "ended", "People": ["zoe", "yan"], "Seconds": 5}
+
+
+def test_an_id_has_one_spelling_so_that_whoever_has_left_stays_out(office):
+    zoe = office.tab("zoe").join()
+    zoe.leave()
+    zoe.id += "="
+    zoe.stay()
+    assert (zoe.ends(), zoe.lists()) == (["token_invalid"], [["zoe"], []])
+
+
+def test_old_ids_begin_no_more_calls_than_joining_could(office):
+    zoe, ids = office.tab("zoe"), []
+    for _ in range(2):
+        ids += [zoe.join("hall").id for _ in range(6)]
+        zoe.leave()
+        office.wait(61)
+    for zoe.id in ids:
+        zoe.stay()
+    assert len(zoe.got("CallJoined")) == 10
+    office.wait(5)
+    zoe.stay()
+    assert [each["ID"] for each in zoe.got("CallJoined")] == ids[-1:]
+
+
+def test_a_worker_that_is_behind_does_not_lift_relay_only(office, monkeypatch):
+    office.set(Servers=[TURN], Secret=SECRET, RelayOnly=True)
+    id, part = office.tab("zoe").join().id, office.team.state.built_in_calls
+    again = office.tab("zoe")
+    with monkeypatch.context() as behind:
+        behind.setattr(part, "settings", part.settings._replace(is_relay_only=False))
+        behind.setattr(calls_feed, "is_ahead", lambda *_: True)
+        again.send("InCall", ID=id)
+        assert again.got("CallJoined") == []
+    office.wait(1)
+    assert [each["RelayOnly"] for each in again.got("CallJoined")] == [True]
+
+
+def test_a_dead_node_costs_each_of_its_calls_one_frame(office):
+    bob = office.tab("bob")
+    for name in ("zoe", "yan"):
+        office.tab(name).join("hall")
+    bob.lists()
+    office.wait(EXPIRY_S)
+    assert bob.lists() == [[]]
+
+
+def test_only_the_external_person_who_gains_a_room_is_told_of_its_call(office):
+    zoe, bob = office.tab("zoe").join("hall"), office.tab("bob")
+    zoe.lists(), bob.lists()
+    team = office.team
+    team.worker.call(lambda: team.state.journal.note(ExternalChanged(team.account("bob"))))
+    team.commit(SetBuiltInCalls().command())
+    assert (zoe.lists(), bob.lists()) == ([], [["zoe"]])

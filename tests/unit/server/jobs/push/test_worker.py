@@ -15,13 +15,14 @@ from raftchat.chat.accounts.sign_on import Identity
 from raftchat.chat.addresses import allow_list, is_allowed, target_of
 from raftchat.chat.attention.push import SERVICES, SetPolicy
 from raftchat.chat.bots.bots import Tokens, create_bot
-from raftchat.chat.commands import edit_message
+from raftchat.chat.commands import KIND_POST, Command, edit_message
 from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
-from raftchat.chat.team.built_in_calls import SetBuiltInCalls
+from raftchat.chat.team.built_in_calls import CallSummary, SetBuiltInCalls
 from raftchat.chat.team.calls import set_calls
 from raftchat.server.core.access.identity import digest_of, new_token
+from raftchat.server.core.actions.posting import check_as
 from raftchat.server.core.services.services import Services
 from raftchat.server.jobs.outgoing import sender
 from raftchat.server.jobs.push import backlog, devices, keyword_rooms
@@ -89,6 +90,22 @@ def test_a_built_in_call_rings_a_phone_at_once_and_is_replaced_by_a_missed_call(
     assert (ringing["title"], ringing["data"]["ring"], ringing["renotify"]) == ("zoe is calling", True, True)
     assert (missed["title"], missed["body"], missed["tag"]) == ("zoe", "📞 Missed call", ringing["tag"])
     assert "ring" not in missed["data"]
+
+
+@pytest.mark.parametrize("summary", [CallSummary("declined"), CallSummary("ended", ["zoe", "yan"], 5)])
+def test_a_call_that_was_answered_or_declined_before_its_push_is_not_pushed(away: Away, summary: CallSummary) -> None:
+    away.commit(raise_level(6))
+    room, services = (
+        away.ask("POST", "/direct", away.zoe, {"Users": ["yan"]}).json()["Name"],
+        away.worker.server._services,
+    )
+    value = check_as(
+        services, away.state.accounts.named("zoe"), room.encode(), {"Message": "Call"}, summary.to_members()
+    )
+    away.commit(Command(KIND_POST, room.encode(), value))
+    away.write(away.zoe, "later", room)
+    wait_for("a push", lambda: away.phone.pushes)
+    assert away.phone.pushes[0]["notification"]["body"] == "later"
 
 
 def test_the_push_of_an_assistants_post_says_so_beside_the_author(away: Away) -> None:
