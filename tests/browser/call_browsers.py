@@ -47,7 +47,7 @@ def write_voice(path):
 
 
 class Caller:
-    """Logged in at a node, and in a room. Subclasses have `run`, `click` and `_visit`."""
+    """Logged in at a node, and in a room. Subclasses have `run`, `click`, `_visit` and `_reload`."""
 
     def __init__(self, net, machine, user, node, room):
         self.net, self.machine, self.user, self.room = net, machine, user, room
@@ -57,6 +57,13 @@ class Caller:
 
     def load(self, node):
         self._visit(f"{page_url(node)}/#/{self.room}")
+        self._watch()
+
+    def reload(self):
+        self._reload()
+        self._watch()
+
+    def _watch(self):
         self.until("the page", "return document.querySelector('#to-call')?.getClientRects().length")
         self.run(PROBE)
 
@@ -128,10 +135,11 @@ class Caller:
 
     def processes(self):
         """The browser's: all that run on its machine."""
-        space, found = Path(f"/run/netns/{self.machine.space}").stat().st_ino, []
+        space, found = Path(f"/run/netns/{self.machine.space}").stat().st_ino, set()
         for process in psutil.Process().children(recursive=True):
-            with contextlib.suppress(OSError):
-                found += [process] if Path(f"/proc/{process.pid}/ns/net").stat().st_ino == space else []
+            with contextlib.suppress(OSError, psutil.NoSuchProcess):
+                if Path(f"/proc/{process.pid}/ns/net").stat().st_ino == space:
+                    found |= {process, *process.children(recursive=True)}  # A sandbox has a namespace of its own.
         return found
 
     @contextlib.contextmanager
@@ -192,6 +200,7 @@ class InChromium(Caller):
         browser = playwright.chromium.launch(executable_path=wrapper, args=arguments)
         net.callback(browser.close)
         self.page = browser.new_page(service_workers="block", reduced_motion="reduce", permissions=["microphone"])
+        self.page.on("dialog", lambda dialog: dialog.accept())
         self.errors = []
         self.page.on("pageerror", lambda error: self.errors.append(error.stack))
         net.push(lambda kind, *_: None if kind else self._check_errors())
@@ -210,6 +219,9 @@ class InChromium(Caller):
         self.page.goto("about:blank")
         self.page.goto(url)
 
+    def _reload(self):
+        self.page.reload()
+
 
 class InFirefox(Caller):
     def __init__(self, net, playwright, machine, user, node, room="general", has_screen=False):
@@ -223,6 +235,10 @@ class InFirefox(Caller):
 
     def _check_errors(self):
         assert not (errors := self.browser.errors()), errors
+
+    def _reload(self):
+        self.browser.send("Refresh")
+        self.browser.watch()
 
 
 def talk(*callers):

@@ -92,6 +92,9 @@ class Network(contextlib.ExitStack):
         answer = asked(node, method, path, self.token, body).raise_for_status()
         return answer.json() if answer.content else None
 
+    def leader(self):
+        return self.cluster[wait_for("a leader", lambda: self.ask("GET", "/raft")["Leader"])]
+
     def _place(self, address=None):
         number = next(self._numbers)
         place = Place(number, address or f"{PUBLIC}.{number}")

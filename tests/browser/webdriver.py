@@ -68,6 +68,9 @@ class Browser(ABC):
         """Load the page anew, and note its errors from then on."""
         self.send("Navigate", url="about:blank")
         self.send("Navigate", url=url)
+        self.watch()
+
+    def watch(self) -> None:
         self.run(_WATCH)
 
     def errors(self) -> list[str]:

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { encodingsFor, readStats, withDtx } from "../../web/calls/engine/quality.js";
+import { leaveForLastPage } from "../../web/calls/engine/reload.js";
 import { SignalStream } from "../../web/calls/engine/signals.js";
 import { World } from "./call-fakes.mjs";
 
@@ -176,6 +177,18 @@ test("a reload is no hanging up, and the person is shown once", async (t) => {
   assert.deepEqual(ada.lastDeparture, { user: "bob", hungUp: false });
   globalThis.window.dispatchEvent(new Event("pagehide"));
   assert.deepEqual([world.live, [...world.listed]], [[], []]);
+});
+
+test("the next page leaves for one whose socket was closed before it was hidden", async (t) => {
+  const [world, items] = [new World(t), new Map()];
+  globalThis.sessionStorage = { setItem: items.set.bind(items), getItem: items.get.bind(items), removeItem: items.delete.bind(items) };
+  const [{ chat }] = await world.talk("ada");
+  chat.disconnect();
+  globalThis.window.dispatchEvent(new Event("pagehide"));
+  assert.equal(world.listed.size, 1);
+  chat.isOpen = true;
+  leaveForLastPage(chat);
+  assert.deepEqual([world.listed.size, items.size], [0, 0]);
 });
 
 // ---- endings

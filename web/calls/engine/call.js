@@ -6,6 +6,7 @@ import { now } from "./clock.js";
 import { Participation } from "./participation.js";
 import { Peer } from "./peer.js";
 import { encodingsFor } from "./quality.js";
+import { leaveFromNextPage } from "./reload.js";
 import { parseObject } from "./signals.js";
 
 // Browsers slow a background tab's timers to one a second, but no further while it has the microphone. So all that
@@ -138,7 +139,10 @@ export class Call {
       this.#chat.on("account", (account) => (account && account.ID === accountId) || this.#end("logged_out")),
       this.#chat.on("state", ({ name }) => name === "login" && this.#end("logged_out")),
     );
-    listen(window, "pagehide", () => this.#end("left"));
+    listen(window, "pagehide", () => {
+      if (this.#participation?.id) leaveFromNextPage(this.#participation.id);
+      this.#end("left");
+    });
     listen(window, "click", () => this.#peers.forEach(({ player }) => player.resume()));
     listen(navigator.mediaDevices, "devicechange", () => this.#capture.followDevices());
   }

@@ -186,6 +186,8 @@ export class Connection {
       const parameters = sender.getParameters();
       if (track && parameters.encodings?.length) {
         Object.assign(parameters.encodings[0], wanted);
+        // Firefox ignores the track's `contentHint`, and would blur the text.
+        if (SOURCES[index] === "screen") parameters.degradationPreference = "maintain-resolution";
         // A browser that refuses a limit still adapts to the network by itself.
         await sender.setParameters(parameters).catch(() => {});
       }
