@@ -6,6 +6,7 @@ post with `"BuiltInCall":{"State":"open"}`, who has taken part, and the end.
 
 from __future__ import annotations
 
+import re
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 
 import msgspec
@@ -36,6 +37,17 @@ KIND_CALL_LINE = 114
 LEVEL = 6
 LISTED_MAX = 50
 """The most people whom the line of a call names."""
+SERVERS_MAX = 4
+"""Firefox warns that more slow each connection down."""
+
+_HOST = r"(?:[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?|\[[0-9a-f:.]{2,45}\])"
+_URL = re.compile(rf"(stun|turn|turns):{_HOST}(?::([0-9]{{1,5}}))?(\?transport=(?:udp|tcp))?", re.ASCII)
+
+
+def is_server_url(url: str) -> bool:
+    """Whether it is in lower case, and a browser takes it for a STUN or TURN server."""
+    found = _URL.fullmatch(url)
+    return found is not None and 0 < int(found[2] or 1) < 2**16 and not (found[1] == "stun" and found[3])
 
 
 class CallSettings(NamedTuple):
@@ -73,6 +85,8 @@ class CallSummary(Value):
     state: Literal["open", "ended", "missed", "declined"]
     people: Omittable[list[str]] = None
     seconds: Omittable[Natural] = None
+    declined: Omittable[list[str]] = None
+    """Who declined, unless all who were called did."""
 
     def to_members(self) -> dict[str, Any]:
         return {"BuiltInCall": msgspec.to_builtins(self)}

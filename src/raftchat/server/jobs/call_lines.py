@@ -176,6 +176,9 @@ class CallLines:
         else:
             seconds = max(0, call.heard_ms - min(call.started_ms, post.time_ms)) // 1000 if call else None
             summary = CallSummary("ended", line.names(replica.state), seconds)
+        if call is not None and summary.state != "declined":
+            known = replica.state.accounts.by_id
+            summary.declined = [known[each].name for each in sorted(call.declined) if each in known] or None
         # Only a new message is pushed. No client's key has a line feed.
         if summary.state == "missed" and await self._post(line.key, by, summary, b"missed call\n%d" % id):
             command = delete_message(line.key, id, by)

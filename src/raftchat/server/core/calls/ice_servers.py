@@ -7,23 +7,18 @@ from __future__ import annotations
 
 import base64
 import hmac
-import re
 from collections.abc import Sequence
 from typing import Annotated
 
 import msgspec
 
+from raftchat.chat.team.built_in_calls import SERVERS_MAX, is_server_url
 from raftchat.server.core.bot_endpoints.secrets import SigningSecrets
 from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
 
 LIFETIME_S = 3600
-SERVERS_MAX = 4
-"""Firefox warns that more slow each connection down."""
-
-_HOST = r"(?:[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?|\[[0-9a-f:.]{2,45}\])"
-_URL = re.compile(rf"(stun|turn|turns):{_HOST}(?::([0-9]{{1,5}}))?(\?transport=(?:udp|tcp))?", re.ASCII)
 
 declare("call_servers_invalid", Kind(422, False, "A server's URL begins with `stun:`, `turn:` or `turns:`."))
 declare("call_relay_missing", Kind(409, False, "Calls are limited to a relay, and no TURN server is set up."))
@@ -40,13 +35,11 @@ def checked_servers(given: Sequence[str]) -> tuple[str, ...]:
     if len(given) > SERVERS_MAX:
         raise Problem("call_servers_invalid", f"Name at most {SERVERS_MAX} servers.")
     urls = tuple(dict.fromkeys(url.strip().lower() for url in given))
-    for url in urls:
-        found = _URL.fullmatch(url)
-        if found is None or not 0 < int(found[2] or 1) < 2**16 or (found[1] == "stun" and found[3]):
-            raise Problem(
-                "call_servers_invalid",
-                "Write each server like turn:turn.example.org:3478 or stun:stun.example.org:3478, without //.",
-            )
+    if not all(map(is_server_url, urls)):
+        raise Problem(
+            "call_servers_invalid",
+            "Write each server like turn:turn.example.org:3478 or stun:stun.example.org:3478, without //.",
+        )
     return urls
 
 

@@ -14,7 +14,7 @@ from raftchat.chat.accounts.logins import login_of
 from raftchat.chat.audit.record import Values
 from raftchat.chat.errors import Refused
 from raftchat.chat.team import built_in_calls
-from raftchat.chat.team.built_in_calls import SetBuiltInCalls
+from raftchat.chat.team.built_in_calls import SERVERS_MAX, SetBuiltInCalls
 from raftchat.chat.team.calls import LEVEL, PLACEHOLDER, TEMPLATE_MAX_CHARACTERS, set_calls
 from raftchat.server.core.access.administration import Manager, cluster_manager, settled_administrator
 from raftchat.server.core.access.commits import commit_account_change
@@ -24,7 +24,7 @@ from raftchat.server.core.actions import posting
 from raftchat.server.core.actions.read_access import reach_room
 from raftchat.server.core.actions.writing import admit
 from raftchat.server.core.bot_endpoints.secrets import SigningSecrets
-from raftchat.server.core.calls.ice_servers import SERVERS_MAX, IceServer, checked_servers, ice_servers
+from raftchat.server.core.calls.ice_servers import IceServer, checked_servers, ice_servers, relay_secret
 from raftchat.server.core.calls.rosters import PARTICIPANTS_MAX, Rosters
 from raftchat.server.core.calls.view import RoomCall, shown_call
 from raftchat.server.core.http import api
@@ -60,7 +60,7 @@ _RELAY_ONLY = Rule("Built-in calls go only through a TURN server, so participant
 class CallService(Shape, omit_defaults=True):
     url: Annotated[str, _URL]
     built_in: Annotated[bool, _BUILT_IN] = False
-    servers: Annotated[tuple[str, ...], _SERVERS] = ()
+    servers: Annotated[list[str] | UnsetType, _SERVERS] = UNSET
     has_secret: bool = False
     relay_only: Annotated[bool, _RELAY_ONLY] = False
 
@@ -100,8 +100,9 @@ async def _get_service(services: Services, request: Request) -> Response:
 
 
 def _shown(services: Services) -> CallService:
-    is_on, servers, secret, is_relay_only = services.replica.state.built_in_calls.settings
-    return CallService(services.replica.state.calls.template, is_on, servers, bool(secret), is_relay_only)
+    is_on, servers, _, is_relay_only = services.replica.state.built_in_calls.settings
+    has_secret = relay_secret(services) is not None
+    return CallService(services.replica.state.calls.template, is_on, list(servers) or UNSET, has_secret, is_relay_only)
 
 
 @api.Route(

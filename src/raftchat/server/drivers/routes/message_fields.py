@@ -74,6 +74,7 @@ def served_schemas() -> dict[str, Json]:
             {"State": {"type": "string", "enum": ["open", "ended", "missed", "declined"]}},
             People={"type": "array", "items": {"type": "string"}},
             Seconds={"type": "integer", "minimum": 0},
+            Declined={"type": "array", "items": {"type": "string"}},
         )
         | {"description": "The line of a call in the page. `Seconds` is missing if the cluster was down at its end."},
         "Poll": api.shape(

@@ -26,6 +26,7 @@ _NAMES = {
     "message_too_long": "msg_too_long",
     "answer_ended": "message_not_in_streaming_state",
     "answer_open": "streaming_state_conflict",
+    "call_not_editable": "cant_update_message",
     "poll_closed": "not_reactable",
     "poll_not_editable": "cant_update_message",
     "bots_only": "not_allowed_token_type",

@@ -88,6 +88,12 @@ ACTS = [
     ("PUT /team/default-rooms", {"Rooms": ["hall"]}, "set default rooms", {"Rooms": ["hall"]}),
     ("PUT /team/default-rooms", {"Rooms": None}, "remove default rooms", None),
     ("PUT /team/calls", {"URL": CALLS}, "set calls", {"URL": CALLS}),
+    (
+        "PUT /team/calls",
+        {"BuiltIn": True, "Servers": ["turn:example.org"], "Secret": "the-secret-of-coturn"},
+        "set built-in calls",
+        {"BuiltIn": True, "Servers": "turn:example.org", "RelayOnly": False, "NewSecret": True},
+    ),
     ("PUT /team/push", {"On": False}, "turn pushes", {"On": False}),
     ("PUT /team/push", {"Contact": "mailto:it@example.org"}, "set push contact", {"Contact": "mailto:it@example.org"}),
     ("PUT /team/push", {"Allowed": []}, "allow push services", {"Allowed": []}),

@@ -500,6 +500,8 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/login/forgot", "post"): [("/login/forgot", b'{"User":"zoe"}', 409)],
         ("/team/calls", "get"): [("/team/calls", b"", 200)],
         ("/team/calls", "put"): [("/team/calls", b"{", 400)],
+        ("/team/calls/credentials", "post"): [("/team/calls/credentials", b"", 200)],
+        ("/rooms/{room}/call", "get"): [("/rooms/a/call", b"", 401)],
         ("/rooms/{room}/polls", "post"): [("/rooms/a/polls", b"", 401)],
         ("/rooms/{room}/polls/{id}", "put"): [("/rooms/a/polls/1", b"", 401)],
         ("/rooms/{room}/calls", "post"): [("/rooms/a/calls", b"", 401)],
