@@ -10,7 +10,7 @@ const HIDDEN = ["room_private", "room_in_trash"];
 // The calls that write or read messages. `post` and `send` resolve their room at each attempt.
 const ADDRESSED = `messages messageAt message edit delete react pin pins claimNotification setMyRoom schedule
   roomReminders stopRoomReminder removeLinkPreview startCall postPoll closePoll commands runCommand postEphemeral click
-  startAnswer addToAnswer giveHint save unsave savedIn markDone myThreads setThread roomFiles`;
+  startAnswer addToAnswer giveHint save unsave savedIn markDone myThreads setThread roomFiles roomCall`;
 const OPTIONALLY_ADDRESSED = "remind changeScheduled useShortcut";
 // Those that create, configure or remove a room. A repeated deleteRoom("#general") must not delete "general".
 const LITERAL = `createRoom deleteRoom trashRoom restoreRoom setPrivate topic setTopic roomSettings setRoomSettings

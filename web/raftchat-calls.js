@@ -236,6 +236,10 @@ export class Calls {
     return this.#call("PUT", "team/calls", { URL: url });
   }
 
+  callSettings() {
+    return this.callService();
+  }
+
   /**
    * What is left out stays. `secret` is the TURN server's `static-auth-secret`.
    * @param {{ url?: string, builtIn?: boolean, servers?: string[], secret?: string, relayOnly?: boolean }} settings

@@ -23,6 +23,7 @@ COMMANDS = {
     "audit-limit": "raftchat.cli.audit_limit",
     "backup": "raftchat.cli.backup",
     "bot": "raftchat.cli.bot",
+    "calls": "raftchat.cli.calls",
     "certificate": "raftchat.cli.certificate",
     "dismiss": "raftchat.cli.dismiss",
     "dns": "raftchat.cli.dns",
@@ -57,7 +58,7 @@ COMMANDS = {
 }
 """Subcommand → its module, which defines the command under its own name."""
 COMMAND_GROUPS = {
-    "Chat": ("post", "tail", "search", "room", "emoji", "previews", "rights"),
+    "Chat": ("post", "tail", "search", "room", "emoji", "previews", "calls", "rights"),
     "People and programs": ("invite", "user", "factor", "mail", "token", "hook", "bot", "assistants"),
     "Nodes": (
         "serve",

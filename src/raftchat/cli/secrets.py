@@ -33,22 +33,22 @@ def password_option(name: str = "--password-file") -> Callable[[F], F]:
     )
 
 
-def read_password(path: str | None, *, prompt: str = "Password", confirm: bool = False) -> str:
+def read_password(path: str | None, *, prompt: str = "Password", confirm: bool = False, what: str = "password") -> str:
     """Read the password from `path`, or prompt for it. Raises UsageError if there is none."""
     if path is None:
         if not sys.stdin.isatty():
-            raise click.UsageError("there is no terminal to prompt for a password: use --password-file")
+            raise click.UsageError(f"there is no terminal to prompt for a {what}: use --{what}-file")
         return str(click.prompt(prompt, hide_input=True, confirmation_prompt=confirm, err=True))
     name = "standard input" if path == "-" else path
     try:
         with click.open_file(path, "rb") as file:
             line = text_files.read_line(cast("BinaryIO", file), name)
     except OSError as error:
-        raise click.UsageError(f"the password's file {text_files.explain(path, error)}") from None
+        raise click.UsageError(f"the {what}'s file {text_files.explain(path, error)}") from None
     except text_files.Unreadable as error:
-        raise click.UsageError(f"the password's file {error}") from None
+        raise click.UsageError(f"the {what}'s file {error}") from None
     if not line:
-        raise click.UsageError(f"the first line of {name} is empty: it should be the password")
+        raise click.UsageError(f"the first line of {name} is empty: it should be the {what}")
     if confirm and line != line.strip():
         output.echo(f"Note: the password begins or ends with a space, as the first line of {name} does.", err=True)
     return line

@@ -21,6 +21,7 @@ from __future__ import annotations
 from raftchat.client.accounts import Account, NewToken, ResetLink, Session
 from raftchat.client.assistants import AssistantSettings
 from raftchat.client.bots import Bot, BotStatus, RequestUrls
+from raftchat.client.built_in_calls import CallCredentials, CallSettings, IceServer, RoomCall
 from raftchat.client.client import Client
 from raftchat.client.errors import ClientError, Problem, Refused, Unknown, Unreachable
 from raftchat.client.factors import FactorRule, Factors, Passkey, TotpSecret
@@ -84,6 +85,8 @@ __all__ = [
     "Backoff",
     "Bot",
     "BotStatus",
+    "CallCredentials",
+    "CallSettings",
     "Changed",
     "Click",
     "Client",
@@ -106,6 +109,7 @@ __all__ = [
     "Hook",
     "HookPolicy",
     "HookRequests",
+    "IceServer",
     "InboxItem",
     "Invite",
     "LinkPreviewSettings",
@@ -139,6 +143,7 @@ __all__ = [
     "Reset",
     "ResetLink",
     "Room",
+    "RoomCall",
     "RoomMember",
     "RoomPage",
     "RoomReminder",

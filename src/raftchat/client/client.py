@@ -9,6 +9,7 @@ from functools import cached_property
 from raftchat.client.accounts import AccountCalls
 from raftchat.client.assistants import AssistantCalls
 from raftchat.client.bots import BotCalls
+from raftchat.client.built_in_calls import BuiltInCallCalls
 from raftchat.client.cluster import ClusterCalls
 from raftchat.client.conversation import Conversation
 from raftchat.client.factors import FactorCalls
@@ -40,6 +41,7 @@ class Client(
     InboxCalls,
     ScheduleCalls,
     HabitCalls,
+    BuiltInCallCalls,
     LinkPreviewCalls,
     AssistantCalls,
     MemberRightsCalls,

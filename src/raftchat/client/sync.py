@@ -256,6 +256,10 @@ class SyncClient:
     call_service = _call(Client.call_service)
     set_call_service = _call(Client.set_call_service)
     start_call = _call(Client.start_call)
+    call_settings = _call(Client.call_settings)
+    set_calls = _call(Client.set_calls)
+    call_credentials = _call(Client.call_credentials)
+    room_call = _call(Client.room_call)
 
     inbox = _each(Client.inbox)
     inbox_count = _call(Client.inbox_count)

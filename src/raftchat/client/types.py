@@ -112,6 +112,8 @@ class Message:
     """An AI assistant posted it, in the name of `user`."""
     preview_requested: str | None = None
     """The link whose preview its author asked for. It stays if the link has none."""
+    built_in_call: Mapping[str, Any] | None = field(default=None, hash=False)
+    """Of a built-in call's line: `State`, and perhaps `People`, `Seconds` and `Declined`."""
 
     @property
     def votes(self) -> dict[str, tuple[str, ...]]:
@@ -141,6 +143,7 @@ class Message:
             scheduled=value.get("Scheduled"),
             reminder=value.get("Reminder"),
             call=value.get("Call"),
+            built_in_call=value.get("BuiltInCall"),
             poll=value.get("Poll"),
             link_preview=value.get("LinkPreview"),
             preview_requested=value.get("PreviewRequested"),
@@ -172,6 +175,7 @@ class Message:
             "Scheduled": self.scheduled,
             "Reminder": self.reminder,
             "Call": self.call,
+            "BuiltInCall": self.built_in_call,
             "Poll": self.poll,
             "Layout": list(self.layout),
             "Fallback": self.fallback,

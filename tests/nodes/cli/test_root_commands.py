@@ -165,6 +165,9 @@ def settings(root: Root) -> None:
     root("rights --invites")
     assert root.as_alice("GET", "/team/member-rights")["Invites"]
     root("previews --on")
+    (secret := root.node.directory / "turn-secret").write_text("the-secret-of-coturn\n")
+    root(f"calls set --built-in --server turn:turn.example.org --secret-file {secret}")
+    assert "turn:turn.example.org" in root("calls status")
     assert "365" in root("audit-limit --max-days 365")
     root("assistants --oauth")
     assert root.as_alice("GET", "/team/assistants")["OAuth"]

@@ -36,7 +36,7 @@ const fetch = async (url, { method, body }) => {
 const chat = new RaftChat({ nodes: "http://a:1", io: { fetch } });
 const BY_POSITION = `messages messageAt pins setMyRoom roomReminders startCall commands savedIn markDone myThreads
   roomFiles createRoom deleteRoom trashRoom restoreRoom setPrivate topic setTopic roomSettings setRoomSettings
-  roomPeople members listHooks`.split(/[^a-z]+/i);
+  roomPeople members listHooks roomCall`.split(/[^a-z]+/i);
 const call = async (name, room) => {
   if (name === "setRetention") return chat[name]({}, { room });
   const second = { messageAt: new Date(), myThreads: [1] }[name] ?? {};
