@@ -15,7 +15,7 @@ from raftchat.personal_data.account import EXPORTED_FIELDS
 from tests.support.repository import ROOT
 
 ROWS = {
-    "Messages": "rooms changes answers purges preview_requests link_previews bot_places",
+    "Messages": "rooms changes answers purges preview_requests link_previews bot_places built_in_calls",
     "Reactions": "conversation",
     "Scheduled": "schedule files tickets",
     "Notices": "alerts directs",

@@ -1,4 +1,4 @@
-"""Writes an import's topics, sections, groups, emoji, meeting service, scheduled messages and reminders."""
+"""Writes an import's topics, sections, groups, emoji, settings of calls, scheduled messages and reminders."""
 
 from __future__ import annotations
 
@@ -20,6 +20,7 @@ from raftchat.chat.team import calls, devices, emoji, groups
 from raftchat.chat.text import room_key
 from raftchat.common.units import rfc3339
 from raftchat.import_export.bot_members import checked_members
+from raftchat.import_export.built_in_calls import add_call_settings
 from raftchat.import_export.history import History
 from raftchat.import_export.link_previews import add_preview_settings
 from raftchat.import_export.model import Emoji, Group, Lose, Room, Scheduled, Team
@@ -63,6 +64,7 @@ class Extras:
             self._log.append(devices.SetKeepOnDevices(LOCAL_ADMIN, False).command(), "setting", "messages on devices")
         if days := max((team.audit_max_days or 0 for _, team in staging.items(Team)), default=0):
             self._log.append(SetAuditLimit(LOCAL_ADMIN, days).command(), "setting", "limit of the audit log")
+        add_call_settings(self._log, (team.built_in_calls for _, team in staging.items(Team)), self._lose)
         if template := next((team.call_url for _, team in staging.items(Team) if team.call_url), ""):
             try:
                 self._log.append(calls.set_calls(template).command(), "meeting service", template)

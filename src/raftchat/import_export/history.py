@@ -11,6 +11,7 @@ from functools import cached_property, partial
 from itertools import zip_longest
 from typing import Any, NamedTuple
 
+from raftchat.chat.accounts.names import check_account_name
 from raftchat.chat.attention.threads import accounts_in
 from raftchat.chat.commands import KIND_NOOP, Command, delete_message, edit_message
 from raftchat.chat.conversation.commands import is_emoji, pin, react
@@ -24,6 +25,7 @@ from raftchat.chat.messages.message import encode_post
 from raftchat.chat.team.emoji import is_new_name, name_in
 from raftchat.common.units import TIME_MAX_MS, rfc3339
 from raftchat.import_export.bot_members import checked_members
+from raftchat.import_export.built_in_calls import checked_summary
 from raftchat.import_export.links import Links
 from raftchat.import_export.model import (
     LOST_FILE,
@@ -155,6 +157,7 @@ class History:
         members["LinkPreview"] = if_linked(message.link_preview, text, self._log.config.message_size_max_bytes)
         if poll := self._poll(key, message):
             members["Poll"] = poll.to_member()
+        members |= self._call_line(source, key, message)
         if message.of_bot:
             members |= checked_members(message.of_bot, text, self._log.config, self._lose, _where(key, message))
         if message.reminds_of and (saved_id := self.id_of((source, *message.reminds_of))):
@@ -183,6 +186,7 @@ class History:
             members.pop("Mentions", None)
             members.pop("LinkPreview", None)
             members.pop("Poll", None)
+            members.pop("BuiltInCall", None)
         if self._log.last_index > id:
             self._lose("long message: split into several", _where(key, message))
         if len(copies) > 1:
@@ -209,6 +213,25 @@ class History:
             return checked_poll(message.poll)
         self._lose("malformed poll: only its text and reactions are kept", _where(key, message))
         return None
+
+    def _call_line(self, source: int, key: bytes, message: Message) -> dict[str, Any]:
+        """Return the members of a built-in call's line, or none for any other message."""
+        if message.built_in_call is None:
+            return {}
+        with suppress(ValueError):
+            return checked_summary(message.built_in_call, partial(self._participant_named, source)).to_members()
+        self._lose("malformed line of a call: only its text is kept", _where(key, message))
+        return {}
+
+    def _participant_named(self, source: int, name: str) -> str | None:
+        """A deleted account keeps its name, unless that would now show somebody else."""
+        if (account := self._roster.accounts.get((source, name))) is not None:
+            return account.name
+        try:
+            check_account_name(name, self._log.config)
+        except Refused:
+            return None
+        return name if self._log.state.accounts.guards(name) is None else None
 
     def _note_attention(self, key: bytes, id: int, copies: Copies, members: dict[str, Any]) -> None:
         """Note what a message tells about followers and read marks. raft-chat's own export has that in `others`."""

@@ -50,7 +50,7 @@ _READ_HERE = frozenset(
     (
         *("RoomName", "Room", "ID", "PostedAt", "EditedAt", "User", "Message", "ReplyTo", "Thread", "Pinned", "Guest"),
         *("Hook", "Mentions", "Reactions", "Files", "ThreadOnly", "Namesakes", "Call", "Reminder", "FirstMessage"),
-        *("LinkPreview", "Poll", "ByAssistant", "Bot"),
+        *("LinkPreview", "Poll", "ByAssistant", "Bot", "BuiltInCall"),
         *bot_members.NAMES,
     )
 )
@@ -136,6 +136,7 @@ def _head(line: dict[str, Any]) -> Iterator[Item]:
         team.default_rooms = convert(line["DefaultRooms"]["Rooms"], list[str])
     team.push, team.mail = line.get("Push"), line.get("Mail")
     team.link_previews = line.get("LinkPreviews")
+    team.built_in_calls = line.get("BuiltInCalls")
     team.member_rights = line.get("MemberRights")
     yield team
     yield from (Group(name, [*map(text, users)]) for name, users in (line.get("Groups") or {}).items())
@@ -239,7 +240,7 @@ def _message(room: str, post: dict[str, Any], number: int) -> Message:
     for reaction in post.get("Reactions") or ():
         message.reactions += [(text(reaction["Emoji"]), text(user)) for user in reaction["Users"]]
     message.files = [_file(one) for one in post.get("Files") or ()]
-    message.poll = post.get("Poll")
+    message.poll, message.built_in_call = post.get("Poll"), post.get("BuiltInCall")
     message.link_preview = post.get("LinkPreview")
     message.of_bot = _picked(post, bot_members.NAMES)
     message.others = {name: value for name, value in post.items() if name not in _READ_HERE}

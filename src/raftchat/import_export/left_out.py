@@ -15,6 +15,7 @@ _WHAT = {
     "Assistants": "assistant's login: not exported, so connect it again",
     "Invites": "invite: not exported, so create a new one",
     "Mail": "mail: not exported",
+    "Calls": "secret of the TURN servers: not exported",
     "Audit": "audit log: not exported, so keep a backup",
 }
 
@@ -37,6 +38,7 @@ def left_out_of(state: ChatState) -> dict[str, list[str]]:
         "Assistants": [f"{each.account.name}: {each.label}" for each in state.assistants.sessions(state, now_ms)],
         "Invites": [f"ID {each.id}" for each in state.team.invites.values() if not each.refusal(accounts, now_ms)],
         "Mail": list(_of_mail(state)),
+        "Calls": state.built_in_calls.settings.relays if state.built_in_calls.settings.secret else [],
         "Audit": ["all records"] if has_records else [],
     }
     return {kind: sorted(names) for kind, names in found.items() if names}

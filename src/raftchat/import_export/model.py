@@ -61,6 +61,8 @@ class Team:
     closed: bool = False
     """As `Closed` of `/team/profile`."""
     call_url: str = ""
+    built_in_calls: Any = None
+    """The settings of built-in calls, as the field `BuiltInCalls` of an export has them. They are not checked yet."""
     assistants_oauth: bool = False
     keep_on_devices: bool = True
     audit_max_days: int | None = None
@@ -199,6 +201,8 @@ class Message:
     """A bot's account wrote it."""
     by_assistant: bool = False
     call: str = ""
+    built_in_call: Any = None
+    """The member `BuiltInCall` as it is served. It is not checked yet."""
     poll: Any = None
     """The member `Poll` as it is served. It is not checked yet."""
     link_preview: Any = None

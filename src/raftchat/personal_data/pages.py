@@ -24,7 +24,7 @@ _STYLE = (
 _TIMES = ("PostedAt", "At", "CreatedAt")
 _DRAWN = {*_TIMES, "RoomName", "People", "Message", "Emoji", "What", "Label", "Files", "User", "ID"}
 """The fields of a row that have a place of their own. The others are listed below it."""
-_ONLY_IN_JSON = {"Layout", "Fallback", "Source", "LinkPreview", "Poll"}
+_ONLY_IN_JSON = {"Layout", "Fallback", "Source", "LinkPreview", "Poll", "BuiltInCall"}
 """The message's text says the same."""
 
 

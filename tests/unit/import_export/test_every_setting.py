@@ -114,7 +114,7 @@ SETTINGS = {
     "Message.Hook": both(Brought("messages/2/Hook")),
     "Message.LinkPreview": (Brought("messages/0/LinkPreview/Title", "Pears"), LACKS),
     "Message.Poll": (LACKS, Reported("post of the type custom_matterpoll")),
-    "Message.Call": (Reported("call: only"), Reported("post of the type custom_calls")),
+    "Message.Call,BuiltInCall": (Reported("call: only"), Reported("post of the type custom_calls")),
     "Message.Layout,Fallback,Source": (Reported("buttons"), Reported("attachments.actions")),
     "Message.Guest,KeepUnread,Scheduled,Reminder,Streaming,Assistant,ByAssistant": both(LACKS),
     "React.emoji,on,replaces": both(Brought("messages/0/Reactions")),
@@ -132,6 +132,7 @@ SETTINGS = {
     "SetSwitches.rooms,invites,emoji": (LACKS, Reported("permissions of a role")),
     "ImportEmojiOwner.name SetCalls.template SetOAuth.is_on RequireFactor.required": both(LACKS),
     "SetMail.url,sender,chat_url,is_chat_url_chosen,is_on,has_texts,per_minute RemoveMail": both(LACKS),
+    "SetBuiltInCalls.is_on,servers,is_relay_only": both(LACKS),
     "SetKeepOnDevices.is_on SetDefaultRooms.rooms SetAuditLimit.days": both(LACKS),
     "SetLinkPreviews.key,on,allowed SetPolicy.on,contact,allowed": both(LACKS),
 }
@@ -145,6 +146,7 @@ NO_SETTINGS = """
     RemoveFactors ProveTotp ProveCode ProvePasskey GiveConsent IssueTokens EndReplayed SetKey AddDevice RemoveDevice
     SetPassword NoteProgress WarnDevices Change Cancel Stop Plan Fail
     Message.PreviewRequested EndPreviewRequest SetMail.salt SetMail.secret ExpireRecords
+    SetBuiltInCalls.key SetBuiltInCalls.secret AddParticipants CloseLine
     Mark.room Mark.invited_by Mark.posting Mark.added_by React.open_at
 """
 """The parts, commands and fields that run the cluster, a login or a hook. No other chat's export can have them."""
