@@ -12,6 +12,7 @@ from raftchat.chat.attention.rule import Fields, Reason
 from raftchat.chat.state import ChatState
 from raftchat.chat.time_zones import zone_named
 from raftchat.server.core.access.login_methods import is_upheld
+from raftchat.server.core.calls.rosters import Rosters
 from raftchat.server.core.mail.document import Block, Document, Footnote, Paragraph, Quote, unlinked
 from raftchat.server.core.mail.secret import unsubscribe_code
 from raftchat.server.core.mail.texts import Texts
@@ -65,7 +66,18 @@ class Unread:
         # Apart from reminders, the cluster's own messages have their own mail, or are about one that failed.
         if sender and sender.id in self._state.directs.people.get(item.key, ()) and "Scheduled" not in fields:
             return None
+        if "BuiltInCall" in fields and self._has_answered(item, fields["BuiltInCall"]):
+            return None
         return Missed(item, fields, self._state.time_corrections.ordered_ms(item.id, post.time_ms))
+
+    def _has_answered(self, item: Item, summary: Fields) -> bool:
+        """Whether the account has joined or declined the call of this line. One can do both without reading it."""
+        account = self._account
+        if summary["State"] != "open":
+            named = *summary.get("People", ()), *summary.get("Declined", ())
+            return summary["State"] == "declined" or account.name in named
+        line, call = self._state.built_in_calls.lines.get(item.id), Rosters.of(self._services).calls.get(item.key)
+        return account.id in (*(line.accounts if line else ()), *(call.declined if call else ()))
 
 
 def missed_mail(services: Services, texts: Texts, account: int, missed: list[Missed]) -> Document:
