@@ -729,7 +729,7 @@ export type DirectRoom = {
 };
 
 export type Dismissal = {
-  Code: "backups_on_same_disk" | "clock_not_synchronized" | "history_ended" | "metrics_public" | "no_alarm" | "off_since_restore" | "offsite_ended" | "paused_since_recover" | "proxy_misconfigured";
+  Code: "backups_on_same_disk" | "calls_failing" | "clock_not_synchronized" | "history_ended" | "metrics_public" | "no_alarm" | "off_since_restore" | "offsite_ended" | "paused_since_recover" | "proxy_misconfigured";
 };
 
 export type DnsRecord = {
@@ -1342,6 +1342,7 @@ export type Message = {
     State: "open" | "ended" | "missed" | "declined";
     People?: string[];
     Seconds?: number;
+    Declined?: string[];
   };
   Poll?: {
     Question: string;

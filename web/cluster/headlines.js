@@ -47,6 +47,7 @@ const HEADLINES = {
   mail_failing: t("Mail is not being sent."),
   hooks_failing: t("Outgoing webhooks are failing."),
   bots_failing: t("Requests to bots are failing."),
+  calls_lack_relay: t("Calls lack the secret of their TURN server."),
   ping_failing: t("Monitoring pings are failing."),
   options_lost: t("Some options of the restored server are missing."),
   paused_since_recover: t("Automatic deletion is paused after a recovery."),
@@ -70,6 +71,7 @@ const HEADLINES = {
   metrics_public: t("The metrics are public."),
   election_timeout_short: t("The servers are too far apart for their election timeout."),
   room_is_person: t("A public room gets the messages for a person."),
+  calls_failing: t("People in a call could not connect."),
   old_upgrade_backup: t("An old backup still holds deleted messages."),
   no_notices: t("Nobody is notified of problems."),
 };

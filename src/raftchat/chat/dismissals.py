@@ -27,7 +27,9 @@ LEVEL = 5
 _NEW_SESSION_MS = 86_400_000
 
 _SinceLevel5 = Literal["backups_on_same_disk", "no_alarm", "off_since_restore", "offsite_ended"]
-_SinceLevel6 = Literal["paused_since_recover", "clock_not_synchronized", "metrics_public", "proxy_misconfigured"]
+_SinceLevel6 = Literal[
+    "paused_since_recover", "clock_not_synchronized", "metrics_public", "proxy_misconfigured", "calls_failing"
+]
 Dismissible = Literal[_SinceLevel5, _SinceLevel6]
 DISMISSIBLE = get_args(Dismissible)
 """The codes of the hints and problems that can be dismissed."""

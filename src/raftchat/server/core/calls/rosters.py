@@ -72,7 +72,7 @@ class Rosters(Feature):
         self.participants: dict[str, Participant] = {}
         """Of all calls, by ID."""
         self.failures_ms: deque[int] = deque(maxlen=_FAILURES_MAX)
-        """When participants last reported that they could not connect."""
+        """When participants last reported that they could not connect, under the present settings."""
         self.on_change: list[Callable[[Call], None]] = []
         self.on_refusal: Callable[[str, Problem], None] = lambda id, problem: None
         self._since_s = services.clock_s()

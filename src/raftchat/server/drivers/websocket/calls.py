@@ -75,6 +75,7 @@ class BuiltInCallsFeed(AccountFeed):
 
     def applied(self, applied: Slice) -> None:
         if applied.events(CallsChanged):
+            self._rosters.failures_ms.clear()
             for each in self._by_id.values():
                 each.renew_at_s = -inf
         # Somebody may have gained the room.

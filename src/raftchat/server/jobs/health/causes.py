@@ -22,7 +22,14 @@ _CAUSES = {
     "dns_wrong": ("port_closed",),
 }
 """By a problem's code, the codes of the problems that explain it."""
-AFTER_RESTORE = ("certificates_paused", "off_since_restore", "offsite_ended", "options_lost", "pings_paused")
+AFTER_RESTORE = (
+    "certificates_paused",
+    "off_since_restore",
+    "offsite_ended",
+    "options_lost",
+    "pings_paused",
+    "calls_lack_relay",
+)
 """The health problems that a restore causes. When one is due for a notice, all are announced with it."""
 
 

@@ -59,6 +59,9 @@ class Facts(Struct, frozen=True):
     """By name: why the requests to a bot fail."""
     routes: Sequence[Route] = ()
     """The result of the reachability check for each public address and URL."""
+    has_turn_secret: bool = False
+    call_failed_ms: int = 0
+    """When a participant of a built-in call last could not connect, under the present settings. 0: never."""
 
     def job_failure(self, work: Work, node: int = 0) -> str:
         """Return why `work` keeps failing on `node`, or an empty string. Node 0 stands for the leader."""

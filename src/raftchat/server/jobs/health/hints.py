@@ -10,7 +10,7 @@ from typing import Annotated
 from raftchat.datadir.last_backup import UPGRADE_BACKUP_OLD_DAYS
 from raftchat.server.core.access.proxy_check import advice_for
 from raftchat.server.core.http.shape import Rule, Shape
-from raftchat.server.jobs.health.facts import COPY_AGE_MAX_INTERVALS, Facts
+from raftchat.server.jobs.health.facts import COPY_AGE_MAX_INTERVALS, DAY_MS, Facts, format_time
 
 DISMISSIBLE_RULE = Rule("Whether `POST /team/health/dismiss` takes its code.")
 _ROUND_TRIPS_MIN, _ROUND_TRIPS_ADVISED = 10, 12
@@ -29,7 +29,8 @@ class HealthHint(Shape):
             " `clock_not_synchronized`: no time service keeps any member's clock; `metrics_public`: a public URL serves"
             " `/metrics`; `election_timeout_short`: the voters are too far apart for `--election-timeout`;"
             " `old_upgrade_backup`: a member keeps an old backup from before an upgrade; `room_is_person`: a public"
-            " room is named `@` and an account. Later versions may add more."
+            " room is named `@` and an account; `calls_failing`: participants of a built-in call could not connect"
+            " within the last day. Later versions may add more."
         ),
     ]
     detail: str
@@ -68,6 +69,7 @@ def hints(facts: Facts, auth: str) -> Iterator[HealthHint]:
     yield from _election_timeout(facts)
     yield from _upgrade_backups(facts)
     yield from _rooms_named_like_people(facts)
+    yield from _failed_calls(facts)
     if outdated := [each for each in facts.status.members if each.replaced_code]:
         detail = " ".join(f"Node {each.id} still runs the old {each.replaced_code}." for each in outdated)
         yield HealthHint("restart_needed", detail, "Run `raft-chat restart` there, to load the system's update.", False)
@@ -141,6 +143,29 @@ def _rooms_named_like_people(facts: Facts) -> Iterator[HealthHint]:
             "Change any secrets that these rooms show, and then delete the rooms.",
             False,
         )
+
+
+def _failed_calls(facts: Facts) -> Iterator[HealthHint]:
+    """Only a hint: any member's browser can report a failure, and one person's network may be its only cause."""
+    settings, is_recent = facts.state.built_in_calls.settings, facts.call_failed_ms > max(0, facts.now_ms - DAY_MS)
+    if not (settings.is_on and is_recent) or "calls_failing" in facts.state.dismissals.hints:
+        return
+    if not settings.relays:
+        why = "A STUN server is set, but no TURN server" if settings.servers else "No STUN or TURN server is set"
+        why += ", and some networks allow no direct connection."
+        remedy = "Install a TURN server, such as coturn, and enter it under Team settings › Calls."
+    elif facts.has_turn_secret:
+        why = "A TURN server may be down or have another secret, or their network blocks it."
+        remedy = "Run the check under Team settings › Calls, if possible from their network."
+    else:  # `calls_lack_relay` explains it.
+        return
+    yield HealthHint(
+        "calls_failing",
+        f"People in a call could not connect to each other, last at {format_time(facts.call_failed_ms)}. {why}",
+        f"{remedy} This ends after a day, or when these settings change. To leave it as it is, run "
+        "`raft-chat dismiss calls_failing`.",
+        True,
+    )
 
 
 def _election_timeout(facts: Facts) -> Iterator[HealthHint]:

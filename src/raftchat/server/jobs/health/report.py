@@ -11,6 +11,8 @@ from raftchat.chat.dismissals import DISMISSIBLE
 from raftchat.chat.health import ProblemID
 from raftchat.common.units import rfc3339
 from raftchat.server.core.bot_endpoints.status import failing_bots
+from raftchat.server.core.calls.ice_servers import relay_secret
+from raftchat.server.core.calls.rosters import Rosters
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.job_failures import JobFailures
 from raftchat.server.core.services.services import Services
@@ -82,6 +84,8 @@ def assess(services: Services, report: dict[str, Any]) -> Assessment:
         job_failures=JobFailures.of(services).current(),
         failing_bots=failing_bots(services),
         routes=Reachability.of(services).routes,
+        has_turn_secret=relay_secret(services) is not None,
+        call_failed_ms=max(Rosters.of(services).failures_ms, default=0),
     )
     found = findings(facts, services.faults)
     return Assessment(facts, found, FirstSeen.of(services).note(finding.id for finding in found))
