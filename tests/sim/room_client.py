@@ -21,7 +21,7 @@ from raftchat.chat.bots.bot_endpoints import Called, EventsSent, Sent, Tried
 from raftchat.chat.bots.bot_places import end_of
 from raftchat.chat.bots.bots import create_bot
 from raftchat.chat.bots.request_urls import Http, RequestUrls
-from raftchat.chat.commands import Command
+from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.mail.settings import LEVEL as MAIL_LEVEL
 from raftchat.chat.messages.saved import save
 from raftchat.chat.offsite import NoteOffsite
@@ -31,10 +31,12 @@ from raftchat.chat.rooms.my_rooms import LEVEL, Mark, create_room, set_marks
 from raftchat.chat.rooms.record_rows import NOTIFY
 from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.rooms.trash import ExpireRoom, RestoreRoom, TrashRoom
+from raftchat.chat.state import ChatState
 from raftchat.chat.team import commands as team
 from raftchat.chat.team import devices, member_rights
 from raftchat.chat.team.default_rooms import SetDefaultRooms
 from tests.support.chat.assistant_commands import about_assistants
+from tests.support.chat.call_commands import about_calls
 from tests.support.chat.mail_commands import about_mail
 from tests.support.reference_log.log import pack
 
@@ -123,8 +125,20 @@ class RoomClient(Client):
             commands = about_mail(random, state, random.choice(sessions)[0], By(LOCAL_ADMIN, "::1"))
             batch.append(Post(len(self.tries) + 1, record=pack(*random.choice(commands))))
             self.tries.append(batch[-1])
+            batch.append(self._about_a_call(state, random.choice(sessions)[0]))
         self._send(self._somebody(), batch)
         self._wait(batch, self._act)
+
+    def _about_a_call(self, state: ChatState, account: int) -> Post:
+        """A call's line is numbered among the messages, so the checkers follow it like any other."""
+        posts = self._simulation.clients.posts
+        texts = f"{len(posts) + 1} call", f"0.{len(self.tries) + 1} ended"
+        commands = about_calls(self._random, state, account, self._room().encode(), *texts)
+        if (command := self._random.choice(commands)).kind == KIND_POST:
+            posts.append(Post(len(posts) + 1, record=pack(*command), room=command.key, value=command.value))
+            return posts[-1]
+        self.tries.append(Post(len(self.tries) + 1, record=pack(*command)))
+        return self.tries[-1]
 
     def _http_bot(self) -> Command:
         """Create a bot with a request URL, and from then on report requests to it."""

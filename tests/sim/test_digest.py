@@ -61,6 +61,7 @@ from raftchat.chat.schedule.commands import Add, Content
 from raftchat.chat.state import ChatState
 from raftchat.chat.takeovers import TakeOver
 from raftchat.chat.team import commands as team
+from raftchat.chat.team.built_in_calls import SetBuiltInCalls
 from raftchat.chat.team.calls import set_calls
 from raftchat.chat.team.default_rooms import SetDefaultRooms
 from raftchat.chat.team.devices import SetKeepOnDevices
@@ -154,6 +155,10 @@ COMMANDS += (
     SetMail("salt", "smtp://localhost:25", "secret", "a@b", "https://b", is_on=True, by=9, address="").command(),
 )
 COMMANDS += (QueueConfirmation(10, "c@b", "key", "c" * 64).command(),)
+COMMANDS += (
+    SetBuiltInCalls("a" * 64, True, ("turn:example.org",), "b" * 64).command(),
+    Command(KIND_POST, b"kept", b'"BuiltInCall":{"State":"open"},"User":"ann","Message":"Call"'),
+)
 ONLY_ROWS = ["saved", "threads"]
 STATELESS = ["clock", "restores", "time_corrections", "downloads"]
 NO_BOTS = dict.fromkeys(("Bots", "BotPasses", "BotPlaces", "BotEndpoints"))
@@ -256,6 +261,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"OffsiteCopies": None}, ["offsite_copies"]),
         ({"Takeovers": None}, ["takeovers"]),
         ({"RestartTurns": None}, ["restart_turns"]),
+        ({"BuiltInCalls": None}, ["built_in_calls"]),
         ({"Hooks": None}, ["hooks"]),
         ({"Schedule": None}, ["schedule"]),
         ({"Groups": None}, ["accounts", "groups"]),

@@ -17,7 +17,7 @@ from typing import NamedTuple, TypeGuard
 
 import orjson
 
-from raftchat.chat.apply import apply_command
+from raftchat.chat.apply import apply_command, apply_members
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, parse_change
 from raftchat.chat.messages.pagination import Undeleted, select
 from raftchat.chat.messages.rendering import render_messages
@@ -82,11 +82,16 @@ class Messages(Checker):
         state = ChatState()
         for entry in filter(None, self.simulation.committed.entries if self.simulation.plan.marks else ()):
             if entry.kind == KIND_EDIT and state.room_settings.is_archived(entry.key):
-                yield entry.index
+                if parse_change(entry.kind, entry.key, entry.value).id in state.built_in_calls.lines:
+                    self._reached["line of a call edited in an archived room"] += 1
+                else:
+                    yield entry.index
             if entry.kind in COMMANDS:
                 apply_command(state, entry)
             elif not apply_in_run(state, entry):
                 yield entry.index
+            elif entry.value.startswith(b'"BuiltInCall"'):
+                apply_members(state, [entry])
 
     # What clients were told
 

@@ -71,6 +71,7 @@ from raftchat.chat.vacuum import VacuumStep
 from raftchat.config import Config
 from tests.support.chat.account_story import DAY_MS
 from tests.support.chat.assistant_commands import about_assistants
+from tests.support.chat.call_commands import about_calls
 from tests.support.chat.identity_commands import about_externals, about_factors
 from tests.support.chat.mail_commands import about_mail
 from tests.support.chat.random_story import ROOMS, TEXT, URL, Story
@@ -150,6 +151,7 @@ class FullStory(Story):
         groups += [self._audit, self._assistants, self._assistants] * (level >= 5)
         groups += [self._sections] * (level >= sections.LEVEL)
         groups += [self._mail] * 4 * (level >= 6)
+        groups += [lambda: about_calls(random, self.state, self.account, self.key)] * (level >= 6)
         found = [each for each in random.choice(groups)() if _level_for(each) <= level]
         if not found:
             return []
@@ -196,6 +198,7 @@ class FullStory(Story):
             *state.externals.rooms,
             *state.factors.by_account,
             *state.mailboxes.by_account,
+            *(id for line in state.built_in_calls.lines.values() for id in line.accounts),
         ]
 
     def _message(self):

@@ -38,7 +38,9 @@ FLAGS = {feed.flag: "true" for feed in declared_feeds()}
 TOMORROW = next(iter(KINDS))
 SAMPLES = {"Message": "hello", "RoomName": "hall", "At": TOMORROW, "Users": ["bob"], "Command": "/go", "URL": ""}
 SAMPLES |= {"Emoji": "👍", "Password": "not the password", "q": "hello", "time": TOMORROW, "ids": "1"}
+SAMPLES |= {name: {"ID": "participant"} for name in ("InCall", "LeaveCall", "CallFailed")}
 BODIES = {
+    "put /team/calls": {"BuiltIn": True},
     "put /users/{user}/role": {"Role": "external"},
     "post /invites": {"Role": "external", "Rooms": ["hall"], "Until": TOMORROW},
     "put /me/writing": {"Marks": "slack"},
@@ -230,6 +232,7 @@ def try_routes(team, extremes, is_chosen):
 
 
 def try_frames(team, extremes):
+    assert team.ask("PUT", "/team/calls", {"BuiltIn": True, "Servers": ["stun:example.org"]}).is_success
     socket = team.socket(team.ada, compact="true")
 
     def accepts(frame):

@@ -29,6 +29,7 @@ from tests.support.server.files import Archive
 from tests.support.server.mcp import META, MODERN, request
 from tests.support.server.people import PASSWORD
 from tests.support.server.sockets import frames
+from tests.support.waiting import wait_for
 
 ROOMS, PEOPLE = ("xqpublic", "xqprivate", "xqtrashed"), ("xqzoe", "xqbot", "xqgone", "xqgroup")
 OWN_ROOMS = ("shared", "project")
@@ -296,3 +297,31 @@ def test_frames(company):
             assert ("presence", "true") not in query or '"bob"' in json.dumps(
                 [each.get("Present") or each.get("Presence") for each in heard]
             )
+
+
+def test_calls_in_other_rooms(company):
+    company.must("PUT", "/team/calls", company.ada, {"BuiltIn": True})
+
+    def opened(token):
+        url = f"ws://127.0.0.1:{company.worker.port}/ws?built_in_calls=true"
+        return connect(url, additional_headers=bearer(token), max_queue=None)
+
+    def answer_to_join(stream, room):
+        stream.send(json.dumps({"JoinCall": {"RoomName": room}}))
+        heard = [json.loads(stream.recv(timeout=20))]
+        while heard[-1].keys().isdisjoint(("CallJoined", "CallLeft")):
+            heard.append(json.loads(stream.recv(timeout=20)))
+        return heard
+
+    with opened(company.eve) as early, opened(company.zoe) as zoe:
+        assert "CallJoined" in answer_to_join(zoe, "xqpublic")[-1]
+        wait_for("the call has its line", lambda: company.state.built_in_calls.lines)
+        with opened(company.eve) as late, opened(company.bob) as of_member:
+            for stream in (early, late):
+                *heard, refusal = answer_to_join(stream, "xqpublic")
+                assert not met(company, heard), heard
+                assert (
+                    refusal["CallLeft"] | {"RoomName": "nowhere"} == answer_to_join(stream, "nowhere")[-1]["CallLeft"]
+                )
+            assert "xqzoe" in met(company, [each for each in answer_to_join(of_member, "shared") if "Call" in each])
+        assert company.ask("GET", "/rooms/xqpublic/call", company.eve).status_code == 404

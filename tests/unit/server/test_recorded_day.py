@@ -32,15 +32,20 @@ from raftchat.chat.messages.saved import save
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.schedule.commands import Add, Content
+from raftchat.chat.team.built_in_calls import SetBuiltInCalls
 from raftchat.chat.team.emoji import SetEmoji
 from raftchat.config import Config
 from raftchat.ipc.frames import encode_signal
 from raftchat.server import server
 from raftchat.server.core.access.identity import digest_of, new_token
+from raftchat.server.core.calls.rosters import Rosters
 from raftchat.server.core.feeds.feed import declared_feeds
 from raftchat.server.core.feeds.interactions import InteractionsFeed, View
 from raftchat.server.drivers.openapi import document
+from raftchat.server.drivers.websocket.call_frames import SIGNAL_MAX_BYTES
 from raftchat.server.drivers.websocket.frames import FROM_NODE
+from raftchat.server.jobs.call_lines import CallLines
+from tests.support.server.fake_raft import TIME_MS
 from tests.support.server.worker import Worker, running
 
 RECORDING = Path(__file__).with_name("recorded_day.txt")
@@ -211,6 +216,29 @@ def live(day: Day) -> None:
     day.open("commands", "robot", "room=lab&commands=true")
     day.ask("ada", "PATCH /team/bots/robot", Commands=["/go"])
     day.ask("ada", "POST /rooms/lab/commands", Command="/go", Text=TEXT)
+    take_part_in_a_call(day)
+
+
+def take_part_in_a_call(day: Day) -> None:
+    """Without the call's line, which the leader writes in its own time."""
+    day.commit(raise_level(6), SetBuiltInCalls("a" * 64, is_on=True).command())
+    ids = {}
+    with (
+        patch.object(CallLines, "look"),
+        patch.object(day.worker.server._time, "_wall_ms", lambda: TIME_MS),
+    ):
+        for name in ("ada", "bob"):
+            day.open(f"{name}-calls", name, "room=lab&built_in_calls=true")
+            day.send(f"{name}-calls", JoinCall={"RoomName": "lab"})
+            ids[name] = list(Rosters.of(day.services).participants)[-1]
+        day.send("ada-calls", CallSignal={"To": ids["bob"], "Data": TEXT})
+        day.send("ada-calls", CallSignal={"To": ids["bob"], "Data": "x" * (SIGNAL_MAX_BYTES + 1)})
+        day.send("bob-calls", LeaveCall={"ID": ids["bob"]})
+        day.send("ada-calls", InCall={"ID": ids["ada"], "Peers": [ids["bob"]]})
+        day.send("bob-calls", JoinCall={"RoomName": "lab\n"})
+        day.send("ada-calls", LeaveCall={"ID": ids["ada"]})
+    for name, id in ids.items():  # They are random.
+        day.lines = [line.replace(id, f"ID of {name}") for line in day.lines]
 
 
 def use_a_bot(day: Day) -> None:
