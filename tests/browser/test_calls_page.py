@@ -220,6 +220,7 @@ def test_after_a_refused_microphone_the_keyboard_alone_joins_mutes_and_leaves(te
         expect(ben.locator("#message")).to_be_focused()
 
 
+@pytest.mark.sampled(group="short")
 def test_calls_cost_no_request_until_they_are_turned_on_in_the_settings(new_context, node):
     register(node, "ada", Role="admin")
     ada = device(node, "ada")
