@@ -6,6 +6,7 @@ import json
 from contextlib import ExitStack, suppress
 
 import pytest
+from websockets.exceptions import InvalidMessage
 from websockets.sync.client import connect
 
 from tests.support.nodes.people import account, asked, register, token_of
@@ -19,7 +20,7 @@ class Caller:
 
     def at(self, node):
         def connected():
-            with suppress(OSError):
+            with suppress(OSError, InvalidMessage):  # A killed worker may hold the port a moment longer.
                 url = f"{node.url.replace('http', 'ws')}/ws?built_in_calls=true"
                 return connect(url, additional_headers=bearer(self.token))
 

@@ -91,6 +91,12 @@ class Mail(msgspec.Struct, array_like=True):
     """The server's last answer about this mail."""
 
 
+OVERDUE = "It has waited too long."
+NO_REASON = "No reason is known."
+SERVER_REMOVED = "An administrator removed the mail server."
+ENDED_BY_RECOVERY = "Its link ended when the chat was recovered."
+
+
 class Failure(NamedTuple):
     """A mail that was given up, until somebody is told."""
 
@@ -320,7 +326,7 @@ class MailQueue(Part):
     def _give_up(self, state: ChatState, mail: Mail, error: str) -> None:
         """End the mail's link, which nobody has, and note who must be told."""
         own = state.mailboxes.of(mail.account)
-        error = error or "No reason is known."
+        error = error or NO_REASON
         if mail.purpose is Purpose.ADDRESS_LEFT or not mail.to:
             return  # People often leave an address because it no longer works.
         if mail.purpose is Purpose.INVITE:
@@ -346,14 +352,14 @@ class MailQueue(Part):
             for mail in self.mails.values():
                 mail.deferrals = 0
         if not now.url:
-            self._give_up_links(state, "An administrator removed the mail server.")
+            self._give_up_links(state, SERVER_REMOVED)
             self._remove_if(lambda mail: True)
         elif not now.is_on:
             self._remove_if(lambda mail: mail.purpose is Purpose.MISSED)
 
     @on(EntriesLost)
     def _tell_of_ended_links(self, state: ChatState, lost: EntriesLost) -> None:
-        self._give_up_links(state, "Its link ended when the chat was recovered.")
+        self._give_up_links(state, ENDED_BY_RECOVERY)
 
     def _give_up_links(self, state: ChatState, why: str) -> None:
         for mail in [mail for mail in self.mails.values() if mail.digest]:

@@ -7,7 +7,7 @@ from contextlib import suppress
 
 from raftchat.chat.conversation.escaping import as_text
 from raftchat.chat.mail.commands import FailuresTold
-from raftchat.chat.mail.queue import Failure
+from raftchat.chat.mail.queue import ENDED_BY_RECOVERY, NO_REASON, OVERDUE, SERVER_REMOVED, Failure
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.actions.system_account import encode_notice, post_once, sender_account
 from raftchat.server.core.http.problems import Problem
@@ -44,6 +44,18 @@ async def _tell(services: Services, by: int, failures: dict[int, Failure]) -> No
     await commit_change(services, FailuresTold(list(failures)).command())
 
 
+def _reason(words: Markdown, error: str) -> str:
+    """Translate the chat's own sentence. What the mail server has said stays as it is."""
+    own = {
+        OVERDUE: words.t("It has waited too long."),
+        NO_REASON: words.t("No reason is known."),
+        SERVER_REMOVED: words.t("An administrator removed the mail server."),
+        ENDED_BY_RECOVERY: words.t("Its link ended when the chat was recovered."),
+    }
+    start = next((each for each in own if error.startswith(each)), "")
+    return f"{own.get(start, '')} {as_text(error.removeprefix(start).strip())}".strip()
+
+
 def _text(words: Markdown, failures: list[Failure]) -> str:
     lines = []
     for each in failures:
@@ -63,5 +75,5 @@ def _text(words: Markdown, failures: list[Failure]) -> str:
                 "<b>Not sent:</b> a mail to your address {address}. Check it under Settings › Notifications.",
                 address=address,
             )
-        lines.append(f"{what}\n{as_text(each.error)}" if each.error else what)
+        lines.append(f"{what}\n{_reason(words, each.error)}" if each.error else what)
     return "\n\n".join(lines)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from raftchat.chat.mail.commands import Outcome, Result
-from raftchat.chat.mail.queue import Mail, Purpose
+from raftchat.chat.mail.queue import OVERDUE, Mail, Purpose
 from raftchat.chat.state import ChatState
 from raftchat.languages.catalog import ENGLISH, load_catalog
 from raftchat.server.core.mail.document import Document
@@ -21,7 +21,7 @@ def outcome_without_sending(state: ChatState, mail: Mail, now_ms: float) -> Outc
     if mail.id in state.mail_queue.mails and mail.to:
         if is_overdue(state, mail, now_ms):
             trouble = state.mail_queue.trouble if is_server_down(state) else None
-            why = f"It has waited too long. {mail.error or (trouble.error if trouble else '')}"
+            why = f"{OVERDUE} {mail.error or (trouble.error if trouble else '')}"
             return Outcome(mail.id, Result.UNDELIVERABLE, why.strip())
         if _has_reason(state, mail, now_ms):
             return None
