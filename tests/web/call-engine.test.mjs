@@ -59,6 +59,20 @@ test("a change of network restarts ICE on the same connection", async (t) => {
   assert.equal(world.connections.length, 2);
 });
 
+test("the socket is doubted when all voices stop, and not when one does", async (t) => {
+  const world = new World(t);
+  const [ada] = await world.talk("ada", "bob", "cy");
+  const receivers = world.connections.map(({ transceivers }) => transceivers[0].receiver);
+  const hear = async (some) => {
+    for (let s = 0; s < 4; s += 1, await world.pass(1000)) for (const each of some) each.sources = [{ rtpTimestamp: Date.now() }];
+  };
+  await hear(receivers);
+  await hear(receivers.filter((each) => each !== world.connectionOf(ada).transceivers[0].receiver));
+  assert.deepEqual(ada.chat.wakes, []);
+  await hear([]);
+  assert.deepEqual(ada.chat.wakes, [true]);
+});
+
 test("a socket that may be dead is replaced once, and offers that collide are never rolled back", async (t) => {
   const world = new World(t);
   const [ada, bob] = await world.talk("ada", "bob");

@@ -16,7 +16,6 @@ const DRAW_MS = 100;
 const LOST_MS = 30_000;
 const UNLISTED_MS = 2000; // how long a peer stays that is neither connected nor listed
 const UNLISTED_WITHOUT_NODE_MS = 15_000;
-const DOUBT_SOCKET_MS = 2000;
 
 /** @typedef {import("./peer.js").PeerView} PeerView */
 
@@ -192,8 +191,8 @@ export class Call {
     const hasPeer = peers.some((peer) => peer.isConnected);
     if (hasPeer || this.isSignalling) this.#inTouchAt = now();
     if (now() - this.#inTouchAt > LOST_MS) return this.#end("lost");
-    // After a change of network the socket looks open for up to a minute. The connections notice much sooner.
-    const isCutOff = !hasPeer && peers.some((peer) => peer.isInterrupted && peer.downMs >= DOUBT_SOCKET_MS);
+    // After a change of network the socket looks open for longer than the nodes keep a silent participant.
+    const isCutOff = peers.some((peer) => peer.isInterrupted) && peers.every((peer) => peer.isInterrupted || !peer.isConnected);
     if (isCutOff && !this.#hasDoubtedSocket) this.#chat.wake(true);
     this.#hasDoubtedSocket = isCutOff;
   }

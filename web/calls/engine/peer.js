@@ -14,6 +14,7 @@ const REBUILD_MS = 8000; // after an ICE restart that did not help
 const RETRY_MS = 20_000;
 const POLITE_DELAY_MS = 2000; // mostly spares both sides a collision
 const FOLLOW_PAUSE_MS = 1000; // browsers allow a page only some hundred connections
+const SILENT_MS = 3000; // even in a pause, Opus sends a packet every 400 ms
 const MEASURE_MS = 3000;
 const LINGER_MS = 300;
 
@@ -55,6 +56,7 @@ export class Peer {
   #isSpeaking = false;
   #speech = new SpeechDetector();
   #lastPacket = 0;
+  #lastPacketAt = now();
   /** @type {number | null} */
   #downSince = now();
   /** Since when it is down although signals could pass. */
@@ -92,9 +94,10 @@ export class Peer {
     return this.#downSince === null ? 0 : now() - this.#downSince;
   }
 
-  /** It worked, and has stopped. */
+  /** It worked, and nothing arrives any more. The voice shows that seconds before ICE does. */
   get isInterrupted() {
-    return this.#wasConnected && !this.isConnected;
+    if (this.isConnected) return !this.#isMuted && this.#lastPacket !== 0 && now() - this.#lastPacketAt >= SILENT_MS;
+    return this.#wasConnected && now() - this.#lastPacketAt >= SILENT_MS;
   }
 
   /** @returns {PeerView} */
@@ -220,6 +223,7 @@ export class Peer {
     const [{ audioLevel = 0, rtpTimestamp = 0 } = {}] = this.#connection?.receiver("voice")?.getSynchronizationSources?.() ?? [];
     // The last packet's level stays for ten seconds.
     this.#isSpeaking = this.#speech.hear(rtpTimestamp === this.#lastPacket ? 0 : audioLevel) && !this.#isMuted;
+    if (rtpTimestamp !== this.#lastPacket) this.#lastPacketAt = now();
     this.#lastPacket = rtpTimestamp;
   }
 
