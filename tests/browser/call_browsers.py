@@ -23,14 +23,14 @@ RATE = 48_000
 AUDIBLE = 1e-5
 """Energy for each second of sound: -50 dB. Comfort noise stays below it."""
 FIREFOX = {
-    "network.proxy.allow_hijacking_localhost": True,
-    "network.dns.forceResolve": HUB,
-    "dom.securecontext.allowlist": NAME,
+    "dom.securecontext.allowlist": f"{HUB},{NAME}",
     "media.navigator.streams.fake": True,
     "media.navigator.permission.disabled": True,
     "media.peerconnection.ice.obfuscate_host_addresses": False,  # as with a real microphone
     "network.proxy.type": 0,
 }
+FIREFOX_BY_NAME = {"network.proxy.allow_hijacking_localhost": True, "network.dns.forceResolve": HUB}
+"""To fail over, it must use the nodes' public URLs. But then it looks for a TURN server's TCP port at the hub too."""
 _LOG_IN = "return fetch('/login', { method: 'POST', body: JSON.stringify(arguments[0]) }).then(({ ok }) => ok)"
 _PEERS = """return [...document.querySelectorAll("#call-bar [data-peer]")]
   .map(({ dataset }) => [dataset.peer, dataset.connection])"""
@@ -49,14 +49,16 @@ def write_voice(path):
 class Caller:
     """Logged in at a node, and in a room. Subclasses have `run`, `click`, `_visit` and `_reload`."""
 
+    _url_of = staticmethod(page_url)
+
     def __init__(self, net, machine, user, node, room):
         self.net, self.machine, self.user, self.room = net, machine, user, room
-        self._visit(f"{page_url(node)}/")
+        self._visit(f"{self._url_of(node)}/")
         assert self.run(_LOG_IN, {"User": user, "Password": PASSWORD})
         self.load(node)
 
     def load(self, node):
-        self._visit(f"{page_url(node)}/#/{self.room}")
+        self._visit(f"{self._url_of(node)}/#/{self.room}")
         self._watch()
 
     def reload(self):
@@ -227,8 +229,11 @@ class InFirefox(Caller):
     def __init__(self, net, playwright, machine, user, node, room="general", has_screen=False):
         home = Path(tempfile.mkdtemp(dir=net.directory))
         shown_on = net.enter_context(display(home, machine.inside)) if has_screen else ""
+        is_alone = len(net.cluster.nodes) == 1
+        self._url_of = (lambda node: node.url) if is_alone else page_url
+        preferences = FIREFOX if is_alone else FIREFOX | FIREFOX_BY_NAME
         with machine.entered():
-            self.browser = net.enter_context(firefox(home, machine.inside, FIREFOX, shown_on))
+            self.browser = net.enter_context(firefox(home, machine.inside, preferences, shown_on))
         self.run, self.click, self._visit = self.browser.run, self.browser.click, self.browser.visit
         net.push(lambda kind, *_: None if kind else self._check_errors())
         super().__init__(net, machine, user, node, room)

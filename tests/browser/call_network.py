@@ -29,6 +29,8 @@ NAME = "chat.localhost"
 """Of the hub. Chromium allows the microphone at such a name without HTTPS."""
 RELAY_INSIDE, SERVER_INSIDE = "10.0.0.7", "10.0.0.1"
 """In the servers' private network."""
+PUBLIC_6, PRIVATE_6 = "2a00::", "fd00::"
+"""Both are on that network, where the server is 1 and the relay 7."""
 NATS = {"strict": "masquerade fully-random", "lenient": "masquerade"}
 """A strict NAT takes a new port for each destination, so two of them allow no direct path."""
 
@@ -75,8 +77,8 @@ class Network(contextlib.ExitStack):
             node.url = node.url.replace("127.0.0.1", HUB)
         for node in cluster:
             with_limits(node, password_memory_kib=8, password_passes=1, brotli_delay_ms=10**9, **limits)
-            urls = ",".join(map(page_url, cluster))
-            node.command = [*self.hub.inside, *node.command, "--public-urls", urls]
+            urls = ["--public-urls", ",".join(map(page_url, cluster))] if size > 1 else []
+            node.command = [*self.hub.inside, *node.command, *urls]
         cluster.start()
         register(cluster[1], "ada", Setup=setup_link(cluster[1]).rpartition("/")[2])
         self.token = token_of(cluster[1], "ada")
@@ -155,6 +157,9 @@ class Network(contextlib.ExitStack):
         manual = (ROOT / "docs/calls.md").read_text()
         self.relay, self.private = relay, private = self._place(RELAY), self._place(SERVER_INSIDE)
         _join(relay, "inside", RELAY_INSIDE, private, "eth0", SERVER_INSIDE)
+        for prefix in (PUBLIC_6, PRIVATE_6):
+            relay.ip("addr", "add", f"{prefix}7/64", "dev", "inside", "nodad")
+            private.ip("addr", "add", f"{prefix}1/64", "dev", "eth0", "nodad")
         if in_cloud:
             private.address = RELAY
             self._plug(private, "wan")

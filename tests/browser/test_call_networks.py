@@ -1,15 +1,22 @@
 """Built-in calls across NATs, with Debian's coturn as docs/calls.md sets it up."""
 
 import re
-import select
 import socket
-import subprocess
 import time
 
 import pytest
 
 from tests.browser.call_browsers import InChromium, InFirefox, talk
-from tests.browser.call_network import RELAY, RELAY_INSIDE, SERVER_INSIDE, Network, needs_namespaces
+from tests.browser.call_network import (
+    PRIVATE_6,
+    PUBLIC_6,
+    RELAY,
+    RELAY_INSIDE,
+    SERVER_INSIDE,
+    Network,
+    needs_namespaces,
+)
+from tests.browser.turn_client import TurnClient
 from tests.support.nodes.clocks import LIBRARY, needs_faketime
 from tests.support.waiting import wait_for
 
@@ -35,27 +42,8 @@ def paths(*callers):
     return [reading["path"] for caller in callers for reading in caller.readings()]
 
 
-def allocate(net, peer, port, server=None):
-    """Send a few packets to the peer through the relay, as coturn's own client. Returns what that says."""
-    server = server or net.ask("POST", "/team/calls/credentials")["IceServers"][-1]
-    login = ["-u", server["Username"], "-w", server["Credential"]]
-    command = [
-        "timeout",
-        "4",
-        "stdbuf",
-        "-oL",
-        "turnutils_uclient",
-        "-c",
-        "-n",
-        "3",
-        *login,
-        "-e",
-        peer,
-        "-r",
-        str(port),
-        RELAY,
-    ]
-    return subprocess.run(command, capture_output=True, text=True).stdout
+def credentials(net):
+    return net.ask("POST", "/team/calls/credentials")["IceServers"][-1]
 
 
 def check(admin):
@@ -131,10 +119,11 @@ def test_a_call_outlasts_its_credentials_and_gets_new_ones_for_a_new_network(net
     net.ask("PUT", "/team/calls", {"RelayOnly": True})
     ada, bob = pair(net, playwright, None)
     talk(ada.join(), bob.join())
-    first = net.ask("POST", "/team/calls/credentials")["IceServers"][-1]
+    first = credentials(net)
     ada.record()
     time.sleep(70)
-    assert "Cannot complete Allocation" in allocate(net, RELAY, 9, first)
+    with TurnClient((RELAY, 3478), first) as client:
+        assert client.allocate() == 401
     talk(ada, bob)
     figure(str(recording := ada.recording()))
     assert (recording.states, recording.lost) == ([], 0)
@@ -144,25 +133,28 @@ def test_a_call_outlasts_its_credentials_and_gets_new_ones_for_a_new_network(net
         talk(ada, bob)
 
 
-def test_the_relay_reaches_a_public_address_and_no_private_one(net):
+def test_the_relay_reaches_public_addresses_and_no_private_one(net):
     net.start_relay()
     public = net.machine()
-    places = {public.address: public, SERVER_INSIDE: net.private, RELAY_INSIDE: net.relay, "127.0.0.1": net.relay}
-    for address in ("100.64.1.1", "172.16.1.1", "192.168.1.1"):
+    allowed = {public.address: public, f"{PUBLIC_6}1": net.private}
+    denied = dict.fromkeys((SERVER_INSIDE, f"::ffff:{SERVER_INSIDE}", f"{PRIVATE_6}1"), net.private)
+    denied |= dict.fromkeys((RELAY_INSIDE, "127.0.0.1", "::1", "::ffff:127.0.0.1"), net.relay)
+    for address in ("100.64.1.1", "169.254.7.7", "172.16.1.1", "192.168.1.1"):
         net.private.ip("addr", "add", f"{address}/32", "dev", "eth0")
         net.relay.ip("route", "add", address, "via", SERVER_INSIDE)
-        places[address] = net.private
-    for address, place in places.items():
-        with place.entered(), socket.socket(type=socket.SOCK_DGRAM) as listener:
+        denied[address] = net.private
+    for address, place in (allowed | denied).items():
+        version, family = (6, socket.AF_INET6) if ":" in address else (4, socket.AF_INET)
+        with place.entered(), socket.socket(family, socket.SOCK_DGRAM) as listener:
             listener.bind((address, 0))
-            with net.relay.entered(), socket.socket(type=socket.SOCK_DGRAM) as sender:
-                sender.sendto(b"direct", listener.getsockname())
-            listener.settimeout(10)
-            assert listener.recv(100) == b"direct", "the relay's machine itself reaches the listener"
-            with net.hub.entered():
-                said = allocate(net, *listener.getsockname())
-            has_arrived = bool(select.select([listener], [], [], 0)[0])
-        assert (has_arrived, "403" in said) == (place is public, place is not public), (address, said)
+            listener.settimeout(20)
+            with net.hub.entered(), TurnClient((RELAY, 3478), credentials(net)) as client:
+                assert client.allocate(version) == 0
+                code = client.relay(address, listener.getsockname()[1], b"relayed")
+            with net.relay.entered(), socket.socket(family, socket.SOCK_DGRAM) as sender:
+                sender.sendto(b"from the relay's machine", listener.getsockname())
+            expected = (0, b"relayed") if address in allowed else (403, b"from the relay's machine")
+            assert (code, listener.recv(100)) == expected, address
 
 
 @pytest.mark.parametrize("browser", [InChromium, InFirefox])
@@ -172,7 +164,7 @@ def test_the_check_in_the_page_tells_what_is_missing(net, playwright, browser):
     assert check(ada) == ["ok", "ok", "ok"]
     with net.dropping(net.relay, "udp dport 3478"):
         assert check(ada) == ["unreachable", "unreachable", "ok"]
-    net.ask("PUT", "/team/calls", {"Secret": "not the secret of this relay"})
+    net.ask("PUT", "/team/calls", {"Secret": "0" * 64})
     assert check(ada) == ["ok", "refused", "refused"]
     assert ada.run("return probe.tracks") == []
 
