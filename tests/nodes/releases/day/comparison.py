@@ -149,7 +149,7 @@ class _Comparison:
             return len(dates) > 1 and abs(date.fromisoformat(was) - date.fromisoformat(now)).days == 1
         if re.split(r"\d+", was) == re.split(r"\d+", now):  # Such as `token-1234`.
             return self.parts(place, re.findall(r"\d+", was), re.findall(r"\d+", now), self.numbers)
-        return not place.endswith(" Hash") and self.secrets(was, now)
+        return not place.endswith(" Hash") and self.secrets(place, was, now)
 
     def numbers(self, place, was, now):
         if not (was.isdigit() and now.isdigit()):
@@ -189,12 +189,13 @@ class _Comparison:
                 return True
         return False
 
-    def secrets(self, was, now):
+    def secrets(self, place, was, now):
         first, second = _SECRET.fullmatch(was), _SECRET.fullmatch(now)
         if not (first and second) or first[1] != second[1]:
             return False
-        # A random number may lack a digit or two.
-        if abs(len(was) - len(now)) > 2 and min(len(was), len(now)) < _SEALED_SIZE:
+        # A random number may lack a digit or two. An upload's URL has one in Base64, where each takes more.
+        lacking_max = 6 if "upload_url" in place else 2
+        if abs(len(was) - len(now)) > lacking_max and min(len(was), len(now)) < _SEALED_SIZE:
             return False
         return (both(_RECOVERY_CODE, was, now) or not both(_WORDS, was, now)) and self.pair(was, now)
 
