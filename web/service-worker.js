@@ -50,16 +50,19 @@ async function show({ notification, app_badge: count }) {
   if (given?.ring) worker.registration.active.postMessage({ ringing: tag });
 }
 
-/** Withdraws "… is calling" once the call rings no longer. If the browser ends this worker first, the page does. @param {string} tag */
+/** Withdraws "… is calling" once the call rings no longer for this account. If the browser ends this worker first, the page does. @param {string} tag */
 async function withdrawAfterRinging(tag) {
-  const address = `${HOME}rooms/${encodeURIComponent(tag.replace("call-", ""))}/call`;
+  const ask = (/** @type {string} */ path) =>
+    fetch(HOME + path, { signal: AbortSignal.timeout(RING_CHECK_MS) }).then((answer) => answer.json()).catch(() => null);
+  let me;
   for (;;) {
     await new Promise((resolve) => setTimeout(resolve, RING_CHECK_MS));
-    const call = await fetch(address, { signal: AbortSignal.timeout(RING_CHECK_MS) }).then((answer) => answer.json()).catch(() => null);
+    me ??= (await ask("me"))?.User;
+    const call = await ask(`rooms/${encodeURIComponent(tag.replace("call-", ""))}/call`);
     // The push of a missed call has the same tag, and stays.
     const [shown] = await worker.registration.getNotifications({ tag });
     if (!shown?.data?.ring) return;
-    if (Date.now() >= shown.data.until || (call?.Participants && !call.Ringing.length)) return shown.close();
+    if (Date.now() >= shown.data.until || (me && call?.Participants && !call.Ringing.includes(me))) return shown.close();
   }
 }
 

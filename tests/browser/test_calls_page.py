@@ -351,6 +351,54 @@ def test_a_quiet_time_has_no_sound_and_a_muted_room_no_banner(team):
 
 
 @pytest.mark.deep
+def test_a_tab_that_nobody_has_used_knows_of_a_quiet_time(team):
+    unused = "addEventListener('pointermove', (event) => event.stopImmediatePropagation(), true);"
+    ben, own = team.browser("ben", script=HIDDEN + unused), device(team.node, "ben")
+    # A first visit reports its time zone, and so gets all settings.
+    wait_for("the time zone", lambda: own("GET", "/me/settings").json().get("TimeZone"))
+    ben.goto("about:blank")
+    own("PUT", "/me/settings", PausedUntil=(datetime.now(UTC) + timedelta(hours=1)).isoformat())
+    visit(ben, team.node, "/#/general")
+    expect(ben.locator(".foot")).to_contain_text("Paused until")
+    with on_the_list(team.node, "ada", team.direct):
+        expect(ben.locator("#call-answer")).to_be_visible()
+    expect(ben.locator("#call-ringing")).to_be_empty()
+    assert ben.evaluate("[notes.length, sounds.length]") == [0, 0]
+
+
+@pytest.mark.deep
+def test_a_declined_call_leaves_nothing_unread(team):
+    ben = team.browser("ben")
+    link = room_link(ben, team.direct)
+    link.click(button="right")
+    ben.get_by_role("menuitem", name="Mark as read").click()
+    expect(link).to_have_attribute("data-unread", "0")
+    with on_the_list(team.node, "ada", team.direct):
+        expect(link).to_have_attribute("data-unread", "1")
+        ben.click("#call-decline")
+        expect(link).to_have_attribute("data-unread", "0")
+
+
+@pytest.mark.deep
+def test_an_answer_rings_nobody_if_the_caller_gives_up_while_the_browser_asks(team):
+    ben = team.browser("ben", script="MediaDevices.prototype.getUserMedia = () => new Promise(() => {});")
+    with on_the_list(team.node, "ada", team.direct):
+        ben.click("#call-answer")
+        expect(ben.locator("#call-status")).to_have_text("Joining…")
+    expect(ben.locator("#call-ended")).to_have_text("The call ended before you could join.")
+
+
+@pytest.mark.deep
+def test_after_a_call_neither_the_focus_nor_a_stale_button_offers_the_microphone(team):
+    ben = team.browser("ben", script="window.refuses = true;", **PHONE)
+    ben.tap("#to-call")
+    expect(ben.locator("#call-again")).to_be_visible()
+    expect(ben.locator("#scroll")).to_be_focused()
+    team.ada("PUT", "/team/calls", BuiltIn=False)
+    expect(ben.locator("#call-again")).to_have_count(0)
+
+
+@pytest.mark.deep
 def test_ringing_stops_when_the_socket_stays_lost(new_context, new_cluster):
     team = Team(new_cluster(1).start()[1], new_context)
     ben = team.browser("ben")

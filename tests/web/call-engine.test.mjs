@@ -364,6 +364,30 @@ test("an unplugged microphone is replaced by the default, which is still muted",
   assert.deepEqual([track.readyState, track.enabled, ada.chosen.audioinput, ada.trouble], ["live", false, "", null]);
 });
 
+test("whoever chooses a microphone that does not start is told that the earlier one is still on", async (t) => {
+  const world = new World(t);
+  const [ada] = await world.talk("ada");
+  world.prompt = async ({ audio }) => audio.deviceId?.exact === "busy" && Promise.reject({ name: "NotReadableError" });
+  await ada.chooseDevice("audioinput", "busy");
+  assert.deepEqual([ada.trouble, ada.chosen.audioinput, world.live.length], ["microphone_kept", "", 1]);
+  await ada.chooseDevice("audioinput", "headset");
+  assert.equal(ada.trouble, null);
+});
+
+test("a second click while the camera starts keeps it off", async (t) => {
+  const world = new World(t);
+  const [ada] = await world.talk("ada");
+  world.prompt = () => new Promise((resolve) => setTimeout(resolve, 1000));
+  ada.setCamera(true);
+  assert.equal(ada.self.isCameraOn, true);
+  ada.setCamera(!ada.self.isCameraOn);
+  await world.pass(1500);
+  assert.deepEqual([ada.self.isCameraOn, world.live.map(({ kind }) => kind)], [false, ["audio"]]);
+  world.prompt = () => Promise.reject({ name: "NotAllowedError" });
+  await ada.setCamera(true);
+  assert.equal(ada.self.isCameraOn, false);
+});
+
 test("without any microphone the call goes on, and takes one that is plugged in", async (t) => {
   const world = new World(t);
   const [ada, bob] = await world.talk("ada", "bob");

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { readAnsweredLines } from "../../web/calls/answered.js";
 import { changesBetween } from "../../web/calls/changes.js";
 import { lineText } from "../../web/calls/line.js";
 import { CallLists } from "../../web/calls/lists.js";
@@ -57,6 +58,18 @@ for (const [name, [direct, ...steps]] of Object.entries(STORIES)) {
   });
 }
 
+test("an answer does not become a new call if the caller gives up while the browser asks for the microphone", () => {
+  const endAfter = (...steps) => {
+    const progress = new Progress("ada", PAIR);
+    for (const [told, isCurrent = true] of steps) progress.prepare(told, isCurrent);
+    return progress.end;
+  };
+  assert.equal(endAfter([list(["ben"], ["ada"])], [undefined]), "over");
+  assert.equal(endAfter([list(["ben"], ["ada"])], [undefined, false]), null, "the socket is lost");
+  assert.equal(endAfter([undefined], [undefined]), null, "a new call");
+  assert.equal(endAfter([ONLY_ME], [undefined]), null, "a move from another device");
+});
+
 function followed(t) {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const [store, on, seen] = [new Store(), {}, []];
@@ -97,6 +110,25 @@ test("a list goes with its call, its room and the login", (t) => {
     assert.equal(lists.size, 0);
   }
 });
+
+for (const [name, room, told, isRead] of [
+  ["answering reads a call's line", { unread: 1, lastID: 9 }, list(PAIR), true],
+  ["declining reads it too", { unread: 1, lastID: 9 }, list(["ada"], [], ["ben"]), true],
+  ["it stays unread while it rings, and when another of the group answers", { unread: 1, lastID: 9 }, list(["ada", "cy"], ["ben"]), false],
+  ["answering does not read an earlier message", { unread: 2, lastID: 9 }, list(PAIR), false],
+  ["answering does not read a later message", { unread: 1, lastID: 10 }, list(PAIR), false],
+]) {
+  test(name, () => {
+    const [on, lists, marks] = [{}, new Map([["dm", list(["ada"], ["ben"])]]), []];
+    const store = { name: "ben", rooms: new Map([["dm", { direct: GROUP, ...room }]]), on: (topic, listener) => (on[topic] = listener) };
+    readAnsweredLines({ store, session: { markRead: (...mark) => marks.push(mark) } }, lists);
+    on.arrived({ room: "dm", message: { ID: 9, BuiltInCall: { State: "open" } } });
+    lists.set("dm", told);
+    on.calls();
+    on.calls();
+    assert.deepEqual(marks, isRead ? [["dm", 9]] : []);
+  });
+}
 
 test("the line says who took part and for how long, or what became of the call", () => {
   const text = (BuiltInCall, me = "ben") => lineText({ User: "ada", BuiltInCall }, me);

@@ -31,6 +31,7 @@ function serviceWorker(callAt) {
       asked.add(url);
       const call = callAt(clock.ms);
       if (!call) throw new TypeError("Failed to fetch");
+      if (url === `${HOME}me`) return { json: async () => (call.code ? call : { User: "ben" }) };
       return { json: async () => call };
     },
   });
@@ -40,6 +41,7 @@ function serviceWorker(callAt) {
 
 for (const [when, callAt, closedAtMs] of [
   ["when it is answered elsewhere", (ms) => ({ Participants: [{}], Ringing: ms < 9000 ? ["ben"] : [] }), 9000],
+  ["when it is answered elsewhere, while it rings on for others", (ms) => ({ Participants: [{}], Ringing: ms < 9000 ? ["ben", "cy"] : ["cy"] }), 9000],
   ["after the last ring, if no node answers", () => null, 45_000],
   ["after the last ring, if the login has ended", () => ({ code: "login_required" }), 45_000],
 ]) {
@@ -48,7 +50,7 @@ for (const [when, callAt, closedAtMs] of [
     await push(RING);
     assert.deepEqual([shown.size, clock.ms], [1, 0]);
     await watch();
-    assert.deepEqual([shown.size, clock.ms, [...asked]], [0, closedAtMs, [`${HOME}rooms/dm-1/call`]]);
+    assert.deepEqual([shown.size, clock.ms, [...asked]], [0, closedAtMs, [`${HOME}me`, `${HOME}rooms/dm-1/call`]]);
   });
 }
 

@@ -6,6 +6,7 @@ import { t, tc } from "../text/i18n.js";
 import { avatar } from "../ui/avatar.js";
 import { permalink } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
+import { isMac } from "../ui/keys.js";
 import { html, keyed } from "../ui/render.js";
 import { showDevices } from "./devices.js";
 import { cameraOffIcon, enlargeIcon, hangUpIcon, mutedIcon, screenIcon, shrinkIcon, warningIcon } from "./icons.js";
@@ -17,6 +18,7 @@ import { connectionText, connectionWarning } from "./words.js";
 /** @typedef {{ mute(): unknown, camera(): unknown, screen(): unknown, resize(): unknown, leave(): unknown }} Actions */
 
 const MUTE_KEYS = /* untranslated */ "Control+Shift+Space Meta+Shift+Space";
+const MUTE_HINT = [isMac() ? "⌘" : tc("key", "Ctrl"), tc("key", "Shift"), tc("key", "Space")].join("+");
 
 /** @param {KeyboardEvent} event */
 export const isMuteKey = ({ code, shiftKey, ctrlKey, metaKey, repeat }) => code === "Space" && shiftKey && (ctrlKey || metaKey) && !repeat;
@@ -51,12 +53,12 @@ export function barView(store, call, status, actions) {
     </div>
     <div class="call-buttons" ?data-speaking=${self.isSpeaking && !self.isMuted} ?data-offers=${offer}>
       ${button({
-        id: "call-mute", label: tc("a microphone", "Mute"), title: self.isMuted ? tc("a microphone", "Unmute") : tc("a microphone", "Mute"),
+        id: "call-mute", label: tc("a microphone", "Mute"), title: `${self.isMuted ? tc("a microphone", "Unmute") : tc("a microphone", "Mute")} (${MUTE_HINT})`,
         sign: self.isMuted ? mutedIcon() : icon("microphone"), pressed: self.isMuted, keys: MUTE_KEYS, run: actions.mute,
       })}
       ${button({
-        id: "call-camera", label: t("Camera"), title: self.camera ? t("Turn the camera off") : t("Turn the camera on"),
-        sign: self.camera ? icon("video") : cameraOffIcon(), pressed: Boolean(self.camera), run: actions.camera,
+        id: "call-camera", label: t("Camera"), title: self.isCameraOn ? t("Turn the camera off") : t("Turn the camera on"),
+        sign: self.isCameraOn ? icon("video") : cameraOffIcon(), pressed: self.isCameraOn, run: actions.camera,
       })}
       ${"getDisplayMedia" in (navigator.mediaDevices ?? {}) && button({
         id: "call-screen", label: t("Share your screen"), title: self.screen ? t("Stop sharing") : t("Share your screen"),

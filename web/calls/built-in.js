@@ -8,6 +8,7 @@ import { element, soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { loader, preload } from "../ui/on-demand.js";
 import { html, render } from "../ui/render.js";
+import { readAnsweredLines } from "./answered.js";
 import { leaveForLastPage } from "./engine/reload.js";
 import { mountIncoming } from "./incoming.js";
 import { lineCard, namesText } from "./line.js";
@@ -82,6 +83,7 @@ export function mountBuiltIn(app, lists, mayJoin) {
   slots.roomActions.add((room) => [mayJoin(room) && { label: labelOf(room), icon: "phone", place: "top", run: () => enter(room) }], 9);
 
   leaveForLastPage(chat);
+  readAnsweredLines(app, lists);
   mountIncoming(app, lists, { answer: enter, current: () => ongoing?.room ?? "" });
   const redraw = soon(() => {
     for (const topic of ["header", "sidebar", "rows"]) store.changed(topic);

@@ -18,8 +18,8 @@ import { clockOf, endText, failureTexts, TROUBLES } from "./words.js";
 
 const TICK_MS = 1000;
 const PASSING_MS = 10_000;
-const ORDINARY_END = /^(declined|no_answer|hung_up|moved)$/; // its note goes away by itself
-const FINAL_END = /^(hung_up|moved|insecure|unsupported|logged_out)$/; // no second try is offered
+const ORDINARY_END = /^(declined|no_answer|hung_up|over|moved)$/; // its note goes away by itself
+const FINAL_END = /^(hung_up|over|moved|insecure|unsupported|logged_out)$/; // no second try is offered
 
 export class Ongoing {
   #app;
@@ -49,6 +49,8 @@ export class Ongoing {
     place.append(this.#aloud);
     store.on("calls", () => this.#update());
     for (const topic of ["page", "people"]) store.on(topic, () => this.#draw());
+    // "Try again" must go when the room or the team allows no call any more.
+    for (const topic of ["calls", "rooms"]) store.on(topic, () => this.#ended && this.#draw());
     store.on("owner", () => {
       this.#finish({ code: "left" });
       this.#forgetEnd();
@@ -95,6 +97,7 @@ export class Ongoing {
     const { call, progress, seen } = this.#own;
     if (call.ended) return this.#finish(call.ended);
     if (call.state === "joined") progress.update(Date.now(), call, this.#lists.get(call.room));
+    else progress.prepare(this.#lists.get(call.room), this.#lists.isCurrent);
     if (progress.end) return this.#finish({ code: progress.end });
     this.#setRingback(progress.phase === "ringing");
     const { texts, hasJoined, hasLeft } = changesBetween(seen, (this.#own.seen = seenOf(call.peers)));
@@ -157,7 +160,9 @@ export class Ongoing {
     const { store } = this.#app;
     // The same trouble is news again after another try.
     const retrying = (/** @type {() => unknown} */ run) => async () => {
-      await run();
+      const running = run();
+      this.#draw();
+      await running;
       this.#dismissed.delete(TROUBLES[call.trouble ?? ""]);
       this.#draw();
     };
@@ -165,7 +170,7 @@ export class Ongoing {
       mute: () => this.#toggleMute(),
       camera: retrying(async () => {
         const { shown, room } = store;
-        await call.setCamera(!call.self.camera);
+        await call.setCamera(!call.self.isCameraOn);
         // Whoever turns the camera on should see what it shows.
         if (call.self.camera && shown === "room" && store.shown === shown && store.room === room) this.#enlarge();
       }),
@@ -219,8 +224,8 @@ export class Ongoing {
     find("main").classList.toggle("call-large", Boolean(call) && store.shown === "call");
     if (store.shown === "call") store.changed("call-stage");
     if (!hadFocus || this.#place.contains(document.activeElement)) return;
-    // Not "Try again": a key that was meant for the call would turn the microphone on. On a phone, the field opens a keyboard.
-    const next = call ? "call-mute" : store.shown !== "room" ? `${store.shown}-page` : hasMouse() ? "message" : "to-call";
+    // Not a button that calls: a key that was meant for this call would turn the microphone on. On a phone, the field opens a keyboard.
+    const next = call ? "call-mute" : store.shown !== "room" ? `${store.shown}-page` : hasMouse() ? "message" : "scroll";
     find(next)?.focus();
   }
 }

@@ -2,7 +2,7 @@
 
 /** @typedef {import("./lists.js").List} List */
 /** @typedef {"ringing" | "talking" | "awaiting_return" | "alone"} Phase */
-/** @typedef {"declined" | "no_answer" | "hung_up" | "not_back" | "alone"} End */
+/** @typedef {"declined" | "no_answer" | "hung_up" | "not_back" | "alone" | "over"} End */
 
 export const RETURN_MS = 60_000; // for the other of two, after a reload or a loss
 export const ALONE_MS = 10 * 60_000;
@@ -18,6 +18,7 @@ export class Progress {
   #me;
   #others;
   #hasRung = false;
+  #hadOthers = false;
   /** @type {number | null} */
   #aloneSince = null;
   /** @type {number | null} */
@@ -27,6 +28,15 @@ export class Progress {
   constructor(me, direct) {
     this.#me = me;
     this.#others = direct.filter((user) => user !== me);
+  }
+
+  /**
+   * Before the call is joined. If it ends while the browser asks for the microphone, joining would begin a new one, which rings.
+   * @param {List | undefined} list @param {boolean} isCurrent Whether a missing list means that there is no call.
+   */
+  prepare(list, isCurrent) {
+    this.#hadOthers ||= Boolean(list?.Participants.some(({ User }) => User !== this.#me));
+    this.end = this.#hadOthers && isCurrent && !list ? "over" : null;
   }
 
   /**

@@ -16,7 +16,8 @@ const ENDS = {
   calls_off: t("An administrator has turned calls off."),
   call_relay_missing: t("Calls must go through a TURN server, but none is set up. An administrator can add one under Team settings › Calls."),
   too_many_posts: t("You have joined calls too often. Try again in a moment."),
-  lost: t("The call has ended, because this device was asleep or offline."),
+  lost: t("The call has ended, because this device was asleep, or could reach neither a server nor anybody in the call."),
+  over: t("The call ended before you could join."),
   logged_out: t("The call has ended with your login."),
   insecure: t("Browsers allow calls only over HTTPS. Ask an administrator for the chat’s HTTPS address."),
   unsupported: t("This browser cannot make calls. Try a current version of Chrome, Firefox or Safari."),
@@ -33,6 +34,7 @@ export const TROUBLES = {
   camera_busy: t("Your camera could not be started. Close other programs that use it, and try again."),
   screen_refused: t("Your screen is not shared. If you did not cancel, allow the browser to record the screen in your system’s settings."),
   microphone_lost: t("Your microphone has stopped, so nobody hears you. Connect it again, or choose another one."),
+  microphone_kept: t("That microphone could not be started, so the earlier one is still in use."),
   playback_blocked: t("The browser has blocked the call’s sound. Click anywhere in the page to hear it."),
 };
 

@@ -60,12 +60,16 @@ export function mountPush(app) {
   followTaps(store);
   showBadge(store);
   // A load of the page does not pay for these requests.
+  const load = () => quiet.load().catch(() => {});
+  let isUsed = false;
   atFirstUse(() => {
+    isUsed = true;
     reportActivity(store, chat, attention);
-    const load = () => quiet.load().catch(() => {});
     chat.on("hello", load);
     load();
   });
+  // But a call also rings in a tab that nobody has used.
+  chat.onFrame("calls", "Calls", ({ Calls }) => Calls.BuiltIn && !isUsed && load());
 
   app.notifier = switchWith(app.notifier);
   store.on("push", () => store.changed("sidebar"));

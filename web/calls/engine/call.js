@@ -76,8 +76,8 @@ export class Call {
   }
 
   get self() {
-    const { isMuted, isSpeaking, streams } = this.#capture;
-    return { isMuted, isSpeaking, camera: streams.camera, screen: streams.screen };
+    const { isMuted, isSpeaking, isCameraOn, streams } = this.#capture;
+    return { isMuted, isSpeaking, isCameraOn, camera: streams.camera, screen: streams.screen };
   }
 
   /** @returns {PeerView[]} */

@@ -23,6 +23,8 @@ export class Capture {
   chosen = { audioinput: "", videoinput: "", audiooutput: "" };
   isMuted = false;
   isSpeaking = false;
+  /** True from the request on, so that a click can turn the camera off while it starts. */
+  isCameraOn = false;
   /** @type {string | null} The last request's fault. */
   #fault = null;
   #isVoiceLost = false;
@@ -66,7 +68,9 @@ export class Capture {
   async setCamera(isOn) {
     // Phones open only one camera at a time.
     this.#close("camera");
+    this.isCameraOn = isOn && !this.#isStopped;
     const reason = isOn && (await this.#open("camera", () => this.#ask("videoinput", "video", CAMERA)));
+    if (reason) this.isCameraOn = false;
     this.#setFault(reason ? `camera_${reason}` : null);
   }
 
@@ -81,10 +85,12 @@ export class Capture {
   async choose(kind, deviceId) {
     const before = this.chosen[kind];
     this.chosen = { ...this.chosen, [kind]: deviceId };
-    if (kind === "videoinput" && this.streams.camera) await this.setCamera(true);
+    if (kind === "videoinput" && this.isCameraOn) await this.setCamera(true);
     const isVoiceWanted = kind === "audioinput" && (this.streams.voice || this.#isVoiceLost);
-    if (isVoiceWanted && (await this.openVoice())) this.chosen = { ...this.chosen, audioinput: before };
-    this.#changed();
+    if (!isVoiceWanted) return this.#changed();
+    const reason = await this.openVoice();
+    if (reason) this.chosen = { ...this.chosen, audioinput: before };
+    this.#setFault(reason && this.streams.voice ? "microphone_kept" : null);
   }
 
   /** A device was plugged in or out. */
@@ -171,6 +177,7 @@ export class Capture {
   /** @param {Source} source */
   #close(source) {
     this.#turns[source] += 1;
+    if (source === "camera") this.isCameraOn = false;
     this.#release(source);
     this.#changed();
   }

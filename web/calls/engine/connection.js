@@ -167,7 +167,7 @@ export class Connection {
 
   /** @param {{ type: unknown, sdp: string }} description */
   async #takeDescription({ type, sdp }) {
-    if ((type !== "offer" && type !== "answer") || String(sdp.match(/^m=\w*/gm)) !== SECTIONS) throw new Error("not a call's description");
+    if ((type !== "offer" && type !== "answer") || String(sdp.match(/^m=\w*/gm)) !== SECTIONS) throw new Error(/* untranslated */ "not a call's description");
     this.#isIgnoringOffer = type === "offer" && this.#rtc.signalingState !== "stable";
     // The polite side gives way with a new connection, since this one is down anyway. After the rollback of an ICE
     // restart, Firefox says "connected" and receives nothing, and Chromium does not recover either.
