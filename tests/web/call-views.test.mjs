@@ -138,6 +138,8 @@ test("the line says who took part and for how long, or what became of the call",
   assert.equal(text({ State: "ended" }), "📞 Call ended");
   assert.deepEqual([text({ State: "missed" }), text({ State: "missed" }, "ada")], ["📞 Missed call", "📞 Call not answered"]);
   assert.deepEqual([text({ State: "declined" }), text({ State: "open" })], ["📞 Call declined", "📞 Call"]);
+  const ofGroup = { State: "missed", Declined: ["ben"] };
+  assert.deepEqual([text(ofGroup), text(ofGroup, "cy")], ["📞 Call declined", "📞 Missed call"]);
 });
 
 test("quotes and search results show the line's words, and its author cannot edit it", () => {

@@ -76,6 +76,20 @@ for (const [why, answer, readID, count] of [
   });
 }
 
+for (const [declined, count] of [["me", 0], ["ben", 1]]) {
+  test(`a group's missed call that ${declined} has declined shows ${count}`, async ({ mock }) => {
+    mock.timers.enable({ apis: ["setTimeout"] });
+    const { store, toggle } = shown({ works: true, claimNotification: async () => true });
+    store.setAccount({ ID: 1, User: "me" });
+    await toggle();
+    const message = { ...MESSAGE, BuiltInCall: { State: "missed", Declined: [declined] } };
+    store.changed("arrived", { room: "ops", message, own: false, mentioned: true });
+    mock.timers.tick(5000);
+    await new Promise(setImmediate);
+    assert.equal(told.length, count);
+  });
+}
+
 test("where none can be made, that is said before a permission is asked for", async () => {
   const { state, toggle, notices, arrive } = shown({ works: false });
   await toggle();

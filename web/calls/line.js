@@ -21,9 +21,9 @@ function lengthText(seconds) {
 
 /** The heading, and what is known besides. @param {Message} message @param {string} me */
 function wordsOf({ User, BuiltInCall }, me) {
-  const { State, People = [], Seconds } = BuiltInCall ?? {};
-  if (State === "missed") return [User === me ? t("Call not answered") : t("Missed call")];
-  if (State === "declined") return [t("Call declined")];
+  const { State, People = [], Seconds, Declined } = BuiltInCall ?? {};
+  if (State === "missed" && !Declined?.includes(me)) return [User === me ? t("Call not answered") : t("Missed call")];
+  if (State === "missed" || State === "declined") return [t("Call declined")];
   if (State !== "ended") return [tc("noun", "Call")];
   return [t("Call ended"), typeof Seconds === "number" ? lengthText(Seconds) : "", namesText(People)].filter(Boolean);
 }

@@ -60,6 +60,7 @@ export function mountNotify({ store, chat, threads, notice }) {
     const room = roomOf(store, name);
     // It rings instead.
     if (room.direct && message.BuiltInCall?.State === "open") return false;
+    if (message.BuiltInCall?.Declined?.includes(store.name)) return false;
     const isMeant = mentioned || threads.follows(message.Thread) || hasKeyword(store, name, message);
     const isCandidate = isWanted(room, isMeant) && !isSilenced(store, name, message) && !threads.isRead(name, message);
     // Looking at a room does not show what stays in its threads.

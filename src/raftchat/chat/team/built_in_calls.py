@@ -98,6 +98,12 @@ def call_state(members: Members) -> str | None:
     return state
 
 
+def has_answered(name: str, members: Members) -> bool:
+    """Whether a message is the line of a finished call that somebody whom it rang has joined or declined."""
+    summary = members.get("BuiltInCall", {})
+    return summary.get("State") == "declined" or name in (*summary.get("People", ()), *summary.get("Declined", ()))
+
+
 def is_ringing(state: ChatState, key: bytes, members: Members) -> bool:
     """Whether a message begins a call in a direct room."""
     return call_state(members) == "open" and key in state.directs.people

@@ -10,6 +10,7 @@ from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.attention.rule import Fields, Reason
 from raftchat.chat.state import ChatState
+from raftchat.chat.team.built_in_calls import call_state, has_answered
 from raftchat.chat.time_zones import zone_named
 from raftchat.server.core.access.login_methods import is_upheld
 from raftchat.server.core.calls.rosters import Rosters
@@ -66,16 +67,15 @@ class Unread:
         # Apart from reminders, the cluster's own messages have their own mail, or are about one that failed.
         if sender and sender.id in self._state.directs.people.get(item.key, ()) and "Scheduled" not in fields:
             return None
-        if "BuiltInCall" in fields and self._has_answered(item, fields["BuiltInCall"]):
+        if "BuiltInCall" in fields and self._has_answered(item, fields):
             return None
         return Missed(item, fields, self._state.time_corrections.ordered_ms(item.id, post.time_ms))
 
-    def _has_answered(self, item: Item, summary: Fields) -> bool:
+    def _has_answered(self, item: Item, fields: Fields) -> bool:
         """Whether the account has joined or declined the call of this line. One can do both without reading it."""
         account = self._account
-        if summary["State"] != "open":
-            named = *summary.get("People", ()), *summary.get("Declined", ())
-            return summary["State"] == "declined" or account.name in named
+        if call_state(fields) != "open":
+            return has_answered(account.name, fields)
         line, call = self._state.built_in_calls.lines.get(item.id), Rosters.of(self._services).calls.get(item.key)
         return account.id in (*(line.accounts if line else ()), *(call.declined if call else ()))
 

@@ -22,7 +22,7 @@ from raftchat.chat.attention.threads import accounts_in
 from raftchat.chat.commands import KIND_EDIT, KIND_POST, parse_change
 from raftchat.chat.conversation.mentions import EVERYBODY
 from raftchat.chat.entries import Entry
-from raftchat.chat.team.built_in_calls import call_state, is_ringing
+from raftchat.chat.team.built_in_calls import call_state, has_answered, is_ringing
 from raftchat.config import KIB
 from raftchat.search.find import index_at
 from raftchat.server.core.calls.rosters import Rosters
@@ -234,7 +234,7 @@ class Backlog:
             return None
         if waiting.is_call and not self._is_called(account, waiting.key, fields):
             return None
-        if call_state(fields) == "declined" or account.name in fields.get("BuiltInCall", {}).get("People", ()):
+        if has_answered(account.name, fields):
             return None
         reason = rule.should_ring(state, self._keywords, account, waiting.key, waiting.message_id, fields, now_ms)
         return None if reason is None else (fields, reason)

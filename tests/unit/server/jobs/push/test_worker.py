@@ -92,7 +92,15 @@ def test_a_built_in_call_rings_a_phone_at_once_and_is_replaced_by_a_missed_call(
     assert "ring" not in missed["data"]
 
 
-@pytest.mark.parametrize("summary", [CallSummary("declined"), CallSummary("ended", ["zoe", "yan"], 5)])
+@pytest.mark.parametrize(
+    "summary",
+    [
+        CallSummary("declined"),
+        CallSummary("ended", ["zoe", "yan"], 5),
+        CallSummary("missed", declined=["yan"]),
+        CallSummary("ended", ["zoe", "bob"], 5, declined=["yan"]),
+    ],
+)
 def test_a_call_that_was_answered_or_declined_before_its_push_is_not_pushed(away: Away, summary: CallSummary) -> None:
     away.commit(raise_level(6))
     room, services = (
