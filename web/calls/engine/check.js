@@ -13,12 +13,21 @@ const TRAFFIC_MS = 6000;
  * this browser's own.
  * @param {import("./servers.js").Settings} settings @returns {Promise<({ url: string } & Outcome)[]>}
  */
-export function checkServers({ IceServers = [] }) {
+export async function checkServers({ IceServers = [] }) {
   const check = async (/** @type {IceServer} */ server, /** @type {string} */ url) => {
     const outcome = await (isRelay(url) ? checkRelay({ ...server, URLs: [url] }) : checkStun(url)).catch(() => null);
     return { url, ...(outcome ?? { result: /** @type {const} */ ("unreachable") }) };
   };
-  return Promise.all(IceServers.flatMap((server) => server.URLs.map((url) => check(server, url))));
+  const results = await Promise.all(IceServers.flatMap((server) => server.URLs.map((url) => check(server, url))));
+  // Without NAT, a browser drops STUN's answer as an address that it has already. A relay's answer shows that the port works.
+  const answering = results.filter(({ result }) => result !== "unreachable").map(({ url }) => stunOf(url));
+  return results.map((each) => (answering.includes(each.url) ? { ...each, result: "ok" } : each));
+}
+
+/** The URL for STUN at a relay's UDP port. Null for any other URL. @param {string} url */
+function stunOf(url) {
+  const host = /^turn:([^?]+)(\?transport=udp)?$/i.exec(url)?.[1];
+  return host ? `stun:${host}` : null;
 }
 
 /** One end of a connection that knows one server. */
@@ -82,6 +91,6 @@ async function checkRelay(server) {
 
 /** Not all browsers tell of a refusal. But a relay that answers STUN on the same port was reached. @param {string} url */
 async function answersStun(url) {
-  const host = /^turn:([^?]+)(\?transport=udp)?$/i.exec(url)?.[1];
-  return Boolean(host) && (await checkStun(`stun:${host}`)).result === "ok";
+  const stun = stunOf(url);
+  return stun !== null && (await checkStun(stun)).result === "ok";
 }
