@@ -137,7 +137,7 @@ async def _put_service(services: Services, request: Request) -> Response:
 
 async def _set_built_in(services: Services, manager: Manager, change: CallServiceChange) -> None:
     servers, secret = None if change.servers is UNSET else checked_servers(change.servers), given(change.secret)
-    if secret is not None and not _SECRET.fullmatch(secret := secret.strip()):
+    if secret is not None and not _SECRET.fullmatch(secret := secret.strip().removeprefix("static-auth-secret=")):
         raise Problem("call_secret_invalid")
     await services.require_level(built_in_calls.LEVEL)
     await services.wait_current()

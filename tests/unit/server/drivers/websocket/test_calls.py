@@ -289,6 +289,12 @@ def test_credentials_are_coturns_and_follow_the_settings_and_the_secret_stays_ou
     assert SECRET.encode() not in stored + office.team.state.encode()
 
 
+def test_the_secret_may_be_pasted_as_its_whole_line_in_coturns_file(office):
+    office.set(Servers=[TURN], Secret=f"static-auth-secret={SECRET}")
+    (turn,) = office.tab("zoe").join().admission["IceServers"]
+    assert base64.b64decode(turn["Credential"]) == hmac.digest(SECRET.encode(), turn["Username"].encode(), "sha1")
+
+
 def test_without_the_relays_secret_relay_only_lets_nobody_join(office):
     office.set(Servers=[TURN], Secret=SECRET, RelayOnly=True)
     state = office.team.state
