@@ -156,7 +156,8 @@ def _show(settings: dict[str, Any]) -> None:
     for name, value in rows.items():
         output.echo(f"{name:<17}{value}")
     if has_relay and not settings.get("HasSecret"):
-        output.say("No call is relayed until you give the secret: `raft-chat calls set --secret-file FILE`.")
+        loss = "can begin" if settings.get("RelayOnly") else "is relayed"
+        output.say(f"No call {loss} until you give the secret: `raft-chat calls set --secret-file FILE`.")
     elif is_on and not has_relay:
         output.say(
             "Without a TURN server, people in different networks may not connect. For example:", f"  `{_SET_UP}`"

@@ -41,7 +41,7 @@ def test_an_operator_sets_and_removes_servers_and_is_told_what_is_missing(office
     assert json.loads(zoe.done("calls", "--json")) == expected
 
     office.lose_secret()
-    assert "until you give the secret" in zoe.done("calls", "status")
+    assert "No call can begin until you give the secret" in zoe.done("calls", "status")
     assert "Secret           set" in zoe.run("calls", "set", "--secret-file", "-", stdin=SECRET).stdout
     assert "or --no-relay-only" in zoe.run("calls", "set", "--no-servers").stderr
     zoe.done("calls", "set", "--no-servers", "--no-relay-only", "--no-built-in", "--meeting-url", "")
