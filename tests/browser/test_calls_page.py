@@ -277,7 +277,7 @@ def test_the_check_names_a_server_that_does_not_answer(team):
         team.ada("PUT", "/team/calls", Servers=[url := f"stun:127.0.0.1:{deaf.getsockname()[1]}"])
         open_page(ada := team.browser("ada"), "calls")
         ada.click("#call-check")
-        expect(ada.locator("[data-result=unreachable]")).to_contain_text(f"{url}It does not answer.")
+        expect(ada.locator("[data-result=unreachable]")).to_contain_text(f"{url}No answer was seen.")
     expect(ada.locator("#call-check-results")).to_contain_text("There is no TURN server")
     assert ada.evaluate("asked") == 0
     assert_accessible(ada)
@@ -356,7 +356,7 @@ def test_a_tab_that_nobody_has_used_knows_of_a_quiet_time(team):
     ben, own = team.browser("ben", script=HIDDEN + unused), device(team.node, "ben")
     # A first visit reports its time zone, and so gets all settings.
     wait_for("the time zone", lambda: own("GET", "/me/settings").json().get("TimeZone"))
-    ben.goto("about:blank")
+    ben.goto(f"{team.node.url}/healthz")
     own("PUT", "/me/settings", PausedUntil=(datetime.now(UTC) + timedelta(hours=1)).isoformat())
     visit(ben, team.node, "/#/general")
     expect(ben.locator(".foot")).to_contain_text("Paused until")

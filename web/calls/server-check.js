@@ -25,6 +25,9 @@ function resultText({ url, result }) {
       first: html`<code>min-port</code>`, last: html`<code>max-port</code>`, address: html`<code>external-ip</code>`,
     });
   }
+  if (!isRelay) {
+    return t("No answer was seen. Check its name, that it is running, and the firewall. A device without NAT sees none even if it works.");
+  }
   return url.startsWith("turns:")
     ? t("It does not answer. Check its name, its certificate, that it is running, and that the firewall lets its port through.")
     : t("It does not answer. Check its name, that it is running, and that the firewall lets its port through.");
