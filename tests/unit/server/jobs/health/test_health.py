@@ -406,7 +406,8 @@ def test_notices_go_on_when_the_name_is_taken_or_the_sender_or_its_room_is_delet
     assert item["Post"]["User"] == "raft-chat 2"
     for path in (f"/rooms/{item['RoomName']}", "/users/raft-chat 2"):
         assert team.ask("DELETE", path, team.ada).is_success
-        assert len(team.check(DAY_MS / 1000)) == 1
+        # The deletion is stamped with the time before the last check, so the worker's estimate goes back a little.
+        assert len(team.check(DAY_MS / 1000 + MINUTE_S)) == 1
 
 
 def test_what_other_programs_said_stays_text(team):
