@@ -280,6 +280,18 @@ class Config:
     """A worker waits at most this long for a majority to fetch a file. Stalled transfers fail much earlier."""
     file_scan_interval_ms: int = 3_600_000
     """A node compares all its files with the state this often. It follows changes at once."""
+    files_bucket: str = ""
+    """The URL of the bucket and prefix that files move into. Empty: every node keeps every file."""
+    files_bucket_keys: str = ""
+    """The file with the bucket's keys. Empty: the environment has them."""
+    files_cache_bytes: int = 20 * 1024 * MIB
+    """A node keeps this much of the files that the bucket has."""
+    files_keep_ms: int = 8 * 86_400_000
+    """A deleted file stays in the bucket for this long, for the backups, and at most an eighth longer."""
+    bucket_heartbeat_ms: int = 60_000
+    """The leader renews the bucket's marker this often, and each node reads it."""
+    bucket_timeout_ms: int = 20_000
+    """A request to the bucket fails if the store is silent for this long."""
 
     # The first policy of a new cluster
     initial_max_age_ms: int | None = None

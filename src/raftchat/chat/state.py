@@ -48,6 +48,7 @@ from raftchat.chat.domain import Domain
 from raftchat.chat.domain_names import DomainNames
 from raftchat.chat.errors import NewerState
 from raftchat.chat.feature_level import FeatureLevel
+from raftchat.chat.files.bucket import Bucket
 from raftchat.chat.files.state import Files
 from raftchat.chat.files.tickets import Tickets
 from raftchat.chat.health import Health
@@ -177,6 +178,7 @@ class ChatState:
     audit_limit: AuditLimit
     downloads: Downloads
     built_in_calls: BuiltInCalls
+    bucket: Bucket
 
     def __init__(self) -> None:
         self.applied_index = 0

@@ -30,6 +30,7 @@ NODE_OPTION_GROUPS = {
     "Peer security": ("--cluster-key-file", "--peer-cert", "--peer-key", "--peer-ca"),
     "Limits": ("--max-upload", "--post-rate", "--connections-per-address", "--login-attempts", "--registrations"),
     "Retention": ("--max-age", "--max-messages", "--max-bytes", "--max-rooms", "--empty-room-age"),
+    "Files in a bucket": ("--files-bucket", "--files-bucket-keys", "--files-cache", "--files-keep"),
     "Backups": ("--backup-dir", "--backup-keep", "--backup-overdue", "--after-backup", "--after-backup-timeout"),
     "Monitoring": ("--ping-url",),
     "Checking": ("--check",),

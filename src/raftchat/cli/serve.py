@@ -23,6 +23,7 @@ from click.core import ParameterSource
 
 from raftchat.cli import OWN_PROCESS, admin_sockets, local_nodes, recorded_options
 from raftchat.cli.after_backup_options import after_backup_options
+from raftchat.cli.bucket_options import bucket_options
 from raftchat.cli.domain_options import check_ports, domain_options, with_domain
 from raftchat.cli.help import NodeCommand
 from raftchat.cli.join_options import (
@@ -215,6 +216,7 @@ taken, another node's directory, a newer format, a permission), 4 corrupt data, 
     "node is ready. A newly installed service has 15s.",
 )
 @store_options
+@bucket_options
 @backup_options
 @after_backup_options
 @peer_options

@@ -10,6 +10,7 @@ import contextlib
 import errno
 import fcntl
 import hashlib
+import io
 import os
 import re
 import tempfile
@@ -63,15 +64,34 @@ class FileStore:
     def is_intact(self, digest: str, on_bytes: Callable[[int], None] = lambda count: None) -> bool:
         """Read a file from the disk, and compare it with its name."""
         found = hashlib.sha256()
-        with open(self.path(digest), "rb", buffering=0) as file, reading(file.name):
+        with self.open_unnoticed(digest) as file, reading(self.path(digest)):
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
             while piece := file.read(STEP_BYTES):
                 found.update(piece)
                 on_bytes(len(piece))
         return found.hexdigest() == digest
 
+    def open_unnoticed(self, digest: str) -> io.FileIO:
+        """Open a file without changing its access time, by which the cache tells what people read."""
+
+        def opener(path: str, flags: int) -> int:
+            try:
+                return os.open(path, flags | os.O_NOATIME)
+            except PermissionError:  # Only the file's owner may do that.
+                return os.open(path, flags)
+
+        return open(self.path(digest), "rb", buffering=0, opener=opener)
+
+    def read_part(self, digest: str, part: range) -> bytes:
+        with open(self.path(digest), "rb", buffering=0) as file, reading(file.name):
+            return os.pread(file.fileno(), len(part), part.start)
+
+    def space_bytes(self) -> int:
+        """What files may still take. It is negative once the log has used the reserve."""
+        return free_bytes(self._data_dir) - self._reserve_bytes
+
     def has_space(self, size_bytes: int) -> bool:
-        return free_bytes(self._data_dir) - size_bytes >= self._reserve_bytes
+        return size_bytes <= self.space_bytes()
 
     def require_space(self, size_bytes: int) -> None:
         if not self.has_space(size_bytes):

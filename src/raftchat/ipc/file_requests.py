@@ -7,6 +7,8 @@ A request is a JSON object. An answer is one byte of `Holding`, which bytes of a
 | `{"Want":"keep","Hashes":[…],"New":{hash: temporary file}}` | names the new files, and has a majority store all |
 | `{"Want":"piece","Hash":…,"Offset":n,"Size":n}` | reads these bytes from a peer, and fetches the whole file |
 | `{"Want":"check","Hash":…}` | hashes its copy, and replaces it if it is damaged |
+| `piece` or `check` with `"Object"` | does that with the file's object in the bucket |
+| `{"Want":"bucket","Act":…}` | see `bucket_requests.py` |
 | `{"Want":"spare","Node":n}` | FETCHING, and the reason, if the other voters lack files for that member to leave |
 | `{"Want":"complete","Node":n}` | FETCHING if that member lacks files |
 """

@@ -32,6 +32,7 @@ OWN = frozenset(
         "RejectsLeader",
         "MissedOptions",
         "DnsCommand",
+        "Bucket",
         *("ReplacedCode", "ClockUnsynchronized", "RoundTripsMs", "OldUpgradeBackups"),
         *("Crashes", "StalledThread"),
         *("FlushingMs", "Ping"),

@@ -365,7 +365,7 @@ class RaftProcess:
         files = FileService(
             self._config, self._child.data_dir, self._raft, self._driver, members, self._iterations.wake
         )
-        self._files = files.local
+        self._files, self._bucket = files.local, files.bucket
         self._files.time_ms = self._time.now_ms
         self._files.wake = self._maintenance.committed
         self._files.on_flush_failed = lambda error: self._loop.call_soon_threadsafe(self._disk_failed, error)
@@ -569,6 +569,7 @@ class RaftProcess:
             | self._second_chat.as_member()
             | self._histories.as_member()
             | self._clocks.as_member()
+            | ({"Bucket": self._bucket.status()} if self._bucket else {})
             | {"FlushingMs": round(flushing_s * 1000)},
             now_ms(),
             self._config.election_timeout_ms,

@@ -115,6 +115,7 @@ _OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
 }
 """The background tasks of a node's primary worker, and what each is doing, for `Faults`."""
 _SENDING = "sending hooks, pushes and mails"
+_COPYING = "keeping files in the bucket"
 _WRITING_UNASKED = (
     Purging,
     Refreshing,
@@ -267,8 +268,14 @@ class WorkerServer:
         if self._is_primary:
             jobs[_SENDING] = self._sender.run
             jobs |= {doing: job(self._services).run for job, doing in _OF_ONE_WORKER.items()}
+            unasked = [_SENDING, *(_OF_ONE_WORKER[job] for job in _WRITING_UNASKED)]
+            if self._config.files_bucket:
+                from raftchat.server.jobs.bucket.job import BucketWork  # Imported late: few nodes have the option.
+
+                jobs[_COPYING] = BucketWork(self._services).run
+                unasked.append(_COPYING)
             if self._counts_downtime:
-                for doing in (_SENDING, *(_OF_ONE_WORKER[job] for job in _WRITING_UNASKED)):
+                for doing in unasked:
                     jobs[doing] = partial(self._once_stamps_are_safe, doing, jobs[doing])
         else:
             jobs[_OF_ONE_WORKER[HealthWatch]] = partial(HealthWatch(self._services).run, is_deputy=True)

@@ -6,7 +6,7 @@ Bytes that are shown several times count once, in a room and in the cluster.
 from __future__ import annotations
 
 from base64 import b64decode, b64encode
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Container, Iterator
 from itertools import groupby, islice
 from operator import itemgetter
 from struct import Struct
@@ -32,14 +32,21 @@ _first = itemgetter(0)
 _REMOVAL_ROWS = 6
 """What it costs to remove one reference, in changed rows."""
 
+_Listener = Callable[[str], None]
+
+
+def _ignore(digest: str) -> None:
+    pass
+
 
 class References:
-    def __init__(self, table: Table, on_change: Callable[[str], None] = lambda digest: None) -> None:
-        """`on_change(digest)`: a file got its first reference, or lost its last one."""
+    def __init__(self, table: Table, on_change: _Listener = _ignore, on_release: _Listener = _ignore) -> None:
+        """`on_change(digest)`: a file got its first reference, or lost its last one. `on_release`: only the latter."""
         self.files = 0
         self.size_bytes = 0
         self._count = 0
         self._on_change = on_change
+        self._on_release = on_release
         self._in_room = Keyspace(table, Space.FILES_IN_ROOM)
         self._uses = Keyspace(table, Space.USES_OF_FILE)
         self._by_age = Keyspace(table, Space.MESSAGES_WITH_FILES)
@@ -117,7 +124,7 @@ class References:
         """Drop a message's reference to the picture of its link, and keep those to its files."""
         if self._in_room.get(key, message_id, LINK_POSITION) is not None:
             *files, _ = self._in_room.scan(key, message_id)
-            self._remove(key, message_id, message_id + 1)
+            self._remove(key, message_id, message_id + 1, staying=[raw for _, raw, _ in files])
             for _, raw, size_bytes in files:
                 self.add(key, message_id, raw.hex(), size_bytes)
 
@@ -134,8 +141,8 @@ class References:
             self._by_age.cut(stop=(message_id + 1,))
             budget.spend(2 * _REMOVAL_ROWS * self._remove(key, 0, message_id + 1))
 
-    def _remove(self, key: bytes, start: int, stop: int) -> int:
-        """Returns the number of references."""
+    def _remove(self, key: bytes, start: int, stop: int, staying: Container[bytes] = ()) -> int:
+        """Returns the number of references. `staying`: the files that the caller adds again at once."""
         before, room_bytes = self._totals(key)
         count = before
         for message_id, position, raw, size_bytes in self._in_room.scan(key, start=(start,), stop=(stop,)):
@@ -148,6 +155,8 @@ class References:
                 room_bytes -= size_bytes
                 if not any(self._uses.scan(raw, reverse=True)):
                     self._count_file(raw, size_bytes, -1)
+                    if raw not in staying:
+                        self._on_release(raw.hex())
         if count == before:
             return 0
         self._count -= before - count

@@ -29,6 +29,7 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.files.attachments import EXPORTED_PATHS, sizes_of
 from raftchat.chat.files.commands import KIND_PICTURE, KIND_UPLOAD, LEVEL, LOGO, NoteUpload, SetPicture
+from raftchat.chat.files.objects import BucketObject, Objects
 from raftchat.chat.files.references import LINK_POSITION, References
 from raftchat.chat.files.uploads import GUESTS, WAITING_MAX, Upload, Uploads
 from raftchat.chat.journal import Journal
@@ -63,7 +64,8 @@ class Files(TablePart):
         super().__init__(journal, table, dead)
         self.changed: set[str] | None = None
         """If set, collects the files whose `kept_until_ms` may have changed. Too many of them unset it."""
-        self.references = References(table, self._on_change)
+        self.objects = Objects(table, self._on_change)
+        self.references = References(table, self._on_change, self.objects.release)
         self.uploads = Uploads(self._on_change)
         self.pictures: dict[int, tuple[str, int]] = {}
         """Account ID or LOGO → digest and size."""
@@ -74,7 +76,7 @@ class Files(TablePart):
         self._picture_sizes: dict[str, int] = {}
 
     def __bool__(self) -> bool:
-        return bool(self.references or self.uploads or self._kept)
+        return bool(self.references or self.uploads or self._kept or self.objects)
 
     def _on_change(self, digest: str) -> None:
         if self.changed is not None:
@@ -94,6 +96,15 @@ class Files(TablePart):
         """The files of messages, scheduled messages and pictures, each once."""
         yield from self.references.digests()
         yield from sorted(digest for digest in self._kept if digest not in self.references)
+
+    def on_disks(self) -> Iterator[str]:
+        """The shown files that every node and every backup must have."""
+        return (digest for digest in self.shown() if not self.is_offloaded(digest))
+
+    def is_offloaded(self, digest: str) -> bool:
+        """Whether the bucket has the file, and nodes may drop it. They keep what is also needed outside messages."""
+        is_stored = self.objects.get(digest) is not None
+        return is_stored and digest not in self._kept and not self.uploads.kept_until_ms(digest)
 
     def outside_messages(self) -> Iterator[str]:
         """The files of pictures, scheduled messages and unposted uploads."""
@@ -132,9 +143,16 @@ class Files(TablePart):
         self.uploads.posted(digest, account if account and (digest, account) in self.uploads.waiting else GUESTS)
 
     def salvage(self, state: ChatState, source: SalvageSource) -> str:
-        before, self.references = len(self.references), References(state.table, self._on_change)
+        before, period = len(self.references), self.objects.period
+        self.objects = Objects(state.table, self._on_change)
+        self.references = References(state.table, self._on_change, self.objects.release)
         for key, message_id, position, digest, size_bytes in source.rows(Space.FILES_IN_ROOM):
             self.references.add(key, message_id, digest.hex(), size_bytes, is_of_link=position == LINK_POSITION)
+        # A restored cluster deletes nothing in the bucket until its deleted files have expired, so those need no rows.
+        self.objects.period = period
+        for digest, *row in source.rows(Space.OBJECT_OF_FILE):
+            if digest.hex() in self.references:
+                self.objects.add(BucketObject(digest.hex(), *row))
         lost = before - len(self.references)
         return f"{lost} files and previews of messages" if lost else ""
 
@@ -271,6 +289,7 @@ class Files(TablePart):
             "References": self.references.summary(),
             "Uploads": self.uploads.to_json(),
             "Pictures": [(owner, *picture) for owner, picture in sorted(self.pictures.items())],
+            **({"Objects": self.objects.summary()} if self.objects else {}),
         }
 
     def load(self, value: Any, state: ChatState) -> None:
@@ -279,6 +298,7 @@ class Files(TablePart):
 
     def load_summary(self, value: Any, state: ChatState) -> None:
         self.references.load_summary(value["References"])
+        self.objects.load_summary(value.get("Objects", (0, 0, 0)))
         self._load_uploads_and_pictures(value)
 
     def _load_uploads_and_pictures(self, value: Any) -> None:

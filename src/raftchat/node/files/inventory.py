@@ -7,6 +7,8 @@ A file is deleted only when all of this holds:
 - After both, a leader confirmed a commit index, and the state at that index does not need the file either. So a node
   that is cut off or behind deletes nothing that a post has named meanwhile.
 
+A file that the bucket has is never missing. The cache may *evict* it, which the last two rules govern too.
+
 Promises are in memory. After a start, every file counts as promised.
 
 Changes are followed at once. To compare everything, one *walk* goes through the state's rows and one through the
@@ -16,7 +18,7 @@ directory, a slice at a time. A walk waits while its list of findings is full, s
 from __future__ import annotations
 
 import threading
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from math import inf
 from typing import Protocol
 
@@ -58,6 +60,10 @@ class Inventory:
         """From then on, a file waits only for `confirmed`."""
         self.surplus: dict[str, tuple[float, float]] = {}
         """Files that nothing shows → when their upload expires, and when their grace ends."""
+        self.evicted: dict[str, int] = {}
+        """The sizes of the surplus files that leave the cache."""
+        self.on_cached: Callable[[str], None] = lambda digest: None
+        """Called for a file that may have just entered the cache."""
         self._store = store
         self._grace_ms = config.delete_grace_ms
         self._promise_ms = config.file_answer_age_ms + config.request_timeout_ms
@@ -78,6 +84,14 @@ class Inventory:
 
     def has(self, digest: str) -> bool:
         return digest not in self.damaged and self._store.has(digest)
+
+    def is_cached(self, digest: str) -> bool:
+        """Whether a file that is here may be evicted. Right after `follow`."""
+        return digest not in self.evicted and self._files.is_offloaded(digest)
+
+    def evict(self, digest: str, size_bytes: int) -> None:
+        self.evicted[digest] = size_bytes
+        self._check(digest, 0, self._now_ms)
 
     def promise(self, digest: str, now_ms: float) -> bool:
         """Promise not to delete a file during a request. Returns whether it is here."""
@@ -138,9 +152,9 @@ class Inventory:
     def walk(self) -> bool:
         """Compare the next slice, right after `follow`. Returns whether more can be done at once. Raises OSError."""
         # A walk that raises has ended. After damage to the table, only `everything` begins the next.
-        self._rows, rows_go_on = _advanced(self._rows)
+        self._rows, rows_go_on = advanced(self._rows)
         try:
-            self._directory, directory_goes_on = _advanced(self._directory)
+            self._directory, directory_goes_on = advanced(self._directory)
         except OSError:
             self._relist_surplus()
             raise
@@ -157,11 +171,11 @@ class Inventory:
         """Finds the missing files of messages."""
         missing, is_counted = self.missing, False
         for digest in self._files.references.digests():
-            if not self.has(digest) and digest not in missing:
+            if self._is_unlisted(digest):
                 if len(missing.wanted) >= WANTED_MAX and not is_counted:
                     missing.is_whole, missing.unlisted, is_counted = False, 1, True
                     for later in self._files.references.digests(after=digest):
-                        missing.unlisted += not self.has(later) and later not in missing
+                        missing.unlisted += self._is_unlisted(later)
                         yield True
                 while len(missing.wanted) >= WANTED_MAX:
                     yield False
@@ -172,6 +186,9 @@ class Inventory:
         for digest in missing.gone:
             self._check(digest, 0, self._now_ms)
             yield True
+
+    def _is_unlisted(self, digest: str) -> bool:
+        return not (self._files.objects.get(digest) or self.has(digest) or digest in self.missing)
 
     def _walk_directory(self, began_ms: float) -> _Walk:
         """Finds the files that nothing shows. One that is not listed yet has not been needed since `began_ms`."""
@@ -186,11 +203,17 @@ class Inventory:
         """If it is missing, that matters `after_index`. If it is surplus, its grace began at `unneeded_ms`."""
         try:
             needed_for_ms = self._files.kept_until_ms(digest) - self._log_ms
+            is_offloaded = self._files.is_offloaded(digest)
         except CorruptLog:
             # Nobody can tell whether the file is needed.
             self.surplus.pop(digest, None)
+            self.evicted.pop(digest, None)
             self.missing.is_whole &= self.has(digest)
             raise
+        if is_offloaded:
+            self._check_cached(digest)
+            return
+        self.evicted.pop(digest, None)
         if needed_for_ms <= 0 or self.has(digest):
             self.missing.discard(digest)
         elif (
@@ -205,6 +228,18 @@ class Inventory:
             self._note_surplus(digest, needed_for_ms, unneeded_ms)
         else:
             self._relist_surplus()
+
+    def _check_cached(self, digest: str) -> None:
+        self.missing.discard(digest)
+        if not self._store.has(digest):
+            self.surplus.pop(digest, None)
+            self.evicted.pop(digest, None)
+        elif digest in self.evicted or digest in self.damaged:
+            self.surplus.setdefault(digest, (self._now_ms, self._now_ms))
+            self.due_ms = min(self.due_ms, self._due_ms(digest))
+        else:
+            self.surplus.pop(digest, None)
+            self.on_cached(digest)
 
     def _note_surplus(self, digest: str, needed_for_ms: float, unneeded_ms: float) -> None:
         now_ms = self._now_ms
@@ -238,10 +273,11 @@ class Inventory:
             if self._is_deletable(digest):
                 self._store.remove(digest)
                 self.damaged.discard(digest)
+                self.evicted.pop(digest, None)
                 del self.surplus[digest]
 
 
-def _advanced(walk: _Walk | None) -> tuple[_Walk | None, bool]:
+def advanced(walk: _Walk | None) -> tuple[_Walk | None, bool]:
     """Takes a slice of steps. Returns the walk unless it has ended, and whether it can go on at once."""
     for _ in range(_SLICE):
         if not (goes_on := None if walk is None else next(walk, None)):

@@ -48,11 +48,13 @@ class LocalFiles:
         """`confirm()` asks the leader for a read index, and passes it to `inventory.confirmed`."""
         self._config = config
         self._confirm = confirm
-        self._store = FileStore(data_dir, config.file_reserve_bytes)
-        self.inventory = Inventory(config, self._store, boot_ms())
-        self.puller = Puller(self._store, self.inventory, sources, commit_index, self.place)
+        self.store = FileStore(data_dir, config.file_reserve_bytes)
+        self.inventory = Inventory(config, self.store, boot_ms())
+        self.puller = Puller(self.store, self.inventory, sources, commit_index, self.place)
         self.wake: Callable[[], None] = lambda: None
         """Asks for a maintenance round."""
+        self.shrink_cache: Callable[[ChatState, float], float] = lambda state, now_ms: inf
+        """Part of each round. Returns when it has to go on."""
         self.time_ms: Callable[[], int] = wall_ms
         """The cluster's time of day."""
         self.on_flush_failed: Callable[[OSError], object] = lambda error: None
@@ -80,7 +82,7 @@ class LocalFiles:
             "Bytes": self._size_bytes,
             "Missing": count if index is not None and (count or is_whole) else None,
             "Gone": len(missing.gone),
-            "Unused": len(inventory.surplus),
+            "Unused": max(0, len(inventory.surplus) - len(inventory.evicted)),
             "CheckedIndex": index or 0,
             "CompleteIndex": inventory.complete_index,
             "FetchedBytes": self.puller.fetched_bytes,
@@ -90,7 +92,7 @@ class LocalFiles:
     def place(self, temporary: str, digest: str) -> None:
         """Raises OSError."""
         self.inventory.promise(digest, boot_ms())
-        self._store.place(temporary, digest)
+        self.store.place(temporary, digest)
         self._sync()
         self.inventory.arrived(digest)
         self.wake()
@@ -101,7 +103,7 @@ class LocalFiles:
             if self._flush_error is not None:
                 raise self._flush_error
             try:
-                self._store.sync()
+                self.store.sync()
             except OSError as error:
                 if error.errno not in _NOT_OPENED:
                     self._flush_error = error
@@ -119,7 +121,7 @@ class LocalFiles:
 
     def open(self, digest: str) -> IO[bytes] | None:
         if self.inventory.has(digest):
-            return open(self._store.path(digest), "rb", buffering=0)
+            return open(self.store.path(digest), "rb", buffering=0)
         self.inventory.recheck(digest)  # This node may not know yet that it lacks the file.
         self.wake()
         return None
@@ -127,11 +129,11 @@ class LocalFiles:
     def check(self, digest: str) -> None:
         """Have a file fetched again if it is damaged or has disappeared."""
         try:
-            is_damaged = self.inventory.has(digest) and not self._store.is_intact(digest)
+            is_damaged = self.inventory.has(digest) and not self.store.is_intact(digest)
         except OSError:
-            is_damaged = self._store.has(digest)
+            is_damaged = self.store.has(digest)
         if is_damaged:
-            log.error("A file is damaged: fetching it from another member", extra={"path": self._store.path(digest)})
+            log.error("A file is damaged: fetching it from another member", extra={"path": self.store.path(digest)})
             self.inventory.damaged.add(digest)
         self.inventory.recheck(digest)
         self.wake()
@@ -171,17 +173,19 @@ class LocalFiles:
         inventory.follow(state, now_ms, time_ms, scarce=self._is_scarce, everything=scans)
         while (walks_on := inventory.walk()) and boot_ms() - now_ms < _WALKING_MAX_MS:
             pass
+        while (cache_ms := self.shrink_cache(state, now_ms)) <= now_ms and boot_ms() - now_ms < _WALKING_MAX_MS:
+            pass
         self._count, self._size_bytes = state.files.references.files, state.files.references.size_bytes
         self.puller.catch_up()
         # Storing a file sets the time by this node's clock, which may be behind the log's.
         if is_news or wall_ms() < state.applied_time_ms:
-            self._store.note_entries(state.applied_time_ms)
+            self.store.note_entries(state.applied_time_ms)
         if now_ms >= self._check_ms:
             self._check_ms = now_ms + config.store_retry_ms
-            self._has_temporary = self._store.remove_abandoned()
-            self._is_scarce = bool(inventory.surplus) and not self._store.has_space(config.upload_max_bytes)
+            self._has_temporary = self.store.remove_abandoned()
+            self._is_scarce = bool(inventory.surplus) and not self.store.has_space(config.upload_max_bytes)
         for digest in inventory.deletable():
-            with freed_in_steps(self._store.path(digest), self._pause):
+            with freed_in_steps(self.store.path(digest), self._pause):
                 inventory.delete(digest)
             if boot_ms() - now_ms > _DELETING_MAX_MS:
                 return now_ms
@@ -190,7 +194,7 @@ class LocalFiles:
             self._confirm()
         look_ms = self._check_ms if inventory.surplus or self._has_temporary else inf
         walk_ms = now_ms if walks_on else now_ms + _WALK_RETRY_MS if inventory.is_walking else inf
-        return min(self._scan_ms, walk_ms, look_ms, max(inventory.due_ms, self._confirm_ms))
+        return min(self._scan_ms, walk_ms, cache_ms, look_ms, max(inventory.due_ms, self._confirm_ms))
 
     def _pause(self) -> bool:
         time.sleep(STEP_BYTES / self._config.unlink_rate_max_bytes_per_s)

@@ -51,6 +51,8 @@ class Puller:
         self.fetched_bytes = 0
         self.failure = ""
         """Why the last fetch failed; empty if it succeeded."""
+        self.from_bucket: Callable[[str], Holding] | None = None
+        """Stores a missing file that no peer has sent. Only the catch-up waits for it, and no post does."""
         self._store = store
         self._inventory = inventory
         self._sources = sources
@@ -93,7 +95,7 @@ class Puller:
         retry_s = _RETRY_MIN_S
         while True:
             for digest in list(digests) if isinstance(digests, dict) else digests:
-                if digest not in digests or self.fetch(digest).result() is Holding.STORED:
+                if digest not in digests or self._fetch_missing(digest) is Holding.STORED:
                     retry_s = _RETRY_MIN_S
                 elif digest in digests:
                     time.sleep(_FAILURE_PAUSE_S)
@@ -103,6 +105,19 @@ class Puller:
                     return
             time.sleep(retry_s)
             retry_s = min(retry_max_s, 2 * retry_s)
+
+    def _fetch_missing(self, digest: str) -> Holding:
+        asks_all = self._sources.are_current()
+        of_peers = self.fetch(digest).result()
+        if self.from_bucket is None or of_peers in (Holding.STORED, Holding.DISK_FULL):
+            return of_peers
+        if (holding := self.from_bucket(digest)) is Holding.STORED:
+            self.failure = ""
+        elif holding is Holding.DISK_FULL:
+            self.failure = "the disk is full"
+        elif holding is of_peers is Holding.NOWHERE and asks_all:
+            self._give_up(digest)
+        return holding
 
     def _fetch(self, digest: str, source: int) -> Holding:
         holding = Holding.FAILED
@@ -146,14 +161,18 @@ class Puller:
             self.failure = reason if holding is Holding.DISK_FULL else f"fetching from {reason}"
             if self._throttle.seen(holding, time.monotonic()) is not None:
                 log.warning("Cannot fetch a file: %s", reason, extra={"file": digest})
-        elif asks_all and self._inventory.missing.give_up(digest):
+        elif asks_all and self.from_bucket is None:
+            self._give_up(digest)
+        return holding
+
+    def _give_up(self, digest: str) -> None:
+        if self._inventory.missing.give_up(digest):
             self.catch_up()
-            if self._throttle.seen(holding, time.monotonic()) is not None:
+            if self._throttle.seen(Holding.NOWHERE, time.monotonic()) is not None:
                 log.error(
                     "A file is gone: no member has an intact copy. Copy it from a backup to any member",
                     extra={"path": self._store.path(digest)},
                 )
-        return holding
 
     def _fetch_from(self, peer: int, digest: str) -> bool:
         """False if the peer lacks the file."""

@@ -9,8 +9,9 @@ from collections import defaultdict
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
+from raftchat.chat.files.objects import BucketObject
 from raftchat.config import Config
 from raftchat.datadir.errors import DISK_FULL
 from raftchat.ipc.cluster_time import boot_ms
@@ -23,6 +24,9 @@ from raftchat.node.files.members import Members, NotConnected
 from raftchat.node.files.membership_rules import why_not_leave
 from raftchat.peers.file_transfer import FAILURES, FileServer
 from raftchat.raft import Raft
+
+if TYPE_CHECKING:
+    from raftchat.node.files.bucket import NodeBucket
 
 log = logging.getLogger(__name__)
 
@@ -49,6 +53,12 @@ class FileService:
         self._threads: dict[int, ThreadPoolExecutor] = defaultdict(lambda: ThreadPoolExecutor(_THREADS, "files"))
         """By member, so that a hung one blocks only the requests to itself."""
         self._tasks: set[asyncio.Task[None]] = set()
+        self.bucket: NodeBucket | None = None
+        if config.files_bucket:
+            from raftchat.node.files import bucket  # Imported late: its libraries need 10 MB.
+
+            self.bucket = bucket.NodeBucket(config, self.local, lambda: raft.commit_index)
+            self.local.shrink_cache, self.local.puller.from_bucket = self.bucket.round, self.bucket.fetch_missing
 
     def ask(self, request: dict[str, Any], reply: Callable[[Holding, bytes], None]) -> None:
         """`reply` is called once."""
@@ -70,11 +80,16 @@ class FileService:
                 for digest, temporary in new.items():
                     await self._in_thread(self._raft.node_id, self.local.place, temporary, digest)
                 return await self._on_majority(digests), b""
-            case {"Want": "piece", "Hash": digest}:
-                self.local.inventory.recheck(digest)
-                self.local.wake()
-                self.local.puller.fetch(digest)
-                return await self._in_thread(_ANY_PEER, self.local.puller.piece, request)
+            case {"Want": "piece", "Hash": digest, "Offset": start, "Size": size_bytes, "Object": known}:
+                return await self._offloaded_piece(BucketObject(*known), range(start, start + size_bytes))
+            case {"Want": "piece", "Hash": digest, "Offset": start, "Size": size_bytes}:
+                return await self._missing_piece(digest, range(start, start + size_bytes))
+            case {"Want": "check", "Object": known}:
+                if self.bucket is not None:
+                    await self.bucket.check(BucketObject(*known))
+                return Holding.STORED, b""
+            case {"Want": "bucket"} if self.bucket is not None:
+                return await self.bucket.answer(request)
             case {"Want": "check", "Hash": digest}:
                 await self._in_thread(_ANY_PEER, self.local.check, digest)
                 return Holding.STORED, b""
@@ -85,6 +100,27 @@ class FileService:
                 answer = await self._in_thread(node, self._is_complete, node, self._raft.commit_index)
                 return Holding.FETCHING if answer is False else Holding.STORED, b""
         raise ValueError("an unknown request")
+
+    async def _missing_piece(self, digest: str, part: range) -> tuple[Holding, bytes]:
+        self.local.inventory.recheck(digest)
+        self.local.wake()
+        self.local.puller.fetch(digest)
+        of_peers, data = await self._piece_of_peers(digest, part)
+        if of_peers is Holding.STORED or self.bucket is None:
+            return of_peers, data
+        holding, data = await self.bucket.piece(digest, None, part)
+        return min(holding, of_peers), data
+
+    async def _offloaded_piece(self, known: BucketObject, part: range) -> tuple[Holding, bytes]:
+        of_bucket, data = await self.bucket.piece(known.digest, known, part) if self.bucket else (Holding.FAILED, b"")
+        if of_bucket is Holding.STORED:
+            return of_bucket, data
+        holding, data = await self._piece_of_peers(known.digest, part)
+        return min(holding, of_bucket), data
+
+    def _piece_of_peers(self, digest: str, part: range) -> asyncio.Future[tuple[Holding, bytes]]:
+        request = {"Want": "piece", "Hash": digest, "Offset": part.start, "Size": len(part)}
+        return self._in_thread(_ANY_PEER, self.local.puller.piece, request)
 
     def _in_thread(self, member: int, function: Callable[..., T], *arguments: Any) -> asyncio.Future[T]:
         return self._loop.run_in_executor(self._threads[member], function, *arguments)

@@ -1,4 +1,4 @@
-"""Reads verified pieces of a file: from this node's disk, or from a peer while this node has no intact copy.
+"""Reads verified pieces of a file: from this node's disk, or else from a peer or the bucket.
 
 A file of one piece is compared with its SHA-256 at each read. A larger one is hashed once, before its first byte is
 served, and each piece is then compared with its checksum (`services/file_checksums.py`).
@@ -10,6 +10,7 @@ import asyncio
 import os
 from collections.abc import Callable
 from functools import partial
+from typing import Any
 
 from raftchat.chat.files.attachments import Attachment
 from raftchat.datadir.bad_sectors import reading
@@ -25,6 +26,7 @@ class FileReader:
 
     def __init__(self, services: Services, file: Attachment) -> None:
         self._link = services.link
+        self._replica = services.replica
         self._known = WorkerFiles.of(services).known
         self._digest: str = file["Hash"]
         self._size_bytes: int = file["Size"]
@@ -62,6 +64,7 @@ class FileReader:
             found = await known.shared((digest, stamp), partial(self._examine_copy, stamp))
         found = found or known.checksums(digest) or await known.shared(digest, self._examine_any)
         if found is None:
+            await self._report_wrong_bytes()
             raise Problem("file_unavailable")
         return found
 
@@ -95,12 +98,23 @@ class FileReader:
             return data
         part = self._part(number)
         request = {"Want": "piece", "Hash": self._digest, "Offset": part.start, "Size": len(part)}
-        holding, data = await self._link.files(request)
+        holding, data = await self._link.files(request | self._in_bucket())
         if holding is Holding.NOWHERE:
             raise Problem("file_gone")
-        if holding is not Holding.STORED or len(data) != len(part) or not accepts(data):
+        if holding is not Holding.STORED:
+            raise Problem("file_unavailable")
+        if len(data) != len(part) or not accepts(data):
+            await self._report_wrong_bytes()
             raise Problem("file_unavailable")
         return data
+
+    def _in_bucket(self) -> dict[str, Any]:
+        stored = self._replica.state.files.objects.get(self._digest)
+        return {} if stored is None else {"Object": tuple(stored)}
+
+    async def _report_wrong_bytes(self) -> None:
+        if in_bucket := self._in_bucket():
+            await self._link.files({"Want": "check", **in_bucket})
 
     async def _own_piece(self, number: int, accepts: Callable[[bytes], bool]) -> bytes | None:
         """Read one piece from this node's copy of the file. Return None if that copy is missing or damaged."""

@@ -88,7 +88,11 @@ def require_upload_quota(services: Services, uploader: Session | None, size_byte
 async def store_on_majority(services: Services, new: Sequence[IncomingFile] = (), named: Iterable[str] = ()) -> None:
     """Propose the entry that refers to the files right afterwards: the promises are short. Raises Problem."""
     paths = {file.digest: file.path for file in new}
-    holding, _ = await services.link.files({"Want": "keep", "Hashes": [*paths, *named], "New": paths})
+    # An object outlasts its last message by `--files-keep`, so it needs no promise.
+    digests = [*paths, *(digest for digest in named if services.replica.state.files.objects.get(digest) is None)]
+    if not digests:
+        return
+    holding, _ = await services.link.files({"Want": "keep", "Hashes": digests, "New": paths})
     if holding is Holding.DISK_FULL:
         raise Problem("disk_full", "The disks of a majority of the nodes have no space for this file.")
     if holding is not Holding.STORED:

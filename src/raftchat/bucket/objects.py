@@ -1,0 +1,122 @@
+"""A team's files and its marker as objects. Nothing that is read counts before it has its SHA-256."""
+
+from __future__ import annotations
+
+import hashlib
+import io
+import re
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from typing import IO
+
+import msgspec
+import xxhash
+
+from raftchat.bucket.faults import BucketFailed, NoSuchObject
+from raftchat.bucket.s3 import S3
+from raftchat.chat.files.marker import ABSENT, ABSENT_BESIDE_FILES, Marker
+from raftchat.chat.files.objects import BucketObject
+from raftchat.config import Config
+
+MARKER = "owner.json"
+
+_FOLDER = "files/"
+_NAME = re.compile(rf"{_FOLDER}([0-9a-f]{{64}})\.([1-9][0-9]{{0,14}})")
+_PAGE = 1000
+_MARKER_MAX_BYTES = 4096
+
+
+class DamagedObject(Exception):
+    """The store has sent a whole object that is not the file."""
+
+
+class BucketObjects:
+    """For any thread. All methods block, and raise BucketFailed."""
+
+    def __init__(self, config: Config) -> None:
+        self._s3 = S3(config)
+        self.url = str(self._s3.address)
+
+    def marker(self) -> Marker:
+        try:
+            with self._s3.get(MARKER) as body:
+                return msgspec.json.decode(body.whole(_MARKER_MAX_BYTES), type=Marker)
+        except NoSuchObject:
+            # Some stores tell of a missing bucket only in a list.
+            return ABSENT_BESIDE_FILES if self._s3.list(_FOLDER, "", 1)[0] else ABSENT
+        except (msgspec.DecodeError, UnicodeDecodeError):
+            raise BucketFailed("wrong_bytes", f"the store returns a damaged {MARKER}") from None
+
+    def mark(self, marker: Marker) -> bool:
+        """Returns whether the store keeps former versions of objects."""
+        data = msgspec.json.encode(marker)
+        return self._s3.put(MARKER, io.BytesIO(data), len(data), hashlib.sha256(data).hexdigest())
+
+    def put(self, digest: str, generation: int, file: IO[bytes], size_bytes: int) -> BucketObject:
+        """Write a file, and read it back."""
+        self._s3.put(_name(digest, generation), file, size_bytes, digest)
+        try:
+            return self.read(BucketObject(digest, generation, size_bytes))
+        except (NoSuchObject, DamagedObject):
+            raise BucketFailed("wrong_bytes", "the store does not return the bytes that it was just given") from None
+
+    def read(self, wanted: BucketObject, write: Callable[[bytes], object] = len) -> BucketObject:
+        """Pass an object's bytes to `write`, and return it with its tag. Also raises NoSuchObject, DamagedObject."""
+        found, left_bytes = hashlib.sha256(), wanted.size_bytes
+        with self._s3.get(_name(wanted.digest, wanted.generation)) as body:
+            for piece in body.pieces():
+                if (left_bytes := left_bytes - len(piece)) < 0:
+                    raise DamagedObject
+                found.update(piece)
+                write(piece)
+        if found.hexdigest() != wanted.digest:
+            raise DamagedObject
+        return wanted._replace(tag=_tag(body.etag))
+
+    def read_part(self, wanted: BucketObject, part: range) -> bytes:
+        """The caller has to verify these bytes. Also raises NoSuchObject."""
+        with self._s3.get(_name(wanted.digest, wanted.generation), part) as body:
+            if not body.is_partial and len(part) < wanted.size_bytes:
+                raise BucketFailed("not_s3", "the store does not serve ranges")
+            return body.whole(len(part))
+
+    def copies(self, digest: str, known: BucketObject | None) -> Iterator[BucketObject]:
+        """Yield the objects that may hold a file, `known` first. A restored state may not know the present one."""
+        if known is not None:
+            yield known
+        for each in self._page(f"{_FOLDER}{digest}.", "")[0]:
+            if known is None or each.generation != known.generation:
+                yield each
+
+    def download(self, digest: str, known: BucketObject | None, target: IO[bytes]) -> bool:
+        """Write a file to `target`. False if the bucket has no intact copy, and `target` then holds anything."""
+        for each in self.copies(digest, known):
+            target.seek(0)
+            target.truncate()
+            with suppress(NoSuchObject, DamagedObject):
+                self.read(each, target.write)
+                return True
+        return False
+
+    def page(self, after: str) -> tuple[list[BucketObject], str]:
+        """Return some objects in the order of their digests, and the cursor for the next ones, or "" at the end."""
+        return self._page(_FOLDER, after)
+
+    def _page(self, beginning: str, after: str) -> tuple[list[BucketObject], str]:
+        rows, has_more = self._s3.list(beginning, after, _PAGE)
+        if has_more and not (rows and rows[-1].name > after):
+            raise BucketFailed("not_s3", "the store's list of objects does not advance")
+        named = ((_NAME.fullmatch(row.name), row) for row in rows)
+        found = [BucketObject(name[1], int(name[2]), row.size_bytes, _tag(row.etag)) for name, row in named if name]
+        return found, rows[-1].name if has_more else ""
+
+    def delete(self, digest: str, generation: int) -> None:
+        self._s3.delete(_name(digest, generation))
+
+
+def _name(digest: str, generation: int) -> str:
+    return f"{_FOLDER}{digest}.{generation}"
+
+
+def _tag(etag: str) -> int:
+    return xxhash.xxh32_intdigest(etag.encode(errors="replace"))

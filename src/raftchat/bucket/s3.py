@@ -1,0 +1,275 @@
+"""S3's four requests that are needed: get, put, list and delete. botocore signs them, and urllib3 sends them.
+
+botocore's own client is not used: it looks for profiles, endpoints and credentials in the environment, the home
+directory and a cloud's metadata service, and cannot take the node's TLS context.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import logging
+import re
+import socket
+import time
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager, suppress
+from functools import cached_property
+from http import HTTPStatus
+from typing import IO, NamedTuple
+from urllib.parse import quote, urlencode, urlsplit
+from xml.etree import ElementTree
+
+import urllib3
+from botocore.auth import S3SigV4Auth
+from botocore.awsrequest import AWSRequest
+from botocore.credentials import Credentials
+from urllib3 import exceptions
+
+from raftchat import __version__
+from raftchat.bucket import address, keys
+from raftchat.bucket.faults import BucketFailed, NoSuchObject, refusal
+from raftchat.chat.addresses import is_public
+from raftchat.common import text_files
+from raftchat.config import Config
+from raftchat.net.certificates import BadCertificate, outgoing_context
+
+# At --log-level debug, they would log signed requests.
+for _library in ("botocore", "urllib3"):
+    logging.getLogger(_library).setLevel(logging.CRITICAL)
+
+OBJECT_MAX_BYTES = 5 << 30
+"""What one request can put."""
+
+_STEP_BYTES = 1 << 20
+_DOCUMENT_MAX_BYTES = 8 << 20
+_RATE_MIN_BYTES_PER_S = 32 << 10
+"""A transfer that falls `bucket_timeout_ms` behind this rate fails."""
+_CONNECTIONS = 16
+_RETRY_PAUSES_S = (0.1, 0.5)
+_PASSING = (500, 502, 503)
+_EMPTY = hashlib.sha256().hexdigest()
+
+
+class Listed(NamedTuple):
+    name: str
+    """Without the prefix."""
+    size_bytes: int
+    etag: str
+
+
+class _Signer(S3SigV4Auth):  # type: ignore[misc]  # botocore has no types
+    def payload(self, request: AWSRequest) -> str:
+        """The caller knows the body's SHA-256, so the body is not read twice."""
+        return str(request.context["digest"])
+
+
+class Body:
+    """Of an answer."""
+
+    def __init__(self, response: urllib3.BaseHTTPResponse, timeout_s: float) -> None:
+        self.etag = response.headers.get("ETag", "").strip('"')
+        self.version = response.headers.get("x-amz-version-id", "null")
+        self.is_partial = response.status == HTTPStatus.PARTIAL_CONTENT
+        self._response = response
+        self._deadline_s = time.monotonic() + timeout_s
+
+    def pieces(self) -> Iterator[bytes]:
+        """Raises BucketFailed."""
+        buffer = bytearray()
+        with _explained():
+            while data := self._response.read1(_STEP_BYTES - len(buffer)):
+                self._deadline_s += len(data) / _RATE_MIN_BYTES_PER_S
+                if time.monotonic() > self._deadline_s:
+                    raise TimeoutError
+                buffer += data
+                if len(buffer) == _STEP_BYTES:
+                    yield bytes(buffer)
+                    buffer.clear()
+        if buffer:
+            yield bytes(buffer)
+
+    def whole(self, max_bytes: int = _DOCUMENT_MAX_BYTES) -> bytes:
+        """Raises BucketFailed."""
+        data = b""
+        for piece in self.pieces():
+            if len(data := data + piece) > max_bytes:
+                raise BucketFailed("wrong_bytes", "the store sends more than it was asked for")
+        return data
+
+
+class S3:
+    """For any thread. All methods block, and raise BucketFailed."""
+
+    def __init__(self, config: Config) -> None:
+        self.address = address.parse(config.files_bucket)
+        self._config = config
+        self._timeout_s = config.bucket_timeout_ms / 1000
+        self._told_region = ""
+
+    @contextmanager
+    def get(self, name: str, part: range | None = None) -> Iterator[Body]:
+        """Also raises NoSuchObject."""
+        headers = {"Range": f"bytes={part[0]}-{part[-1]}"} if part else {}
+        with self._request("GET", self._url_of(name), headers) as body:
+            yield body
+
+    def put(self, name: str, file: IO[bytes], size_bytes: int, digest: str) -> bool:
+        """Returns whether the store keeps former versions of objects."""
+        headers = {"Content-Length": str(size_bytes), "Content-Type": "application/octet-stream"}
+        with self._request("PUT", self._url_of(name), headers, file, digest) as body:
+            body.whole()
+        return body.version != "null"
+
+    def delete(self, name: str) -> None:
+        with suppress(NoSuchObject), self._request("DELETE", self._url_of(name)) as body:
+            body.whole()
+
+    def list(self, beginning: str, after: str, count: int) -> tuple[list[Listed], bool]:
+        """Return at most `count` objects in the order of their names, and whether there are more."""
+        prefix = self.address.prefix
+        query = {"list-type": "2", "max-keys": str(count), "prefix": prefix + beginning}
+        query |= {"start-after": prefix + after} if after else {}
+        url = f"{self.address.endpoint}/{self.address.bucket}?{urlencode(query, quote_via=quote)}"
+        with self._request("GET", url, doing="listing") as body:
+            document = _parsed(body.whole())
+        try:
+            if not document.tag.endswith("ListBucketResult"):
+                raise ValueError
+            rows = [
+                Listed(_text(row, "Key").removeprefix(prefix), int(_text(row, "Size")), _text(row, "ETag").strip('"'))
+                for row in document.iterfind("{*}Contents")
+            ]
+        except ValueError:
+            raise BucketFailed("not_s3", "the server's list of objects is not in S3's format") from None
+        return rows, _text(document, "IsTruncated") == "true"
+
+    def _url_of(self, name: str) -> str:
+        return f"{self.address}/{name}"
+
+    @contextmanager
+    def _request(
+        self,
+        method: str,
+        url: str,
+        headers: Mapping[str, str] = {},
+        file: IO[bytes] | None = None,
+        digest: str = _EMPTY,
+        doing: str = "",
+    ) -> Iterator[Body]:
+        pauses_s = list(_RETRY_PAUSES_S)
+        while True:
+            try:
+                response = self._send(method, url, headers, file, digest)
+            except BucketFailed as failure:
+                # The store may have closed an idle connection just now.
+                if failure.fault != "unreachable" or not pauses_s:
+                    raise
+            else:
+                try:
+                    body = Body(response, self._timeout_s)
+                    if response.status in (HTTPStatus.OK, HTTPStatus.NO_CONTENT, HTTPStatus.PARTIAL_CONTENT):
+                        yield body
+                        return
+                    error = _parsed(body.whole())
+                finally:
+                    response.close()  # It ends the connection only if the body was not read to its end.
+                    response.release_conn()
+                if (code := _text(error, "Code")) == "NoSuchKey" and method != "PUT" and not doing:
+                    raise NoSuchObject
+                if not (pauses_s and (self._learns_region(code, error) or response.status in _PASSING)):
+                    raise refusal(doing or method, response.status, code)
+            time.sleep(pauses_s.pop(0))
+
+    def _learns_region(self, code: str, error: ElementTree.Element) -> bool:
+        region = _text(error, "Region")
+        if code != "AuthorizationHeaderMalformed" or not re.fullmatch("[A-Za-z0-9_-]{1,64}", region):
+            return False
+        self._told_region = region
+        return True
+
+    def _send(
+        self, method: str, url: str, headers: Mapping[str, str], file: IO[bytes] | None, digest: str
+    ) -> urllib3.BaseHTTPResponse:
+        # Reading the keys each time lets the administrator replace them without a restart.
+        own = keys.load(self._config.files_bucket_keys)
+        request = AWSRequest(method, url, dict(headers))
+        request.context["digest"] = digest
+        region = self._told_region or own.region or self.address.region
+        _Signer(Credentials(own.key_id, own.secret, own.token or None), "s3", region).add_auth(request)
+        with _explained():
+            return self._pool.urlopen(
+                method,
+                url,
+                body=file and self._paced(file),
+                headers={**request.headers, "User-Agent": f"raft-chat/{__version__}"},
+                timeout=self._timeout_s,
+                retries=False,
+                redirect=False,
+                preload_content=False,
+                decode_content=False,
+            )
+
+    def _paced(self, file: IO[bytes]) -> Iterator[bytes]:
+        file.seek(0)
+        deadline_s = time.monotonic() + self._timeout_s
+        while piece := file.read(_STEP_BYTES // 4):
+            yield piece
+            if time.monotonic() > (deadline_s := deadline_s + len(piece) / _RATE_MIN_BYTES_PER_S):
+                raise TimeoutError
+
+    @cached_property
+    def _pool(self) -> urllib3.PoolManager:
+        config, is_tls = self._config, self.address.endpoint.startswith("https")
+        try:
+            context = outgoing_context(config.ca_file) if is_tls else None
+            if not self._needs_proxy():
+                return urllib3.PoolManager(maxsize=_CONNECTIONS, ssl_context=context)
+            login = config.outgoing_proxy_login_file and text_files.read(config.outgoing_proxy_login_file).strip()
+        except (BadCertificate, text_files.Unreadable) as error:
+            raise BucketFailed("unreachable", str(error)) from None
+        headers = urllib3.make_headers(proxy_basic_auth=login or None)
+        return urllib3.ProxyManager(
+            config.outgoing_proxy, proxy_headers=headers, maxsize=_CONNECTIONS, ssl_context=context
+        )
+
+    def _needs_proxy(self) -> bool:
+        """As for the node's other calls, an internal address is reached directly."""
+        if not self._config.outgoing_proxy:
+            return False
+        try:
+            return is_public(str(socket.getaddrinfo(urlsplit(self.address.endpoint).hostname, None)[0][4][0]))
+        except socket.gaierror:
+            if self._config.outgoing_proxy_resolves:
+                return True
+            raise
+
+
+@contextmanager
+def _explained() -> Iterator[None]:
+    try:
+        yield
+    except exceptions.SSLError as error:
+        reason = getattr(error.args[0], "verify_message", "") or getattr(error.args[0], "reason", "") or "it broke off"
+        raise BucketFailed("tls", f"there is no TLS connection to the store ({reason})") from None
+    except (exceptions.NameResolutionError, socket.gaierror):
+        raise BucketFailed("unreachable", "the store's name cannot be resolved") from None
+    except exceptions.ProxyError:
+        raise BucketFailed("unreachable", "--outgoing-proxy does not connect to the store") from None
+    except exceptions.ConnectTimeoutError:  # Also for a refused connection.
+        raise BucketFailed("unreachable", "the store takes no connection") from None
+    except (exceptions.HTTPError, OSError) as error:
+        if any(isinstance(each, TimeoutError | exceptions.TimeoutError) for each in (error, *error.args)):
+            raise BucketFailed("slow", "the store answers too slowly") from None
+        raise BucketFailed("unreachable", "the connection to the store breaks off") from None
+
+
+def _parsed(document: bytes) -> ElementTree.Element:
+    """An empty element if it is not XML, or has entities, which could expand without bound."""
+    if b"<!ENTITY" not in document:
+        with suppress(ElementTree.ParseError, ValueError, LookupError):
+            return ElementTree.fromstring(document)
+    return ElementTree.Element("none")
+
+
+def _text(element: ElementTree.Element, name: str) -> str:
+    return element.findtext(f"{{*}}{name}", "")

@@ -1,0 +1,90 @@
+"""The options for keeping files in a bucket."""
+
+from __future__ import annotations
+
+import os
+from typing import Any
+
+import click
+
+from raftchat.cli.param_types import Age, GivenPath, Size
+from raftchat.cli.settings import F, option
+from raftchat.common.units import format_duration, format_size
+from raftchat.config import Config
+
+BUCKET, KEYS, CACHE, KEEP = "files-bucket", "files-bucket-keys", "files-cache", "files-keep"
+_KEEP_MIN_MS = 3_600_000
+"""A post may name a file whose last message is deleted meanwhile, and relies on its object."""
+
+
+class _BucketUrl(click.ParamType):  # type: ignore[type-arg]  # generic only in newer versions
+    name = "url"
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> str:
+        if value == "":
+            return ""
+        from raftchat.bucket import address  # Imported late: a node without the option has none of that package.
+
+        try:
+            return str(address.parse(str(value)))
+        except ValueError as error:
+            self.fail(str(error), param, ctx)
+
+
+class _KeysFile(GivenPath):
+    """A whole path, or an empty text for none. The file may be missing: a node must start without it."""
+
+    def __init__(self) -> None:
+        super().__init__(readable=False, dir_okay=False)
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> str:
+        if isinstance(value, str) and "=" in value:
+            self.fail("give the path of a file that has the keys", param, ctx)  # The value may be a key.
+        return "" if value == "" else os.path.abspath(str(super().convert(value, param, ctx)))
+
+
+class _Keep(Age):
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> int:
+        if (keep_ms := super().convert(value, param, ctx)) < _KEEP_MIN_MS:
+            self.fail(f"must be at least {format_duration(_KEEP_MIN_MS)}", param, ctx)
+        return keep_ms
+
+
+def bucket_access_options(function: F) -> F:
+    """Add the bucket and its keys. The command receives them under the field names of `Config`."""
+    bucket = option(
+        f"--{BUCKET}",
+        type=_BucketUrl(),
+        default="",
+        show_default=False,
+        help="Keep the files of messages in this S3 bucket: https://s3.example.org/bucket/prefix. Each node needs it.",
+    )
+    keys = option(
+        f"--{KEYS}",
+        type=_KeysFile(),
+        metavar="FILE",
+        default="",
+        show_default=False,
+        help="File with the lines AWS_ACCESS_KEY_ID=… and AWS_SECRET_ACCESS_KEY=…. Without it, these variables are "
+        "taken from the environment.",
+    )
+    return bucket(keys(function))
+
+
+def bucket_options(function: F) -> F:
+    limits = Config()
+    cache = option(
+        f"--{CACHE}",
+        "files_cache_bytes",
+        type=Size(),
+        default=format_size(limits.files_cache_bytes).replace(" ", ""),
+        help="How much of the bucket's files this node keeps on its disk.",
+    )
+    keep = option(
+        f"--{KEEP}",
+        "files_keep_ms",
+        type=_Keep(),
+        default=format_duration(limits.files_keep_ms),
+        help="How long a deleted file stays in the bucket. It must be longer than you keep backups.",
+    )
+    return bucket_access_options(cache(keep(function)))

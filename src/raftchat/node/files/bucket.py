@@ -1,0 +1,248 @@
+"""This node's requests to the bucket, for readers, for missing files, and for the leader (`ipc/bucket_requests.py`).
+
+They have threads of their own, so that a store that hangs delays no post.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import hashlib
+import logging
+import os
+import threading
+import time
+from collections.abc import Callable
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import closing, suppress
+from typing import Any, TypeVar
+
+import msgspec
+
+from raftchat.bucket.faults import BucketFailed, NoSuchObject
+from raftchat.bucket.objects import BucketObjects, DamagedObject
+from raftchat.bucket.s3 import OBJECT_MAX_BYTES
+from raftchat.chat.files.marker import Marker
+from raftchat.chat.files.objects import BucketObject
+from raftchat.chat.state import ChatState
+from raftchat.config import Config
+from raftchat.datadir.errors import DISK_FULL
+from raftchat.datadir.file_store import NewFile
+from raftchat.ipc.file_requests import Holding
+from raftchat.node.files.bucket_watch import BucketWatch
+from raftchat.node.files.cache import Cache
+from raftchat.node.files.local import LocalFiles
+
+log = logging.getLogger(__name__)
+
+T = TypeVar("T")
+
+_READERS = 16
+_WRITERS = 4
+_REMEMBERED_MAX = 10_000
+_ABSENT_HEARTBEATS = 60
+"""A file that the bucket lacks is not sought again in the background for this many heartbeats. Requests cost money."""
+
+
+class NodeBucket:
+    def __init__(self, config: Config, local: LocalFiles, commit_index: Callable[[], int]) -> None:
+        self._config = config
+        self._local = local
+        self._store = local.store
+        self._commit_index = commit_index
+        self._objects = BucketObjects(config)
+        self._watch = BucketWatch(config, self._objects, self._on_other_marker)
+        self._cache = Cache(config, local.store, local.inventory)
+        self._readers = ThreadPoolExecutor(_READERS, "bucket reader")
+        self._writers = ThreadPoolExecutor(_WRITERS, "bucket writer")
+        self._marking = ThreadPoolExecutor(2, "bucket marker")
+        self._lock = threading.Lock()
+        self._fetching: dict[str, Future[Holding]] = {}
+        self._lost: set[BucketObject] = set()
+        self._absent: dict[str, float] = {}
+        self._team, self._is_in_use = "", False
+        self._fetched_bytes = self._copied_bytes = 0
+        self._watch.start()
+
+    def status(self) -> dict[str, Any]:
+        return self._watch.status() | {
+            "KeepMs": self._config.files_keep_ms,
+            "CacheBytes": self._cache.size_bytes,
+            "CacheMaxBytes": self._config.files_cache_bytes,
+            "FetchedBytes": self._fetched_bytes,
+            "CopiedBytes": self._copied_bytes,
+        }
+
+    def _on_other_marker(self) -> None:
+        self._absent = {}
+        self._local.wake()
+
+    def round(self, state: ChatState, now_ms: float) -> float:
+        """In the maintenance thread. Returns when the next round is due. Raises OSError."""
+        self._team, self._is_in_use = state.bucket.use.team, bool(state.files.objects)
+        if self._team and not self._is_teams:
+            self._watch.look_soon()
+        # With a wrong URL or an emptied bucket, the cache may have the last copies.
+        return self._cache.step(now_ms, may_evict=self._is_teams)
+
+    @property
+    def _is_teams(self) -> bool:
+        return bool(self._team) and self._watch.marker is not None and self._watch.marker.team == self._team
+
+    # For readers, and for missing files
+
+    async def piece(self, digest: str, known: BucketObject | None, part: range) -> tuple[Holding, bytes]:
+        """Read a part of a file, which the worker verifies. The file is stored whole if there is room for it."""
+        if self._watch.is_down:
+            return Holding.FAILED, b""
+        if known is None or self._cache.admits(known.size_bytes):
+            holding = await asyncio.wrap_future(self._fetch(digest, known))
+            if holding is Holding.STORED:
+                with suppress(OSError):
+                    return holding, await asyncio.to_thread(self._store.read_part, digest, part)
+            elif holding is not Holding.DISK_FULL:
+                return holding, b""
+        return await self._run(self._readers, self._remote_piece, digest, known, part)
+
+    async def check(self, known: BucketObject) -> None:
+        """A reader got wrong bytes of this file. Have it put back if its object is damaged."""
+        if not self._watch.is_down:
+            await self._run(self._readers, self._with_any_copy, known.digest, known, self._objects.read)
+
+    def fetch_missing(self, digest: str) -> Holding:
+        """Store a file that no peer has sent. Blocks."""
+        if self._absent.get(digest, 0) > time.monotonic():
+            return Holding.NOWHERE
+        holding = Holding.FAILED if self._watch.is_down else self._fetch(digest, None).result()
+        if holding is Holding.NOWHERE and self._team and len(self._absent) < _REMEMBERED_MAX:
+            self._absent[digest] = time.monotonic() + _ABSENT_HEARTBEATS * self._config.bucket_heartbeat_ms / 1000
+        return holding
+
+    def _fetch(self, digest: str, known: BucketObject | None) -> Future[Holding]:
+        def fetch() -> Holding:
+            try:
+                if self._local.inventory.has(digest):
+                    return Holding.STORED
+                return self._with_any_copy(digest, known, self._download)[0]
+            except OSError as error:
+                if error.errno not in DISK_FULL:
+                    log.warning("Cannot store a file of the bucket: %s", error)
+                return Holding.DISK_FULL
+            finally:
+                with self._lock:
+                    del self._fetching[digest]
+
+        with self._lock:
+            if digest not in self._fetching:
+                self._fetching[digest] = self._readers.submit(fetch)
+            return self._fetching[digest]
+
+    def _download(self, copy: BucketObject) -> None:
+        self._store.require_space(copy.size_bytes)
+        with closing(NewFile(self._store, self._commit_index)) as new:
+            self._objects.read(copy, new.write)
+            self._local.place(new.path, new.finish())
+        self._fetched_bytes += copy.size_bytes
+
+    def _remote_piece(self, digest: str, known: BucketObject | None, part: range) -> tuple[Holding, bytes]:
+        def read(copy: BucketObject) -> bytes:
+            if not part:
+                return b""
+            if len(data := self._objects.read_part(copy, part)) != len(part):
+                raise DamagedObject
+            return data
+
+        holding, data = self._with_any_copy(digest, known, read)
+        self._fetched_bytes += len(data or b"")
+        return holding, data or b""
+
+    def _with_any_copy(
+        self, digest: str, known: BucketObject | None, use: Callable[[BucketObject], T]
+    ) -> tuple[Holding, T | None]:
+        """Use the first intact object of a file. If that is not `known`, the cluster learns of its loss."""
+        if not self._team:
+            return Holding.NOWHERE, None
+        try:
+            with self._watch.trying("get"):
+                for copy in self._objects.copies(digest, known):
+                    with suppress(NoSuchObject, DamagedObject):
+                        return Holding.STORED, use(copy)
+                    if copy is known:
+                        self._confirm_loss(copy)
+        except (BucketFailed, _OtherBucket):
+            return Holding.FAILED, None
+        return Holding.FAILED if self._is_in_use and not self._is_teams else Holding.NOWHERE, None
+
+    def _confirm_loss(self, known: BucketObject) -> None:
+        if self._verified(known) is not None:
+            raise BucketFailed("wrong_bytes", "the store sometimes returns wrong bytes for a file, or none")
+        if len(self._lost) < _REMEMBERED_MAX:
+            self._lost.add(known)
+
+    def _verified(self, known: BucketObject) -> BucketObject | None:
+        """Read an object. None: it is missing or damaged. Raises BucketFailed, _OtherBucket."""
+        try:
+            return self._objects.read(known)
+        except (NoSuchObject, DamagedObject) as error:
+            if self._watch.read_marker().team != self._team:
+                raise _OtherBucket from None
+            how = "missing" if isinstance(error, NoSuchObject) else "damaged"
+            log.error("A file is %s in the bucket: putting it back if a node has it", how, extra={"file": known.digest})
+            return None
+
+    # For the leader
+
+    async def answer(self, request: dict[str, Any]) -> tuple[Holding, bytes]:
+        if request["Act"] == "lost":
+            return Holding.STORED, msgspec.json.encode([self._lost.pop() for _ in range(min(500, len(self._lost)))])
+        threads = self._marking if request["Act"] in ("marker", "mark") else self._writers
+        try:
+            return Holding.STORED, msgspec.json.encode(await self._run(threads, self._carry_out, request))
+        except (BucketFailed, _OtherBucket) as failure:
+            return Holding.FAILED, str(failure).encode()
+
+    def _carry_out(self, request: dict[str, Any]) -> object:
+        match request:
+            case {"Act": "marker"}:
+                return self._watch.read_marker()
+            case {"Act": "mark", "Marker": marker}:
+                self._watch.write_marker(msgspec.convert(marker, Marker))
+            case {"Act": "put", "Hash": digest, "Generation": generation}:
+                return self._put(digest, generation)
+            case {"Act": "verify", "Object": known}:
+                with self._watch.trying("get"):
+                    return self._verified(BucketObject(*known))
+            case {"Act": "list", "After": after}:
+                with self._watch.trying("list"):
+                    return self._objects.page(after)
+            case {"Act": "delete", "Object": [digest, generation, *_]}:
+                with self._watch.trying("delete"):
+                    self._objects.delete(digest, generation)
+            case _:
+                raise ValueError("an unknown request about the bucket")
+        return None
+
+    def _put(self, digest: str, generation: int) -> BucketObject | None:
+        if not self._local.inventory.has(digest):
+            return None
+        with suppress(OSError), self._store.open_unnoticed(digest) as file:
+            if (size_bytes := os.fstat(file.fileno()).st_size) > OBJECT_MAX_BYTES:
+                return None
+            # A damaged copy must not replace an object that an earlier leader has just written.
+            if hashlib.file_digest(file, "sha256").hexdigest() == digest:
+                with self._watch.trying("put"):
+                    stored = self._objects.put(digest, generation, file, size_bytes)
+                self._copied_bytes += size_bytes
+                return stored
+        self._local.check(digest)
+        return None
+
+    @staticmethod
+    def _run(threads: ThreadPoolExecutor, function: Callable[..., T], *arguments: Any) -> asyncio.Future[T]:
+        return asyncio.get_running_loop().run_in_executor(threads, function, *arguments)
+
+
+class _OtherBucket(Exception):
+    """The bucket lacks the team's marker, so it says nothing about the team's objects."""
+
+    def __str__(self) -> str:
+        return "the bucket does not have this team's marker"

@@ -1,0 +1,122 @@
+"""Watches whether the bucket works for this node: reads its marker regularly, and remembers what has failed."""
+
+from __future__ import annotations
+
+import logging
+import threading
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from typing import Any
+
+import msgspec
+
+from raftchat.bucket.faults import BucketFailed
+from raftchat.bucket.objects import BucketObjects
+from raftchat.chat.files.marker import Marker
+from raftchat.config import Config
+from raftchat.ipc.bucket_requests import REMEDIES
+
+log = logging.getLogger(__name__)
+
+_READING_MARKER = "marker"
+_RETRY_MAX_S = 5.0
+_FAULT_HEARTBEATS = 5
+"""A kind of request that is not tried again counts as failing for this many heartbeats."""
+
+
+class BucketWatch:
+    """For any thread."""
+
+    def __init__(self, config: Config, objects: BucketObjects, on_change: Callable[[], None]) -> None:
+        """`on_change()`: the marker is another one, or can be read again."""
+        self.marker: Marker | None = None
+        """As it was last read or written."""
+        self._objects = objects
+        self._on_change = on_change
+        self._heartbeat_s = config.bucket_heartbeat_ms / 1000
+        self._faults: dict[str, tuple[BucketFailed, float]] = {}
+        """By the kind of request: its last failure, and until when that counts."""
+        self._logged = ""
+        self._failures = 0
+        self._is_versioned = False
+        self._lock = threading.Lock()
+        self._is_due = threading.Event()
+
+    def start(self) -> None:
+        threading.Thread(target=self._run, name="bucket watch", daemon=True).start()
+
+    def _run(self) -> None:
+        while True:
+            self._is_due.clear()
+            with suppress(BucketFailed):
+                self.read_marker()
+            time.sleep(pause_s := min(_RETRY_MAX_S, self._heartbeat_s))
+            if not self.is_down:
+                self._is_due.wait(self._heartbeat_s - pause_s)
+
+    @property
+    def is_down(self) -> bool:
+        """Then readers do not wait for it."""
+        return _READING_MARKER in self._faults
+
+    def read_marker(self) -> Marker:
+        """Raises BucketFailed."""
+        was_down, before = self.is_down, self.marker
+        with self.trying(_READING_MARKER):
+            self.marker = marker = self._objects.marker()
+        if was_down or before is None or before.team != marker.team:
+            self._on_change()
+        return marker
+
+    def write_marker(self, marker: Marker) -> None:
+        """Raises BucketFailed."""
+        with self.trying("mark"):
+            self._is_versioned = self._objects.mark(marker)
+        before, self.marker = self.marker, marker
+        if before is None or before.team != marker.team:
+            self._on_change()
+
+    def look_soon(self) -> None:
+        self._is_due.set()
+
+    @contextmanager
+    def trying(self, kind: str) -> Iterator[None]:
+        """Note the outcome of requests. A success ends only the fault of its own kind: a full store still reads."""
+        try:
+            yield
+        except BucketFailed as failure:
+            with self._lock:
+                self._failures += 1
+                self._faults[kind] = failure, time.monotonic() + _FAULT_HEARTBEATS * self._heartbeat_s
+                self._log_change()
+            self.look_soon()
+            raise
+        with self._lock:
+            if self._faults.pop(kind, None) and kind == _READING_MARKER:
+                self._faults.clear()  # They were all of the outage that has just ended.
+            self._log_change()
+
+    def _fault(self) -> BucketFailed | None:
+        now_s, faults = time.monotonic(), self._faults.copy()
+        if _READING_MARKER in faults:
+            return faults[_READING_MARKER][0]
+        return next((failure for failure, until_s in faults.values() if until_s > now_s), None)
+
+    def _log_change(self) -> None:
+        failure = self._fault()
+        if failure and failure.fault != self._logged:
+            log.error("Cannot use the bucket: %s. %s", failure, REMEDIES[failure.fault].replace("`", ""))
+        elif self._logged and not failure:
+            log.info("The bucket works again")
+        self._logged = failure.fault if failure else ""
+
+    def status(self) -> dict[str, Any]:
+        failure, marker = self._fault(), self.marker
+        return {
+            "URL": self._objects.url,
+            "Failures": self._failures,
+            **({"Fault": failure.fault, "Error": str(failure)} if failure else {}),
+            **(msgspec.to_builtins(marker) if marker else {}),
+            **({"IsVersioned": True} if self._is_versioned else {}),
+        }

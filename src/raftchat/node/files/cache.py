@@ -1,0 +1,101 @@
+"""Keeps this node's copies of the files that the bucket has within `--files-cache`. For the maintenance thread.
+
+It holds no list of them. When they take too much space, a walk through the directory picks those that were not read for
+longest, as far as the file system notes that. The inventory then deletes them by its usual rules.
+"""
+
+from __future__ import annotations
+
+import heapq
+import os
+from collections.abc import Iterator
+from contextlib import suppress
+from math import inf
+
+from raftchat.config import Config
+from raftchat.datadir.file_store import FileStore
+from raftchat.node.files.inventory import Inventory, advanced
+
+_EVICTED_MAX = 10_000
+_SHRUNK_SHARE = 0.9
+"""Of the limit. The rest spares a walk for each new file."""
+_PAUSE_MIN_MS = 500
+_SPARE_UPLOADS = 2
+"""On a small disk the cache shrinks, so that this many of the largest uploads fit."""
+
+
+class Cache:
+    def __init__(self, config: Config, store: FileStore, inventory: Inventory) -> None:
+        self._config = config
+        self._store = store
+        self._inventory = inventory
+        self._staying_bytes = 0
+        """Too high if files were deleted or counted twice since the last walk."""
+        self._added_bytes = 0
+        """Since the present walk began."""
+        self._walk: Iterator[bool] | None = None
+        self._began_ms = self._idle_ms = self._recount_ms = -inf
+        self._may_evict = False
+        inventory.on_cached = self._add
+
+    @property
+    def size_bytes(self) -> int:
+        """In any thread."""
+        return self._staying_bytes + sum(self._inventory.evicted.copy().values())
+
+    def admits(self, size_bytes: int) -> bool:
+        """Whether a file that somebody reads may be stored. In any thread."""
+        config = self._config
+        fits = max(size_bytes, self.size_bytes) <= config.files_cache_bytes
+        return fits and self._store.has_space(size_bytes + config.upload_max_bytes)
+
+    def _add(self, digest: str) -> None:
+        with suppress(FileNotFoundError):
+            size_bytes = os.stat(self._store.path(digest)).st_size
+            self._staying_bytes += size_bytes
+            self._added_bytes += size_bytes
+
+    def step(self, now_ms: float, *, may_evict: bool) -> float:
+        """Go on for a slice, right after the inventory's `follow`. Returns when to go on. Raises OSError."""
+        self._may_evict = may_evict
+        if self._walk is None:
+            is_too_large = may_evict and self._staying_bytes > self._limit_bytes()
+            if now_ms < (due_ms := self._idle_ms if is_too_large else self._recount_ms):
+                return due_ms
+            self._began_ms, self._added_bytes = now_ms, 0
+        walk, self._walk = self._walk or self._shrink(), None
+        self._walk, _ = advanced(walk)
+        if self._walk is not None:
+            return now_ms
+        self._idle_ms = now_ms + max(_PAUSE_MIN_MS, now_ms - self._began_ms)
+        self._recount_ms = now_ms + self._config.file_scan_interval_ms
+        return self._idle_ms
+
+    def _limit_bytes(self) -> int:
+        config = self._config
+        room_bytes = self._store.space_bytes() - _SPARE_UPLOADS * config.upload_max_bytes
+        return max(0, min(config.files_cache_bytes, self.size_bytes + room_bytes))
+
+    def _shrink(self) -> Iterator[bool]:
+        inventory, total_bytes = self._inventory, 0
+        oldest: list[tuple[float, str, int]] = []
+        for digest in self._store.each_hash():
+            if inventory.is_cached(digest):
+                with suppress(FileNotFoundError):
+                    status = os.stat(self._store.path(digest))
+                    total_bytes += status.st_size
+                    push = heapq.heappush if len(oldest) < _EVICTED_MAX else heapq.heappushpop
+                    push(oldest, (-max(status.st_atime, status.st_mtime), digest, status.st_size))
+            yield True
+        # The walk may have seen what was added meanwhile, so only its own count decides what goes.
+        self._staying_bytes = total_bytes
+        if self._may_evict and total_bytes > (limit_bytes := self._limit_bytes()):
+            surplus_bytes = total_bytes - _SHRUNK_SHARE * limit_bytes
+            for _, digest, size_bytes in sorted(oldest, reverse=True):
+                if surplus_bytes <= 0 or len(inventory.evicted) >= _EVICTED_MAX:
+                    break
+                inventory.evict(digest, size_bytes)
+                surplus_bytes -= size_bytes
+                self._staying_bytes -= size_bytes
+                yield True
+        self._staying_bytes += self._added_bytes

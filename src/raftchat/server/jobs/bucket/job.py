@@ -1,0 +1,67 @@
+"""Runs the loops of the bucket's work, each with its own pauses, so that a long copy delays no heartbeat."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+
+from raftchat.chat.files.bucket import NoteLost
+from raftchat.chat.files.objects import BucketObject
+from raftchat.server.core.access.commits import commit_change
+from raftchat.server.core.files.bucket import ask_bucket
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.services.services import Services
+from raftchat.server.jobs.bucket.copying import Copying
+from raftchat.server.jobs.bucket.ownership import Ownership
+from raftchat.server.jobs.bucket.sweeping import Sweeping
+
+_LOOK_S = 1.0
+
+
+class BucketWork:
+    def __init__(self, services: Services) -> None:
+        self._services = services
+        self._heartbeat_s = services.config.bucket_heartbeat_ms / 1000
+        self._ownership = Ownership(services)
+        self._beaten: tuple[list[str], float] = [], 0.0
+        """The claims at the last heartbeat, and when the next is due."""
+
+    async def run(self) -> None:
+        """For one worker of each node."""
+        services, ownership = self._services, self._ownership
+        steps = self._beat, self._tell_of_losses, Copying(services, ownership).step, Sweeping(services, ownership).step
+        async with asyncio.TaskGroup() as tasks:
+            for step in steps:
+                tasks.create_task(self._repeat(step))
+
+    async def _repeat(self, step: Callable[[], Awaitable[bool]]) -> None:
+        """`step` returns whether it has more to do at once."""
+        pause_s = look_s = min(_LOOK_S, self._heartbeat_s / 4)
+        while True:
+            try:
+                has_more, pause_s = await step(), look_s
+            except Problem:
+                # The Raft process logs and reports a failing bucket, and health tells of a missing leader.
+                has_more, pause_s = False, min(2 * pause_s, self._heartbeat_s)
+            await asyncio.sleep(0 if has_more else pause_s)
+
+    async def _beat(self) -> bool:
+        services = self._services
+        claims, due_s = self._beaten
+        if not self._ownership.leads:
+            self._beaten = [], 0.0
+        elif services.clock_s() >= due_s or claims != services.replica.state.bucket.use.claims:
+            claims = services.replica.state.bucket.use.claims
+            await self._ownership.confirm()
+            self._beaten = claims, services.clock_s() + self._heartbeat_s
+        return False
+
+    async def _tell_of_losses(self) -> bool:
+        """Any node does that, so that the others keep their copies."""
+        services = self._services
+        if not (services.is_ready and services.replica.state.files.objects):
+            return False
+        lost: list[BucketObject] = await ask_bucket(services, "lost", list[BucketObject])
+        if lost:
+            await commit_change(services, NoteLost([each[:2] for each in lost]).command())
+        return bool(lost)

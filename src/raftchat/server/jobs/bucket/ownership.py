@@ -1,0 +1,77 @@
+"""Makes sure that this cluster may change the bucket, before each batch of changes, and renews its marker."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+
+import msgspec
+
+from raftchat.chat.files.bucket import LEVEL, NoteMarked
+from raftchat.chat.files.marker import ABSENT, Marker
+from raftchat.server.core.access.commits import commit_change
+from raftchat.server.core.files.bucket import ask_bucket, claim_of
+from raftchat.server.core.services.services import Services
+
+log = logging.getLogger(__name__)
+
+_CONFIRMED_HEARTBEATS = 0.1
+"""A look at the marker counts for this long."""
+
+
+class Ownership:
+    def __init__(self, services: Services) -> None:
+        self._services = services
+        self._heartbeat_ms = services.config.bucket_heartbeat_ms
+        self._lock = asyncio.Lock()
+        self._confirmed: tuple[str, float] = "", 0.0
+        """The claim that was last found in the marker, and until when that counts."""
+        self._was_foreign = False
+
+    @property
+    def leads(self) -> bool:
+        services, replica = self._services, self._services.replica
+        return replica.replayed and services.is_ready and services.link.leads and replica.state.level >= LEVEL
+
+    async def confirm(self) -> bool:
+        """Whether this node leads the cluster that owns the bucket. Raises Problem."""
+        services, replica = self._services, self._services.replica
+        async with self._lock:
+            bucket = replica.state.bucket
+            if not self.leads or (bucket and not bucket.is_claimed_in(replica.epoch)):
+                return False
+            if [self._confirmed[0]] == bucket.use.claims[-1:] and services.clock_s() < self._confirmed[1]:
+                return True
+            found: Marker = await ask_bucket(services, "marker", Marker)
+            await services.wait_current()
+            if not replica.state.bucket and found == ABSENT:
+                await self._begin()
+            if not self._owns(found):
+                return False
+            await self._renew(found)
+            return self.leads
+
+    async def _begin(self) -> None:
+        claim = claim_of(self._services, ABSENT)
+        claim.is_first = True
+        await commit_change(self._services, claim.command())
+        log.info("Moving files into the bucket", extra={"url": claim.url})
+
+    def _owns(self, found: Marker) -> bool:
+        replica = self._services.replica
+        bucket = replica.state.bucket
+        is_foreign = not bucket.owns(replica.epoch, found)
+        if is_foreign and not self._was_foreign and (replica.state.files.objects or not bucket):
+            whose = "lacks this cluster's marker" if bucket and not found.team else "belongs to another cluster"
+            log.error("Nothing is written to the bucket: its prefix %s. See `raft-chat bucket`", whose)
+        self._was_foreign = is_foreign
+        return not is_foreign
+
+    async def _renew(self, found: Marker) -> None:
+        services, bucket = self._services, self._services.replica.state.bucket
+        own = Marker(bucket.use.team, bucket.use.claims[-1], bucket.period, services.time_ms())
+        if found.claim != own.claim or abs(own.time_ms - found.time_ms) >= self._heartbeat_ms / 2:
+            await ask_bucket(services, "mark", None, Marker=msgspec.to_builtins(own))
+        if bucket.use.replaces is not None:
+            await commit_change(services, NoteMarked(own.claim).command())
+        self._confirmed = own.claim, services.clock_s() + _CONFIRMED_HEARTBEATS * self._heartbeat_ms / 1000
