@@ -11,6 +11,7 @@ import logging
 import os
 import threading
 import time
+from collections import deque
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import closing, suppress
@@ -39,8 +40,9 @@ T = TypeVar("T")
 _READERS = 16
 _WRITERS = 4
 _REMEMBERED_MAX = 10_000
+_SUSPECTS_MAX = 100
 _ABSENT_HEARTBEATS = 60
-"""A file that the bucket lacks is not sought again in the background for this many heartbeats. Requests cost money."""
+"""A file that the bucket lacks is sought in the background only once in this many heartbeats. Requests cost money."""
 
 
 class NodeBucket:
@@ -58,7 +60,10 @@ class NodeBucket:
         self._lock = threading.Lock()
         self._fetching: dict[str, Future[Holding]] = {}
         self._lost: set[BucketObject] = set()
-        self._absent: dict[str, float] = {}
+        self.suspects: deque[str] = deque(maxlen=_SUSPECTS_MAX)
+        """The files whose objects were last found damaged. Peers are asked for them first."""
+        self._absent: set[str] = set()
+        self._absent_until_s = 0.0
         self._team, self._is_in_use = "", False
         self._fetched_bytes = self._copied_bytes = 0
         self._watch.start()
@@ -73,7 +78,7 @@ class NodeBucket:
         }
 
     def _on_other_marker(self) -> None:
-        self._absent = {}
+        self._absent.clear()
         self._local.wake()
 
     def round(self, state: ChatState, now_ms: float) -> float:
@@ -110,11 +115,14 @@ class NodeBucket:
 
     def fetch_missing(self, digest: str) -> Holding:
         """Store a file that no peer has sent. Blocks."""
-        if self._absent.get(digest, 0) > time.monotonic():
+        if (now_s := time.monotonic()) >= self._absent_until_s:
+            self._absent.clear()
+            self._absent_until_s = now_s + _ABSENT_HEARTBEATS * self._config.bucket_heartbeat_ms / 1000
+        if digest in self._absent:
             return Holding.NOWHERE
         holding = Holding.FAILED if self._watch.is_down else self._fetch(digest, None).result()
         if holding is Holding.NOWHERE and self._team and len(self._absent) < _REMEMBERED_MAX:
-            self._absent[digest] = time.monotonic() + _ABSENT_HEARTBEATS * self._config.bucket_heartbeat_ms / 1000
+            self._absent.add(digest)
         return holding
 
     def _fetch(self, digest: str, known: BucketObject | None) -> Future[Holding]:
@@ -175,6 +183,7 @@ class NodeBucket:
     def _confirm_loss(self, known: BucketObject) -> None:
         if self._verified(known) is not None:
             raise BucketFailed("wrong_bytes", "the store sometimes returns wrong bytes for a file, or none")
+        self.suspects.append(known.digest)
         if len(self._lost) < _REMEMBERED_MAX:
             self._lost.add(known)
 
@@ -187,6 +196,7 @@ class NodeBucket:
                 raise _OtherBucket from None
             how = "missing" if isinstance(error, NoSuchObject) else "damaged"
             log.error("A file is %s in the bucket: putting it back if a node has it", how, extra={"file": known.digest})
+            self._watch.note("loss", BucketFailed("wrong_bytes", "the store has lost or damaged a file"))
             return None
 
     # For the leader

@@ -86,16 +86,19 @@ class BucketWatch:
         try:
             yield
         except BucketFailed as failure:
-            with self._lock:
-                self._failures += 1
-                self._faults[kind] = failure, time.monotonic() + _FAULT_HEARTBEATS * self._heartbeat_s
-                self._log_change()
-            self.look_soon()
+            self.note(kind, failure)
             raise
         with self._lock:
             if self._faults.pop(kind, None) and kind == _READING_MARKER:
                 self._faults.clear()  # They were all of the outage that has just ended.
             self._log_change()
+
+    def note(self, kind: str, failure: BucketFailed) -> None:
+        with self._lock:
+            self._failures += 1
+            self._faults[kind] = failure, time.monotonic() + _FAULT_HEARTBEATS * self._heartbeat_s
+            self._log_change()
+        self.look_soon()
 
     def _fault(self) -> BucketFailed | None:
         now_s, faults = time.monotonic(), self._faults.copy()

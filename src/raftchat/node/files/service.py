@@ -6,9 +6,10 @@ import asyncio
 import logging
 import time
 from collections import defaultdict
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from functools import partial
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from raftchat.chat.files.objects import BucketObject
@@ -35,6 +36,17 @@ T = TypeVar("T")
 _THREADS = 32
 _ASK_INTERVAL_MS = 250
 _ANY_PEER = 0
+
+_Source = Callable[[], Awaitable[tuple[Holding, bytes]]]
+
+
+async def _either(first: _Source, second: _Source) -> tuple[Holding, bytes]:
+    """Return the piece of the first source that has it. It is NOWHERE only if both say so."""
+    of_first, data = await first()
+    if of_first is Holding.STORED:
+        return of_first, data
+    of_second, data = await second()
+    return min(of_first, of_second), data
 
 
 class FileService:
@@ -105,18 +117,18 @@ class FileService:
         self.local.inventory.recheck(digest)
         self.local.wake()
         self.local.puller.fetch(digest)
-        of_peers, data = await self._piece_of_peers(digest, part)
-        if of_peers is Holding.STORED or self.bucket is None:
-            return of_peers, data
-        holding, data = await self.bucket.piece(digest, None, part)
-        return min(holding, of_peers), data
+        of_peers = partial(self._piece_of_peers, digest, part)
+        return await (_either(of_peers, partial(self.bucket.piece, digest, None, part)) if self.bucket else of_peers())
 
     async def _offloaded_piece(self, known: BucketObject, part: range) -> tuple[Holding, bytes]:
-        of_bucket, data = await self.bucket.piece(known.digest, known, part) if self.bucket else (Holding.FAILED, b"")
-        if of_bucket is Holding.STORED:
-            return of_bucket, data
-        holding, data = await self._piece_of_peers(known.digest, part)
-        return min(holding, of_bucket), data
+        of_peers = partial(self._piece_of_peers, known.digest, part)
+        if self.bucket is None:
+            holding, data = await of_peers()
+            return min(holding, Holding.FAILED), data
+        of_bucket = partial(self.bucket.piece, known.digest, known, part)
+        return await _either(
+            *((of_peers, of_bucket) if known.digest in self.bucket.suspects else (of_bucket, of_peers))
+        )
 
     def _piece_of_peers(self, digest: str, part: range) -> asyncio.Future[tuple[Holding, bytes]]:
         request = {"Want": "piece", "Hash": digest, "Offset": part.start, "Size": len(part)}

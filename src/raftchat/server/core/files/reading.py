@@ -33,6 +33,7 @@ class FileReader:
         self._path = WorkerFiles.of(services).store.path(self._digest)
         self._numbers = range(-(-self._size_bytes // PIECE_MAX_BYTES))
         self._checksums: Checksums | None = None
+        self._has_retried = False
         self._damaged: Stamp | None = None
         """This copy is avoided to the end of the request, however long the peers take."""
 
@@ -63,8 +64,9 @@ class FileReader:
         if stamp and stamp not in (known.intact_copy(digest), known.damaged_copy(digest)):
             found = await known.shared((digest, stamp), partial(self._examine_copy, stamp))
         found = found or known.checksums(digest) or await known.shared(digest, self._examine_any)
+        if found is None and await self._may_retry():
+            found = await known.shared(digest, self._examine_any)
         if found is None:
-            await self._report_wrong_bytes()
             raise Problem("file_unavailable")
         return found
 
@@ -104,7 +106,8 @@ class FileReader:
         if holding is not Holding.STORED:
             raise Problem("file_unavailable")
         if len(data) != len(part) or not accepts(data):
-            await self._report_wrong_bytes()
+            if await self._may_retry():
+                return await self._piece(number, accepts)
             raise Problem("file_unavailable")
         return data
 
@@ -112,9 +115,13 @@ class FileReader:
         stored = self._replica.state.files.objects.get(self._digest)
         return {} if stored is None else {"Object": tuple(stored)}
 
-    async def _report_wrong_bytes(self) -> None:
-        if in_bucket := self._in_bucket():
-            await self._link.files({"Want": "check", **in_bucket})
+    async def _may_retry(self) -> bool:
+        """After wrong bytes, have the file's object checked, once. If it is damaged, the next try asks the peers."""
+        if self._has_retried or not (in_bucket := self._in_bucket()):
+            return False
+        self._has_retried = True
+        await self._link.files({"Want": "check", **in_bucket})
+        return True
 
     async def _own_piece(self, number: int, accepts: Callable[[bytes], bool]) -> bytes | None:
         """Read one piece from this node's copy of the file. Return None if that copy is missing or damaged."""
