@@ -203,6 +203,7 @@ export type Answers = {
     "team/audit-limit": AuditLimit;
     "team/bots": Bot[];
     "team/bots/{}/status": BotStatus;
+    "team/bucket": BucketStatus;
     "team/calls": CallService;
     "team/certificates": Certificates;
     "team/check": Record<string, unknown>;
@@ -313,6 +314,8 @@ export type Answers = {
     "rooms/{}/typing": null;
     "team/bots": BotWithTokens;
     "team/bots/{}/tokens": BotWithTokens;
+    "team/bucket/claim": null;
+    "team/bucket/move-out": null;
     "team/calls/credentials": CallCredentials;
     "team/certificates/order": null;
     "team/certificates/replace": null;
@@ -568,6 +571,27 @@ export type BotsFrame = {
   Bots: BotOffers[];
 };
 
+export type BucketMember = {
+  ID: number;
+  Answers: boolean;
+  Bucket: MemberBucket | null;
+  MissingFiles: number | null;
+  HasMovedOut: boolean;
+};
+
+export type BucketStatus = {
+  URL: string;
+  State: "claimed_by_another" | "in_use" | "moved_out" | "moving_in" | "moving_out" | "unclaimed" | "unused";
+  Files: number;
+  Bytes: number;
+  WaitingFiles: number;
+  WaitingBytes: number;
+  KeepMs: number;
+  Node: number;
+  Members: BucketMember[];
+  Problems: HealthProblem[];
+};
+
 export type CallCredentials = {
   IceServers: IceServer[];
   RelayOnly: boolean;
@@ -729,7 +753,7 @@ export type DirectRoom = {
 };
 
 export type Dismissal = {
-  Code: "backups_on_same_disk" | "calls_failing" | "clock_not_synchronized" | "history_ended" | "metrics_public" | "no_alarm" | "off_since_restore" | "offsite_ended" | "paused_since_recover" | "proxy_misconfigured";
+  Code: "backups_on_same_disk" | "bucket_versioned" | "calls_failing" | "clock_not_synchronized" | "history_ended" | "metrics_public" | "no_alarm" | "off_since_restore" | "offsite_ended" | "paused_since_recover" | "proxy_misconfigured";
 };
 
 export type DnsRecord = {
@@ -1230,6 +1254,7 @@ export type Member = {
   };
   FlushingMs?: number;
   Ping?: MemberPing;
+  Bucket?: MemberBucket;
   MissedOptions?: string[];
   DnsCommand?: {
     Fault?: string;
@@ -1267,6 +1292,23 @@ export type MemberBackup = {
   Incomplete?: boolean;
   SameDisk?: boolean;
   OtherDiskMs?: number;
+};
+
+export type MemberBucket = {
+  URL: string;
+  KeepMs?: number;
+  CacheBytes?: number;
+  CacheMaxBytes?: number;
+  FetchedBytes?: number;
+  CopiedBytes?: number;
+  Failures?: number;
+  Fault?: string;
+  Error?: string;
+  Team?: string | null;
+  Claim?: string;
+  Period?: number;
+  TimeMs?: number;
+  IsVersioned?: boolean;
 };
 
 export type MemberDamage = {

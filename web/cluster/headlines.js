@@ -26,6 +26,10 @@ const HEADLINES = {
   sign_on_unchecked: t("Single sign-on cannot tell whether some people have left."),
   notices_failing: t("Notices to administrators cannot be posted."),
   internal_error: t("A server had an unexpected error."),
+  bucket_failing: t("The bucket for files cannot be used."),
+  bucket_missing: t("A server is not set up for the bucket."),
+  bucket_foreign: t("The bucket is not marked as this team's."),
+  bucket_unclaimed: t("This cluster may only read the bucket."),
   files_gone: t("Some uploaded files are lost."),
   disk_low: t("Disk space is running low."),
   disk_full: t("A disk is full."),
@@ -72,6 +76,7 @@ const HEADLINES = {
   election_timeout_short: t("The servers are too far apart for their election timeout."),
   room_is_person: t("A public room gets the messages for a person."),
   calls_failing: t("People in a call could not connect."),
+  bucket_versioned: t("The bucket keeps deleted files."),
   old_upgrade_backup: t("An old backup still holds deleted messages."),
   no_notices: t("Nobody is notified of problems."),
 };

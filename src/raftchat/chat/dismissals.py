@@ -28,7 +28,12 @@ _NEW_SESSION_MS = 86_400_000
 
 _SinceLevel5 = Literal["backups_on_same_disk", "no_alarm", "off_since_restore", "offsite_ended"]
 _SinceLevel6 = Literal[
-    "paused_since_recover", "clock_not_synchronized", "metrics_public", "proxy_misconfigured", "calls_failing"
+    "paused_since_recover",
+    "clock_not_synchronized",
+    "metrics_public",
+    "proxy_misconfigured",
+    "calls_failing",
+    "bucket_versioned",
 ]
 Dismissible = Literal[_SinceLevel5, _SinceLevel6]
 DISMISSIBLE = get_args(Dismissible)

@@ -64,6 +64,14 @@ class RequestFailed(Exception):
         self.code = code
 
 
+class StatusByDefault(click.Group):
+    """The group itself takes no --url, which `calls --url … set` would then accept and ignore."""
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        lacks_command = not args or (args[0].startswith("-") and args[0] not in ctx.help_option_names)
+        return super().parse_args(ctx, ["status", *args] if lacks_command and not ctx.resilient_parsing else args)
+
+
 class _NoRedirects(HTTPRedirectHandler):
     """A redirect would turn a POST into a GET that seems to succeed, and could send the token to another host."""
 

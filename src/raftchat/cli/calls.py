@@ -28,15 +28,7 @@ Exit codes: 0 done, 1 refused or no node answered, 2 wrong usage.
 """
 
 
-class _StatusByDefault(click.Group):
-    """The group itself takes no --url, which `calls --url … set` would then accept and ignore."""
-
-    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        lacks_command = not args or (args[0].startswith("-") and args[0] not in ctx.help_option_names)
-        return super().parse_args(ctx, ["status", *args] if lacks_command and not ctx.resilient_parsing else args)
-
-
-@click.group(cls=_StatusByDefault, epilog=EPILOG)
+@click.group(cls=api.StatusByDefault, epilog=EPILOG)
 def calls() -> None:
     """Show or change the settings of calls."""
 

@@ -95,6 +95,8 @@ class _Stored(msgspec.Struct, array_like=True):
     expired: Natural = 0
     spared: Natural = 0
     """Nothing is deleted until this period has expired, since backups may need objects that the state lacks."""
+    left_index: Natural = 0
+    """Of the last `MoveOut`. A member whose files are complete up to here needs the bucket no more."""
 
 
 class Bucket(Part):
@@ -165,7 +167,7 @@ class Bucket(Part):
                         objects.remove(digest)
             case MoveOut() if objects:
                 objects.clear()
-                use.spared, state.files.changed = self.period, None
+                use.spared, use.left_index, state.files.changed = self.period, entry.index, None
         return None
 
     def _claim(self, state: ChatState, given: Claim, time_ms: int) -> str | None:

@@ -19,6 +19,7 @@ from raftchat.config import Config
 from raftchat.ipc.membership_requests import NODE_LIMIT, URL_SIZE_MAX_BYTES, Action, Change
 from raftchat.ipc.outcome import Failure
 from raftchat.server.core.access.administration import administrator, cluster_manager, require_administrator_if_any
+from raftchat.server.core.access.caller import Place
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.files.storing import require_complete, require_copied
@@ -34,6 +35,7 @@ from raftchat.server.drivers.routes.request import query_of
 from raftchat.server.jobs.health.members import (
     FailedRead,
     MemberBackup,
+    MemberBucket,
     MemberDamage,
     MemberDisk,
     MemberOffsite,
@@ -75,6 +77,7 @@ _SHARED = {
     "description": "`flag=digest` for each further option that should be equal. Missing before version 0.6.",
 }
 _DISK, _DAMAGE, _BACKUP = api.ref(MemberDisk), api.ref(MemberDamage), api.ref(MemberBackup)
+_BUCKET = api.ref(MemberBucket)
 _PING = api.ref(MemberPing)
 _UPGRADE = api.ref(MemberUpgrade)
 _OTHER_HISTORY = api.ref(OtherHistory)
@@ -110,6 +113,8 @@ async def cluster_status(services: Services, request: Request) -> dict[str, Any]
     for member in status["Members"] if is_public else ():
         if "Offsite" in member:
             member["Offsite"]["Output"] = ""  # What a command prints may hold secrets.
+        if "Bucket" in member and caller_of(request.scope).place is Place.ELSEWHERE:
+            member["Bucket"] |= {"URL": "", "Error": ""}  # Strangers need not learn where the files are.
     return status
 
 
@@ -409,6 +414,7 @@ def _self_reported_properties() -> Json:
         },
         "FlushingMs": number | {"description": "How long the running flush of its log has taken; 0: none runs."},
         "Ping": _PING,
+        "Bucket": _BUCKET,
         "MissedOptions": {
             "type": "array",
             "items": text,

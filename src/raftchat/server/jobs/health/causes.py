@@ -13,6 +13,8 @@ _CAUSES = {
     "disk_low": ("disk_full",),
     "member_behind": ("disk_full",),
     "uploads_failing": ("disk_full", "disk_low", "member_recovering", "maintenance_stuck"),
+    "files_gone": ("bucket_foreign",),
+    "bucket_unclaimed": ("bucket_foreign", "bucket_missing"),
     "backup_failed": ("disk_full", "damage", "upgrade_waiting"),
     "backup_stale": ("member_recovering", "member_behind"),
     "backup_overdue": ("backup_failed", "backup_stale"),
@@ -29,6 +31,8 @@ AFTER_RESTORE = (
     "options_lost",
     "pings_paused",
     "calls_lack_relay",
+    "bucket_missing",
+    "bucket_unclaimed",
 )
 """The health problems that a restore causes. When one is due for a notice, all are announced with it."""
 

@@ -30,7 +30,8 @@ class HealthHint(Shape):
             " `/metrics`; `election_timeout_short`: the voters are too far apart for `--election-timeout`;"
             " `old_upgrade_backup`: a member keeps an old backup from before an upgrade; `room_is_person`: a public"
             " room is named `@` and an account; `calls_failing`: participants of a built-in call could not connect"
-            " within the last day. Later versions may add more."
+            " within the last day; `bucket_versioned`: the bucket keeps deleted files as former versions."
+            " Later versions may add more."
         ),
     ]
     detail: str
@@ -70,6 +71,7 @@ def hints(facts: Facts, auth: str) -> Iterator[HealthHint]:
     yield from _upgrade_backups(facts)
     yield from _rooms_named_like_people(facts)
     yield from _failed_calls(facts)
+    yield from _bucket_versions(facts)
     if outdated := [each for each in facts.status.members if each.replaced_code]:
         detail = " ".join(f"Node {each.id} still runs the old {each.replaced_code}." for each in outdated)
         yield HealthHint("restart_needed", detail, "Run `raft-chat restart` there, to load the system's update.", False)
@@ -166,6 +168,20 @@ def _failed_calls(facts: Facts) -> Iterator[HealthHint]:
         "`raft-chat dismiss calls_failing`.",
         True,
     )
+
+
+def _bucket_versions(facts: Facts) -> Iterator[HealthHint]:
+    """Only the leader writes the marker, so what a former leader reports may be outdated."""
+    leader = next((each for each in facts.status.members if each.id == facts.status.leader), None)
+    is_versioned = facts.state.files.objects and leader and leader.bucket and leader.bucket.is_versioned
+    if is_versioned and "bucket_versioned" not in facts.state.dismissals.hints:
+        yield HealthHint(
+            "bucket_versioned",
+            "The bucket keeps former versions of objects, so deleted files stay in it.",
+            "Turn its versioning off, or add a lifecycle rule that expires former versions. With such a rule, run "
+            "`raft-chat dismiss bucket_versioned`.",
+            True,
+        )
 
 
 def _election_timeout(facts: Facts) -> Iterator[HealthHint]:

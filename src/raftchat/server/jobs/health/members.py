@@ -6,6 +6,8 @@ from typing import Annotated
 
 from msgspec import field
 
+from raftchat.chat.files.marker import Marker
+from raftchat.ipc.bucket_requests import REMEDIES
 from raftchat.server.core.http.shape import Rule, Shape
 
 _AFTER_FAILED_READ_MS = 3_600_000
@@ -81,6 +83,27 @@ class OtherHistory(Shape):
     own_holds: Annotated[str | None, Rule("What only this cluster's history has.")] = None
 
 
+class MemberBucket(Shape):
+    url: Annotated[str, Rule("Its `--files-bucket`.")]
+    keep_ms: Annotated[int, Rule("Its `--files-keep`.")] = 0
+    cache_bytes: Annotated[int, Rule("The size of the bucket's files that are on its disk.")] = 0
+    cache_max_bytes: Annotated[int, Rule("Its `--files-cache`.")] = 0
+    fetched_bytes: Annotated[int, Rule("Read from the bucket since the start.")] = 0
+    copied_bytes: Annotated[int, Rule("Written to the bucket since the start.")] = 0
+    failures: Annotated[int, Rule("Failed requests since the start.")] = 0
+    fault: Annotated[str, Rule(f"Why requests fail now; empty: they do not. So far one of {', '.join(REMEDIES)}.")] = ""
+    error: Annotated[str, Rule("The same in words.")] = ""
+    team: Annotated[str | None, Rule("In the marker `owner.json`. Empty: there is none. null: it was not read.")] = None
+    claim: Annotated[str, Rule("In the marker. It stands for the cluster that may write.")] = ""
+    period: Annotated[int, Rule("In the marker.")] = 0
+    time_ms: Annotated[int, Rule("When the marker was renewed.")] = 0
+    is_versioned: Annotated[bool, Rule("The store keeps former versions. Only a node that has led knows.")] = False
+
+    @property
+    def marker(self) -> Marker | None:
+        return None if self.team is None else Marker(self.team, self.claim, self.period, self.time_ms)
+
+
 class LastError(Shape):
     summary: str
     ago_ms: int
@@ -107,6 +130,7 @@ class DnsCommand(Shape):
 
 
 class Files(Shape):
+    missing: int | None = None
     gone: int = 0
     complete_index: int = 0
     error: str = ""
@@ -153,6 +177,7 @@ class Member(Shape):
     crashes: Crashes = field(default_factory=Crashes)
     internal_error: LastError | None = None
     files: Files = field(default_factory=Files)
+    bucket: MemberBucket | None = None
     backup: MemberBackup = field(default_factory=MemberBackup)
     offsite: MemberOffsite = field(default_factory=MemberOffsite)
     upgrade: MemberUpgrade | None = None

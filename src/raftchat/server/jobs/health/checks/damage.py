@@ -77,13 +77,15 @@ def _failing_disk(facts: Facts, member: Member) -> Iterator[Finding]:
 
 def _files(facts: Facts) -> Iterator[Finding]:
     if gone := max(member.files.gone for member in facts.status.members):
-        yield Finding(
-            "files_gone",
-            0,
-            f"No node has an intact copy of {counted(gone, 'uploaded file')}.",
+        remedy = (
             "`raft-chat verify` names them. Copy each from a backup's folder `files` into a node's under a temporary "
-            "name, give it to the node's user, and rename it. Or delete their messages.",
+            "name, give it to the node's user, and rename it. Or delete their messages."
         )
+        if facts.state.bucket and any(member.bucket for member in facts.status.members):
+            remedy = f"If the bucket has lost them, put its objects back from the store's own backup. Else: {remedy}"
+        elif facts.state.bucket:
+            remedy = f"If they were in the bucket, give the nodes `--files-bucket` again. Else: {remedy}"
+        yield Finding("files_gone", 0, f"No node has an intact copy of {counted(gone, 'uploaded file')}.", remedy)
 
 
 OF_MEMBER = (_damage, _failing_disk)

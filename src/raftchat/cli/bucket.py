@@ -1,0 +1,215 @@
+"""`raft-chat bucket …`: shows the team's bucket for files, claims it, and moves out of it, over REST."""
+
+from __future__ import annotations
+
+import time
+from typing import Any
+
+import click
+
+from raftchat.cli import api, output
+from raftchat.cli.api import example
+from raftchat.common.units import format_duration, format_size
+from raftchat.console import terminal
+from raftchat.console.exits import RUNTIME
+
+_PATH = "/team/bucket"
+_ASK_INTERVAL_S = 0.5
+_PROGRESS_INTERVAL_S = 10.0
+_PATIENCE_S = 10.0
+"""--wait outlasts a problem for this long: after a start or a claim, the members' reports lag."""
+_PASSING = ("no_leader", "raft_process_silent", "shutting_down")
+_FORCIBLE = ("bucket_owner_alive", "bucket_too_large")
+_STATES = {
+    "claimed_by_another": "read-only: another cluster has claimed it",
+    "unclaimed": "read-only: this cluster has not claimed it",
+}
+
+EPILOG = f"""
+\b
+Examples:
+  raft-chat bucket
+  raft-chat bucket --wait
+  raft-chat bucket claim
+  raft-chat bucket move-out
+
+{api.WHO_ADMINISTERS}
+
+Exit codes: 0 done, 1 the bucket cannot be used, refused, or no node answered, 2 wrong usage.
+"""
+
+
+@click.group(cls=api.StatusByDefault, epilog=EPILOG)
+def bucket() -> None:
+    """Show, claim or leave the bucket for files."""
+
+
+@bucket.command(epilog=example("raft-chat bucket status --wait"))
+@api.url_option
+@click.option("--wait", is_flag=True, help="First wait until a move into or out of the bucket has ended.")
+@click.option("--json", "as_json", is_flag=True, help="Print the node's answer as JSON.")
+def status(url: str, wait: bool, as_json: bool) -> None:
+    """Show the bucket's state and problems. This is the default command."""
+    with output.exit_on_error(), api.exit_on_error():
+        found = _wait(url) if wait else _ask(url)
+    if as_json:
+        click.echo(terminal.as_json(found))
+    else:
+        _show(found)
+    if found["Problems"]:
+        raise SystemExit(RUNTIME)
+
+
+@bucket.command(epilog=example("raft-chat bucket claim"))
+@api.url_option
+@click.option("--force", is_flag=True, help="Claim it although another cluster has written to it just now.")
+@click.option("--yes", is_flag=True, help="Do not ask.")
+def claim(url: str, force: bool, yes: bool) -> None:
+    """Make this cluster the one that writes to the bucket.
+
+    Run it after a restore or `recover`, to move in again after a move out, or if the bucket has lost its marker.
+    """
+    with api.exit_on_error():
+        found = _ask(url)
+        if warning := _claim_warning(found):
+            output.say(warning, err=True)
+            if not yes:
+                click.confirm("Claim the bucket?", abort=True, err=True)
+        _change(url, "claim", force)
+    output.say("This cluster writes to the bucket. `raft-chat bucket --wait` follows the files that move in.")
+
+
+@bucket.command("move-out", epilog=example("raft-chat bucket move-out && raft-chat bucket --wait"))
+@api.url_option
+@click.option("--force", is_flag=True, help="Begin although a disk is too small, or the bucket cannot be read now.")
+def move_out(url: str, force: bool) -> None:
+    """Let all nodes fetch and keep all files again.
+
+    The chat goes on meanwhile. `raft-chat bucket claim` moves in again.
+    """
+    with api.exit_on_error():
+        _ask(url)
+        _change(url, "move-out", force)
+    output.say("The nodes fetch all files. Keep --files-bucket until `raft-chat bucket --wait` has returned.")
+
+
+def _ask(url: str) -> dict[str, Any]:
+    try:
+        return api.require_object(url, api.ask(url, _PATH), "State", "Members", "Problems")
+    except api.RequestFailed as error:
+        if error.code == "not_found":
+            raise api.RequestFailed(f"the version at {url} is too old for a bucket") from None
+        raise
+
+
+def _change(url: str, act: str, force: bool) -> None:
+    try:
+        api.send(url, f"{_PATH}/{act}", "POST", {"Force": force})
+    except api.RequestFailed as error:
+        if error.code in _FORCIBLE:
+            raise api.RequestFailed(f"{error} Or add --force.", error.code) from None
+        if error.code == "bucket_failing":
+            raise api.RequestFailed(f"{error} `raft-chat bucket` says what to do.", error.code) from None
+        raise
+
+
+def _claim_warning(found: dict[str, Any]) -> str:
+    """Empty if the claim cannot harm anybody, or will be refused."""
+    own = next((each["Bucket"] for each in found["Members"] if each["ID"] == found["Node"]), None)
+    if not own or found["State"] == "unused":
+        return ""
+    if own["Team"] == "" and found["Files"]:
+        return (
+            f"{found['URL']} has no marker, although {_files(found['Files'], found['Bytes'])} should be there. A "
+            "mistyped URL looks the same, so check it first. After the claim, the nodes copy again what they still "
+            "have, and any other file that is not there counts as lost."
+        )
+    if found["State"] in ("moving_in", "in_use"):
+        return ""
+    return (
+        f"From now on this cluster writes and deletes in {found['URL']}. If the original or another copy of it still "
+        f"runs, that can only read there, and after {format_duration(found['KeepMs'])} it begins to lose the files "
+        "that this cluster does not need. A copy for a test should not claim the bucket."
+    )
+
+
+def _wait(url: str) -> dict[str, Any]:
+    """Return the status at the end of the move, or once a problem has lasted. Raises RequestFailed."""
+    shown, show_at_s, fine_s = "", 0.0, time.monotonic()
+    while True:
+        try:
+            found = _ask(url)
+        except api.RequestFailed as error:
+            # A node that has answered may be restarting.
+            if error.code not in _PASSING and not (shown and not error.code):
+                raise
+            progress, fine_s = str(error), time.monotonic()
+        else:
+            if not found["Problems"]:
+                fine_s = time.monotonic()
+            if not (progress := _progress(found)) or time.monotonic() - fine_s >= _PATIENCE_S:
+                return found
+        if progress != shown and time.monotonic() >= show_at_s:
+            shown, show_at_s = progress, time.monotonic() + _PROGRESS_INTERVAL_S
+            output.say(f"waiting: {progress}", err=True)
+        time.sleep(_ASK_INTERVAL_S)
+
+
+def _progress(found: dict[str, Any]) -> str:
+    """What is left of a move. Empty: none is under way."""
+    if found["State"] == "moving_in":
+        total_bytes = found["Bytes"] + found["WaitingBytes"]
+        share = 100 * found["Bytes"] // max(1, total_bytes)
+        return f"{share} % of {format_size(total_bytes)} copied, {_files(found['WaitingFiles'])} to go"
+    if found["State"] == "moving_out":
+        return "; ".join(f"node {each['ID']} {_lack(each)}" for each in found["Members"] if not each["HasMovedOut"])
+    if found["State"] == "unused" and any(each["Bucket"] for each in found["Members"]):
+        return "the leader has not begun to move files in"
+    return ""
+
+
+def _lack(member: dict[str, Any]) -> str:
+    if not member["Answers"]:
+        return "does not answer"
+    return f"lacks {_files(member['MissingFiles'])}" if member["MissingFiles"] else "counts its files"
+
+
+def _files(count: int, size_bytes: int | None = None) -> str:
+    return f"{count} file{'s' * (count != 1)}" + ("" if size_bytes is None else f" ({format_size(size_bytes)})")
+
+
+def _show(found: dict[str, Any]) -> None:
+    if not (found["URL"] or found["Problems"]):
+        output.say("No bucket is used: every node keeps all files. --files-bucket moves them into an S3 bucket.")
+        return
+    state = found["State"]
+    rows = {"Bucket": found["URL"] or "none on this node", "State": _STATES.get(state, state.replace("_", " "))}
+    if state not in ("unused", "moving_out", "moved_out"):
+        rows["In the bucket"] = _files(found["Files"], found["Bytes"])
+        rows["Waiting"] = _files(found["WaitingFiles"], found["WaitingBytes"])
+        rows["Deleted files"] = f"stay for {format_duration(found['KeepMs'])}"
+    for name, value in rows.items():
+        output.echo(f"{name:<15}{value}")
+    if progress := _progress(found):
+        output.say(f"{'Progress':<15}{progress}")
+    click.echo(f"\n{'NODE':>4}  {'CACHE':<22}  {'MISSING FILES':>13}  BUCKET")
+    for member in found["Members"]:
+        output.echo(_line(member))
+    for problem in found["Problems"]:
+        click.echo()
+        output.say(problem["Detail"], f"  {problem['Remedy']}")
+    if state == "moved_out":
+        click.echo()
+        output.say(
+            "All nodes have all files. You can remove --files-bucket. Delete the prefix once the backups from before "
+            "the move are gone, unless another copy of this chat uses it."
+        )
+
+
+def _line(member: dict[str, Any]) -> str:
+    cache, access = "-", "no --files-bucket" if member["Answers"] else "(the node does not answer)"
+    if own := member["Bucket"]:
+        cache = f"{format_size(own['CacheBytes'])} of {format_size(own['CacheMaxBytes'])}"
+        access = f"fails: {own['Fault']}" if own["Fault"] else "not asked yet" if own["Team"] is None else "answers"
+    missing = "-" if member["MissingFiles"] is None else member["MissingFiles"]
+    return f"{member['ID']:>4}  {cache:<22}  {missing:>13}  {access}"

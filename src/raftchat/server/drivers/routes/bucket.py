@@ -1,0 +1,204 @@
+"""The team's bucket for files: its status, the claim by which a cluster becomes its writer, and the move out of it."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+import msgspec
+from starlette.requests import Request
+from starlette.responses import Response
+
+from raftchat.chat.files.bucket import LEVEL, BucketAct, MoveOut
+from raftchat.chat.files.marker import ABSENT, Marker
+from raftchat.common.units import format_duration, format_size
+from raftchat.server.core.access.administration import Manager, cluster_manager, settled_administrator
+from raftchat.server.core.access.commits import commit_account_change
+from raftchat.server.core.access.identity import caller_of
+from raftchat.server.core.access.respond import json_response, no_content
+from raftchat.server.core.files.bucket import ask_bucket, claim_of
+from raftchat.server.core.http import api
+from raftchat.server.core.http.body import read_object
+from raftchat.server.core.http.problems import Kind, Problem, declare
+from raftchat.server.core.http.shape import Rule, Shape, parse
+from raftchat.server.core.services.services import Services
+from raftchat.server.drivers.routes.cluster import raft_status
+from raftchat.server.drivers.routes.request import query_of
+from raftchat.server.jobs.health.checks.bucket import Stage, has_moved_out, stage_of, waiting
+from raftchat.server.jobs.health.members import ClusterStatus, MemberBucket
+from raftchat.server.jobs.health.report import HealthProblem, assess, health_of
+
+declare("bucket_missing", Kind(409, False, "This node has no `--files-bucket`."))
+declare("bucket_unused", Kind(409, False, "This team has never used a bucket."))
+declare("bucket_foreign", Kind(409, False, "The prefix of `--files-bucket` is not marked as this team's."))
+declare("bucket_owner_alive", Kind(409, False, "Another cluster has lately written to the bucket."))
+declare("bucket_too_large", Kind(409, False, "A member's disk has no room for the bucket's files."))
+
+_ALIVE_HEARTBEATS = 3
+_CHANGE_ERRORS = (400, 401, 403, 408, 409, 413, 415, 422, 503, 507)
+_STAGE = Rule(
+    "`moving_in`: files wait to be copied. `unclaimed`: the cluster only reads, because it was restored, recovered or"
+    " copied, or the marker is lost. `claimed_by_another`: it only reads, because another cluster writes. `moved_out`:"
+    " all members have all files again."
+)
+
+
+class BucketMember(Shape):
+    id: int
+    answers: bool
+    bucket: Annotated[MemberBucket | None, Rule("null: it lacks `--files-bucket`, or does not answer.")]
+    missing_files: Annotated[int | None, Rule("Files that it should have on its disk, and lacks; null: not known.")]
+    has_moved_out: Annotated[bool, Rule("After a move out: it needs the bucket no more.")]
+
+
+class BucketStatus(Shape):
+    url: Annotated[str, Rule("The `--files-bucket` of this node, or else the one that was last used.")]
+    state: Annotated[Stage, _STAGE]
+    files: Annotated[int, Rule("Files of messages that are verified in the bucket.")]
+    bytes: int
+    waiting_files: Annotated[int, Rule("Files of messages that are yet to be copied into it.")]
+    waiting_bytes: int
+    keep_ms: Annotated[int, Rule("How long a deleted file stays in it: the longest `--files-keep` of the members.")]
+    node: Annotated[int, Rule("The member that answers.")]
+    members: list[BucketMember]
+    problems: Annotated[list[HealthProblem], Rule("Those of `GET /team/health` that concern the bucket or its files.")]
+
+
+class BucketChange(Shape):
+    force: bool = False
+
+
+@api.Route(
+    "GET /team/bucket",
+    "getBucket",
+    "The state of the team's bucket for files",
+    answers=api.answer(BucketStatus),
+    errors=(400, 401, 403, 503),
+    description=api.ADMINISTRATORS,
+    parameters=api.CONSISTENCY,
+)
+async def _get(services: Services, request: Request) -> Response:
+    caller, query = caller_of(request.scope), query_of(services, request)
+    await settled_administrator(services, caller, query)
+    report = await raft_status(services, services.config.status_timeout_ms, "raft_process_silent", view=True)
+    # The leader may have reported a marker whose claim this node had not applied yet.
+    await settled_administrator(services, caller, query)
+    assessment = assess(services, report)
+    facts, state = assessment.facts, services.replica.state
+    has_left = bool(state.bucket) and not state.files.objects
+    members = [
+        BucketMember(
+            each.id, bool(each.version), each.bucket, each.files.missing, has_left and has_moved_out(facts, each)
+        )
+        for each in facts.status.members
+    ]
+    keeps_ms = [each.bucket.keep_ms if each.bucket else state.bucket.use.keep_ms for each in members]
+    codes = ("bucket_", "files_gone") if state.bucket else ("bucket_",)
+    status = BucketStatus(
+        services.config.files_bucket or state.bucket.use.url,
+        stage_of(facts),
+        state.files.objects.count,
+        state.files.objects.size_bytes,
+        *waiting(state),
+        max(keeps_ms, default=0),
+        facts.status.id,
+        members,
+        [each for each in health_of(services, assessment).problems if each.code.startswith(codes)],
+    )
+    return json_response(services, status)
+
+
+@api.Route(
+    "POST /team/bucket/claim",
+    "claimBucket",
+    "Make this cluster the one that writes to the bucket",
+    answers=api.COMMITTED,
+    errors=_CHANGE_ERRORS,
+    description=f"{api.ADMINISTRATORS} For a restored, recovered or copied cluster, after a move out, and after the"
+    " bucket has lost its marker. The former owner then only reads. `Force`: also while that one still runs.",
+    body=api.json_body(BucketChange) | {"required": False},
+)
+async def _claim(services: Services, request: Request) -> Response:
+    manager, is_forced = await _change(services, request)
+    await services.require_level(LEVEL)
+    was_used = bool(services.replica.state.bucket)
+    found = await _marker(services)
+    await services.wait_current()
+    state, epoch = services.replica.state, services.replica.epoch
+    owns = state.bucket.owns(epoch, found)
+    # The leader claims an empty prefix for a new team by itself.
+    if (owns and state.files.objects) or (found == ABSENT and not was_used):
+        return no_content(services)
+    if found.team not in ("", state.bucket.use.team) or not state.bucket:
+        whose = "belongs to another team" if found.team else "has files of unknown origin"
+        raise Problem("bucket_foreign", f"The prefix {whose}. Correct --files-bucket, or give it an empty prefix.")
+    alive_ms = _ALIVE_HEARTBEATS * services.config.bucket_heartbeat_ms
+    if found.team and not owns and services.time_ms() - found.time_ms < alive_ms and not is_forced:
+        raise Problem(
+            "bucket_owner_alive",
+            f"Another cluster has written to the bucket within the last {format_duration(alive_ms)}, so it may still "
+            "run. Stop it, and wait that long.",
+        )
+    await _commit(services, manager, "claim bucket", claim_of(services, found), is_forced=is_forced)
+    return no_content(services)
+
+
+@api.Route(
+    "POST /team/bucket/move-out",
+    "moveOutOfBucket",
+    "Let all nodes keep all files again",
+    answers=api.COMMITTED,
+    errors=_CHANGE_ERRORS,
+    description=f"{api.ADMINISTRATORS} The nodes fetch the files in the background. A cluster that only reads the"
+    " bucket may do so too. `Force`: also if a disk is too small, or the bucket cannot be read now.",
+    body=api.json_body(BucketChange) | {"required": False},
+)
+async def _move_out(services: Services, request: Request) -> Response:
+    manager, is_forced = await _change(services, request)
+    if not services.replica.state.bucket:
+        raise Problem("bucket_unused")
+    if not services.replica.state.files.objects:
+        return no_content(services)
+    if not is_forced:
+        if (await _marker(services)).team != services.replica.state.bucket.use.team:
+            raise Problem("bucket_foreign", "The prefix lacks this team's marker. Correct --files-bucket.")
+        await _require_room(services)
+    await _commit(services, manager, "move out of bucket", MoveOut(), is_forced=is_forced)
+    return no_content(services)
+
+
+async def _change(services: Services, request: Request) -> tuple[Manager, bool]:
+    """Return who asks, and whether they force it."""
+    manager = cluster_manager(services, caller_of(request.scope))
+    change = parse(BucketChange, await read_object(request, services.config, is_optional=True), services.config)
+    await services.wait_current()
+    return manager, change.force
+
+
+async def _marker(services: Services) -> Marker:
+    if not services.config.files_bucket:
+        raise Problem(
+            "bucket_missing", "This node has no --files-bucket. Give all nodes that option, and restart them."
+        )
+    marker: Marker = await ask_bucket(services, "marker", Marker)
+    return marker
+
+
+async def _require_room(services: Services) -> None:
+    report = await raft_status(services, services.config.status_timeout_ms, "raft_process_silent", view=True)
+    for member in msgspec.convert(report, ClusterStatus).members:
+        needed_bytes = services.replica.state.files.objects.size_bytes - (
+            member.bucket.cache_bytes if member.bucket else 0
+        )
+        if (disk := member.disk) and disk.size_bytes and needed_bytes > max(0, disk.free_bytes - disk.reserve_bytes):
+            raise Problem(
+                "bucket_too_large",
+                f"Node {member.id} needs {format_size(needed_bytes + disk.reserve_bytes)} free for the files, and has "
+                f"{format_size(disk.free_bytes)}. Enlarge its disk.",
+            )
+
+
+async def _commit(services: Services, manager: Manager, what: str, act: BucketAct, *, is_forced: bool) -> None:
+    url = services.config.files_bucket or services.replica.state.bucket.use.url
+    await manager.audit(services, what, url[:200], {"URL": url, "Force": is_forced})
+    # The principal stands for the session, which these commands have no member for.
+    await commit_account_change(services, None, act.command(), principal=manager.principal(services))

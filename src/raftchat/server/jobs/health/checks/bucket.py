@@ -1,0 +1,158 @@
+"""Checks that the members can use the team's bucket, and that this cluster may write to it.
+
+Each problem is one finding for the cluster: a store mostly fails for all members, who notice it one after the other.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from typing import Literal, cast
+
+from raftchat.chat.files.bucket import LEVEL
+from raftchat.chat.files.marker import ABSENT, Marker
+from raftchat.chat.state import ChatState
+from raftchat.ipc.bucket_requests import REMEDIES, Fault
+from raftchat.server.jobs.health.facts import READ_LOG, Facts, Finding
+from raftchat.server.jobs.health.members import Member
+
+Stage = Literal["unused", "moving_in", "in_use", "unclaimed", "claimed_by_another", "moving_out", "moved_out"]
+
+_NEW_CLAIM_MAX_MS = 15_000
+"""After a claim, all members have read the new marker within this time, or two heartbeats."""
+
+
+def waiting(state: ChatState) -> tuple[int, int]:
+    """Return the number and size of the files that are yet to be copied into the bucket."""
+    references, objects = state.files.references, state.files.objects
+    return (references.files - objects.count, max(0, references.size_bytes - objects.size_bytes)) if objects else (0, 0)
+
+
+def stage_of(facts: Facts) -> Stage:
+    bucket, epoch = facts.state.bucket, facts.status.epoch
+    if not bucket:
+        return "unused"
+    if not facts.state.files.objects:
+        return "moved_out" if all(has_moved_out(facts, each) for each in facts.status.members) else "moving_out"
+    if not bucket.is_claimed_in(epoch):
+        return "unclaimed"
+    # A follower's marker may be a heartbeat old.
+    marker = next((_marker(each) for each in facts.status.members if each.id == facts.status.leader), None)
+    if marker and not bucket.owns(epoch, marker):
+        return "claimed_by_another" if marker.team else "unclaimed"
+    return "moving_in" if waiting(facts.state)[0] else "in_use"
+
+
+def has_moved_out(facts: Facts, member: Member) -> bool:
+    """A file that counts as gone may still be in the bucket, unless the member has looked for it there."""
+    use, marker = facts.state.bucket.use, _marker(member)
+    has_looked = marker is not None and marker.team == use.team
+    return member.files.complete_index >= use.left_index and (has_looked or not member.files.gone)
+
+
+def _marker(member: Member) -> Marker | None:
+    return member.bucket.marker if member.bucket else None
+
+
+def _nodes(members: Sequence[Member]) -> str:
+    *others, last = (str(each.id) for each in members)
+    return f"nodes {', '.join(others)} and {last}" if others else f"node {last}"
+
+
+def _failing(facts: Facts) -> Iterator[Finding]:
+    by_fault: dict[str, list[Member]] = defaultdict(list)
+    errors: dict[str, str] = {}
+    for member in facts.status.members:
+        if member.bucket and (fault := member.bucket.fault):
+            by_fault[fault].append(member)
+            errors.setdefault(fault, member.bucket.error.rstrip("."))
+    if not by_fault:
+        return
+    detail = " ".join(f"The bucket fails for {_nodes(each)}: {errors[fault]}." for fault, each in by_fault.items())
+    detail += " Posts and recent files work."
+    if facts.state.files.objects:
+        detail += " Older files may not open, and new ones may stay on the disks."
+    # A newer member may report a fault that this version does not know.
+    remedies = (REMEDIES.get(cast(Fault, fault), f"On that server, {READ_LOG}.") for fault in by_fault)
+    yield Finding("bucket_failing", 0, detail, f"{' '.join(remedies)} The nodes try again by themselves.")
+
+
+def _missing(facts: Facts) -> Iterator[Finding]:
+    state, members = facts.state, facts.status.reporting
+    urls = [each.bucket.url for each in members if each.bucket]
+    lacking = [each for each in members if not each.bucket]
+    is_wanted = bool(urls) and not state.bucket
+    if is_wanted and state.level < LEVEL:
+        detail = "No file moves into the bucket until all nodes are upgraded."
+        remedy = "Finish the upgrade, and give each node `--files-bucket`."
+        yield Finding("bucket_missing", 0, detail, remedy, cause="versions_differ")
+    elif lacking and (is_wanted or state.files.objects):
+        detail = f"The option --files-bucket is missing on {_nodes(lacking)}."
+        if state.files.objects:
+            detail += " Files that are only in the bucket do not open there."
+        if any(each.id == facts.status.leader for each in lacking):
+            detail += " No file moves into the bucket while the leader lacks it."
+        remedy = (
+            f"There, run `raft-chat service install --files-bucket {state.bucket.use.url or urls[0] or 'URL'} "
+            "--files-bucket-keys FILE` and `raft-chat restart`."
+        )
+        if state.files.objects:
+            remedy += " To do without the bucket, then run `raft-chat bucket move-out`."
+        yield Finding("bucket_missing", 0, detail, remedy)
+
+
+def _foreign(facts: Facts) -> Iterator[Finding]:
+    use = facts.state.bucket.use
+    seen = [(each, marker) for each in facts.status.members if (marker := _marker(each)) and marker.team != use.team]
+    if strangers := [each for each, marker in seen if marker.team]:
+        detail = f"The prefix of --files-bucket on {_nodes(strangers)} belongs to another team, so it is not used."
+        remedy = f"Correct `--files-bucket`. This team's files were last in {use.url}."
+        if not use.team:
+            remedy = "Give `--files-bucket` a prefix of its own. An imported team needs a new one too."
+        yield Finding("bucket_foreign", 0, detail, remedy)
+    elif not use.team and (beside := [each for each in facts.status.members if _marker(each) not in (None, ABSENT)]):
+        detail = f"The prefix of --files-bucket on {_nodes(beside)} has files of unknown origin, so it is not used."
+        yield Finding("bucket_foreign", 0, detail, "Give `--files-bucket` an empty prefix.")
+    elif unmarked := [each for each, marker in seen if _needs_marker(facts, each, marker)]:
+        yield Finding(
+            "bucket_foreign",
+            0,
+            f"The prefix of --files-bucket on {_nodes(unmarked)} lacks this team's marker, owner.json. The URL is "
+            "wrong, or the bucket has lost objects. Older files may not open, and none leaves the disks there.",
+            f"Correct `--files-bucket`: this team's files were last in {use.url}. If the URL is right, put back what "
+            "you can from the store's own backup, and run `raft-chat bucket claim`. That copies again what the nodes "
+            "still have.",
+        )
+
+
+def _needs_marker(facts: Facts, member: Member, found: Marker) -> bool:
+    use = facts.state.bucket.use
+    if not facts.state.files.objects:
+        return bool(member.files.gone)  # After a move out, the prefix may be deleted.
+    if facts.state.bucket.owns(facts.status.epoch, found):
+        return False  # The leader is about to write it.
+    age_ms = facts.now_ms - dict(use.starts_ms).get(use.spared, 0)
+    return age_ms > min(_NEW_CLAIM_MAX_MS, 2 * facts.config.bucket_heartbeat_ms)
+
+
+def _unclaimed(facts: Facts) -> Iterator[Finding]:
+    if not facts.state.files.objects:
+        return
+    if not facts.state.bucket.is_claimed_in(facts.status.epoch):
+        why = "it was restored, recovered or copied"
+    elif stage_of(facts) == "claimed_by_another":
+        why = "another cluster has claimed it"
+    else:
+        return
+    yield Finding(
+        "bucket_unclaimed",
+        0,
+        f"This cluster only reads the bucket, because {why}. New files stay on the disks, and the bucket's owner "
+        "deletes files that this cluster may still need.",
+        "If this cluster replaces the other one, run `raft-chat bucket claim`. If both shall go on, run "
+        "`raft-chat bucket move-out` here.",
+    )
+
+
+OF_MEMBER = ()
+OF_CLUSTER = (_failing, _missing, _foreign, _unclaimed)

@@ -1,0 +1,126 @@
+"""What health says of the bucket for files."""
+
+import msgspec
+import pytest
+
+from raftchat.chat.files.marker import ABSENT, ABSENT_BESIDE_FILES, Marker
+from raftchat.ipc.bucket_requests import REMEDIES
+from tests.support.server.bucket import TEAM, URL, team, team_with_bucket
+
+__all__ = ["team"]
+
+LACKING = {"Bucket": None}
+GONE = {"Files": {"Missing": 2, "Gone": 2}}
+
+
+def only(team, code):
+    (problem,) = team.health()["Problems"]
+    assert (problem["Code"], problem["Node"]) == (code, None)
+    return f"{problem['Detail']} {problem['Remedy']}"
+
+
+def test_a_store_that_is_down_for_all_gives_one_notice(team):
+    team.move_in()
+    assert team.problems() == []
+    team.marker = None
+    notice = team.announce()
+    assert notice.count("Warning") == 1
+    assert "fails for nodes 1, 2 and 3: no answer. Posts and recent files work." in notice
+    assert REMEDIES["unreachable"] in notice
+
+
+def test_each_fault_has_its_remedy_also_that_of_a_newer_version(team):
+    team.reports[2] = {"Bucket": {"Fault": "no_keys", "Error": "there are no keys"}}
+    team.reports[3] = {"Bucket": {"Fault": "new", "Error": "it is new"}}
+    text = only(team, "bucket_failing")
+    assert all(each in text for each in ("node 2: there are no keys", REMEDIES["no_keys"], "node 3: it is new", "log"))
+
+
+def test_a_member_without_the_option_is_a_problem_until_the_team_moves_out(team):
+    team.reports[1] = LACKING
+    assert "while the leader lacks it" in only(team, "bucket_missing")
+    team.move_in()
+    team.reports = {1: {}, 2: LACKING, 3: {}}
+    text = only(team, "bucket_missing")
+    assert ("missing on node 2." in text, f"--files-bucket {URL}" in text, "leader" in text) == (True, True, False)
+    team.change("move-out")
+    assert team.problems() == []
+    team.reports = dict.fromkeys(team.reports, LACKING)
+    assert team.problems() == []
+    team.reports[3] = LACKING | GONE
+    assert "give the nodes `--files-bucket` again" in only(team, "files_gone")
+
+
+def test_the_option_waits_for_an_upgrade(tmp_path):
+    with team_with_bucket(tmp_path, level=5) as team:
+        assert "until all nodes are upgraded" in only(team, "bucket_missing")
+
+
+@pytest.mark.parametrize(
+    ("is_in_use", "marker", "said"),
+    [
+        (False, Marker("other", "x", 1, 0), "a prefix of its own"),
+        (False, ABSENT_BESIDE_FILES, "files of unknown origin"),
+        (True, Marker("other", "x", 1, 0), "belongs to another team"),
+        (True, ABSENT, "lacks this team's marker"),
+    ],
+)
+def test_a_prefix_that_is_not_the_teams(team, is_in_use, marker, said):
+    if is_in_use:
+        team.move_in()
+    team.reports[2] = {"Bucket": msgspec.to_builtins(marker)}
+    text = only(team, "bucket_foreign")
+    assert (said in text, "on node 2" in text) == (True, True)
+
+
+def test_a_lost_marker_explains_lost_files_and_a_copy_that_only_reads(team):
+    team.move_in(is_copy=True)
+    team.marker, team.reports[1] = ABSENT, GONE
+    assert len(team.problems()) == 3
+    notice = team.announce()
+    assert (notice.count("Warning"), "marker" in notice) == (1, True)
+
+
+def test_the_prefix_may_be_deleted_after_a_move_out(team):
+    team.move_in()
+    team.change("move-out")
+    team.marker = ABSENT
+    assert team.problems() == []
+
+
+def test_only_the_leaders_marker_shows_that_another_cluster_has_claimed(team):
+    team.move_in()
+    other = {"Bucket": msgspec.to_builtins(Marker(TEAM, "other", 2, 0))}
+    team.reports[2] = other
+    assert team.problems() == []
+    team.reports[1] = other
+    assert "another cluster has claimed it. New files stay on the disks" in only(team, "bucket_unclaimed")
+
+
+def test_a_copy_is_told_to_claim_or_to_move_out(team):
+    team.move_in(is_copy=True)
+    assert "restored, recovered or copied" in only(team, "bucket_unclaimed")
+    team.change("move-out")
+    assert team.problems() == []
+
+
+def test_a_low_disk_names_the_cache(team):
+    team.move_in()
+    team.reports[2] = {
+        "Disk": {"FreeBytes": 1, "SizeBytes": 1 << 30, "BytesPerDay": 0},
+        "Bucket": {"CacheBytes": 5 << 20},
+    }
+    assert "lower `--files-cache`: the cache takes 5.0 MiB" in team.health()["Problems"][0]["Remedy"]
+
+
+def test_a_store_with_versions_gives_a_hint_that_can_be_dismissed(team):
+    def has_hint():
+        return "bucket_versioned" in [hint["Code"] for hint in team.health()["Hints"]]
+
+    team.move_in()
+    team.reports[2] = {"Bucket": {"IsVersioned": True}}
+    assert not has_hint()
+    team.reports[1] = team.reports[2]
+    assert has_hint()
+    team.ask("POST", "/team/health/dismiss", team.ada, {"Code": "bucket_versioned"}).raise_for_status()
+    assert not has_hint()
