@@ -191,7 +191,8 @@ class Bucket(Part):
 
     @on(TimeSetBack)
     def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
-        self.use.starts_ms = [(period, back.past(start_ms)) for period, start_ms in self.use.starts_ms]
+        if back.is_certain:  # Else the clocks may return, and all periods would expire at once.
+            self.use.starts_ms = [(period, back.past(start_ms)) for period, start_ms in self.use.starts_ms]
 
     def to_json(self) -> Any:
         return msgspec.to_builtins(self.use)
