@@ -36,6 +36,7 @@ from raftchat.chat.team import commands as team
 from raftchat.chat.team import devices, member_rights
 from raftchat.chat.team.default_rooms import SetDefaultRooms
 from tests.support.chat.assistant_commands import about_assistants
+from tests.support.chat.bucket_commands import about_bucket
 from tests.support.chat.call_commands import about_calls
 from tests.support.chat.mail_commands import about_mail
 from tests.support.reference_log.log import pack
@@ -122,9 +123,10 @@ class RoomClient(Client):
                 self.tries.append(batch[-1])
         if sessions and all(node.maintenance.state.level >= MAIL_LEVEL for node in simulation.up()):
             state = random.choice(simulation.up()).maintenance.state
-            commands = about_mail(random, state, random.choice(sessions)[0], By(LOCAL_ADMIN, "::1"))
-            batch.append(Post(len(self.tries) + 1, record=pack(*random.choice(commands))))
-            self.tries.append(batch[-1])
+            of_mail = about_mail(random, state, random.choice(sessions)[0], By(LOCAL_ADMIN, "::1"))
+            for commands in (of_mail, about_bucket(random, state)):
+                batch.append(Post(len(self.tries) + 1, record=pack(*random.choice(commands))))
+                self.tries.append(batch[-1])
             batch.append(self._about_a_call(state, random.choice(sessions)[0]))
         self._send(self._somebody(), batch)
         self._wait(batch, self._act)

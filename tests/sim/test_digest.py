@@ -35,6 +35,7 @@ from raftchat.chat.dismissals import Dismiss
 from raftchat.chat.domain import SetAccount
 from raftchat.chat.domain_names import SetPresent
 from raftchat.chat.feature_level import raise_level
+from raftchat.chat.files import bucket
 from raftchat.chat.files.commands import set_picture
 from raftchat.chat.files.tickets import NoteTicket
 from raftchat.chat.health import GoodBackup, NoteBackup
@@ -159,6 +160,7 @@ COMMANDS += (
     SetBuiltInCalls("a" * 64, True, ("turn:example.org",), "b" * 64).command(),
     Command(KIND_POST, b"kept", b'"BuiltInCall":{"State":"open"},"User":"ann","Message":"Call"'),
 )
+COMMANDS += (bucket.Claim("https://s3.example.org/chat", "team", 0, "claim", "", 0, 1000).command(),)
 ONLY_ROWS = ["saved", "threads"]
 STATELESS = ["clock", "restores", "time_corrections", "downloads"]
 NO_BOTS = dict.fromkeys(("Bots", "BotPasses", "BotPlaces", "BotEndpoints"))
@@ -262,6 +264,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"Takeovers": None}, ["takeovers"]),
         ({"RestartTurns": None}, ["restart_turns"]),
         ({"BuiltInCalls": None}, ["built_in_calls"]),
+        ({"Bucket": None}, ["bucket"]),
         ({"Hooks": None}, ["hooks"]),
         ({"Schedule": None}, ["schedule"]),
         ({"Groups": None}, ["accounts", "groups"]),

@@ -23,6 +23,7 @@ LOADED_ON_DEMAND = {
     "acme",
     "aiosmtplib",
     "argon2",
+    "botocore",
     "cryptography",
     "dns",
     "emoji",
@@ -33,6 +34,7 @@ LOADED_ON_DEMAND = {
     "Stemmer",
     "webauthn",
 }
+OF_THE_BUCKET = ("raftchat.bucket", "raftchat.node.files.bucket", "raftchat.server.jobs.bucket", "urllib3")
 REPEATED_IMPORTS_MAX = 20
 """A few small modules are not worth a line in `SHARED_MODULES`."""
 EFFECTS_OF_IMPORTS = """
@@ -72,6 +74,7 @@ def test_a_start_imports_modules_once_and_a_restarted_worker_imports_them_anew(n
     assert imports_of(node)["raftchat.config"] == 2
     node.must_post("general", "hello")
     assert node.stop() == 0
+    assert not [module for module in imports_of(node) if module.startswith(OF_THE_BUCKET)]
 
 
 def test_shared_imports_draw_no_random_number_and_leave_no_file_or_thread():

@@ -71,6 +71,7 @@ from raftchat.chat.vacuum import VacuumStep
 from raftchat.config import Config
 from tests.support.chat.account_story import DAY_MS
 from tests.support.chat.assistant_commands import about_assistants
+from tests.support.chat.bucket_commands import about_bucket
 from tests.support.chat.call_commands import about_calls
 from tests.support.chat.identity_commands import about_externals, about_factors
 from tests.support.chat.mail_commands import about_mail
@@ -152,6 +153,7 @@ class FullStory(Story):
         groups += [self._sections] * (level >= sections.LEVEL)
         groups += [self._mail] * 4 * (level >= 6)
         groups += [lambda: about_calls(random, self.state, self.account, self.key)] * (level >= 6)
+        groups += [lambda: about_bucket(random, self.state)] * 2 * (level >= 6)
         found = [each for each in random.choice(groups)() if _level_for(each) <= level]
         if not found:
             return []

@@ -20,6 +20,7 @@ from raftchat.chat.commands import KIND_NOOP, KIND_RETENTION
 from raftchat.chat.domain import KIND_DNS_CHALLENGE, KIND_DOMAIN, KIND_RENEWAL
 from raftchat.chat.domain_names import KIND_NAMES
 from raftchat.chat.feature_level import KIND_LEVEL
+from raftchat.chat.files.bucket import KIND_BUCKET
 from raftchat.chat.health import KIND_HEALTH
 from raftchat.chat.offsite import KIND_OFFSITE
 from raftchat.chat.restart_turns import KIND_TURN
@@ -50,6 +51,7 @@ OWN_KINDS = (
     KIND_TICK,
     KIND_TURN,
     KIND_SET_TIME_BACK,
+    KIND_BUCKET,
 )
 """The kinds of entries that a new node writes by itself. Any other kind makes its chat count as used."""
 _OWN_ENTRIES_MAX = 1000

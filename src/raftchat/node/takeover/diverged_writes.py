@@ -24,6 +24,7 @@ from raftchat.chat.audit.limit import KIND_AUDIT_LIMIT
 from raftchat.chat.bots.bots import KIND_BOT
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, KIND_REMOVE_ROOM, KIND_RETENTION
 from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION
+from raftchat.chat.files.bucket import KIND_BUCKET
 from raftchat.chat.files.commands import KIND_PICTURE
 from raftchat.chat.hooks.commands import KIND_HOOK
 from raftchat.chat.links.state import KIND_LINK_PREVIEWS
@@ -61,6 +62,7 @@ _KEYS_BY_ACT = {
     KIND_AUDIT_LIMIT: {"set": "other"},
     KIND_SIGN_ON: {"link": "password", "unlink": "other"},
     KIND_ASSISTANT: {"switch": "other", "consent": "other", "replayed": "revoke"},
+    KIND_BUCKET: {"claim": "other", "out": "other"},
 }
 """Maps an entry's kind and act to its key in `Holdings.counts`. Other acts, such as logins, are not counted."""
 _STEP_BYTES = 64 * 1024
@@ -154,6 +156,8 @@ def _count_account(held: Holdings, entry: _log.Entry) -> None:
 
 def _count_act(held: Holdings, entry: _log.Entry) -> None:
     fields = orjson.loads(entry.value)
+    if entry.kind == KIND_BUCKET and fields.get("IsFirst"):
+        return  # The leader makes that claim by itself.
     is_sign_up = entry.kind == KIND_SIGN_ON and fields.get("New")
     if key := "register" if is_sign_up else _KEYS_BY_ACT[entry.kind].get(fields.get("Act")):
         _add(held, key, entry)

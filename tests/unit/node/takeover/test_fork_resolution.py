@@ -15,6 +15,7 @@ from raftchat.chat.accounts.account_commands import Disable, bind_to_session, re
 from raftchat.chat.accounts.names import guards
 from raftchat.chat.accounts.reset_links import NewLogin, use_link
 from raftchat.chat.commands import KIND_NOOP, KIND_POST
+from raftchat.chat.files import bucket
 from raftchat.chat.messages.message import encode_post
 from raftchat.datadir import identity, joined, removed
 from raftchat.datadir.cluster_view import ClusterView, Standing
@@ -114,6 +115,15 @@ def test_holdings_count_a_reset_by_link_and_a_sign_up_but_no_login_and_no_expiry
         for command in commands:
             log.append(_log.pack(*command), 1, NOW_MS)
         assert asyncio.run(Tally(log, 0).holdings(5, "")).counts == {"password": 1, "register": 1, "revoke": 1}
+
+
+def test_holdings_count_what_an_administrator_did_with_the_bucket_but_not_the_leaders_work(tmp_path) -> None:
+    claims = [bucket.Claim("", "team", 0, "claim", "", 0, 1000, is_first) for is_first in (True, False)]
+    acts = [*claims, bucket.NoteMarked("claim"), bucket.BeginPeriod(3, "next", 0, "", 1000), bucket.MoveOut()]
+    with closing(_log.Log(str(tmp_path), new_segment_id=new_segment_id, segment_size_bytes=1 << 20)) as log:
+        for act in acts:
+            log.append(_log.pack(*act.command()), 1, NOW_MS)
+        assert asyncio.run(Tally(log, 0).holdings(5, "")).counts == {"other": 2}
 
 
 def test_history_whose_count_is_incomplete_does_not_end_by_itself() -> None:
