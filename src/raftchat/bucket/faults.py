@@ -13,6 +13,9 @@ _BY_CODE: dict[str, Fault] = {
     "InvalidToken": "keys",
     "NoSuchBucket": "no_bucket",
     "InvalidBucketName": "no_bucket",
+    "PermanentRedirect": "not_s3",  # The bucket is in another region.
+    "TemporaryRedirect": "not_s3",
+    "AuthorizationHeaderMalformed": "not_s3",
     "RequestTimeTooSkewed": "clock",
     "QuotaExceeded": "full",
     "XMinioStorageFull": "full",
@@ -29,7 +32,7 @@ _MEANINGS: dict[Fault, str] = {
     "slow": "the store is overloaded",
     "denied": "the store refuses access",
     "failing": "the store fails",
-    "not_s3": "the server does not answer as an S3 store",
+    "not_s3": "the server does not answer as this bucket's S3 store",
 }
 
 

@@ -23,7 +23,6 @@ MARKER = "owner.json"
 _FOLDER = "files/"
 _NAME = re.compile(rf"{_FOLDER}([0-9a-f]{{64}})\.([1-9][0-9]{{0,14}})")
 _PAGE = 1000
-_MARKER_MAX_BYTES = 4096
 
 
 class DamagedObject(Exception):
@@ -40,11 +39,12 @@ class BucketObjects:
     def marker(self) -> Marker:
         try:
             with self._s3.get(MARKER) as body:
-                return msgspec.json.decode(body.whole(_MARKER_MAX_BYTES), type=Marker)
+                return msgspec.json.decode(next(body.pieces(), b""), type=Marker)
         except NoSuchObject:
             # Some stores tell of a missing bucket only in a list.
             return ABSENT_BESIDE_FILES if self._s3.list(_FOLDER, "", 1)[0] else ABSENT
         except (msgspec.DecodeError, UnicodeDecodeError):
+            self._s3.list(_FOLDER, "", 1)  # This tells a damaged marker from a web server that answers everything.
             raise BucketFailed("wrong_bytes", f"the store returns a damaged {MARKER}") from None
 
     def mark(self, marker: Marker) -> bool:
