@@ -36,6 +36,7 @@ class Cache:
         self._walk: Iterator[bool] | None = None
         self._began_ms = self._idle_ms = self._recount_ms = -inf
         self._may_evict = False
+        self._relistings = 0
         inventory.on_cached = self._add
 
     @property
@@ -59,10 +60,13 @@ class Cache:
         """Go on for a slice, right after the inventory's `follow`. Returns when to go on. Raises OSError."""
         self._may_evict = may_evict
         if self._walk is None:
-            is_too_large = may_evict and self._staying_bytes > self._limit_bytes()
-            if now_ms < (due_ms := self._idle_ms if is_too_large else self._recount_ms):
+            inventory = self._inventory
+            can_shrink = may_evict and len(inventory.evicted) < _EVICTED_MAX
+            is_too_large = can_shrink and self._staying_bytes > self._limit_bytes()
+            is_urgent = is_too_large or self._relistings != inventory.relistings
+            if now_ms < (due_ms := self._idle_ms if is_urgent else self._recount_ms):
                 return due_ms
-            self._began_ms, self._added_bytes = now_ms, 0
+            self._began_ms, self._added_bytes, self._relistings = now_ms, 0, inventory.relistings
         walk, self._walk = self._walk or self._shrink(), None
         self._walk, _ = advanced(walk)
         if self._walk is not None:

@@ -64,6 +64,8 @@ class Inventory:
         """The sizes of the surplus files that leave the cache."""
         self.on_cached: Callable[[str], None] = lambda digest: None
         """Called for a file that may have just entered the cache."""
+        self.relistings = 0
+        """How often the state has changed in a way that could not be followed file by file."""
         self._store = store
         self._grace_ms = config.delete_grace_ms
         self._promise_ms = config.file_answer_age_ms + config.request_timeout_ms
@@ -120,6 +122,7 @@ class Inventory:
         self._now_ms, self._log_ms = now_ms, max(wall_ms, state.applied_time_ms)
         changed, files.changed = files.changed, set()
         if changed is None:
+            self.relistings += 1
             self._unchecked.update(self.surplus, self.missing.wanted.copy())
             self._relist_missing()
             self._relist_surplus()
