@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Iterable
 from itertools import islice
 
 from raftchat.chat.files.bucket import NoteObjects
@@ -65,14 +66,22 @@ class Copying:
     async def _fill_queue(self) -> None:
         files = self._files
         changed, files.changed = files.changed or set(), set()
-        candidates = self._queue | {digest: 0.0 for digest in islice(changed, _QUEUE_MAX) if digest not in self._queue}
-        waiting = (digest for digest in candidates if digest in files.references and not files.objects.get(digest))
-        self._queue = {digest: candidates[digest] for digest in islice(waiting, _QUEUE_MAX)}
+        self._append(islice(changed, max(0, 2 * _QUEUE_MAX - len(self._queue))))
+        self._queue = {
+            digest: due_s
+            for digest, due_s in self._queue.items()
+            if digest in files.references and not files.objects.get(digest)
+        }
         for _ in range(_SLICES):
             files = self._files
             if len(self._queue) >= min(files.references.files - files.objects.count, _QUEUE_MAX):
                 return
             digests = list(islice(files.references.digests(after=self._cursor), _SLICE))
             self._cursor = digests[-1] if digests else ""
-            self._queue = {digest: 0.0 for digest in digests if not files.objects.get(digest)} | self._queue
+            self._append(digest for digest in digests if not files.objects.get(digest))
             await asyncio.sleep(0)
+
+    def _append(self, digests: Iterable[str]) -> None:
+        """No file overtakes another, or some might never get their turn."""
+        for digest in digests:
+            self._queue.setdefault(digest, 0.0)

@@ -24,8 +24,8 @@ class Ownership:
         self._services = services
         self._heartbeat_ms = services.config.bucket_heartbeat_ms
         self._lock = asyncio.Lock()
-        self._confirmed: tuple[str, float] = "", 0.0
-        """The claim that was last found in the marker, and until when that counts."""
+        self._looked: tuple[list[str], float] = [], 0.0
+        """The cluster's claims at the last look at the marker, and until when that look counts."""
         self._was_foreign = False
 
     @property
@@ -40,16 +40,18 @@ class Ownership:
             bucket = replica.state.bucket
             if not self.leads or (bucket and not bucket.is_claimed_in(replica.epoch)):
                 return False
-            if [self._confirmed[0]] == bucket.use.claims[-1:] and services.clock_s() < self._confirmed[1]:
-                return True
+            if self._looked[0] == bucket.use.claims and services.clock_s() < self._looked[1]:
+                return not self._was_foreign
+            self._looked = [], 0.0
             found: Marker = await ask_bucket(services, "marker", Marker)
             await services.wait_current()
             if not replica.state.bucket and found == ABSENT:
                 await self._begin()
-            if not self._owns(found):
-                return False
-            await self._renew(found)
-            return self.leads
+            claims = replica.state.bucket.use.claims
+            if owns := self._owns(found):
+                await self._renew(found)
+            self._looked = claims, services.clock_s() + _CONFIRMED_HEARTBEATS * self._heartbeat_ms / 1000
+            return owns and self.leads
 
     async def _begin(self) -> None:
         claim = claim_of(self._services, ABSENT)
@@ -74,4 +76,3 @@ class Ownership:
             await ask_bucket(services, "mark", None, Marker=msgspec.to_builtins(own))
         if bucket.use.replaces is not None:
             await commit_change(services, NoteMarked(own.claim).command())
-        self._confirmed = own.claim, services.clock_s() + _CONFIRMED_HEARTBEATS * self._heartbeat_ms / 1000

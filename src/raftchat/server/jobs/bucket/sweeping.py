@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
+from functools import partial
 from itertools import groupby, islice, takewhile
 
 from raftchat.chat.files.bucket import PERIODS_PER_KEEP, BeginPeriod, NoteLost, NoteObjects
@@ -20,6 +21,8 @@ log = logging.getLogger(__name__)
 
 _BATCH = 16
 _SLICE = 250
+_POSTPONED_MAX = 100
+"""With more failures, the sweep begins again."""
 _END = "g"
 """Sorts after every digest."""
 
@@ -35,6 +38,8 @@ class Sweeping:
         self._swept = 0
         """The period of the last sweep that this worker has finished."""
         self._keep_ms = services.config.files_keep_ms
+        self._postponed: list[Callable[[], Awaitable[object]]] = []
+        """Work on single files that has failed. It must not keep the files after them beyond their deadline."""
 
     async def step(self) -> bool:
         """Do what is due. Raises Problem."""
@@ -42,13 +47,25 @@ class Sweeping:
             self._swept = 0
         elif self._services.replica.state.bucket:
             await self._begin_period_if_due()
-            if (period := self._services.replica.state.bucket.period) != self._swept:
-                try:
+            try:
+                if (period := self._services.replica.state.bucket.period) != self._swept:
                     await self._sweep()
-                except _NotOwner:
-                    return False
-                self._swept = period
+                    self._swept = period
+                else:
+                    for _ in range(len(self._postponed)):
+                        await self._postponed[0]()
+                        del self._postponed[0]
+            except _NotOwner:
+                return False
+            if self._postponed:
+                raise Problem("bucket_failing")
         return False
+
+    def _postpone(self, failure: BaseException, work: Callable[[], Awaitable[object]]) -> None:
+        if not isinstance(failure, Problem) or len(self._postponed) > _POSTPONED_MAX:
+            self._swept = 0
+            raise failure
+        self._postponed.append(work)
 
     async def _begin_period_if_due(self) -> None:
         services, replica = self._services, self._services.replica
@@ -75,19 +92,27 @@ class Sweeping:
         return max(services.config.files_keep_ms, *(before_ms if each is None else each for each in told))
 
     async def _sweep(self) -> None:
-        services, last, deleted = self._services, "", 0
+        last, deleted, self._postponed = "", 0, []
         async for groups, reached in self._pages():
-            await self._check_recorded(last, reached, {each for copies in groups for each in copies})
+            await self._check_recorded(last, reached, {each[:2]: each for copies in groups for each in copies})
             last = reached
             for copies in groups:
-                state = services.replica.state
-                for each in state.bucket.surplus(state, copies):
-                    await self._require_ownership()
-                    await ask_bucket(services, "delete", None, Object=tuple(each))
-                    deleted += 1
+                deleted += await self._delete_surplus(copies)
                 await asyncio.sleep(0)
         if deleted:
             log.info("Deleted files in the bucket that no backup needs any more", extra={"count": deleted})
+
+    async def _delete_surplus(self, copies: Sequence[BucketObject]) -> int:
+        """Returns how many of a file's objects it has deleted."""
+        state = self._services.replica.state
+        for count, each in enumerate(surplus := state.bucket.surplus(state, copies)):
+            await self._require_ownership()
+            try:
+                await ask_bucket(self._services, "delete", None, Object=tuple(each))
+            except Problem as failure:
+                self._postpone(failure, partial(self._delete_surplus, copies))
+                return count
+        return len(surplus)
 
     async def _pages(self) -> AsyncIterator[tuple[list[list[BucketObject]], str]]:
         """Yield the objects of some files, by file, and the digest up to which all are listed."""
@@ -104,13 +129,15 @@ class Sweeping:
             if groups:
                 yield groups, groups[-1][0].digest
 
-    async def _check_recorded(self, after: str, last: str, listed: set[BucketObject]) -> None:
+    async def _check_recorded(self, after: str, last: str, listed: dict[tuple[str, int], BucketObject]) -> None:
         """Read the recorded objects in this range of digests that the list lacks, or shows changed."""
         while True:
             rows = self._services.replica.state.files.objects.each(after)
             if not (known := list(takewhile(lambda each: each.digest <= last, islice(rows, _SLICE)))):
                 return
-            after, doubtful = known[-1].digest, [each for each in known if each not in listed]
+            after, pairs = known[-1].digest, ((each, listed.get(each[:2])) for each in known)
+            # An intact one gets the list's tag, since a proxy may change the ETag of a download.
+            doubtful = [each._replace(tag=(shown or each).tag) for each, shown in pairs if each != shown]
             for start in range(0, len(doubtful), _BATCH):
                 await self._verify(doubtful[start : start + _BATCH])
             await asyncio.sleep(0)
@@ -119,11 +146,15 @@ class Sweeping:
         services = self._services
         await self._require_ownership()
         reads = (ask_bucket(services, "verify", BucketObject | None, Object=tuple(each)) for each in doubtful)
-        outcomes: list[BucketObject | None] = await asyncio.gather(*reads)
-        if lost := [each[:2] for each, found in zip(doubtful, outcomes, strict=True) if found is None]:
+        outcomes = [*zip(doubtful, await asyncio.gather(*reads, return_exceptions=True), strict=True)]
+        if lost := [each[:2] for each, found in outcomes if found is None]:
             await commit_change(services, NoteLost(lost).command())
-        if retagged := [found for found in outcomes if found is not None and found not in doubtful]:
+        intact = (each for each, found in outcomes if isinstance(found, BucketObject))
+        if retagged := [each for each in intact if services.replica.state.files.objects.get(each.digest) != each]:
             await commit_change(services, NoteObjects(list(retagged)).command())
+        for each, found in outcomes:
+            if isinstance(found, BaseException):
+                self._postpone(found, partial(self._verify, [each]))
 
     async def _require_ownership(self) -> None:
         if not await self._ownership.confirm():

@@ -1,0 +1,298 @@
+"""The leader's work on the bucket, step by step, with a Raft process that answers from a set of objects."""
+
+import asyncio
+import os
+from collections import Counter
+from hashlib import sha256
+from types import SimpleNamespace
+
+import msgspec
+import pytest
+
+from raftchat.chat.commands import Command
+from raftchat.chat.files.bucket import PERIODS_PER_KEEP, MoveOut
+from raftchat.chat.files.marker import ABSENT, ABSENT_BESIDE_FILES, Marker
+from raftchat.chat.files.objects import BucketObject
+from raftchat.config import Config
+from raftchat.ipc.file_requests import Holding
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.jobs.bucket import copying, sweeping
+from raftchat.server.jobs.bucket.copying import Copying
+from raftchat.server.jobs.bucket.ownership import Ownership
+from raftchat.server.jobs.bucket.sweeping import Sweeping
+from tests.support.chat.bucket_story import KEEP_MS, PERIOD_MS, SIZE_BYTES, BucketStory
+
+DIGESTS = sorted(sha256(b"%d" % number).hexdigest() for number in range(60))
+A, B, C = DIGESTS[:3]
+PAGE = 3
+
+
+class Leader(BucketStory):
+    """It stands for the worker's `Services` and their link."""
+
+    leads = is_ready = True
+    random_bytes = staticmethod(os.urandom)
+
+    def __init__(self):
+        super().__init__()
+        self.config, self.link = Config(files_keep_ms=KEEP_MS), self
+        self.replica = SimpleNamespace(state=self.state, replayed=True, epoch=0)
+        self.members = [{"Bucket": {"KeepMs": KEEP_MS}}]
+        self.marker, self.listed = ABSENT, {}
+        self.lacking, self.damaged, self.refused = set(), set(), set()
+        """The files that this node cannot send, whose objects are damaged, and about which the store fails."""
+        self.tag_of_read = None
+        self.asked = Counter()
+        self.ownership = Ownership(self)
+        self.copying, self.sweeping = Copying(self, self.ownership), Sweeping(self, self.ownership)
+
+    def time_ms(self):
+        return self.now_ms
+
+    def clock_s(self):
+        return self.now_ms / 1000
+
+    async def wait_current(self, *_):
+        pass
+
+    require_level = wait_current
+
+    def pack(self, kind, key, value, principal):
+        return Command(kind, key, value)
+
+    def propose_alone(self, command, resolve):
+        resolve(self.commit(command))
+
+    async def status(self, timeout_ms):
+        return {"Members": self.members, "Clock": {"NowMs": self.now_ms}}
+
+    async def files(self, request):
+        self.asked[request["Act"]] += 1
+        if (request.get("Hash") or request.get("Object", [""])[0]) in self.refused:
+            return Holding.FAILED, b"the store refuses access"
+        return Holding.STORED, msgspec.json.encode(self._answer(request))
+
+    def _answer(self, request):
+        match request:
+            case {"Act": "marker"}:
+                return self.marker
+            case {"Act": "mark", "Marker": marker}:
+                self.marker = msgspec.convert(marker, Marker)
+            case {"Act": "put", "Hash": digest, "Generation": generation} if digest not in self.lacking:
+                self.damaged.discard(digest)
+                return self._read(self.add(digest, generation))
+            case {"Act": "verify", "Object": (digest, generation, *_)} if digest not in self.damaged:
+                return self._read(self.listed.get(f"{digest}.{generation}"))
+            case {"Act": "list", "After": after}:
+                names = sorted(name for name in self.listed if name > after)
+                return [self.listed[name] for name in names[:PAGE]], names[PAGE - 1] if len(names) > PAGE else ""
+            case {"Act": "delete", "Object": (digest, generation, *_)}:
+                self.listed.pop(f"{digest}.{generation}", None)
+        return None
+
+    def _read(self, stored):
+        return stored and stored._replace(tag=self.tag_of_read or stored.tag)
+
+    def add(self, digest, generation, tag=0):
+        self.listed[f"{digest}.{generation}"] = stored = BucketObject(digest, generation, SIZE_BYTES, tag)
+        return stored
+
+    async def copy(self, seconds=1):
+        for _ in range(seconds):
+            self.now_ms += 1000
+            while await self.copying.step():
+                pass
+
+    async def sweep(self, periods=1):
+        for _ in range(periods):
+            self.now_ms += PERIOD_MS
+            await self.sweeping.step()
+
+    def recorded(self):
+        return [each.digest for each in self.state.files.objects.each()]
+
+    def in_bucket(self):
+        return sorted(each.digest for each in self.listed.values())
+
+
+@pytest.fixture
+def leader(monkeypatch):
+    """It has claimed the bucket, long ago. Its batches and its queue are small."""
+    for module, limits in ((copying, {"_BATCH": 2, "_QUEUE_MAX": 8, "_SLICE": 10}), (sweeping, {"_SLICE": 2})):
+        for name, limit in limits.items():
+            monkeypatch.setattr(module, name, limit)
+    leader = Leader()
+    assert asyncio.run(leader.ownership.confirm())
+    asyncio.run(leader.sweep(PERIODS_PER_KEEP + 1))
+    leader.asked.clear()
+    return leader
+
+
+def posted(leader, *digests):
+    """Returns the messages, whose files the leader has copied."""
+    messages = [leader.post(digest) for digest in digests]
+    asyncio.run(leader.copy())
+    return messages
+
+
+@pytest.mark.parametrize("marker", [ABSENT_BESIDE_FILES, Marker("other", "claim", 1, 0)])
+def test_a_prefix_that_is_in_use_is_not_claimed_and_is_told_of_once(marker, caplog):
+    leader = Leader()
+    leader.marker = marker
+    for _ in range(3):
+        leader.now_ms += leader.config.bucket_heartbeat_ms
+        assert not asyncio.run(leader.ownership.confirm())
+    assert (bool(leader.state.bucket), leader.marker) == (False, marker)
+    assert caplog.text.count("belongs to another cluster") == 1
+
+
+@pytest.mark.parametrize("who", ["follower", "copy", "displaced"])
+def test_only_the_owners_leader_changes_the_bucket(leader, who):
+    leader.add(A, 1)
+    leader.post(B)
+    leader.leads, leader.replica.epoch = who != "follower", int(who == "copy")
+    if who == "displaced":
+        leader.marker = Marker(leader.marker.team, "copy", 99, 0)
+    last_index = leader.log.last_index
+    asyncio.run(leader.sweep(2))
+    asyncio.run(leader.copy())
+    assert leader.asked.keys() <= {"marker"}
+    assert leader.log.last_index == last_index
+
+
+def test_a_displaced_leader_does_not_read_the_marker_at_every_step_and_goes_on_once_it_has_a_claim(leader):
+    leader.post(A)
+    leader.marker = Marker(leader.marker.team, "copy", 99, 0)
+    leader.now_ms += PERIOD_MS
+    for _ in range(60):
+        asyncio.run(leader.copy())
+        asyncio.run(leader.sweeping.step())
+    assert leader.asked["marker"] <= 11
+    leader.claim(team=leader.marker.team, claim="back", found="copy", found_period=99)
+    asyncio.run(leader.copy())
+    assert (leader.marker.claim, leader.recorded()) == ("back", [A])
+
+
+def test_a_move_in_copies_each_of_more_files_than_the_queue_holds_once(leader):
+    posted(leader, *DIGESTS)
+    assert leader.recorded() == leader.in_bucket() == DIGESTS
+    asyncio.run(leader.copy(10))
+    assert leader.asked["put"] == len(DIGESTS)
+
+
+@pytest.mark.parametrize("good", range(0, 20, 3))
+def test_files_that_cannot_be_sent_hold_up_no_other(leader, good):
+    leader.lacking = {*DIGESTS[:20]} - {DIGESTS[good]}
+    posted(leader, *DIGESTS[:20])
+    asyncio.run(leader.copy(30))
+    assert leader.recorded() == [DIGESTS[good]]
+    leader.lacking.clear()
+    asyncio.run(leader.copy(10))
+    assert leader.recorded() == DIGESTS[:20]
+
+
+def test_a_failed_put_is_repeated_after_a_pause_and_its_batch_is_recorded(leader):
+    leader.refused = {A}
+    posted(leader, A, B)
+    assert (leader.recorded(), leader.asked["put"]) == ([B], 2)
+    with pytest.raises(Problem, match="refuses access"):
+        asyncio.run(leader.copy(10))
+    leader.refused.clear()
+    asyncio.run(leader.copy(10))
+    assert (leader.recorded(), leader.asked["put"]) == ([A, B], 4)
+
+
+def test_nothing_is_copied_after_a_move_out_and_deleted_files_still_go(leader):
+    message, _ = posted(leader, A, B)
+    leader.commit(MoveOut())
+    leader.delete(message)
+    posted(leader, C)
+    asyncio.run(leader.sweep(PERIODS_PER_KEEP + 1))
+    assert leader.in_bucket() == [B]
+
+
+@pytest.mark.parametrize("into_period_ms", [0, PERIOD_MS // 2, PERIOD_MS - 5000])
+def test_a_deleted_file_goes_after_keep_and_before_an_eighth_more(leader, into_period_ms):
+    (message,) = posted(leader, A)
+    leader.now_ms += into_period_ms
+    leader.delete(message)
+    deleted_ms = leader.now_ms
+    while leader.listed and leader.now_ms <= deleted_ms + 2 * KEEP_MS:
+        leader.now_ms += PERIOD_MS // 7
+        asyncio.run(leader.sweeping.step())
+    assert KEEP_MS <= leader.now_ms - deleted_ms <= KEEP_MS * 9 // 8 + PERIOD_MS // 7
+
+
+def test_the_longest_keep_counts_also_while_its_member_is_down(leader):
+    leader.delete(*posted(leader, A))
+    leader.members.append({"Bucket": {"KeepMs": 2 * KEEP_MS}})
+    asyncio.run(leader.sweep(2))
+    leader.members[1] = {}
+    asyncio.run(leader.sweep(2 * PERIODS_PER_KEEP - 1))
+    assert leader.in_bucket() == [A]
+    asyncio.run(leader.sweep(1))
+    assert leader.in_bucket() == []
+
+
+def test_a_sweep_across_pages_finds_what_is_surplus_lost_and_overwritten(leader):
+    posted(leader, *DIGESTS[:12])
+    period = leader.state.bucket.period
+    for digest in DIGESTS[:14]:
+        leader.add(digest, 1)  # So the objects of some files are on two pages.
+    missing, overwritten, moved = (DIGESTS[0], DIGESTS[11]), DIGESTS[4], DIGESTS[7]
+    for digest in missing:
+        del leader.listed[f"{digest}.{period}"]
+    leader.damaged.add(leader.add(overwritten, period, tag=1).digest)
+    leader.add(moved, period, tag=1)
+    asyncio.run(leader.sweep())
+    lost = {*missing, overwritten}
+    assert leader.recorded() == [digest for digest in DIGESTS[:12] if digest not in lost]
+    assert {each.digest for each in leader.listed.values() if each.generation == 1} == lost
+    asyncio.run(leader.copy())
+    asyncio.run(leader.sweep(PERIODS_PER_KEEP + 1))
+    assert leader.recorded() == leader.in_bucket() == DIGESTS[:12]
+    assert leader.asked["verify"] == 4
+
+
+def test_a_period_has_one_sweep(leader):
+    for _ in range(5):
+        asyncio.run(leader.sweeping.step())
+    assert not leader.asked
+
+
+def test_a_store_whose_list_and_answers_differ_in_their_etags_is_not_read_whole_in_each_period(leader):
+    leader.tag_of_read = 7
+    posted(leader, A, B)
+    asyncio.run(leader.sweep(3))
+    assert (leader.recorded(), leader.asked["verify"]) == ([A, B], 2)
+
+
+@pytest.mark.parametrize("failing", ["delete", "verify"])
+def test_an_object_about_which_the_store_fails_keeps_no_later_one_beyond_its_deadline(leader, failing):
+    if failing == "verify":
+        posted(leader, A)
+        leader.add(A, leader.state.bucket.period, tag=1)
+    for digest in DIGESTS[failing == "verify" : 8]:
+        leader.add(digest, 1)
+    leader.refused = {A}
+    with pytest.raises(Problem):
+        asyncio.run(leader.sweep())
+    assert leader.in_bucket() == [A]
+    leader.asked.clear()
+    with pytest.raises(Problem):
+        asyncio.run(leader.sweeping.step())
+    assert leader.asked == {failing: 1}
+    leader.refused.clear()
+    asyncio.run(leader.sweeping.step())
+    assert list(leader.listed.values()) == [*leader.state.files.objects.each()]
+
+
+def test_a_sweep_that_meets_many_failures_ends_and_begins_again(leader, monkeypatch):
+    monkeypatch.setattr(sweeping, "_POSTPONED_MAX", 2)
+    leader.refused = {leader.add(digest, 1).digest for digest in DIGESTS[:9]}
+    with pytest.raises(Problem):
+        asyncio.run(leader.sweep())
+    assert leader.asked["delete"] == 4
+    leader.refused.clear()
+    asyncio.run(leader.sweeping.step())
+    assert leader.in_bucket() == []
