@@ -78,6 +78,7 @@ const HEADLINES = {
   calls_failing: t("People in a call could not connect."),
   bucket_versioned: t("The bucket keeps deleted files."),
   old_upgrade_backup: t("An old backup still holds deleted messages."),
+  backups_outlive_files: t("Old backups may restore without some files."),
   no_notices: t("Nobody is notified of problems."),
 };
 

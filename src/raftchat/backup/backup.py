@@ -18,6 +18,8 @@ from dataclasses import dataclass, field
 from typing import BinaryIO
 
 from raftchat._log import CorruptLog
+from raftchat.backup.bucket_files import had_option
+from raftchat.backup.failed_entries import state_in
 from raftchat.backup.path_overlap import require_apart
 from raftchat.datadir import (
     file_store,
@@ -91,7 +93,7 @@ def backup(
     while True:
         before = copy.files_done
         try:
-            return copy.make(identity.encode(stored))
+            return copy.make(stored)
         except (FileNotFoundError, CorruptLog):
             stalled = stalled + 1 if copy.files_done == before else 0
             if stalled == ATTEMPTS:
@@ -133,7 +135,7 @@ class _Copy:
         self._made: dict[str, tuple[int, int]] = {}
         """Path → device and inode of each file created in `log` and `snapshots`. Only these may be removed."""
 
-    def make(self, identity_bytes: bytes) -> Backup:
+    def make(self, own: identity.Identity) -> Backup:
         """After a failure, another call resumes the backup."""
         self._claim()
         hint, copied_bytes = self._hard_state()
@@ -161,13 +163,13 @@ class _Copy:
             made.copied += 1
             copied_bytes += active_bytes
         made.copied_bytes = copied_bytes
-        self._uploads(made)
+        self._uploads(made, own)
         for below in ("log", "snapshots"):
             sync_directory(os.path.join(self._destination, below))
         self._incarnation()
         saved_options.copy(self._source, self._destination)
         lock.mark_complete_backup(self._destination)
-        write_durably(os.path.join(self._destination, identity.FILE_NAME), identity_bytes)
+        write_durably(os.path.join(self._destination, identity.FILE_NAME), identity.encode(own))
         self._on_progress(self._total, self._total)
         return made
 
@@ -186,10 +188,15 @@ class _Copy:
         self._keep_only({name: stamp for name, stamp in self._finished.items() if name not in damaged})
         return [os.path.join(self._source, name) for name in damaged]
 
-    def _uploads(self, made: Backup) -> None:
-        """After the log, so that the backup has the files of its last post, too."""
-        sizes = {}
-        for digest in file_store.FileStore(self._source).hashes():
+    def _uploads(self, made: Backup, own: identity.Identity) -> None:
+        """After the log, so that the backup has the files of its last post, too.
+
+        What its own state has in the bucket is left out: a link would keep an evicted file on the disk.
+        """
+        sizes, digests = {}, file_store.FileStore(self._source).hashes()
+        if digests and had_option(self._source) and (state := state_in(self._destination, own)) is not None:
+            digests = [digest for digest in digests if not state.files.is_offloaded(digest)]
+        for digest in digests:
             with contextlib.suppress(FileNotFoundError):
                 sizes[f"{file_store.DIRECTORY}/{digest}"] = self._stamp(f"{file_store.DIRECTORY}/{digest}")[1]
         if not sizes:

@@ -106,14 +106,17 @@ class _End:
 class Copy:
     """A read-only inventory of the files of a copy."""
 
-    def __init__(self, directory: str) -> None:
-        """Raises StorageError if it is no copy of a node's directory, CorruptFile, OSError."""
+    def __init__(self, directory: str, own: Identity | None = None) -> None:
+        """Raises StorageError if it is no copy of a node's directory, CorruptFile, OSError.
+
+        `own`: the identity of a backup that is being made, and has none yet.
+        """
         self.directory = directory
         self.is_copy = lock.is_copy(directory)
         # A received snapshot may await installation. A copy may lack any part of it, so there it is ignored.
         places = [name if self.is_copy else incoming.current_path(directory, name) for name in ("log", "snapshots")]
         self.log_directory, self._snapshots_directory = (os.path.join(directory, place) for place in places)
-        found = identity.load(directory)
+        found = own or identity.load(directory)
         if found is None:
             raise StorageError(
                 f"{directory} has no identity file: it is not a copy of a node's data directory, or not a whole one"

@@ -18,6 +18,7 @@ from raftchat.chat.errors import BadEntry, NewerState
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot
 from raftchat.datadir.errors import StorageError
+from raftchat.datadir.identity import Identity
 
 T = TypeVar("T")
 Tolerated = tuple[type[BadEntry], ...]
@@ -100,10 +101,10 @@ def replayed(copy: Copy, candidate: RecoveryCandidate, last_index: int, tolerate
     return Replayed(state, left_out, failures)
 
 
-def state_in(directory: str) -> ChatState | None:
+def state_in(directory: str, own: Identity | None = None) -> ChatState | None:
     """Return the state at the end of a backup's or a node's log, or None if that cannot be read."""
     try:
-        best = next((copy := Copy(directory)).candidates(), None)
+        best = next((copy := Copy(directory, own)).candidates(), None)
         return None if best is None else replayed(copy, best, best.last_index, ()).state
     except (OSError, ValueError, StorageError, LogError, BadEntry, NewerState):
         return None

@@ -12,7 +12,7 @@ look late. Since a mistake would cost messages, a late entry must also be no old
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from contextlib import suppress
 
 import orjson
@@ -43,9 +43,16 @@ def last_whole_index(copy: Copy, last_state: ChatState) -> int | None:
     if not copy.is_copy or changed_ms is None or last_state.level < LEVEL:
         return None
     listed_ms = max(changed_ms, last_state.applied_time_ms - _COPY_TIME_MAX_MS)
+    files = last_state.files
+
+    def has(digest: str) -> bool:
+        # The leader copies a message's file into the bucket at once, so a late one is worth no message.
+        may_do_without = files.objects and (digest in files.references or not files.kept_until_ms(digest))
+        return bool(may_do_without) or store.has(digest)
+
     chosen = None
     for chosen in copy.candidates():
-        if chosen.snapshot is None or chosen.snapshot.time_ms < listed_ms or _is_whole(chosen.snapshot_path, store):
+        if chosen.snapshot is None or chosen.snapshot.time_ms < listed_ms or _is_whole(chosen.snapshot_path, has):
             break
     if chosen is None or not chosen.tail:
         return None
@@ -55,7 +62,7 @@ def last_whole_index(copy: Copy, last_state: ChatState) -> int | None:
             index for run in runs for index in (run.indexes if run.kind in _ADDING_FILES else run.rich)
         ):
             (entry,) = reader.entries(index, index)
-            if entry.time_ms >= listed_ms and not all(map(store.has, _files_of(entry))):
+            if entry.time_ms >= listed_ms and not all(map(has, _files_of(entry))):
                 return index - 1
     return None
 
@@ -72,8 +79,8 @@ def original_changed_ms(store: FileStore) -> int | None:
     return changed_ms - changed_ms % 1000 if status.st_mtime_ns == status.st_ctime_ns else changed_ms
 
 
-def _is_whole(snapshot_path: str, store: FileStore) -> bool:
-    return all(map(store.has, ChatState.decode(*snapshot.load_state(snapshot_path)).files.shown()))
+def _is_whole(snapshot_path: str, has: Callable[[str], bool]) -> bool:
+    return all(map(has, ChatState.decode(*snapshot.load_state(snapshot_path)).files.shown()))
 
 
 def _files_of(entry: _log.Entry) -> Iterable[str]:

@@ -7,10 +7,10 @@ from typing import NamedTuple
 from raftchat._log import CorruptLog
 from raftchat.backup.copies import NO_CANDIDATE, Copy
 from raftchat.backup.failed_entries import replayed
+from raftchat.backup.uploaded_files import lacked_files
 from raftchat.chat.errors import NewerState
 from raftchat.datadir import hard_state
 from raftchat.datadir.errors import CorruptFile, StorageError
-from raftchat.datadir.file_store import FileStore
 
 _ADVICE = "a damaged node cannot go on alone: `raft-chat restore` a backup, or this directory with --up-to-fault"
 
@@ -22,7 +22,9 @@ class Recency(NamedTuple):
     """The directory has every entry that the cluster has acknowledged up to here."""
     complete_time_ms: int
     missing_files: int
-    """The number of uploads that its messages and pictures show, and that it lacks."""
+    """The number of uploads that its messages and pictures show, and that it lacks. Without those of a bucket."""
+    unrecorded_files: int = 0
+    """The number of those that it lacks, and that the bucket may have."""
 
 
 def complete_index(snapshot_index: int, commit_hint: int, last_index: int) -> int:
@@ -32,7 +34,7 @@ def complete_index(snapshot_index: int, commit_hint: int, last_index: int) -> in
 
 def recency_of(directory: str) -> Recency:
     """Read the newest snapshot and all later entries. Raises CorruptFile, StorageError, BadEntry, OSError."""
-    copy, store = Copy(directory), FileStore(directory)
+    copy = Copy(directory)
     if (best := next(copy.candidates(), None)) is None:
         raise CorruptFile(directory, f"{'; '.join(copy.faults) or NO_CANDIDATE}; {_ADVICE}")
     if best.lost:
@@ -43,10 +45,10 @@ def recency_of(directory: str) -> Recency:
         raise StorageError(f"{directory}: {error}") from error
     except (CorruptLog, ValueError) as error:
         raise CorruptFile(directory, f"{error}; {_ADVICE}") from error
-    missing = {digest for digest in state.files.shown() if not store.has(digest)}
+    files = lacked_files(state, directory)
     index = complete_index(best.snapshot_index, hard_state.commit_hint(directory), best.last_index)
     time_ms = best.snapshot.time_ms if best.snapshot else 0
     if index > best.snapshot_index:
         with best.tail_reader(copy.log_directory) as reader:
             time_ms = reader.entries(index, index)[0].time_ms
-    return Recency(best.last_term, best.last_index, index, time_ms, len(missing))
+    return Recency(best.last_term, best.last_index, index, time_ms, len(files.missing), len(files.unrecorded))

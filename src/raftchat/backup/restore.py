@@ -18,6 +18,7 @@ from dataclasses import dataclass, field, replace
 from raftchat import _log
 from raftchat.backup import salvage
 from raftchat.backup.backup import LOST_AND_FOUND, OnProgress, require_empty
+from raftchat.backup.bucket_files import Reliance
 from raftchat.backup.copies import CLEAN_END, NO_CANDIDATE, Copy, Loss, RecoveryCandidate
 from raftchat.backup.directory_writer import CandidateRejected, DirectoryWriter, NewCluster
 from raftchat.backup.failed_entries import LeftOut, Tolerated, beside_failures
@@ -65,6 +66,7 @@ class Restored:
     """Entries before the last one that were not applied."""
     skipped_ids: int = 0
     """The number of IDs after the last entry that no new message gets."""
+    in_bucket: Reliance | None = None
 
 
 def restore(
@@ -108,9 +110,8 @@ def restore(
                 raise StorageError(f"{source}: entry {min(unmet)} cannot be left out: {_NOT_REPLAYED}")
         finally:
             shutil.rmtree(os.path.join(data_dir, _VIEW), ignore_errors=True)
-        restored.lost_files.extend(
-            restore_files(source, data_dir, attempts.state, on_progress, up_to_fault=up_to_fault)
-        )
+        lost_files, in_bucket = restore_files(source, data_dir, attempts.state, on_progress, up_to_fault=up_to_fault)
+        restored = replace(restored, lost_files=lost_files, in_bucket=in_bucket)
         if not cluster.is_import:  # Before the identity, so that no node can start without these files.
             pings.pause(data_dir)
             saved_options.copy(source, data_dir, saved_options.FORMER)

@@ -148,6 +148,15 @@ def newest_time(source: str, folder: Path, now_utc: datetime) -> datetime | None
     return max((time for time in times if time <= now_utc), default=None)
 
 
+def kept_times_ms(newest: Path, keep: int) -> list[int]:
+    """Return when the backups were made that `rotate` has kept by their number, ascending."""
+    times_ms = []
+    for path in _others(newest, _DATED)[:keep]:
+        with contextlib.suppress(ValueError):
+            times_ms.append(int(datetime.strptime(path.name, _TIME_FORMAT).replace(tzinfo=UTC).timestamp()) * 1000)
+    return sorted(times_ms)
+
+
 def _others(new: Path, name: re.Pattern[str]) -> list[Path]:
     """The backups that the new one may replace, newest first."""
     # The new one is not among them, so it stays even if the clock was set back. Backups of another cluster stay, too:

@@ -15,6 +15,7 @@ from raftchat._log import TERMS_SUFFIX, CorruptLog, LogError, NewerFormat
 from raftchat._log import ForeignFile as LogForeignFile
 from raftchat.backup import missing_entries, uploaded_files
 from raftchat.backup.backup import OnProgress
+from raftchat.backup.bucket_files import Reliance
 from raftchat.backup.copies import NO_CANDIDATE, Copy, Loss
 from raftchat.backup.failed_entries import TooManyFailures, replayed
 from raftchat.chat.errors import BadCommand, BadEntry, EntryFailed, NewerState
@@ -94,6 +95,10 @@ class Report:
     """A copy ends before entries that its files refer to: it was copied before they were written, or lost them."""
     notes: list[Finding] = field(default_factory=list)
     """Harmless findings."""
+    in_bucket: Reliance | None = None
+    """None: the team has no bucket, or a fault hides its state."""
+    unrecorded: Sequence[str] = ()
+    """The digests of `in_bucket.unrecorded`."""
 
 
 def verify(
@@ -428,7 +433,8 @@ class _Verifier:
     def _uploads(self) -> None:
         store = file_store.FileStore(self._directory)
         if not self._report.corrupt and not self._report.unreadable:
-            missing, whole_index = uploaded_files.copied_files(self._directory)
+            missing, whole_index, in_bucket, unrecorded = uploaded_files.copied_files(self._directory)
+            self._report.in_bucket, self._report.unrecorded = in_bucket, unrecorded
             for path in missing:
                 self._report.warnings.append(Finding(path, None, uploaded_files.MISSING, uploaded_files.COPY_AGAIN))
             if whole_index is not None:

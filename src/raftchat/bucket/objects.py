@@ -15,13 +15,12 @@ import xxhash
 from raftchat.bucket.faults import BucketFailed, NoSuchObject
 from raftchat.bucket.s3 import S3
 from raftchat.chat.files.marker import ABSENT, ABSENT_BESIDE_FILES, Marker
-from raftchat.chat.files.objects import BucketObject
+from raftchat.chat.files.objects import FOLDER, BucketObject, object_name
 from raftchat.config import Config
 
 MARKER = "owner.json"
 
-_FOLDER = "files/"
-_NAME = re.compile(rf"{_FOLDER}([0-9a-f]{{64}})\.([1-9][0-9]{{0,14}})")
+_NAME = re.compile(rf"{FOLDER}([0-9a-f]{{64}})\.([1-9][0-9]{{0,14}})")
 _PAGE = 1000
 
 
@@ -42,9 +41,9 @@ class BucketObjects:
                 return msgspec.json.decode(next(body.pieces(), b""), type=Marker)
         except NoSuchObject:
             # Some stores tell of a missing bucket only in a list.
-            return ABSENT_BESIDE_FILES if self._s3.list(_FOLDER, "", 1)[0] else ABSENT
+            return ABSENT_BESIDE_FILES if self._s3.list(FOLDER, "", 1)[0] else ABSENT
         except (msgspec.DecodeError, UnicodeDecodeError):
-            self._s3.list(_FOLDER, "", 1)  # This tells a damaged marker from a web server that answers everything.
+            self._s3.list(FOLDER, "", 1)  # This tells a damaged marker from a web server that answers everything.
             raise BucketFailed("wrong_bytes", f"the store returns a damaged {MARKER}") from None
 
     def mark(self, marker: Marker) -> bool:
@@ -54,7 +53,7 @@ class BucketObjects:
 
     def put(self, digest: str, generation: int, file: IO[bytes], size_bytes: int) -> BucketObject:
         """Write a file, and read it back."""
-        self._s3.put(_name(digest, generation), file, size_bytes, digest)
+        self._s3.put(object_name(digest, generation), file, size_bytes, digest)
         try:
             return self.read(BucketObject(digest, generation, size_bytes))
         except (NoSuchObject, DamagedObject):
@@ -63,7 +62,7 @@ class BucketObjects:
     def read(self, wanted: BucketObject, write: Callable[[bytes], object] = len) -> BucketObject:
         """Pass an object's bytes to `write`, and return it with its tag. Also raises NoSuchObject, DamagedObject."""
         found, left_bytes = hashlib.sha256(), wanted.size_bytes
-        with self._s3.get(_name(wanted.digest, wanted.generation)) as body:
+        with self._s3.get(object_name(wanted.digest, wanted.generation)) as body:
             for piece in body.pieces():
                 if (left_bytes := left_bytes - len(piece)) < 0:
                     raise DamagedObject
@@ -75,7 +74,7 @@ class BucketObjects:
 
     def read_part(self, wanted: BucketObject, part: range) -> bytes:
         """The caller has to verify these bytes. Also raises NoSuchObject."""
-        with self._s3.get(_name(wanted.digest, wanted.generation), part) as body:
+        with self._s3.get(object_name(wanted.digest, wanted.generation), part) as body:
             if not body.is_partial and len(part) < wanted.size_bytes:
                 raise BucketFailed("not_s3", "the store does not serve ranges")
             return body.whole(len(part))
@@ -84,23 +83,25 @@ class BucketObjects:
         """Yield the objects that may hold a file, `known` first. A restored state may not know the present one."""
         if known is not None:
             yield known
-        for each in self._page(f"{_FOLDER}{digest}.", "")[0]:
+        for each in self._page(f"{FOLDER}{digest}.", "")[0]:
             if known is None or each.generation != known.generation:
                 yield each
 
-    def download(self, digest: str, known: BucketObject | None, target: IO[bytes]) -> bool:
+    def download(
+        self, digest: str, known: BucketObject | None, target: IO[bytes], on_bytes: Callable[[int], object] = int
+    ) -> bool:
         """Write a file to `target`. False if the bucket has no intact copy, and `target` then holds anything."""
         for each in self.copies(digest, known):
             target.seek(0)
             target.truncate()
             with suppress(NoSuchObject, DamagedObject):
-                self.read(each, target.write)
+                self.read(each, lambda piece: on_bytes(target.write(piece)))
                 return True
         return False
 
     def page(self, after: str) -> tuple[list[BucketObject], str]:
         """Return some objects in the order of their digests, and the cursor for the next ones, or "" at the end."""
-        return self._page(_FOLDER, after)
+        return self._page(FOLDER, after)
 
     def _page(self, beginning: str, after: str) -> tuple[list[BucketObject], str]:
         rows, has_more = self._s3.list(beginning, after, _PAGE)
@@ -111,11 +112,7 @@ class BucketObjects:
         return found, rows[-1].name if has_more else ""
 
     def delete(self, digest: str, generation: int) -> None:
-        self._s3.delete(_name(digest, generation))
-
-
-def _name(digest: str, generation: int) -> str:
-    return f"{_FOLDER}{digest}.{generation}"
+        self._s3.delete(object_name(digest, generation))
 
 
 def _tag(etag: str) -> int:

@@ -33,6 +33,7 @@ _SinceLevel6 = Literal[
     "metrics_public",
     "proxy_misconfigured",
     "calls_failing",
+    "backups_outlive_files",
     "bucket_versioned",
 ]
 Dismissible = Literal[_SinceLevel5, _SinceLevel6]

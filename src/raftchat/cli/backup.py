@@ -18,9 +18,10 @@ from raftchat._log import CorruptLog
 from raftchat.backup import rotation, uploaded_files
 from raftchat.backup.backup import Backup, OnProgress
 from raftchat.backup.backup import backup as make_backup
+from raftchat.backup.bucket_files import Reliance
 from raftchat.backup.emptiness import is_empty
-from raftchat.backup.verify import Finding, verify
-from raftchat.cli import output
+from raftchat.backup.verify import Finding, Report, verify
+from raftchat.cli import bucket_reliance, output
 from raftchat.cli.after_backup import AfterBackup
 from raftchat.cli.after_backup_options import after_backup_options
 from raftchat.cli.node_options import source_id_option
@@ -34,6 +35,7 @@ from raftchat.console.exits import CANNOT_START, CORRUPT, RUNTIME, NodeFailed
 from raftchat.datadir import found_damage, freshness, last_backup
 from raftchat.datadir.bad_sectors import is_read_failure
 from raftchat.datadir.file_store import FileStore
+from raftchat.datadir.last_backup import Rotation
 
 log = logging.getLogger(__name__)
 
@@ -47,7 +49,8 @@ Examples:
   raft-chat restore ./monday --data-dir ./new    create a new cluster from it
 
 On the same file system, immutable files become hard links, which take no time and no space. Then copy the backup to
-another machine, for example with --after-backup. A backup of one node is a backup of the cluster.
+another machine, for example with --after-backup. A backup of one node is a backup of the cluster. It
+leaves out the files that are in the bucket of --files-bucket.
 
 Exit codes: 0 done, 1 done but perhaps stale, or --after-backup failed, 2 wrong usage, 3 cannot read or write,
 4 corrupt data.
@@ -93,6 +96,10 @@ def backup(
         after = AfterBackup(after_backup, after_backup_timeout_ms, xxhash.xxh64_hexdigest(os.fsencode(folder)))
     with output.exit_on_error():
         BackupRun(source, output.echo, output.progress, after).make(destination, keep)
+
+
+def _findings(report: Report) -> list[Finding]:
+    return [*report.corrupt, *report.unreadable, *report.warnings]
 
 
 class _FilesMissing(NodeFailed):
@@ -153,8 +160,10 @@ class BackupRun:
         is_fresh = freshness.is_fresh(self.source)
         if keep is None:
             self._report(destination, self._copy(destination), is_stale=is_fresh is False)
-            if missing := uploaded_files.copied_files(destination).missing:
-                output.echo(f"files missing: {len(missing)} ({uploaded_files.COPY_AGAIN})", is_bad=True)
+            files = uploaded_files.copied_files(destination)
+            self._report_bucket(files.in_bucket)
+            if files.missing:
+                output.echo(f"files missing: {len(files.missing)} ({uploaded_files.COPY_AGAIN})", is_bad=True)
         else:
             destination = self._add_to_folder(Path(destination), keep, holding, is_stale=is_fresh is False)
         if is_fresh is None:
@@ -173,14 +182,17 @@ class BackupRun:
     def _add_to_folder(self, folder: Path, keep: int, holding: ExitStack, *, is_stale: bool) -> str:
         with rotation.staged(self.source, folder) as new:
             made = self._copy(str(new), str(folder / rotation.LATEST))
-            lacking = [os.path.basename(fault.path) for fault in self._verify(str(new))]
+            report = self._verify(str(new))
+            lacking = [os.path.basename(fault.path) for fault in _findings(report)]
             now, spared = datetime.now(UTC), rotation.with_lost_entries(new)
             if is_stale:
                 path, removed = rotation.set_aside(new, now, spared)
             else:
-                path, removed = rotation.rotate(new, keep, now, lacking, spared)
+                path, removed = rotation.rotate(new, keep, now, [*lacking, *report.unrecorded], spared)
             holding.enter_context(rotation.held(path))
-        self._report(str(path), made, is_stale=is_stale, is_rotated=True)
+        kept = None if is_stale else self._check_keep(path, keep, report.in_bucket)
+        self._report(str(path), made, is_stale=is_stale, is_rotated=True, kept=kept)
+        self._report_bucket(report.in_bucket)
         for old in removed:
             self.say(f"{old}: removed")
         for old in spared:
@@ -193,6 +205,25 @@ class BackupRun:
             )
         return str(path)
 
+    def _check_keep(self, newest: Path, keep: int, relied: Reliance | None) -> Rotation | None:
+        """With a bucket, find how long the backups are kept, and warn if it drops deleted files sooner."""
+        if relied is None or not relied.is_in_use or not (times_ms := rotation.kept_times_ms(newest, keep)):
+            return None
+        kept = Rotation.of(times_ms, keep, relied.keep_ms)
+        if days := last_backup.days_to_keep(kept.kept_ms, relied.keep_ms):
+            log.warning(
+                "These backups are kept for longer than the bucket keeps deleted files, so the older ones may restore "
+                "without some files. Give all nodes --files-keep %dd, or keep fewer backups",
+                days,
+            )
+        return kept
+
+    def _report_bucket(self, relied: Reliance | None) -> None:
+        for line in bucket_reliance.described(relied):
+            self.say(line)
+        if warning := bucket_reliance.expiry(relied):
+            log.warning("%s", warning)
+
     def _copy(self, destination: str, previous: str = "") -> Backup:
         with self.progress(f"Backup of {self.source}") as on_progress:
             made = make_backup(self.source, destination, on_progress, previous)
@@ -201,11 +232,11 @@ class BackupRun:
             self.say(f"{path}: damaged index, left out of the backup. No message is lost: a node rebuilds it")
         return made
 
-    def _verify(self, copy: str) -> list[Finding]:
-        """Returns the faults of uploaded files. A file that is lost for good must not stop all further backups."""
+    def _verify(self, copy: str) -> Report:
+        """Returns despite faults of uploaded files. One that is lost for good must not stop all further backups."""
         with self.progress("Verifying the backup") as on_progress:
             report = verify(copy, on_progress, oldest_message)
-        found, uploads = [*report.corrupt, *report.unreadable, *report.warnings], Path(FileStore(copy).directory)
+        found, uploads = _findings(report), Path(FileStore(copy).directory)
         found_damage.report(self.source, (fault.path for fault in found))
         if faults := [fault for fault in found if Path(fault.path).parent != uploads]:
             raise NodeFailed(
@@ -213,11 +244,13 @@ class BackupRun:
                 f"The new backup is discarded, and the older ones stay: {faults[0]}. "
                 f"Run `raft-chat verify {shlex.quote(self.source)}`",
             )
-        return found
+        return report
 
-    def _report(self, destination: str, made: Backup, *, is_stale: bool, is_rotated: bool = False) -> None:
+    def _report(
+        self, destination: str, made: Backup, *, is_stale: bool, is_rotated: bool = False, kept: Rotation | None = None
+    ) -> None:
         if not is_stale:
-            last_backup.note_success(self.source, made.last_index, destination, is_rotated=is_rotated)
+            last_backup.note_success(self.source, made.last_index, destination, is_rotated=is_rotated, kept=kept)
         self.say(
             f"{destination}: up to entry {made.last_index}; {made.linked} files linked, {made.copied} copied "
             f"({format_size(made.copied_bytes)})"

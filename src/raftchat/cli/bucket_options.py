@@ -13,6 +13,7 @@ from raftchat.common.units import format_duration, format_size
 from raftchat.config import Config
 
 BUCKET, KEYS, CACHE, KEEP = "files-bucket", "files-bucket-keys", "files-cache", "files-keep"
+_PURPOSE = "Keep the files of messages in this S3 bucket: https://s3.example.org/bucket/prefix. Each node needs it."
 _KEEP_MIN_MS = 3_600_000
 """A post may name a file whose last message is deleted meanwhile, and relies on its object."""
 
@@ -50,14 +51,14 @@ class _Keep(Age):
         return keep_ms
 
 
-def bucket_access_options(function: F) -> F:
+def bucket_access_options(function: F, purpose: str = _PURPOSE) -> F:
     """Add the bucket and its keys. The command receives them under the field names of `Config`."""
     bucket = option(
         f"--{BUCKET}",
         type=_BucketUrl(),
         default="",
         show_default=False,
-        help="Keep the files of messages in this S3 bucket: https://s3.example.org/bucket/prefix. Each node needs it.",
+        help=purpose,
     )
     keys = option(
         f"--{KEYS}",

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from collections import Counter
+from contextlib import nullcontext
+from typing import Any
 
 import click
 
 from raftchat.cli import output
+from raftchat.cli.export_bucket import bucket_access, export_bucket_options
 from raftchat.cli.node_options import source_id_option
 from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
@@ -25,6 +28,8 @@ Examples:
 
 A whole export holds private rooms, direct messages and password hashes: keep it like a backup. It never holds logins,
 tokens, invites, hooks, read marks, the audit log, the trash, deleted messages or earlier texts of edited ones.
+
+If files are only in a bucket, name it and its keys. The installed node's directory is read with that node's options.
 
 Exit codes: 0 done, 2 wrong usage, 3 cannot read or write, 4 corrupt data, missing files, or an entry that cannot be
 applied and was left out.
@@ -49,6 +54,7 @@ applied and was left out.
     metavar="N",
     help="Refuse a directory of another epoch. If the node has started afresh, DIRECTORY.old is read instead.",
 )
+@export_bucket_options
 def export(
     destination: str,
     node_id: int,
@@ -58,30 +64,34 @@ def export(
     own_data: str | None,
     after: int,
     epoch: int | None,
+    **of_bucket: Any,
 ) -> None:
     """Write people, rooms and messages to FILE, and their files to a folder beside it. The node may be running."""
     output.setup_logging("export")
-    if epoch:
-        data_dir = _of_epoch(data_dir, epoch)
-    source = source_directory(data_dir, node_id)
+    source = source_directory(_of_epoch(data_dir, epoch) if epoch else data_dir, node_id)
+    bucket = bucket_access(data_dir or source, **of_bucket)
     if own_data is not None:
         if account or public or after or not destination.lower().endswith(".zip"):
             raise click.UsageError("--own-data needs a name like zoe.zip, and takes no --as, --public or --after")
-        with output.exit_on_error():
-            counts, missing, left_out, losses = personal.export_own_data(source, destination, own_data)
+        progress = output.progress(f"Exporting {source}") if bucket.config else nullcontext(lambda done, total: None)
+        with output.exit_on_error(), progress as on_progress:
+            counts, missing, left_out, losses = personal.export_own_data(
+                source, destination, own_data, on_progress, bucket
+            )
     elif destination == "-" or destination.lower().endswith((".zip", ".gz")):
         raise click.UsageError("an export is a plain file with a folder beside it; name it like team.jsonl")
     else:
         with output.exit_on_error(), output.progress(f"Exporting {source}") as on_progress:
             counts, missing, left_out, losses = exporting.export(
-                source, destination, on_progress, seen_by="" if public else account, after=after
+                source, destination, on_progress, seen_by="" if public else account, after=after, bucket=bucket
             )
     has_folder = counts.files and own_data is None
     output.echo(f"{destination}: {counts}" + (f" in {exporting.files_folder(destination)}" if has_folder else ""))
     for what, count in Counter(loss.what for loss in losses).items():
         output.echo(f"{count:8} {what}")
+    where = "on this node and in the bucket" if bucket.config and not bucket.is_waived else "on this node"
     for what in missing:
-        output.echo(f"missing or damaged on this node: {what}", is_bad=True)
+        output.echo(f"missing or damaged {where}: {what}", is_bad=True)
     for entry in left_out:
         output.echo(f"left out: {entry}, which cannot be applied", is_bad=True)
     if missing or left_out:

@@ -21,5 +21,5 @@ def tell(data_dir: str, installed: Collection[str] | None = None) -> None:
     output.echo(f"the copied node also had these options; {how}:", is_bad=installed is not None)
     for flag in saved_options.as_flags(wanted):
         output.echo(f"  {flag}")
-    if any(name in saved_options.SECRET or name.endswith(("-file", "-key")) for name in wanted):
+    if any(name in saved_options.SECRET or name.endswith(("-file", "-key", "-keys")) for name in wanted):
         output.echo(f"a backup has neither the files that options name, nor values shown as {saved_options.HIDDEN}")

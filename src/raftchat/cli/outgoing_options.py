@@ -17,7 +17,7 @@ from raftchat.console.exits import CANNOT_START, NodeFailed
 from raftchat.net.certificates import outgoing_context
 
 
-class _ProxyUrl(click.ParamType):  # type: ignore[type-arg]  # generic only in newer versions
+class ProxyUrl(click.ParamType):  # type: ignore[type-arg]  # generic only in newer versions
     name = "url"
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> str:
@@ -64,7 +64,7 @@ def outgoing_options(function: F) -> F:
             ),
             option(
                 "--outgoing-proxy",
-                type=_ProxyUrl(),
+                type=ProxyUrl(),
                 default="",
                 show_default=False,
                 help="HTTP proxy by which hooks, pushes, pings, previews, sign-on and ACME reach public addresses.",

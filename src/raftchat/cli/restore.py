@@ -12,7 +12,7 @@ from raftchat.backup.directory_writer import NewCluster
 from raftchat.backup.restore import Restored
 from raftchat.backup.restore import restore as restore_directory
 from raftchat.backup.uploaded_files import COPY_AGAIN
-from raftchat.cli import former_options, output
+from raftchat.cli import bucket_reliance, former_options, output
 from raftchat.cli.node_options import check_new_cluster, data_dir_of, new_cluster_option, new_id_option
 from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.restore_installed import InstalledRestore
@@ -193,6 +193,7 @@ def _report(made: Restored, target: str, *, was_cut: bool) -> None:
     )
     for line in made.ended:
         output.echo(line)
+    bucket_reliance.tell_after_restore(made.in_bucket)
     output.echo(f"paused: pings of --ping-url; unless this is a drill, delete {target}/{pings.PAUSED}")
 
 

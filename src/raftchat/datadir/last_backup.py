@@ -7,8 +7,11 @@ import logging
 import os
 import re
 import time
+from collections.abc import Sequence
+from itertools import pairwise
+from typing import NamedTuple
 
-from msgspec import Struct
+from msgspec import UNSET, Struct, UnsetType
 from msgspec.structs import replace
 
 from raftchat.datadir import identity, lock, notes
@@ -21,6 +24,26 @@ UPGRADE_BACKUP_NAME = r"before-upgrade-(\d+\.\d+\.\w+|reinstalled)"
 """The package puts such a folder beside the nightly backups."""
 UPGRADE_BACKUP_OLD_DAYS = 30
 _ERROR_MAX_CHARACTERS = 500
+_DAY_MS = 86_400_000
+
+
+class Rotation(NamedTuple):
+    oldest_ms: int
+    """When the oldest backup that is kept was made."""
+    kept_ms: int
+    """How old a backup gets at the usual pace. 0: it is too early to tell."""
+
+    @classmethod
+    def of(cls, times_ms: Sequence[int], keep: int, files_keep_ms: int) -> Rotation:
+        """The pace is the median, so that neither some failed nights nor a backup by hand change it."""
+        gaps_ms = sorted(later - earlier for earlier, later in pairwise(times_ms))
+        is_known = sum(gaps_ms) > files_keep_ms / 2
+        return cls(times_ms[0], gaps_ms[(len(gaps_ms) - 1) // 2] * keep if is_known else 0)
+
+
+def days_to_keep(kept_ms: int, files_keep_ms: int) -> int:
+    """Return the `--files-keep` that backups of this age need. 0: the present one will do, give or take a timer."""
+    return round(kept_ms / _DAY_MS) + 1 if kept_ms > files_keep_ms * 17 / 16 else 0
 
 
 class BackupOutcome(Struct, rename="pascal"):
@@ -43,6 +66,9 @@ class BackupOutcome(Struct, rename="pascal"):
     """The path and inode of the folder of `--keep`, if the last good backup went to one on the data's disk."""
     old_upgrade_backups: tuple[bytes, ...] = ()
     """The paths of the old backups from before upgrades that lay beside the last good backup."""
+    oldest_ms: int | UnsetType = UNSET
+    kept_ms: int | UnsetType = UNSET
+    """These two are a `Rotation`. Only a rotated backup of a team with a bucket has them."""
 
     def is_deleted(self) -> bool:
         """Whether that folder has no backup any more."""
@@ -66,15 +92,22 @@ def read(data_dir: str) -> BackupOutcome:
     return notes.read(data_dir, FILE_NAME, BackupOutcome) or BackupOutcome()
 
 
-def note_success(data_dir: str, index: int, destination: str, *, is_rotated: bool) -> None:
+def note_success(
+    data_dir: str, index: int, destination: str, *, is_rotated: bool, kept: Rotation | None = None
+) -> None:
     now_ms, same_disk = time.time_ns() // 1_000_000, share_a_disk(os.stat(data_dir).st_dev, os.stat(destination).st_dev)
-    other_disk_ms = read(data_dir).other_disk_ms if same_disk else now_ms
+    last = read(data_dir)
+    other_disk_ms = last.other_disk_ms if same_disk else now_ms
     outcome = BackupOutcome(now_ms, index, same_disk=same_disk, other_disk_ms=other_disk_ms)
     folder = os.path.dirname(os.path.abspath(os.fsencode(destination)))
     if is_rotated:  # The backup looks, because the node may neither know this folder nor be able to read it.
         outcome = replace(outcome, old_upgrade_backups=_old_upgrade_backups(folder))
     if is_rotated and same_disk:  # Any other backup may be moved away, and a network disk may hang.
         outcome = replace(outcome, folder=(folder, os.stat(folder).st_ino))
+    if kept is not None:
+        outcome = replace(outcome, oldest_ms=kept.oldest_ms, kept_ms=kept.kept_ms)
+    elif not is_rotated:  # A backup by hand says nothing about the nightly ones.
+        outcome = replace(outcome, oldest_ms=last.oldest_ms, kept_ms=last.kept_ms)
     write_note(data_dir, FILE_NAME, outcome)
 
 

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import hashlib
 import heapq
 import logging
 import os
 import shutil
 from collections.abc import Callable, Iterator
-from contextlib import closing, suppress
+from contextlib import closing
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -16,6 +15,7 @@ import orjson
 
 from raftchat import _log
 from raftchat.backup.backup import OnProgress
+from raftchat.backup.bucket_files import absent_files
 from raftchat.backup.copies import CLEAN_END, NO_CANDIDATE, Copy, RecoveryCandidate
 from raftchat.backup.failed_entries import LeftOut, replayed
 from raftchat.backup.late_files import shortened
@@ -28,8 +28,8 @@ from raftchat.chat.rooms.visibility import people_seen_by
 from raftchat.chat.state import ChatState
 from raftchat.common.units import TIME_MAX_MS, rfc3339
 from raftchat.datadir.errors import CorruptFile, StorageError
-from raftchat.datadir.file_store import STEP_BYTES, FileStore
 from raftchat.datadir.files import sync_directory
+from raftchat.import_export.exported_files import NO_ACCESS, BucketAccess, ExportedFiles
 from raftchat.import_export.jsonl import VERSION
 from raftchat.import_export.left_out import left_out_of, losses_in
 from raftchat.import_export.model import Counts, Loss
@@ -43,14 +43,14 @@ _IDS_AT_ONCE = 256
 class Written(NamedTuple):
     counts: Counts
     missing: list[str]
-    """The files that this node lacks or has damaged."""
+    """The files of which no intact copy was found."""
     left_out: list[LeftOut]
     """The entries that cannot be applied."""
     losses: list[Loss]
     """What the team has and a whole export lacks, such as hooks. Empty for the export of one reader."""
 
 
-_Write = Callable[[ChatState, _log.LogReader, FileStore], Written]
+_Write = Callable[[ChatState, _log.LogReader], Written]
 
 
 def files_folder(destination: str) -> Path:
@@ -58,7 +58,13 @@ def files_folder(destination: str) -> Path:
 
 
 def export(
-    data_dir: str, destination: str, on_progress: OnProgress, *, seen_by: str | None = None, after: int = 0
+    data_dir: str,
+    destination: str,
+    on_progress: OnProgress,
+    *,
+    seen_by: str | None = None,
+    after: int = 0,
+    bucket: BucketAccess = NO_ACCESS,
 ) -> Written:
     """Export a data directory, whose node may be running. Raises StorageError, LogError, OSError, BadEntry.
 
@@ -68,16 +74,18 @@ def export(
         if os.path.lexists(path):
             raise StorageError(f"{path} exists; remove it, or choose another name")
 
-    def write(state: ChatState, reader: _log.LogReader, store: FileStore) -> Written:
-        return _write(
-            _Export(state, reader, store, files_folder(destination), seen_by), destination, on_progress, after
-        )
+    def write(state: ChatState, reader: _log.LogReader) -> Written:
+        files = ExportedFiles(state, data_dir, bucket, on_progress)
+        writer = _Export(state, reader, files, files_folder(destination), seen_by)
+        if files.has_bucket:
+            files.expect(digest for digest in absent_files(state, data_dir) if writer.shows(digest, after))
+        return _write(writer, destination, files.report, after)
 
     return read_directory(data_dir, write)
 
 
 def read_directory(data_dir: str, write: _Write) -> Written:
-    """Call `write` with the directory's state, log and files. If it meets damage, call it with an older snapshot's."""
+    """Call `write` with the directory's state and log. If it meets damage, call it with an older snapshot's."""
     copy = Copy(data_dir)
     failure: Exception | None = None
     for candidate in _candidates(copy):
@@ -107,7 +115,7 @@ def _replay_for(write: _Write, copy: Copy, candidate: RecoveryCandidate) -> Writ
             state, left_out, _ = replayed(copy, candidate, candidate.last_index, (EntryFailed,))
         except NewerState as error:
             raise StorageError(f"{error}; export with that version of raft-chat") from error
-        return write(state, reader, FileStore(copy.directory))._replace(left_out=left_out)
+        return write(state, reader)._replace(left_out=left_out)
 
 
 def _write(writer: _Export, destination: str, on_progress: OnProgress, after: int) -> Written:
@@ -130,9 +138,9 @@ def _write(writer: _Export, destination: str, on_progress: OnProgress, after: in
 
 class _Export:
     def __init__(
-        self, state: ChatState, reader: _log.LogReader, store: FileStore, folder: Path, seen_by: str | None
+        self, state: ChatState, reader: _log.LogReader, files: ExportedFiles, folder: Path, seen_by: str | None
     ) -> None:
-        self._state, self._reader, self._store, self._folder = state, reader, store, folder
+        self._state, self._reader, self._files, self._folder = state, reader, files, folder
         self._is_whole = seen_by is None
         account = state.accounts.named(seen_by) if seen_by else None
         if seen_by and account is None:
@@ -143,6 +151,7 @@ class _Export:
         if account is not None:
             public = {key for key in public if state.may_read(account.id, key)}
         self._keys = sorted(public | {key for key in private if not state.access.is_vacant(key)})
+        self._key_set = set(self._keys)
         self._messages = 0
         self._orphaned: set[int] = set()
         """The threads so far whose first message is gone."""
@@ -154,6 +163,12 @@ class _Export:
 
     def counts(self) -> Counts:
         return Counts(len(self._accounts()), len(self._keys), self._messages, len(self._copied))
+
+    def shows(self, digest: str, after: int) -> bool:
+        """Whether a message of this export has the file."""
+        references, rooms = self._state.files.references, self._state.rooms
+        keys = (key for key in references.rooms_of(digest) if key in self._key_set and key in rooms)
+        return any(any(references.messages_of(key, digest, max(after + 1, rooms[key].floor))) for key in keys)
 
     def _accounts(self) -> list[Account]:
         return [one for id, one in self._state.accounts.by_id.items() if self._people is None or id in self._people]
@@ -170,6 +185,7 @@ class _Export:
         keys = [key for key in self._keys if key in state.rooms]
         total, size_bytes = sum(state.rooms[key].count for key in keys), sum(state.rooms[key].bytes for key in keys)
         done = 0
+        on_progress(0, size_bytes)
         for done, (id, key) in enumerate(heapq.merge(*map(self._ids, keys)), 1):
             if id > after and not state.changes.is_deleted(id):
                 yield from self._message(key, id)
@@ -247,23 +263,12 @@ class _Export:
     def _copy(self, digest: str, what: str) -> str:
         if digest not in self._copied:
             self._folder.mkdir(0o700, exist_ok=True)
-            if _copy_intact(self._store.path(digest), self._folder / digest, digest):
-                self._copied.add(digest)
-            else:
-                self.missing.append(what)
+            with open(self._folder / digest, "wb") as target:
+                if self._files.copy(digest, target):
+                    target.flush()
+                    os.fsync(target)
+                    self._copied.add(digest)
+                else:
+                    os.unlink(target.name)
+                    self.missing.append(what)
         return f"{self._folder.name}/{digest}"
-
-
-def _copy_intact(source: str, target: Path, digest: str) -> bool:
-    """False if the file is missing or damaged. The import would notice that, but perhaps after the cluster is gone."""
-    found = hashlib.sha256()
-    with suppress(FileNotFoundError), open(source, "rb") as original, open(target, "wb") as copy:
-        while piece := original.read(STEP_BYTES):
-            found.update(piece)
-            copy.write(piece)
-        if found.hexdigest() == digest:
-            copy.flush()
-            os.fsync(copy)
-            return True
-    target.unlink(missing_ok=True)
-    return False

@@ -35,7 +35,7 @@ PACKAGES = {
     "server": "chat slack_text search personal_data datadir ipc _log log console",
     "supervisor": "datadir peers ipc console",
     "backup": "table search raft chat datadir maintenance _log log",
-    "import_export": "bucket backup personal_data chat slack_text datadir _log console",
+    "import_export": "bucket backup personal_data chat slack_text datadir ipc _log console",
     "client": "",
     "cli": "bucket node supervisor backup datadir peers ipc chat _log console import_export client table",
     "__main__": "cli",

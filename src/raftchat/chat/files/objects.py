@@ -12,6 +12,8 @@ from raftchat.chat.values import Natural
 from raftchat.table.keyspace import Keyspace
 from raftchat.table.table import Table
 
+FOLDER = "files/"
+
 
 class BucketObject(NamedTuple):
     digest: str
@@ -20,6 +22,11 @@ class BucketObject(NamedTuple):
     size_bytes: int
     tag: int = 0
     """A hash of its ETag, by which a list of the bucket shows that it was overwritten."""
+
+
+def object_name(digest: str, generation: int | str) -> str:
+    """Below the bucket's prefix."""
+    return f"{FOLDER}{digest}.{generation}"
 
 
 class Objects:

@@ -45,6 +45,8 @@ class MemberBackup(Shape):
     incomplete: Annotated[bool, Rule("That attempt made a backup that lacks uploaded files.")] = False
     same_disk: Annotated[bool, Rule("The last good backup is known to share a disk with the data directory.")] = False
     other_disk_ms: Annotated[int, Rule("When the last good backup without `SameDisk` ended; 0: never.")] = 0
+    oldest_ms: Annotated[int, Rule("With a bucket: when the oldest backup of `--keep` was made.")] = 0
+    kept_ms: Annotated[int, Rule("With a bucket: how old these backups usually get; 0: not known yet.")] = 0
 
 
 class MemberOffsite(Shape):

@@ -1,0 +1,34 @@
+"""The hint that backups are kept for longer than the bucket keeps deleted files."""
+
+from dataclasses import replace
+
+from raftchat.chat.feature_level import raise_level
+from raftchat.chat.files.bucket import LEVEL, BeginPeriod, Claim, MoveOut
+from tests.support.server.health import DAY_MS, Watched, now_ms
+from tests.support.server.people import FAST
+from tests.support.server.worker import running
+
+CODE = "backups_outlive_files"
+
+
+def test_hint_holds_while_a_bucket_is_used_that_keeps_files_too_briefly(tmp_path):
+    def remedies(kept_days):
+        backup = {"TimeMs": now_ms(), "Index": 1, "OldestMs": now_ms() - 12 * DAY_MS, "KeptMs": kept_days * DAY_MS}
+        team.reports[2] = {"Backup": backup}
+        return "".join(each["Remedy"] for each in team.health()["Hints"] if each["Code"] == CODE)
+
+    with running(tmp_path, config=replace(FAST, health_interval_ms=DAY_MS)) as worker:
+        team = Watched(worker)
+        team.commit(raise_level(LEVEL))
+        assert not remedies(30)
+        team.commit(claim := Claim("url", "team", 1, "a", "", 0, 8 * DAY_MS).command())
+        assert not remedies(7)
+        assert "`--files-keep 31d`" in remedies(30)
+        team.commit(BeginPeriod(2, "b", 0, "url", 31 * DAY_MS).command())
+        assert not remedies(30)
+        team.commit(MoveOut().command())
+        assert not remedies(60)
+        team.commit(claim)
+        assert remedies(60)
+        team.ask("POST", "/team/health/dismiss", team.ada, {"Code": CODE}).raise_for_status()
+        assert not remedies(60)
