@@ -44,6 +44,7 @@ def test_acknowledged_files_stay_and_all_others_go(figure: Callable[[str], None]
     reached = sum((Counter(result.reached) for result in results), Counter())
     common = ("file posted", "file deleted", "thumbnail posted", "link preview posted")
     names = (*common, "upload: failed", "file refused by a full disk", "disk lost", "late preview answered")
+    names += ("file evicted",)
     figure(f"files in {SEEDS} simulated runs: { ({name: reached[name] for name in names}) }")
     assert min(reached[name] for name in common) > SEEDS
 

@@ -70,6 +70,8 @@ class Uploader(Fault):
         self._fetch_ends_us = dict.fromkeys(self._disks, 0)
         self._wiped: set[str] = set()
         """Files that lost a copy with a replaced disk, and may be on less than a majority since."""
+        self._in_bucket: set[str] = set()
+        """What the room client's entries have recorded there. This bucket never fails, and deletes nothing."""
         self._replaces = random.random() < 0.7
         self._posted: list[tuple[bytes, int, str]] = []
         self._links: dict[int, tuple[str, Command]] = {}
@@ -112,6 +114,10 @@ class Uploader(Fault):
         for node in self._running():
             inventory, disk = self._inventory(node), self._disks[node.id]
             inventory.follow(node.maintenance.state, *node.clock.read_ms(), scarce=disk.is_full)
+            self._in_bucket.update(each.digest for each in node.maintenance.state.files.objects.each())
+            for digest in filter(inventory.is_cached, disk.each_hash()):
+                inventory.evict(digest, 1)
+                self._reached["file evicted"] += 1
             self._catch_up(node)
             for digest in inventory.deletable():
                 inventory.delete(digest)
@@ -127,7 +133,8 @@ class Uploader(Fault):
         """One file at a time, over a slow link."""
         missing, now_us = self._inventory(node).missing, self.simulation.scheduler.now_us
         for digest in sorted([*missing.wanted, *missing.gone]):
-            if not self._copies(digest) and node.driver.caught_up and missing.give_up(digest):
+            is_nowhere = not self._copies(digest) and digest not in self._in_bucket
+            if is_nowhere and node.driver.caught_up and missing.give_up(digest):
                 self._reached["file given up"] += 1
             elif now_us >= self._fetch_ends_us[node.id] and self._fetch(node, digest) is Holding.FETCHING:
                 self._fetch_ends_us[node.id] = now_us + 3 * TICK_US
@@ -147,7 +154,8 @@ class Uploader(Fault):
         if self._disks[node.id].is_full:
             self._reached["file refused by a full disk"] += 1
             return Holding.DISK_FULL
-        if not any(digest in self._disks[other.id] and self._reaches(node, other) for other in self._running()):
+        sources = (self._disks[other.id] for other in self._running() if self._reaches(node, other))
+        if not any(digest in source for source in (self._in_bucket, *sources)):
             return Holding.FAILED
         self.simulation.scheduler.after(self.random.randrange(SECOND), self._place, node, node.life, digest)
         return Holding.FETCHING
@@ -277,7 +285,8 @@ class Uploader(Fault):
         return sum(digest in disk for disk in self._disks.values())
 
     def _is_safe(self, digest: str) -> bool:
-        return self._copies(digest) > (0 if digest in self._wiped else len(self._disks) // 2)
+        is_on_disks = self._copies(digest) > (0 if digest in self._wiped else len(self._disks) // 2)
+        return is_on_disks or digest in self._in_bucket
 
     def _require_on_majority(self) -> None:
         for node in self._running():
@@ -301,7 +310,7 @@ class Uploader(Fault):
                     require(is_shown, f"message {index} has lost a file")
 
     def _ended(self) -> None:
-        """In the end each node has exactly the files that messages show."""
+        """In the end each node has exactly the files that messages show, and that are not left to the bucket."""
         scheduler = self.simulation.scheduler
         for node in self._running():
             node.clock.step_wall(10**7)  # The day is over on every clock.
@@ -311,7 +320,7 @@ class Uploader(Fault):
             states = {node.id: node.maintenance.state.files for node in self._running()}
             acknowledged = {digest for *_, digest in self._posted}
             if len({dumps(files.to_json()) for files in states.values()}) == 1 and all(
-                acknowledged.intersection(files.shown()) <= self._disks[node] <= set(files.shown())
+                acknowledged.intersection(files.on_disks()) <= self._disks[node] <= set(files.on_disks())
                 for node, files in states.items()
             ):
                 return

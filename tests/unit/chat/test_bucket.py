@@ -5,7 +5,7 @@ from types import SimpleNamespace
 import pytest
 
 from raftchat.chat.accounts.account_commands import register
-from raftchat.chat.commands import edit_message, remove_room, set_retention
+from raftchat.chat.commands import RoomTrim, edit_message, remove_room, set_retention, trim_json, trim_rooms
 from raftchat.chat.files.bucket import PERIODS_PER_KEEP, BeginPeriod, MoveOut, NoteLost, NoteMarked, NoteObjects
 from raftchat.chat.files.commands import LOGO, note_upload, remove_picture, set_picture
 from raftchat.chat.files.marker import ABSENT, ABSENT_BESIDE_FILES, Marker
@@ -120,6 +120,15 @@ def test_a_removed_room_and_a_limit_on_files_release_an_object(story, command):
     story.pass_periods()
     story.commit(command)
     assert_goes_after_keep(story, stored)
+
+
+def test_retention_releases_only_the_objects_of_the_messages_that_it_removes(story):
+    old, new = story.post(A), story.post(B)
+    of_a, of_b = story.store(A), story.store(B)
+    trim = RoomTrim(ROOM, story.state.room(ROOM).floor, new, 1, story.log.all[old - 1].size, new)
+    story.commit(trim_rooms([trim_json(trim)]))
+    assert_goes_after_keep(story, of_a)
+    assert story.surplus(of_b) == []
 
 
 def test_a_room_in_the_trash_keeps_its_objects(story):

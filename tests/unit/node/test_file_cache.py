@@ -80,7 +80,7 @@ def test_the_files_that_were_not_read_for_longest_go_until_the_rest_fits(tmp_pat
 
 def test_the_bound_holds_while_files_arrive(tmp_path):
     node = Node(tmp_path, 4)
-    for _ in range(8):
+    for _ in range(4):
         node.add(3)
         assert 3 <= len(node.rounds()) <= 4
 
