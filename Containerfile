@@ -20,7 +20,8 @@ RUN /opt/raft-chat/bin/pip wheel -c /sources/constraints.txt --no-build-isolatio
 
 FROM base
 COPY --from=build /wheels /wheels
-RUN /opt/raft-chat/bin/pip install --no-index --no-cache-dir /wheels/*.whl
+RUN /opt/raft-chat/bin/pip install --no-index --no-cache-dir /wheels/*.whl \
+    && rm -r /opt/raft-chat/lib/*/site-packages/botocore/data
 # New volumes take their owner from these directories. The fixed id keeps them usable with later images.
 RUN useradd --uid 12380 --user-group --home-dir /var/lib/raft-chat --shell /usr/sbin/nologin raft-chat \
     && install --directory --owner raft-chat --group raft-chat --mode 700 \

@@ -56,6 +56,8 @@ def dependencies(python: Python, machine: str) -> Path:
         platforms = [f"--platform={tag}_{machine}" for tag in tags]
         pip_install(python.path, "--no-compile", "--only-binary=:all:", *platforms, "--target", partial, *needed)
         shutil.rmtree(partial / "bin", ignore_errors=True)
+        # These 30 MB describe AWS's services to botocore's client, which raft-chat does not use.
+        shutil.rmtree(partial / "botocore/data")
         partial.rename(folder)
     return folder
 

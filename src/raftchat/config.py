@@ -13,6 +13,8 @@ from typing import NamedTuple
 
 KIB = 1024
 MIB = 1024 * KIB
+BUCKET_OBJECT_MAX_BYTES = 5 * 1024 * MIB
+"""What one request to an S3 store can put."""
 AUTH_MODES = ("open", "optional", "required")
 NAME_SIZE_MAX_BYTES = 255
 """The longest name that can be compared with others (chat/accounts/names.py)."""

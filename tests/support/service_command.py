@@ -19,7 +19,7 @@ from raftchat.cli.serve import serve
 def commands(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[tuple[str, ...]]:
     """Return the list of the commands that would have been run."""
     asked: list[tuple[str, ...]] = []
-    for name in ("UNIT_DIRECTORY", "CONFIG", "KEY", "DNS_ENV", "DATA", "BACKUPS"):
+    for name in ("UNIT_DIRECTORY", "CONFIG", "KEY", "DNS_ENV", "BUCKET_KEYS", "DATA", "BACKUPS"):
         monkeypatch.setattr(systemd, name, tmp_path / getattr(systemd, name).relative_to("/"))
     monkeypatch.setattr(systemd, "run", lambda *command: asked.append(command))
     monkeypatch.setattr(systemd, "account", lambda: pwd.getpwuid(os.geteuid()))

@@ -216,7 +216,9 @@ export class ClusterPage {
       ${factsView(status)}
       <section>
         <h2>${t("Servers")}</h2>
-        <p class="help">${t("Each server has a full copy. More than half of those that vote must be up. Commands and logs call them nodes.")}</p>
+        <p class="help">${status.Members.some((node) => node.Bucket)
+          ? t("Each server has all messages, but older files may be only in the bucket. More than half of the servers that vote must be up. Commands and logs call them nodes.")
+          : t("Each server has a full copy. More than half of those that vote must be up. Commands and logs call them nodes.")}</p>
         ${this.#form.status()}
         <ul class="servers" id="members" aria-label=${t("Servers")}>
           ${keyed(status.Members, (/** @type {Member} */ { ID }) => ID, (/** @type {Member} */ node) => this.#row(node, status))}

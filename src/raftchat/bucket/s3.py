@@ -37,9 +37,6 @@ from raftchat.net.certificates import BadCertificate, outgoing_context
 for _library in ("botocore", "urllib3"):
     logging.getLogger(_library).setLevel(logging.CRITICAL)
 
-OBJECT_MAX_BYTES = 5 << 30
-"""What one request can put."""
-
 _STEP_BYTES = 1 << 20
 _DOCUMENT_MAX_BYTES = 8 << 20
 _RATE_MIN_BYTES_PER_S = 32 << 10

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Container
 from typing import Any
 
 import click
@@ -10,7 +11,7 @@ import click
 from raftchat.cli.param_types import Age, GivenPath, Size
 from raftchat.cli.settings import F, option
 from raftchat.common.units import format_duration, format_size
-from raftchat.config import Config
+from raftchat.config import BUCKET_OBJECT_MAX_BYTES, Config
 
 BUCKET, KEYS, CACHE, KEEP = "files-bucket", "files-bucket-keys", "files-cache", "files-keep"
 _PURPOSE = "Keep the files of messages in this S3 bucket: https://s3.example.org/bucket/prefix. Each node needs it."
@@ -89,3 +90,13 @@ def bucket_options(function: F) -> F:
         help="How long a deleted file stays in the bucket. It must be longer than you keep backups.",
     )
     return bucket_access_options(cache(keep(function)))
+
+
+def check_bucket(url: str, upload_max_bytes: int, typed: Container[str]) -> None:
+    """`typed`: the options of this command line. A file may keep the others after a move out. Raises UsageError."""
+    if not url and BUCKET not in typed and (idle := [name for name in (KEYS, CACHE, KEEP) if name in typed]):
+        raise click.UsageError(f"--{idle[0]} needs --{BUCKET}")
+    if url and upload_max_bytes > BUCKET_OBJECT_MAX_BYTES:
+        raise click.UsageError(
+            f"a bucket takes files of at most {format_size(BUCKET_OBJECT_MAX_BYTES)}: lower --max-upload"
+        )

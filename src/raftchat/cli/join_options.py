@@ -41,6 +41,8 @@ SHARED = frozenset(
 """What a newcomer gets from the member that admits it, besides the cluster key."""
 SHARED_IF_KNOWN = ("ping-url",)
 """Further options for a newcomer. They are sent apart, because 0.4.0 refuses to start with one that it lacks."""
+SHARED_OF_BUCKET = ("files-bucket", "files-cache", "files-keep")
+"""Sent apart from those too, for the same reason in 0.5.0. Never the keys: whoever has a token would get them."""
 
 
 def join_options(function: F) -> F:
@@ -162,6 +164,7 @@ def shared_options(ctx: click.Context) -> dict[str, dict[str, Any]]:
     return {
         "options": {name: value for name, value in typed.items() if name not in COPIES},
         "optional": {name: value for name, value in typed_values(ctx).items() if name in SHARED_IF_KNOWN},
+        "bucket": {name: value for name, value in typed_values(ctx).items() if name in SHARED_OF_BUCKET},
         "files": {name: os.path.abspath(os.path.expanduser(typed[name])) for name in COPIES if typed.get(name)},
     }
 

@@ -58,7 +58,8 @@ class Join:
         if self._peer_url not in (None, url := answer.members[answer.node]):
             remedy = f"leave out --peer-url, or run `raft-chat member remove {answer.node}`; then {_NEW_TOKEN}"
             raise NodeFailed(CANNOT_START, f"an earlier attempt has made this server a member at {url}: {remedy}")
-        self._state = JoinState(self._token.digest, options={**answer.options, **answer.optional, **names, **own})
+        shared = {**answer.options, **answer.optional, **answer.bucket}
+        self._state = JoinState(self._token.digest, options={**shared, **names, **own})
         self.notes = answer.notes or []
         if answer.notes is None and self._is_behind_nat and self._peer_url is None:
             self.notes.append(

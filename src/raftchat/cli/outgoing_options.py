@@ -60,14 +60,16 @@ def outgoing_options(function: F) -> F:
                 "--ca-file",
                 type=GivenPath(dir_okay=False),
                 callback=_absolute,
-                help="PEM file of further authorities that hooks, pushes, pings, previews, sign-on and ACME trust.",
+                help="PEM file of further authorities for hooks, pushes, pings, previews, sign-on, ACME and "
+                "the bucket.",
             ),
             option(
                 "--outgoing-proxy",
                 type=ProxyUrl(),
                 default="",
                 show_default=False,
-                help="HTTP proxy by which hooks, pushes, pings, previews, sign-on and ACME reach public addresses.",
+                help="HTTP proxy by which hooks, pushes, pings, previews, sign-on, ACME and requests to the bucket "
+                "reach public addresses.",
             ),
             option(
                 "--outgoing-proxy-login-file",

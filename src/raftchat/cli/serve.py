@@ -23,7 +23,7 @@ from click.core import ParameterSource
 
 from raftchat.cli import OWN_PROCESS, admin_sockets, local_nodes, recorded_options
 from raftchat.cli.after_backup_options import after_backup_options
-from raftchat.cli.bucket_options import bucket_options
+from raftchat.cli.bucket_options import bucket_options, check_bucket
 from raftchat.cli.domain_options import check_ports, domain_options, with_domain
 from raftchat.cli.help import NodeCommand
 from raftchat.cli.join_options import (
@@ -270,12 +270,21 @@ def serve(
                 for sock in bind_http(options["hosts"], options["port"]):
                     sock.close()
                 options |= options_of_newcomer(ctx, Path(data_dir), token, peer_url)
+        # A used token must not be wasted on an option that has no effect.
+        check_bucket(options["files_bucket"], options["upload_max_bytes"], () if token else _of_command_line(ctx))
         shared, checked = shared_options(ctx), _check_options(**with_domain(options, typed_values(ctx)))
         with _failures_logged(checked.own.node_id):
             if ctx.meta[_ONLY_CHECKS]:
                 _check_start(checked)
             else:
                 _run(checked, forks, shared)
+
+
+def _of_command_line(ctx: click.Context) -> list[str]:
+    typed = (
+        each for each in ctx.command.params if ctx.get_parameter_source(str(each.name)) is ParameterSource.COMMANDLINE
+    )
+    return [each.opts[0].removeprefix("--") for each in typed]
 
 
 class _CheckedOptions(NamedTuple):

@@ -15,7 +15,7 @@ from urllib.parse import urlsplit
 
 import click
 
-from raftchat.cli import dns_command_options, installed, output, systemd
+from raftchat.cli import bucket_install, dns_command_options, installed, output, systemd
 from raftchat.cli.installed import NODE_OPTIONS
 from raftchat.cli.join_options import (
     JOIN_OPTIONS,
@@ -61,6 +61,7 @@ Files:
   {systemd.CONFIG!s:32}the node's options
   {systemd.KEY!s:32}the cluster key
   {systemd.DNS_ENV!s:32}the copy of --acme-dns-env-file
+  {systemd.BUCKET_KEYS!s:32}the copy of --files-bucket-keys
   {systemd.DATA!s:32}the default of --data-dir
   {systemd.BACKUPS!s:32}the backups of the last seven nights
 """
@@ -97,6 +98,7 @@ def install(dry_run: bool, **given: str | bool | None) -> None:
         options = {"data-dir": str(systemd.DATA)} | (stored if systemd.CONFIG.exists() else ONLY_IF_NEW) | named
         _check(options)
         secrets, join = _dns_command_files(named, dry_run=dry_run), None
+        secrets |= bucket_install.prepare(options, named, stored, joins=token is not None, dry_run=dry_run)
         options |= named
         if token is not None:
             refuse_with_token(list(named))
@@ -104,6 +106,7 @@ def install(dry_run: bool, **given: str | bool | None) -> None:
                 output.echo(f"Asking the cluster at {token.urls[0]}.")
                 options, secrets = options | join.run() | named, secrets | join.files
                 _check(options)
+                secrets |= bucket_install.after_join(options, secrets.get(systemd.BUCKET_KEYS))
                 output.echo(f"This server is node {options['id']} of the cluster.")
         elif "cluster-key-file" in named:
             secrets[systemd.KEY], options["cluster-key-file"] = _key(named["cluster-key-file"]), str(systemd.KEY)

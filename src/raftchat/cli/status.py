@@ -173,6 +173,8 @@ def _file_notes(info: dict[str, Any]) -> list[str]:
                 notes.append(f"files that node {member['ID']} has yet to fetch: {count}")
             elif "Files" not in member:
                 notes.append(f"node {member['ID']} did not report its files")
+    if url := next((member["Bucket"]["URL"] for member in members if "Bucket" in member), ""):
+        notes.append(_fitted(f"nodes may leave files to the bucket {url}; see `raft-chat bucket`"))
     if gone := files.get("Gone"):
         notes.append(output.red(f"files that no member has: {gone}; `raft-chat verify` names them"))
     if any(member.get("Recovering") for member in members):

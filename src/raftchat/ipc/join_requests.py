@@ -40,6 +40,8 @@ class JoinAnswer(Struct, rename="pascal", omit_defaults=True):
     """By their names in a configuration file, as they were typed."""
     optional: dict[str, OptionValue] = {}
     """Further options, which a newcomer of version 0.4.0 ignores."""
+    bucket: dict[str, OptionValue] = {}
+    """The options for a bucket, which a newcomer of version 0.5.0 ignores too."""
     files: dict[str, bytes] = {}
     """The content for each option that names a file."""
     notes: list[str] | None = None

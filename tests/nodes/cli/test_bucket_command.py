@@ -16,7 +16,7 @@ def test_an_operator_follows_a_move_in_an_outage_and_a_move_out(new_cluster, sto
 
     def bucket(*arguments):
         result = invoke("bucket", *arguments, "--url", node.url)
-        assert KEY_ID not in result.output and SECRET not in result.output
+        assert not any(key in result.output for key in (KEY_ID, SECRET))
         return result
 
     with Person(node) as ada:
@@ -24,6 +24,10 @@ def test_an_operator_follows_a_move_in_an_outage_and_a_move_out(new_cluster, sto
     found = json.loads(bucket("--wait", "--json").stdout)
     assert (found["State"], found["Files"], found["Bytes"]) == ("in_use", 1, len(data))
     wait_offloaded(cluster, data)
+    metrics = node.metrics()
+    names = "files", "bytes", "waiting_files", "copied_bytes_total", "failures_total"
+    assert [metrics[f"raftchat_bucket_{name}"] for name in names] == [1, len(data), 0, len(data), 0]
+    assert store.url in invoke("status", "--url", node.url).stdout
 
     store.fault = "refusing"
     wait_for("the fault", lambda: bucket().exit_code == 1)

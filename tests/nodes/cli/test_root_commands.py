@@ -168,6 +168,9 @@ def settings(root: Root) -> None:
     (secret := root.node.directory / "turn-secret").write_text("the-secret-of-coturn\n")
     root(f"calls set --built-in --server turn:turn.example.org --secret-file {secret}")
     assert "turn:turn.example.org" in root("calls status")
+    assert "No bucket is used" in root("bucket status")
+    assert "has no --files-bucket" in root.fails("bucket claim")
+    assert "never used a bucket" in root.fails("bucket move-out")
     assert "365" in root("audit-limit --max-days 365")
     root("assistants --oauth")
     assert root.as_alice("GET", "/team/assistants")["OAuth"]

@@ -7,6 +7,7 @@ import time
 from pathlib import Path
 from urllib.parse import urlsplit
 
+import httpx2
 import pytest
 
 from raftchat.ipc.join_requests import JoinRequest
@@ -14,10 +15,14 @@ from raftchat.net.join_token import JoinToken
 from raftchat.peers import join_port
 from tests.support.certificates import Authority
 from tests.support.nodes import aged
+from tests.support.nodes.bucket import own_report, store, with_bucket
 from tests.support.nodes.cluster import HOST, Node, command, free_port, new_key, raft_chat
 from tests.support.nodes.people import asked, register, token_of
 from tests.support.nodes.starts import run_command
+from tests.support.stand_ins.object_store import SECRET
 from tests.support.waiting import wait_for
+
+__all__ = ["store"]
 
 pytestmark = pytest.mark.timeout(200)
 
@@ -49,6 +54,20 @@ def refusal(cluster, token, *flags, code=3):
 
 def members(node):
     return {member["ID"]: member for member in node.get("/raft").json()["Members"]}
+
+
+def test_a_newcomer_gets_the_bucket_but_not_its_keys(new_cluster, store, tmp_path):
+    cluster = new_cluster(1, "--cluster-key-file", new_key(tmp_path), "--files-keep", "9d")
+    with_bucket(cluster, store, cache="3MiB").start()
+    second = joined(newcomer(cluster, invite(cluster[1]), "--files-bucket-keys", str(tmp_path / "own.keys")))
+    wait_for("the missing keys", lambda: own_report(second).get("Fault") == "no_keys")
+    own = own_report(second)
+    assert (own["URL"], own["CacheMaxBytes"], own["KeepMs"]) == (store.url, 3 << 20, 9 * 86_400_000)
+    assert "its own --files-bucket-keys" in second.output.read_text()
+    kept = b"".join(path.read_bytes() for path in second.data_dir.iterdir() if path.suffix in (".json", ".toml"))
+    assert [each.encode() in kept for each in (store.url, SECRET, str(store.keys_file))] == [True, False, False]
+    stranger = httpx2.get(f"{second.url}/raft", headers={"X-Forwarded-For": "203.0.113.7"}).text
+    assert (store.url in stranger, "own.keys" in stranger) == (False, False)
 
 
 def test_a_newcomer_gets_id_key_and_options_and_keeps_them(new_cluster, tmp_path):

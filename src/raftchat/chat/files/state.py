@@ -106,6 +106,13 @@ class Files(TablePart):
         is_stored = self.objects.get(digest) is not None
         return is_stored and digest not in self._kept and not self.uploads.kept_until_ms(digest)
 
+    @property
+    def waiting_for_bucket(self) -> tuple[int, int]:
+        """The number and size of the files that are yet to be copied into the bucket."""
+        if not self.objects:
+            return 0, 0
+        return self.references.files - self.objects.count, max(0, self.references.size_bytes - self.objects.size_bytes)
+
     def outside_messages(self) -> Iterator[str]:
         """The files of pictures, scheduled messages and unposted uploads."""
         yield from self._kept

@@ -23,6 +23,7 @@ USER = "raft-chat"
 NODE, BACKUP, TIMER = UNITS = ("raft-chat.service", "raft-chat-backup.service", "raft-chat-backup.timer")
 UNIT_DIRECTORY = Path("/etc/systemd/system")
 CONFIG = Path("/etc/raft-chat/raft-chat.toml")
+BUCKET_KEYS = Path("/etc/raft-chat/bucket.keys")
 DNS_ENV = Path("/etc/raft-chat/acme-dns.env")
 KEY = Path("/etc/raft-chat/cluster.key")
 DATA = Path("/var/lib/raft-chat")

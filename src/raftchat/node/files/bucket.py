@@ -21,11 +21,10 @@ import msgspec
 
 from raftchat.bucket.faults import BucketFailed, NoSuchObject
 from raftchat.bucket.objects import BucketObjects, DamagedObject
-from raftchat.bucket.s3 import OBJECT_MAX_BYTES
 from raftchat.chat.files.marker import Marker
 from raftchat.chat.files.objects import BucketObject
 from raftchat.chat.state import ChatState
-from raftchat.config import Config
+from raftchat.config import BUCKET_OBJECT_MAX_BYTES, Config
 from raftchat.datadir.errors import DISK_FULL
 from raftchat.datadir.file_store import NewFile
 from raftchat.ipc.file_requests import Holding
@@ -235,7 +234,7 @@ class NodeBucket:
         if not self._local.inventory.has(digest):
             return None
         with suppress(OSError), self._store.open_unnoticed(digest) as file:
-            if (size_bytes := os.fstat(file.fileno()).st_size) > OBJECT_MAX_BYTES:
+            if (size_bytes := os.fstat(file.fileno()).st_size) > BUCKET_OBJECT_MAX_BYTES:
                 return None
             # A damaged copy must not replace an object that an earlier leader has just written.
             if hashlib.file_digest(file, "sha256").hexdigest() == digest:

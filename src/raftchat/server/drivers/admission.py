@@ -93,6 +93,11 @@ async def _admit(services: Services, request: JoinRequest) -> JoinAnswer:
             "This cluster gets its certificates by DNS-01, and a join copies neither the program nor its token. Unless "
             "you have done so, give this server its own --acme-dns-command and --acme-dns-env-file."
         )
+    if services.config.files_bucket:
+        notes.append(
+            "This cluster keeps files in a bucket, and a join does not copy the keys. Unless you have done so, give "
+            "this server its own --files-bucket-keys. Until then, older files do not open here."
+        )
     return JoinAnswer(node=token.node, members=urls, notes=notes)
 
 

@@ -62,6 +62,11 @@ _FILE_GAUGES = {
     "Gone": ("files_gone", "Missing files that no member has."),
     "Unused": ("files_unused", "Files on this node that wait for their post, or for deletion."),
 }
+_BUCKET_COUNTERS = {
+    "FetchedBytes": ("bucket_fetched_bytes", "Bytes that this node has read from the bucket."),
+    "CopiedBytes": ("bucket_copied_bytes", "Bytes that this node has written to the bucket, as the leader."),
+    "Failures": ("bucket_failures", "Requests to the bucket that have failed."),
+}
 _RAFT_COUNTERS = {
     "turns": "Turns of the Raft process's loop.",
     "batches": "Batches appended to the log.",
@@ -104,7 +109,8 @@ def every() -> Iterable[Metric]:
     """Every `raftchat_*` metric, for the generated reference."""
     status: dict[str, Any] = {
         **dict.fromkeys(_RAFT_GAUGES, 0),
-        "Members": [{"ID": 1, **dict.fromkeys(_MEMBER_GAUGES, 0)}],
+        "ID": 1,
+        "Members": [{"ID": 1, **dict.fromkeys(_MEMBER_GAUGES, 0), "Bucket": {}}],
         "Store": dict.fromkeys(_STORE_GAUGES, 0),
         "Files": dict.fromkeys(_FILE_GAUGES, 0),
     }
@@ -173,6 +179,20 @@ class _NodeCollector(Collector):
         for key, (name, text) in _FILE_GAUGES.items():
             if status.get("Files", {}).get(key) is not None:
                 yield _gauge(name, text, status["Files"][key])
+        for member in status.get("Members", ()):
+            if member["ID"] == status.get("ID") and "Bucket" in member:
+                yield from self._bucket(member["Bucket"])
+
+    def _bucket(self, own: Mapping[str, Any]) -> Iterator[Metric]:
+        files = self._state.files
+        count, size_bytes = files.waiting_for_bucket
+        yield _gauge("bucket_files", "With `--files-bucket`: files that the bucket has.", files.objects.count)
+        yield _gauge("bucket_bytes", "Size of the files that the bucket has.", files.objects.size_bytes)
+        yield _gauge("bucket_waiting_files", "Files that are yet to be copied into the bucket.", count)
+        yield _gauge("bucket_waiting_bytes", "Size of the files that are yet to be copied.", size_bytes)
+        yield _gauge("bucket_cache_bytes", "Size of the bucket's files on this node's disk.", own.get("CacheBytes", 0))
+        for key, (name, text) in _BUCKET_COUNTERS.items():
+            yield CounterMetricFamily(f"raftchat_{name}", text, value=own.get(key, 0))
 
     def _counted(self) -> Iterator[Metric]:
         counters = self._counters

@@ -23,7 +23,7 @@ from raftchat.server.core.http.shape import Rule, Shape, parse
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.cluster import raft_status
 from raftchat.server.drivers.routes.request import query_of
-from raftchat.server.jobs.health.checks.bucket import Stage, has_moved_out, stage_of, waiting
+from raftchat.server.jobs.health.checks.bucket import Stage, has_moved_out, stage_of
 from raftchat.server.jobs.health.members import ClusterStatus, MemberBucket
 from raftchat.server.jobs.health.report import HealthProblem, assess, health_of
 
@@ -98,7 +98,7 @@ async def _get(services: Services, request: Request) -> Response:
         stage_of(facts),
         state.files.objects.count,
         state.files.objects.size_bytes,
-        *waiting(state),
+        *state.files.waiting_for_bucket,
         max(keeps_ms, default=0),
         facts.status.id,
         members,

@@ -4,6 +4,7 @@ import pytest
 
 from raftchat.chat.files.marker import ABSENT, ABSENT_BESIDE_FILES, Marker
 from tests.support.server.bucket import TEAM, URL, team, team_with_bucket
+from tests.support.server.metrics import samples
 
 __all__ = ["team"]
 
@@ -26,8 +27,15 @@ def test_the_status_follows_the_files_into_the_bucket(team):
     found = team.bucket()
     counts = [found[name] for name in ("State", "Files", "Bytes", "WaitingFiles", "WaitingBytes", "URL", "Problems")]
     assert counts == ["moving_in", 1, 3, 1, 5, URL, []]
+    names = "files", "bytes", "waiting_files", "waiting_bytes"
+    assert [samples(team.worker)[f"raftchat_bucket_{name}"] for name in names] == [1, 3, 1, 5]
     team.commit(second)
     assert team.bucket()["State"] == "in_use"
+
+
+def test_a_node_without_the_option_has_no_metrics_of_a_bucket(team):
+    team.reports[1] = {"Bucket": None}
+    assert not [name for name in samples(team.worker) if name.startswith("raftchat_bucket")]
 
 
 @pytest.mark.parametrize(("method", "path"), [("GET", ""), ("POST", "/claim"), ("POST", "/move-out")])

@@ -11,7 +11,6 @@ from typing import Literal, cast
 
 from raftchat.chat.files.bucket import LEVEL
 from raftchat.chat.files.marker import ABSENT, Marker
-from raftchat.chat.state import ChatState
 from raftchat.ipc.bucket_requests import REMEDIES, Fault
 from raftchat.server.jobs.health.facts import READ_LOG, Facts, Finding
 from raftchat.server.jobs.health.members import Member
@@ -20,12 +19,6 @@ Stage = Literal["unused", "moving_in", "in_use", "unclaimed", "claimed_by_anothe
 
 _NEW_CLAIM_MAX_MS = 15_000
 """After a claim, all members have read the new marker within this time, or two heartbeats."""
-
-
-def waiting(state: ChatState) -> tuple[int, int]:
-    """Return the number and size of the files that are yet to be copied into the bucket."""
-    references, objects = state.files.references, state.files.objects
-    return (references.files - objects.count, max(0, references.size_bytes - objects.size_bytes)) if objects else (0, 0)
 
 
 def stage_of(facts: Facts) -> Stage:
@@ -40,7 +33,7 @@ def stage_of(facts: Facts) -> Stage:
     marker = next((_marker(each) for each in facts.status.members if each.id == facts.status.leader), None)
     if marker and not bucket.owns(epoch, marker):
         return "claimed_by_another" if marker.team else "unclaimed"
-    return "moving_in" if waiting(facts.state)[0] else "in_use"
+    return "moving_in" if facts.state.files.waiting_for_bucket[0] else "in_use"
 
 
 def has_moved_out(facts: Facts, member: Member) -> bool:

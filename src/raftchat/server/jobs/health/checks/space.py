@@ -7,7 +7,6 @@ from math import ceil
 
 from raftchat.common.units import format_size
 from raftchat.config import MIB
-from raftchat.server.jobs.health.checks.bucket import waiting
 from raftchat.server.jobs.health.facts import DAY_MS, Facts, Finding, counted
 from raftchat.server.jobs.health.members import Member
 
@@ -24,7 +23,7 @@ def _disk(facts: Facts, member: Member) -> Iterator[Finding]:
         remedy += " Go on until `df` shows space as available: ext4 first refills its reserve for root, usually 5 %."
     if member.bucket and facts.state.files.objects and member.bucket.cache_bytes >= MIB:
         remedy += f" Or lower `--files-cache`: the cache takes {format_size(member.bucket.cache_bytes)}."
-    if member.bucket and (waiting_bytes := waiting(facts.state)[1]) >= MIB:
+    if member.bucket and (waiting_bytes := facts.state.files.waiting_for_bucket[1]) >= MIB:
         remedy += f" Files of {format_size(waiting_bytes)} wait for the bucket: see `raft-chat bucket`."
     if member.disk_full:
         yield Finding("disk_full", member.id, f"The disk of node {member.id} has no space for posts.", remedy, True)

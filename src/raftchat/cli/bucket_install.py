@@ -1,0 +1,120 @@
+"""What `raft-chat service install` does for a bucket: it copies the keys, and tries them before it changes anything."""
+
+from __future__ import annotations
+
+import os
+import tempfile
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+import click
+
+from raftchat.cli import output, systemd
+from raftchat.cli.bucket_options import BUCKET, KEYS, check_bucket
+from raftchat.cli.installed import NODE_OPTIONS
+from raftchat.common import text_files
+from raftchat.config import Config
+from raftchat.ipc.bucket_requests import REMEDIES
+
+_TIMEOUT_MS = 5000
+_DEFINITE = ("no_keys", "keys", "denied", "no_bucket", "not_s3")
+"""Any other fault may pass, and a node starts without its bucket."""
+
+
+def prepare(
+    options: Mapping[str, Any], named: dict[str, Any], stored: Mapping[str, Any], *, joins: bool, dry_run: bool
+) -> dict[Path, bytes]:
+    """Return the service's copy of new keys, and make `named` refer to it. Raises UsageError.
+
+    `options`: those of the file, `stored`, with those of the command line, `named`.
+    """
+    url = _value(options, BUCKET)
+    check_bucket(
+        url,
+        _value(options, "max-upload"),
+        () if joins else [name for name in named if name == BUCKET or named[name] != ""],
+    )
+    is_new = bool(url) and url != _value(stored, BUCKET)
+    keys = b""
+    if named.get(KEYS):
+        keys = _of_file(named[KEYS])
+    elif BUCKET in named and url and KEYS not in named and not options.get(KEYS):
+        keys = _of_environment()
+        if not keys and is_new:
+            raise click.UsageError(
+                f"--{BUCKET} needs --{KEYS}, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment, "
+                "which sudo does not pass on"
+            )
+    # With an empty --files-bucket-keys, the unit's own environment has the keys.
+    if url and not dry_run and (keys or (is_new and options.get(KEYS))):
+        _try(options, keys, may_refuse=True)
+    if not keys:
+        return {}
+    named[KEYS] = str(systemd.BUCKET_KEYS)
+    return {systemd.BUCKET_KEYS: keys}
+
+
+def after_join(options: dict[str, Any], keys: bytes | None) -> dict[Path, bytes]:
+    """Like `prepare` for the bucket that a join has brought. It refuses nothing, because the token is used up."""
+    if not options.get(BUCKET) or not (keys := keys or (b"" if KEYS in options else _of_environment())):
+        return {}
+    options[KEYS] = str(systemd.BUCKET_KEYS)
+    # The authority and the proxy's login that the join has brought are not in their files yet.
+    if not (options.get("ca-file") or options.get("outgoing-proxy-login-file")):
+        _try(options, keys, may_refuse=False)
+    return {systemd.BUCKET_KEYS: keys}
+
+
+def _value(options: Mapping[str, Any], name: str) -> Any:
+    option = NODE_OPTIONS[name]
+    return option.type_cast_value(click.get_current_context(), options.get(name, option.default))
+
+
+def _of_file(path: str) -> bytes:
+    from raftchat.bucket import faults, keys  # Imported late: a command without the option has none of that package.
+
+    try:
+        keys.parse(text := text_files.read(path), path)
+    except (text_files.Unreadable, faults.BucketFailed) as error:
+        raise click.UsageError(f"--{KEYS}: {error}") from None
+    return text.encode()
+
+
+def _of_environment() -> bytes:
+    """Empty unless it has usable keys."""
+    from raftchat.bucket import faults, keys
+
+    try:
+        keys.load("")
+    except faults.BucketFailed:
+        return b""
+    output.echo("Taking the bucket's keys from the environment.")
+    names = keys.KEY_ID, keys.SECRET, keys.TOKEN, keys.REGION
+    return "".join(f"{name}={value}\n" for name in names if (value := os.environ.get(name, "").strip())).encode()
+
+
+def _try(options: Mapping[str, Any], new_keys: bytes, *, may_refuse: bool) -> None:
+    """Read the marker as the node will."""
+    from raftchat.bucket.faults import BucketFailed
+    from raftchat.bucket.objects import BucketObjects
+
+    # The file that was named may be a pipe, which cannot be read again.
+    with tempfile.NamedTemporaryFile(buffering=0) as copy:
+        copy.write(new_keys)
+        config = Config(
+            files_bucket=_value(options, BUCKET),
+            files_bucket_keys=copy.name if new_keys else options[KEYS],
+            bucket_timeout_ms=_TIMEOUT_MS,
+            ca_file=options.get("ca-file", ""),
+            outgoing_proxy=options.get("outgoing-proxy", ""),
+            outgoing_proxy_login_file=options.get("outgoing-proxy-login-file", ""),
+            outgoing_proxy_resolves=bool(options.get("outgoing-proxy-resolves")),
+        )
+        try:
+            BucketObjects(config).marker()
+        except BucketFailed as failure:
+            remedy = "Correct the keys." if failure.fault in ("keys", "no_keys") else REMEDIES[failure.fault]
+            if may_refuse and failure.fault in _DEFINITE:
+                raise click.ClickException(f"Nothing was changed: {failure}.\n{remedy}") from None
+            output.say(f"Warning: the bucket cannot be used now: {failure}. {remedy}", err=True)

@@ -1,0 +1,63 @@
+"""`raft-chat bucket`."""
+
+import json
+
+import pytest
+
+from raftchat.chat.files.marker import ABSENT
+from raftchat.cli import bucket
+from tests.support.server.bucket import team
+from tests.support.server.operator import Operator
+
+__all__ = ["team"]
+
+
+@pytest.fixture
+def ada(team, tmp_path, monkeypatch):
+    monkeypatch.setattr(bucket, "_ASK_INTERVAL_S", 0.01)
+    monkeypatch.setattr(bucket, "_PATIENCE_S", 0.02)
+    operator = Operator(team.worker, tmp_path)
+    operator.environment["RAFTCHAT_TOKEN"] = team.ada
+    return operator
+
+
+def said(result):
+    return result.exit_code, " ".join(result.output.split())
+
+
+def test_waiting_ends_with_the_remedy_if_the_bucket_keeps_failing(team, ada):
+    team.move_in()
+    team.share(b"abc")
+    team.marker, team.reports[3] = None, None
+    result = ada.run("bucket", "--wait")
+    assert (result.exit_code, result.stderr) == (1, "waiting: 0 % of 3 B copied, 1 file to go\n")
+    assert all(each in result.stdout for each in ("fails: unreachable", "does not answer", "Start the store"))
+    assert max(map(len, result.stdout.splitlines())) < 80
+
+
+def test_a_claim_says_what_it_means_for_the_original_and_needs_a_yes(team, ada):
+    team.move_in(is_copy=True)
+    code, text = said(ada.run("bucket", "claim", "--force", stdin="n\n"))
+    assert (code, "can only read there, and after 8d" in text) == (1, True)
+    code, text = said(ada.run("bucket", "claim", stdin="y\n"))
+    assert (code, "Or add --force" in text) == (1, True)
+    assert json.loads(ada.run("bucket", "--json").stdout)["State"] == "unclaimed"
+    ada.done("bucket", "claim", "--force", "--yes")
+    assert json.loads(ada.done("bucket", "--json"))["State"] == "in_use"
+
+
+def test_a_claim_of_a_prefix_without_a_marker_warns_of_a_mistyped_url(team, ada):
+    team.move_in()
+    team.commit(team.share(b"abc"))
+    ada.done("bucket", "claim")
+    team.marker = ABSENT
+    code, text = said(ada.run("bucket", "claim"))
+    assert (code, "1 file (3 B) should be there. A mistyped URL" in text) == (1, True)
+
+
+def test_a_move_out_names_the_members_that_it_waits_for(team, ada):
+    team.move_in()
+    ada.done("bucket", "move-out")
+    team.reports = {1: {"Files": {"CompleteIndex": team.use.left_index}}, 2: {"Files": {"Missing": 7}}, 3: None}
+    code, text = said(ada.run("bucket"))
+    assert (code, "node 2 lacks 7 files; node 3 does not answer" in text, "You can remove" in text) == (0, True, False)
