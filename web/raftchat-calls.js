@@ -890,6 +890,21 @@ export class Calls {
     return this.#call("POST", "team/health/dismiss", { Code: code });
   }
 
+  /** The state of the bucket for files, with its problems. */
+  bucket() {
+    return this.#call("GET", "team/bucket");
+  }
+
+  /** Makes this cluster the one that writes to the bucket. `force`: also while its owner still runs. */
+  claimBucket({ force = false } = {}) {
+    return this.#call("POST", "team/bucket/claim", { Force: force });
+  }
+
+  /** Lets all nodes fetch all files again. `force`: also if a disk is too small, or the bucket fails. */
+  moveOutOfBucket({ force = false } = {}) {
+    return this.#call("POST", "team/bucket/move-out", { Force: force });
+  }
+
   /** @param {{ id: number, url: string, learner?: boolean }} node `url` is its peer URL. */
   addNode({ id, url, learner = false }) {
     return this.#call("POST", `raft/${part(id)}`, url, { role: learner ? "learner" : "voter" });

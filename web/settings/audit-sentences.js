@@ -164,6 +164,8 @@ const WORDINGS = {
     tx("{actor} asked to use no meeting service for calls.", { actor }),
   ),
   "set built-in calls": ({ actor }) => tx("{actor} asked to change the settings of calls in the chat.", { actor }),
+  "claim bucket": ({ actor }) => tx("{actor} asked to let this cluster write to the bucket for files.", { actor }),
+  "move out of bucket": ({ actor }) => tx("{actor} asked to move all files from the bucket back to the servers.", { actor }),
   "set default rooms": ({ actor }) => tx("{actor} chose the rooms in which new people start.", { actor }),
   "remove default rooms": ({ actor }) => tx("{actor} let new people start in all public rooms.", { actor }),
   "keep on devices on": ({ actor }) => tx("{actor} allowed keeping messages on people's devices.", { actor }),

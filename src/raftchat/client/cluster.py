@@ -44,6 +44,18 @@ class ClusterCalls(Connection):
             raise Refused(Problem(409, "upgrade_pending", "This node is too old to replace a member by a token."))
         return made
 
+    async def bucket(self) -> Mapping[str, Any]:
+        """The state of the bucket for files, with its problems."""
+        return dict(await self._get("/team/bucket"))
+
+    async def claim_bucket(self, *, force: bool = False) -> None:
+        """Make this cluster the one that writes to the bucket. `force`: also while its owner still runs."""
+        await self._request("POST", "/team/bucket/claim", json={"Force": force})
+
+    async def move_out_of_bucket(self, *, force: bool = False) -> None:
+        """Let all nodes fetch all files again. `force`: also if a disk is too small, or the bucket fails."""
+        await self._request("POST", "/team/bucket/move-out", json={"Force": force})
+
     async def certificates(self) -> Mapping[str, Any]:
         """Those of `--domain`, with their expiry and the last error."""
         return dict(await self._get("/team/certificates"))

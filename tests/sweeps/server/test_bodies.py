@@ -81,6 +81,8 @@ BODIES: dict[tuple[str, str], Any] = {
     ("post", "/me/mail/address"): {"Email": "a@grün.example"},
     ("put", "/me/mail/address"): {"Code": "grün"},
     ("post", "/login/forgot"): {"User": "grün"},
+    ("post", "/team/bucket/claim"): {"Force": False},
+    ("post", "/team/bucket/move-out"): {"Force": False},
     ("put", "/team/calls"): {"URL": ""},
     ("put", "/me/activity"): {"Active": True},
     ("post", "/me/devices"): {"endpoint": "https://push.example.org/a", "keys": {"p256dh": POINT, "auth": "A" * 22}},
@@ -119,6 +121,8 @@ BODIES: dict[tuple[str, str], Any] = {
 """One that is right for each route that takes JSON."""
 REFUSED_LATER = {
     "/team/setup": "setup_done",
+    "/team/bucket/claim": "bucket_missing",
+    "/team/bucket/move-out": "bucket_unused",
     **dict.fromkeys(("/me/passkeys", "/me/passkeys/options", "/login/passkey"), "passkeys_unavailable"),
     **dict.fromkeys(("/me/recovery-codes", "/me/login-code"), "no_factor"),
     "/me/passkeys/{id}": "passkey_not_found",
