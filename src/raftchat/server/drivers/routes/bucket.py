@@ -27,7 +27,7 @@ from raftchat.server.jobs.health.checks.bucket import Stage, has_moved_out, stag
 from raftchat.server.jobs.health.members import ClusterStatus, MemberBucket
 from raftchat.server.jobs.health.report import HealthProblem, assess, health_of
 
-declare("bucket_missing", Kind(409, False, "This node has no `--files-bucket`."))
+declare("bucket_not_set", Kind(409, False, "This node has no `--files-bucket`."))
 declare("bucket_unused", Kind(409, False, "This team has never used a bucket."))
 declare("bucket_foreign", Kind(409, False, "The prefix of `--files-bucket` is not marked as this team's."))
 declare("bucket_owner_alive", Kind(409, False, "Another cluster has lately written to the bucket."))
@@ -177,7 +177,7 @@ async def _change(services: Services, request: Request) -> tuple[Manager, bool]:
 async def _marker(services: Services) -> Marker:
     if not services.config.files_bucket:
         raise Problem(
-            "bucket_missing", "This node has no --files-bucket. Give all nodes that option, and restart them."
+            "bucket_not_set", "This node has no --files-bucket. Give all nodes that option, and restart them."
         )
     marker: Marker = await ask_bucket(services, "marker", Marker)
     return marker

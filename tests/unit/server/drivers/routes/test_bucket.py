@@ -119,5 +119,5 @@ def test_a_move_out_ends_only_when_each_member_has_looked_at_it_and_has_all_file
 def test_a_node_without_the_option_cannot_claim_and_moves_out_only_by_force(tmp_path):
     with team_with_bucket(tmp_path, url="") as team:
         team.move_in(is_copy=True)
-        assert [team.change("claim", Force=True), team.change("move-out")] == ["bucket_missing"] * 2
+        assert [team.change("claim", Force=True), team.change("move-out")] == ["bucket_not_set"] * 2
         assert (team.change("move-out", Force=True), team.bucket()["URL"]) == (204, URL)
