@@ -40,6 +40,8 @@ _READERS = 16
 _WRITERS = 4
 _REMEMBERED_MAX = 10_000
 _SUSPECTS_MAX = 100
+_LOSS_HEARTBEATS = 15
+"""A loss is reported for long enough that the administrators are told, even if the object is put back at once."""
 _ABSENT_HEARTBEATS = 60
 """A file that the bucket lacks is sought in the background only once in this many heartbeats. Requests cost money."""
 
@@ -195,7 +197,8 @@ class NodeBucket:
                 raise _OtherBucket from None
             how = "missing" if isinstance(error, NoSuchObject) else "damaged"
             log.error("A file is %s in the bucket: putting it back if a node has it", how, extra={"file": known.digest})
-            self._watch.note("loss", BucketFailed("wrong_bytes", "the store has lost or damaged a file"))
+            failure = BucketFailed("wrong_bytes", "the store has lost or damaged a file")
+            self._watch.note("loss", failure, _LOSS_HEARTBEATS)
             return None
 
     # For the leader

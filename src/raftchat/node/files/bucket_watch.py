@@ -21,8 +21,8 @@ log = logging.getLogger(__name__)
 
 _READING_MARKER = "marker"
 _RETRY_MAX_S = 5.0
-_FAULT_HEARTBEATS = 5
-"""A kind of request that is not tried again counts as failing for this many heartbeats."""
+_FAULT_HEARTBEATS = 4
+"""A request that is not tried again counts as failing for this long. That is too short for a notice."""
 
 
 class BucketWatch:
@@ -93,10 +93,10 @@ class BucketWatch:
                 self._faults.clear()  # They were all of the outage that has just ended.
             self._log_change()
 
-    def note(self, kind: str, failure: BucketFailed) -> None:
+    def note(self, kind: str, failure: BucketFailed, heartbeats: int = _FAULT_HEARTBEATS) -> None:
         with self._lock:
             self._failures += 1
-            self._faults[kind] = failure, time.monotonic() + _FAULT_HEARTBEATS * self._heartbeat_s
+            self._faults[kind] = failure, time.monotonic() + heartbeats * self._heartbeat_s
             self._log_change()
         self.look_soon()
 
