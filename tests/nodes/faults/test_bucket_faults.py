@@ -2,6 +2,7 @@
 
 import io
 import os
+import re
 import shutil
 import time
 from collections import Counter
@@ -46,6 +47,14 @@ def overwrite(store, name, data):
 def object_of(store, data):
     with suppress(ValueError), store.direct.get(store.name_of(data)) as body:
         return body.whole()
+
+
+def cached_bytes(node):
+    total_bytes = 0
+    for digest in stored(node):
+        with suppress(FileNotFoundError):
+            total_bytes += (node.data_dir / "files" / digest).stat().st_size
+    return total_bytes
 
 
 def test_a_lost_or_damaged_object_is_put_back_from_the_one_node_that_has_it(new_cluster, store):
@@ -106,6 +115,7 @@ def test_small_disks_take_ten_times_their_size(real_store, new_cluster, figure):
             post_until(share * disk_bytes)
             figure(f"with {sum(sizes) / MIB:.0f} MiB in the bucket, a wiped node is complete in {wiped_s():.1f} s")
         for node in cluster:
+            wait_for("the last uploads are evicted", lambda node=node: cached_bytes(node) <= 16 * MIB)
             with Person(node) as person:
                 for data in map(file, range(len(sizes))):
                     start = random.randrange(len(data))
@@ -113,7 +123,7 @@ def test_small_disks_take_ten_times_their_size(real_store, new_cluster, figure):
                     part = person.get(path_of(data), headers={"Range": f"bytes={start}-{end}"})
                     assert (part.status_code, part.content) == (206, data[start : end + 1])
                     assert person.sees(data)
-                    assert own_report(node)["CacheBytes"] <= (16 + 2 * 4) * MIB
+                    assert cached_bytes(node) <= (16 + 4) * MIB
         figure(f"{len(sizes)} files; {refusals} uploads met a full disk, and were repeated")
 
 
@@ -230,7 +240,7 @@ def test_a_failing_store_is_told_once_while_posts_and_recent_files_work(real_sto
     admin, (detail, remedy) = Admin(cluster, health_delay_ms=2000), TOLD[fault]
     with Person(cluster[2], admin.token) as ada:
         ada.share("hall", b"before")
-        wait_for("its object", real_store.files)
+        wait_for("its object", lambda: admin.ask("GET", "/team/bucket")["Files"])
         real_store.fault = fault
         ada.share("hall", b"meanwhile")
         assert remedy in admin.is_told("bucket_failing", detail)["Remedy"]
@@ -240,4 +250,5 @@ def test_a_failing_store_is_told_once_while_posts_and_recent_files_work(real_sto
     real_store.fault = ""
     admin.is_told_of_the_end(detail)
     wait_for("both objects", lambda: len(real_store.files()) == 2)
-    assert max(node.said().count("Cannot use the bucket") for node in cluster) == 1
+    logged = [re.findall("Cannot use the bucket: [^.]*", node.said()) for node in cluster]
+    assert max(map(len, logged)) == 1, logged

@@ -8,11 +8,14 @@ import subprocess
 from contextlib import suppress
 from pathlib import Path
 
-import httpx2
 import pytest
 
+from raftchat.bucket.faults import BucketFailed
+from raftchat.bucket.objects import BucketObjects
+from raftchat.chat.files.marker import ABSENT
+from raftchat.config import Config
 from tests.support.repository import ROOT
-from tests.support.stand_ins.object_store import BUCKET, KEY_ID, SECRET
+from tests.support.stand_ins.object_store import BUCKET, KEY_ID, KEYS, SECRET
 from tests.support.waiting import wait_for
 
 WEED = shutil.which("weed") or shutil.which(ROOT / "build/seaweedfs/bin/weed") or ""
@@ -47,17 +50,17 @@ class SeaweedFS:
         wait_for("SeaweedFS", self._takes_objects, 90, 0.5)
 
     def _takes_objects(self) -> bool:
-        with suppress(httpx2.HTTPError):
-            httpx2.get(f"http://127.0.0.1:{PORT}", trust_env=False)
-            self._put(BUCKET)
-            return self._put(f"{BUCKET}/ready") == "200"
-        return False
-
-    def _put(self, path: str) -> str:
+        """Its first write takes up to 20 s."""
+        url, keys = f"http://127.0.0.1:{PORT}/{BUCKET}", self._directory / "keys"
         signed = ["--aws-sigv4", "aws:amz:us-east-1:s3", "-u", f"{KEY_ID}:{SECRET}", "--noproxy", "*"]
-        request = ["-X", "PUT", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", *["-d", "x"] * ("/" in path)]
-        command = ["curl", "-so/dev/null", "-w%{http_code}", "-m20", *signed, *request, f"127.0.0.1:{PORT}/{path}"]
-        return subprocess.run(command, capture_output=True, text=True).stdout
+        subprocess.run(
+            ["curl", "-so/dev/null", "-m20", *signed, "-XPUT", "-Hx-amz-content-sha256:UNSIGNED-PAYLOAD", url]
+        )
+        keys.write_text(KEYS)
+        with suppress(BucketFailed):
+            BucketObjects(Config(files_bucket=f"{url}/ready", files_bucket_keys=str(keys))).mark(ABSENT)
+            return True
+        return False
 
     def kill(self) -> None:
         self._process.kill()

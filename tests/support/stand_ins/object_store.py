@@ -17,6 +17,7 @@ from raftchat.bucket.s3 import S3
 from raftchat.config import Config
 
 KEY_ID, SECRET = "AKIDOFTHETESTSTORE00", "secret/of+the/test/store/0123456789abcde"
+KEYS = f"AWS_ACCESS_KEY_ID={KEY_ID}\nAWS_SECRET_ACCESS_KEY={SECRET}\n"
 BUCKET = "chat"
 FAULTS = ("down", "slow", "full", "wrong", "refusing")
 
@@ -31,13 +32,14 @@ class ObjectStore:
     def __init__(self, directory: Path, upstream_port: int = 0) -> None:
         self.fault = ""
         self.slow_s = 30.0
+        self.key_ids = {KEY_ID}
         self.region = "us-east-1"
         self.is_versioned = False
         self.page_max = 1000
         self.requests: Counter[tuple[str, str]] = Counter()
         """By method and key ID."""
         self.keys_file = directory / "bucket.keys"
-        self.keys_file.write_text(f"AWS_ACCESS_KEY_ID={KEY_ID}\nAWS_SECRET_ACCESS_KEY={SECRET}\n")
+        self.keys_file.write_text(KEYS)
         self._objects: dict[str, tuple[bytes, str]] = {}
         self._upstream_port = upstream_port
         self._servers = [self._serve(has_faults) for has_faults in (True, False)]
@@ -144,7 +146,7 @@ class ObjectStore:
     def _from_memory(self, request, body):
         """It checks the key's ID and the region, but no signature."""
         url, credential = urlsplit(request.path), request.headers.get("Authorization", "")
-        if f"Credential={KEY_ID}/" not in credential:
+        if not any(f"Credential={each}/" in credential for each in self.key_ids):
             return _error(403, "InvalidAccessKeyId")
         if f"/{self.region}/s3/" not in credential:
             return _error(400, "AuthorizationHeaderMalformed", f"<Region>{self.region}</Region>")

@@ -115,7 +115,8 @@ class BucketWatch:
         self._logged = failure.fault if failure else ""
 
     def status(self) -> dict[str, Any]:
-        failure, marker = self._fault(), self.marker
+        # A marker from before an outage may be long outdated.
+        failure, marker = self._fault(), None if self.is_down else self.marker
         return {
             "URL": self._objects.url,
             "Failures": self._failures,

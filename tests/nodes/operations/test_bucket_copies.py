@@ -1,0 +1,148 @@
+"""Copies of a cluster only read its bucket until they claim it, and a team moves in and out while it runs."""
+
+import shutil
+from copy import copy as copy_of
+from random import Random
+
+import pytest
+
+from tests.support.nodes.administrator import Admin, restart
+from tests.support.nodes.bucket import BUCKET_FLAGS, store, use_bucket, wait_offloaded, with_bucket
+from tests.support.nodes.cluster import command, with_limits
+from tests.support.nodes.disaster import lose_all_but
+from tests.support.nodes.files import Person, stored
+from tests.support.nodes.people import token_of
+from tests.support.stand_ins.object_store import KEY_ID, SECRET
+from tests.support.waiting import wait_for
+
+__all__ = ["store"]
+
+pytestmark = [pytest.mark.deep, pytest.mark.timeout(300)]
+
+OLD, NEW, OWN = (Random(seed).randbytes(600_000) for seed in range(3))
+
+
+def state_of(admin):
+    return admin.ask("GET", "/team/bucket")["State"]
+
+
+def everything(store):
+    """Names and ETags, without the marker."""
+    return store.direct.list("files/", "", 1000)[0]
+
+
+@pytest.mark.parametrize("how", ["restore", "cp"])
+def test_a_copy_beside_its_original_changes_nothing_until_it_claims_the_bucket(new_cluster, store, tmp_path, how):
+    original, copy = (with_bucket(new_cluster(1, *BUCKET_FLAGS), store, files_keep_ms=3000) for _ in range(2))
+    admin = Admin(original)
+    with Person(original[1], admin.token) as ada:
+        old_id = ada.share("hall", OLD)
+        wait_offloaded(original, OLD)
+        if how == "restore":
+            command("backup", tmp_path / "backup", "--data-dir", original[1].data_dir)
+            command("restore", tmp_path / "backup", "--data-dir", copy[1].data_dir, "--cluster", copy.peers[0])
+        else:
+            shutil.copytree(original[1].data_dir, copy[1].data_dir, ignore=shutil.ignore_patterns("*.tmp", "*.sock"))
+        ada.share("hall", NEW)
+        wait_offloaded(original, NEW)
+    # With keys of its own, so that the store can tell its requests apart.
+    store.key_ids.add("AKIDOFTHECOPY")
+    (keys := tmp_path / "copy.keys").write_text(store.keys_file.read_text().replace(KEY_ID, "AKIDOFTHECOPY"))
+    copy[1].set_option("--files-bucket-keys", str(keys))
+    with_limits(copy[1], health_interval_ms=100, health_delay_ms=300)
+    before, other = everything(store), copy_of(admin)
+    other.node = copy.start()[1]
+    other.token = token_of(other.node, "ada")
+    with Person(copy[1], other.token) as ada:
+        assert ada.sees(OLD)
+        ada.share("hall", OWN)
+        ada.delete(f"/rooms/hall/messages/{old_id}").raise_for_status()
+    assert "bucket claim" in other.is_told("bucket_unclaimed", "only reads")["Remedy"]
+    period = admin.ask("GET", "/team/bucket")["Members"][0]["Bucket"]["Period"]
+    wait_for("the keep time", lambda: admin.ask("GET", "/team/bucket")["Members"][0]["Bucket"]["Period"] > period + 18)
+    refused = other.run("bucket", "claim", "--yes")
+    assert (refused.returncode, "may still run" in " ".join(refused.stderr.split())) == (1, True)
+    assert {method for method, key_id in store.requests if key_id != KEY_ID} == {"GET"}
+    assert (everything(store), state_of(admin), admin.health()["Problems"]) == (before, "in_use", [])
+
+    original[1].stop()
+    wait_for("the claim", lambda: other.run("bucket", "claim", "--yes").returncode == 0, interval_s=1)
+    wait_offloaded(copy, OWN)
+    original[1].start()
+    original[1].wait_ready()
+    admin.is_told("bucket_unclaimed", "another cluster has claimed it")
+    wait_for("only the copy's file", lambda: list(store.files()) == [store.name_of(OWN)])
+    assert state_of(other) == "in_use"
+
+
+def test_a_recovered_node_serves_the_buckets_files_and_writes_once_it_has_claimed_it(new_cluster, store):
+    cluster = with_bucket(new_cluster(3, *BUCKET_FLAGS), store)
+    admin = Admin(cluster)
+    with Person(cluster[1], admin.token) as ada:
+        ada.share("hall", OLD)
+        wait_offloaded(cluster, OLD)
+        lose_all_but(cluster, cluster[1])
+        assert ada.sees(OLD)
+        ada.share("hall", NEW)
+        admin.is_told("bucket_unclaimed", "only reads")
+        assert len(store.files()) == 1
+        wait_for("the claim", lambda: admin.run("bucket", "claim", "--yes").returncode == 0, interval_s=1)
+        wait_offloaded([cluster[1]], NEW)
+        assert [ada.sees(OLD), ada.sees(NEW)] == [True, True]
+
+
+def test_a_team_moves_in_and_out_while_it_runs_and_then_needs_no_bucket(new_cluster, store):
+    cluster = new_cluster(3, *BUCKET_FLAGS)
+    admin, files = Admin(cluster), [Random(size).randbytes(size) for size in range(1, 600_000, 2000)]
+    with Person(cluster[1], admin.token) as ada:
+        for data in files:
+            ada.share("hall", data)
+    commands = {node.id: list(node.command) for node in cluster}
+    for node in cluster:
+        use_bucket(node, store)
+        restart(node)
+    assert admin.run("bucket", "--wait").returncode == 0
+    wait_offloaded(cluster, *files)
+    assert admin.run("bucket", "move-out").returncode == 0
+    with Person(cluster[2], admin.token) as ada:
+        assert all(map(ada.sees, reversed(files)))
+    assert admin.run("bucket", "--wait").returncode == 0
+    assert state_of(admin) == "moved_out"
+    store.fault = "down"
+    for node in cluster:
+        node.command = commands[node.id]
+        restart(node)
+        assert len(stored(node)) == len(files)
+        assert not [each for each in (KEY_ID, SECRET) if each in node.output.read_text()]
+    wait_for("health", lambda: not admin.health()["Problems"])
+
+
+def test_an_emptied_bucket_is_told_evicts_nothing_and_is_filled_again_by_a_claim(new_cluster, store):
+    cluster = with_bucket(new_cluster(1, *BUCKET_FLAGS), store, "1GiB")
+    admin = Admin(cluster)
+    with Person(cluster[1], admin.token) as ada:
+        ada.share("hall", OLD)
+    wait_for("the copy", lambda: admin.ask("GET", "/team/bucket")["Files"])
+    for name in ("owner.json", *store.files()):
+        store.direct.delete(name)
+    cluster[1].set_option("--files-cache", "0")
+    restart(cluster[1])
+    admin.is_told("bucket_foreign", "lacks this team's marker")
+    assert (len(stored(cluster[1])), store.direct.list("", "", 10)[0]) == (1, [])
+    assert admin.run("bucket", "claim", "--yes").returncode == 0
+    wait_offloaded(cluster, OLD)
+    with Person(cluster[1], admin.token) as ada:
+        assert ada.sees(OLD)
+
+
+def test_another_teams_prefix_is_refused_and_stays_as_it_is(new_cluster, store):
+    first, second = (with_bucket(new_cluster(1, *BUCKET_FLAGS), store) for _ in range(2))
+    with Person(first.start()[1]) as ada:
+        ada.share("hall", OLD)
+    wait_offloaded(first, OLD)
+    first[1].stop()
+    before, admin = store.direct.list("", "", 10), Admin(second)
+    admin.post_file()
+    admin.is_told("bucket_foreign", "belongs to another team")
+    assert admin.run("bucket", "claim", "--yes", "--force").returncode == 1
+    assert (store.direct.list("", "", 10), len(stored(second[1]))) == (before, 1)
