@@ -1310,6 +1310,7 @@ export type MemberBucket = {
   Claim?: string;
   Period?: number;
   TimeMs?: number;
+  Epoch?: number;
   IsVersioned?: boolean;
 };
 

@@ -26,6 +26,7 @@ __all__ = ["store"]
 MIB = 1 << 20
 SEED = int(os.environ.get("BUCKET_SEED", "1"))
 STEPS = 40
+OFFLOADED = "read of a file that no node had"
 
 
 @pytest.fixture
@@ -156,8 +157,10 @@ class Chaos:
 
     def read(self):
         data, received = self.random.choice(list(self.live)), b""
+        is_offloaded = not any(sha256(data).hexdigest() in stored(node) for node in self.cluster)
         with self.person() as person, suppress(httpx2.TransportError), person.stream("GET", path_of(data)) as answer:
             self.counts[f"read: {answer.status_code}"] += 1
+            self.counts[OFFLOADED] += is_offloaded
             for piece in answer.iter_raw() if answer.is_success else ():
                 received += piece
                 assert data.startswith(received)
@@ -210,8 +213,9 @@ def test_nothing_is_lost_or_wrong_while_nodes_and_the_store_fail(weed, real_stor
             chaos.work()
     chaos.heal_store()
     chaos.restart()
+    assert "Nothing is written" not in "".join(node.output.read_text() for node in cluster)
     figure(f"seed {SEED}: {dict(sorted(chaos.counts.items()))}")
-    assert min(chaos.counts["posted"], chaos.counts["read: 200"]) > 2 * STEPS
+    assert min(chaos.counts["posted"], chaos.counts["read: 200"], chaos.counts[OFFLOADED]) > 2 * STEPS
     for node in cluster:
         with Person(node) as person:
             for data in chaos.live:

@@ -17,7 +17,7 @@ def about_bucket(random, state):
     lost = pick([*state.files.objects.each(), *stored[:1]])
     acts = [
         claim,
-        NoteMarked(pick(use.claims)),
+        NoteMarked(pick([use.claim or "none", "other"])),
         *[BeginPeriod(period + 1, token, random.randrange(period + 1), _URL, _KEEP_MS)] * 2,
         *[NoteObjects(stored)] * 4,
         *[NoteLost([lost[:2]])] * 2,

@@ -63,7 +63,7 @@ class WithBucket(Watched):
 
     def mark(self):
         """Do what the leader does after a claim."""
-        self.marker = Marker(TEAM, self.use.claims[-1], 1, self.worker.server._services.time_ms())
+        self.marker = Marker(TEAM, self.use.claim, 1, self.worker.server._services.time_ms())
         self.commit(NoteMarked(self.marker.claim).command())
 
     def share(self, data: bytes) -> Command:

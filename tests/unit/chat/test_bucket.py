@@ -61,15 +61,15 @@ def test_a_claim_replaces_only_the_marker_that_it_found_and_holds_for_one_epoch(
     story.commit(NoteMarked("of another claim"))
     assert owns(7, ABSENT)
     story.commit(NoteMarked("first"))
-    own = Marker("team", "first", 1, 0)
+    own = Marker("team", "first", 1, 0, 7)
     assert owns(7, own)
     assert not owns(7, ABSENT)
     assert not owns(8, own)
     assert not owns(7, Marker("other", "first", 1, 0))
-    story.pass_periods(3)
+    story.pass_periods(40)
     assert owns(7, own), "a former leader's marker may arrive late"
-    story.pass_periods(1)
-    assert not owns(7, own)
+    assert not owns(7, Marker("team", "of a clone", 41, 0, 7))
+    assert not owns(7, Marker("team", "of a restored copy", 2, 0, 8))
 
 
 @pytest.mark.parametrize("fields", [{"is_first": True}, {"team": "other"}])

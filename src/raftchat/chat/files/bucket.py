@@ -26,8 +26,6 @@ if TYPE_CHECKING:
 KIND_BUCKET = 115
 LEVEL = 6
 PERIODS_PER_KEEP = 16
-_CLAIMS_MAX = 4
-"""A former leader's marker may arrive late, so the cluster also knows its earlier claims."""
 
 _Number = Annotated[int, msgspec.Meta(ge=0, lt=1 << 53)]
 _Period = Annotated[int, msgspec.Meta(ge=1, lt=1 << 53)]
@@ -86,8 +84,8 @@ class _Stored(msgspec.Struct, array_like=True):
     keep_ms: Natural = 0
     team: str = ""
     epoch: Natural = 0
-    """Of the cluster that made the claims. A restore, `recover` and the start of a copy all begin another."""
-    claims: list[str] = []
+    """Of the cluster that made the claim. A restore, `recover` and the start of a copy all begin another."""
+    claim: str = ""
     replaces: str | None = None
     """The claim that was in the marker, until it has this cluster's."""
     starts_ms: list[tuple[Positive, Natural]] = []
@@ -121,7 +119,10 @@ class Bucket(Part):
     def owns(self, epoch: int, marker: Marker) -> bool:
         """Whether the cluster of this epoch may change the bucket that has this marker."""
         use = self.use
-        is_own = marker.claim in use.claims or marker.claim == use.replaces
+        # A request that has timed out may still put an earlier marker there, however much later.
+        is_own = marker.claim in (use.claim, use.replaces) or (
+            marker.epoch == epoch and 0 < marker.period < self.period
+        )
         return self.is_claimed_in(epoch) and marker.team in ("", use.team) and is_own
 
     def expired_at(self, now_ms: int, keep_ms: int) -> int:
@@ -149,11 +150,11 @@ class Bucket(Part):
         if not self:
             return "bucket_unused"
         match given:
-            case NoteMarked() if given.claim in use.claims:
+            case NoteMarked() if given.claim == use.claim:
                 use.replaces = None
             case BeginPeriod() if given.period == self.period + 1 and given.expired < self.period:
                 use.url, use.keep_ms, use.expired = given.url, given.keep_ms, max(use.expired, given.expired)
-                use.claims = [*use.claims, given.claim][-_CLAIMS_MAX:]
+                use.claim = given.claim
                 use.starts_ms = [each for each in use.starts_ms if each[0] > use.expired]
                 use.starts_ms.append((given.period, entry.time_ms))
                 objects.forget_released(use.expired)
@@ -176,7 +177,7 @@ class Bucket(Part):
             return "bucket_foreign"
         period = max(self.period, given.found_period) + 1
         use.url, use.keep_ms, use.team, use.epoch = given.url, given.keep_ms, given.team, given.epoch
-        use.claims, use.replaces, use.spared = [given.claim], given.found, period
+        use.claim, use.replaces, use.spared = given.claim, given.found, period
         use.starts_ms.append((period, time_ms))
         state.files.objects.period = period
         return None

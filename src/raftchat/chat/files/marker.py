@@ -18,6 +18,8 @@ class Marker(msgspec.Struct, frozen=True, rename="pascal"):
     period: _Number
     time_ms: _Number
     """That cluster's leader renews the marker each `bucket_heartbeat_ms`."""
+    epoch: Annotated[int, msgspec.Meta(ge=0)] = 0
+    """Of that cluster."""
 
 
 ABSENT = Marker("", "", 0, 0)

@@ -23,8 +23,8 @@ class BucketWork:
         self._services = services
         self._heartbeat_s = services.config.bucket_heartbeat_ms / 1000
         self._ownership = Ownership(services)
-        self._beaten: tuple[list[str], float] = [], 0.0
-        """The claims at the last heartbeat, and when the next is due."""
+        self._beaten: tuple[str, float] = "", 0.0
+        """The claim at the last heartbeat, and when the next is due."""
 
     async def run(self) -> None:
         """For one worker of each node."""
@@ -47,13 +47,13 @@ class BucketWork:
 
     async def _beat(self) -> bool:
         services = self._services
-        claims, due_s = self._beaten
+        claim, due_s = self._beaten
         if not self._ownership.leads:
-            self._beaten = [], 0.0
-        elif services.clock_s() >= due_s or claims != services.replica.state.bucket.use.claims:
-            claims = services.replica.state.bucket.use.claims
+            self._beaten = "", 0.0
+        elif services.clock_s() >= due_s or claim != services.replica.state.bucket.use.claim:
+            claim = services.replica.state.bucket.use.claim
             await self._ownership.confirm()
-            self._beaten = claims, services.clock_s() + self._heartbeat_s
+            self._beaten = claim, services.clock_s() + self._heartbeat_s
         return False
 
     async def _tell_of_losses(self) -> bool:

@@ -24,8 +24,8 @@ class Ownership:
         self._services = services
         self._heartbeat_ms = services.config.bucket_heartbeat_ms
         self._lock = asyncio.Lock()
-        self._looked: tuple[list[str], float] = [], 0.0
-        """The cluster's claims at the last look at the marker, and until when that look counts."""
+        self._looked: tuple[str, float] = "", 0.0
+        """The cluster's claim at the last look at the marker, and until when that look counts."""
         self._was_foreign = False
 
     @property
@@ -40,17 +40,17 @@ class Ownership:
             bucket = replica.state.bucket
             if not self.leads or (bucket and not bucket.is_claimed_in(replica.epoch)):
                 return False
-            if self._looked[0] == bucket.use.claims and services.clock_s() < self._looked[1]:
+            if self._looked[0] == bucket.use.claim and services.clock_s() < self._looked[1]:
                 return not self._was_foreign
-            self._looked = [], 0.0
+            self._looked = "", 0.0
             found: Marker = await ask_bucket(services, "marker", Marker)
             await services.wait_current()
             if not replica.state.bucket and found == ABSENT:
                 await self._begin()
-            claims = replica.state.bucket.use.claims
+            claim = replica.state.bucket.use.claim
             if owns := self._owns(found):
                 await self._renew(found)
-            self._looked = claims, services.clock_s() + _CONFIRMED_HEARTBEATS * self._heartbeat_ms / 1000
+            self._looked = claim, services.clock_s() + _CONFIRMED_HEARTBEATS * self._heartbeat_ms / 1000
             return owns and self.leads
 
     async def _begin(self) -> None:
@@ -71,7 +71,7 @@ class Ownership:
 
     async def _renew(self, found: Marker) -> None:
         services, bucket = self._services, self._services.replica.state.bucket
-        own = Marker(bucket.use.team, bucket.use.claims[-1], bucket.period, services.time_ms())
+        own = Marker(bucket.use.team, bucket.use.claim, bucket.period, services.time_ms(), bucket.use.epoch)
         if found.claim != own.claim or abs(own.time_ms - found.time_ms) >= self._heartbeat_ms / 2:
             await ask_bucket(services, "mark", None, Marker=msgspec.to_builtins(own))
         if bucket.use.replaces is not None:

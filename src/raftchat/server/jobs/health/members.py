@@ -99,11 +99,12 @@ class MemberBucket(Shape):
     claim: Annotated[str, Rule("In the marker. It stands for the cluster that may write.")] = ""
     period: Annotated[int, Rule("In the marker.")] = 0
     time_ms: Annotated[int, Rule("When the marker was renewed.")] = 0
+    epoch: Annotated[int, Rule("In the marker.")] = 0
     is_versioned: Annotated[bool, Rule("The store keeps former versions. Only a node that has led knows.")] = False
 
     @property
     def marker(self) -> Marker | None:
-        return None if self.team is None else Marker(self.team, self.claim, self.period, self.time_ms)
+        return None if self.team is None else Marker(self.team, self.claim, self.period, self.time_ms, self.epoch)
 
 
 class LastError(Shape):

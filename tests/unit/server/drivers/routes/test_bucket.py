@@ -51,9 +51,9 @@ def test_a_copy_claims_once_the_original_is_silent_or_by_force(team, is_forced):
     assert team.change("claim") == "bucket_owner_alive"
     team.marker = Marker(TEAM, "claim1", 1, team.marker.time_ms - (0 if is_forced else 180_000))
     assert team.change("claim", Force=is_forced) == 204
-    claims = team.use.claims
+    claim = team.use.claim
     assert (team.use.epoch, team.use.replaces, team.bucket()["State"]) == (team.epoch, "claim1", "in_use")
-    assert (team.change("claim"), team.use.claims) == (204, claims)
+    assert (team.change("claim"), team.use.claim) == (204, claim)
     assert audited(team) == [("claim bucket", {"URL": URL, "Force": is_forced})]
 
 
