@@ -10,8 +10,10 @@ from __future__ import annotations
 
 from array import array
 from collections.abc import Mapping, Sequence
+from typing import NamedTuple
 
-from raftchat.chat.apply import apply_command, apply_members, apply_runs
+from raftchat.chat import principals
+from raftchat.chat.apply import advance, apply_command, apply_members, apply_runs
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_MEMBERSHIP, KIND_NOOP, KIND_POST, KIND_REMOVE_ROOM
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.rooms.access_commands import KIND_ACCESS, RoomAct
@@ -81,7 +83,7 @@ class ChatStates(Checker):
                     apply_members(model, [entry])
                 if not is_admitted:
                     self._reached["post refused by its room"] += 1
-                    rest = rest_after(model, KIND_DELETE, rest)
+                    rest = rest_after(model, KIND_REMOVE_ROOM if entry.key not in model.rooms else KIND_DELETE, rest)
                 if is_rich or len(model.rooms) > rooms:
                     rest = rest_after(model, entry.kind, rest)
             else:
@@ -162,10 +164,25 @@ class ChatStates(Checker):
 
 
 def apply_in_run(state: ChatState, entry: Entry) -> bool:
-    """Apply an entry that is no command, as a batch of its own. False: it is a post that its room refuses."""
+    """Apply an entry that is no command, as a batch of its own. False: it is a post that is refused."""
+    if entry.kind == KIND_POST and principals.refusal(state, entry):
+        advance(state, _Alone(entry), entry.index, entry.index)  # Its session has ended, for example.
+        return False
     apply_runs(state, entry.index, [run_of(entry)])
     settings = state.room_settings
     return entry.kind != KIND_POST or entry.key not in settings.restricted or settings.admits(state, entry)
+
+
+class _Alone(NamedTuple):
+    """A log of one entry."""
+
+    entry: Entry
+
+    def scan(self, first_index: int, last_index: int) -> list[KeyRun]:
+        return [run_of(self.entry)._replace(principals=[principals.in_meta(self.entry.meta)])]
+
+    def entries(self, first_index: int, last_index: int) -> list[Entry]:
+        return [self.entry]
 
 
 def run_of(entry: Entry) -> KeyRun:
