@@ -42,9 +42,10 @@ class BucketObjects:
         except NoSuchObject:
             # Some stores tell of a missing bucket only in a list.
             return ABSENT_BESIDE_FILES if self._s3.list(FOLDER, "", 1)[0] else ABSENT
-        except (msgspec.DecodeError, UnicodeDecodeError):
+        except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
             self._s3.list(FOLDER, "", 1)  # This tells a damaged marker from a web server that answers everything.
-            raise BucketFailed("wrong_bytes", f"the store returns a damaged {MARKER}") from None
+            reason = f"the store returns a damaged {MARKER}. If that lasts, delete it, and run raft-chat bucket claim"
+            raise BucketFailed("wrong_bytes", reason) from None
 
     def mark(self, marker: Marker) -> bool:
         """Returns whether the store keeps former versions of objects."""

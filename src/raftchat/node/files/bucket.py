@@ -65,7 +65,7 @@ class NodeBucket:
         """The files whose objects were last found damaged. Peers are asked for them first."""
         self._absent: set[str] = set()
         self._absent_until_s = 0.0
-        self._team, self._is_in_use = "", False
+        self._team, self._is_in_use, self._is_behind = "", False, True
         self._fetched_bytes = self._copied_bytes = 0
         self._watch.start()
 
@@ -85,6 +85,7 @@ class NodeBucket:
     def round(self, state: ChatState, now_ms: float) -> float:
         """In the maintenance thread. Returns when the next round is due. Raises OSError."""
         self._team, self._is_in_use = state.bucket.use.team, bool(state.files.objects)
+        self._is_behind = state.applied_index < self._commit_index()
         if self._team and not self._is_teams:
             self._watch.look_soon()
         # With a wrong URL or an emptied bucket, the cache may have the last copies.
@@ -169,24 +170,29 @@ class NodeBucket:
     ) -> tuple[Holding, T | None]:
         """Use the first intact object of a file. If that is not `known`, the cluster learns of its loss."""
         if not self._team:
-            return Holding.NOWHERE, None
+            # After a start, or on a new disk, the maintenance thread may not have reached the claim yet.
+            return Holding.FAILED if known or self._is_behind else Holding.NOWHERE, None
         try:
             with self._watch.trying("get"):
                 for copy in self._objects.copies(digest, known):
                     with suppress(NoSuchObject, DamagedObject):
                         return Holding.STORED, use(copy)
-                    if copy is known:
-                        self._confirm_loss(copy)
+                    self._confirm_loss(copy, is_known=copy is known)
         except (BucketFailed, _OtherBucket):
             return Holding.FAILED, None
         return Holding.FAILED if self._is_in_use and not self._is_teams else Holding.NOWHERE, None
 
-    def _confirm_loss(self, known: BucketObject) -> None:
-        if self._verified(known) is not None:
+    def _confirm_loss(self, copy: BucketObject, *, is_known: bool) -> None:
+        """Read an object again, since one bad answer must not make a file count as gone. Raises as `_verified`."""
+        if is_known and self._verified(copy) is None:
+            self.suspects.append(copy.digest)
+            if len(self._lost) < _REMEMBERED_MAX:
+                self._lost.add(copy)
+            return
+        with suppress(NoSuchObject, DamagedObject):
+            if not is_known:  # Its loss was reported before, if the cluster ever knew it.
+                self._objects.read(copy)
             raise BucketFailed("wrong_bytes", "the store sometimes returns wrong bytes for a file, or none")
-        self.suspects.append(known.digest)
-        if len(self._lost) < _REMEMBERED_MAX:
-            self._lost.add(known)
 
     def _verified(self, known: BucketObject) -> BucketObject | None:
         """Read an object. None: it is missing or damaged. Raises BucketFailed, _OtherBucket."""

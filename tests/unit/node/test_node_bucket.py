@@ -1,0 +1,168 @@
+"""A node's requests to a store on loopback: what it serves, what it calls gone, and which fault it reports."""
+
+import asyncio
+import io
+from contextlib import contextmanager
+from hashlib import sha256
+
+import msgspec
+import pytest
+
+from raftchat.bucket import s3
+from raftchat.bucket.objects import MARKER, BucketObjects
+from raftchat.chat.files.bucket import MoveOut
+from raftchat.chat.files.marker import Marker
+from raftchat.ipc.file_requests import Holding
+from raftchat.node.files.bucket import NodeBucket
+from raftchat.node.files.bucket_watch import BucketWatch
+from raftchat.node.files.local import LocalFiles
+from tests.support.chat.bucket_story import BucketStory
+from tests.support.stand_ins.object_store import ObjectStore
+
+DATA = b"0123456789"
+DIGEST = sha256(DATA).hexdigest()
+OWN = Marker("team", "first", 1, 0)
+
+
+class Node(BucketStory):
+    """Its team's only file is in the bucket. The test reads the marker in place of the watch's thread."""
+
+    def __init__(self, directory, store, **config):
+        super().__init__()
+        self.s3, self.objects = store.direct, BucketObjects(store.config())
+        self.objects.mark(OWN)
+        self.objects.put(DIGEST, 1, io.BytesIO(DATA), len(DATA))
+        self.claim()
+        self.post(DIGEST)
+        self.known = self.store(DIGEST)
+        config = store.config(upload_max_bytes=100, **config)
+        self.local = LocalFiles(config, str(directory), None, lambda: self.state.applied_index, lambda: None)
+        self.bucket = NodeBucket(config, self.local, lambda: self.state.applied_index)
+
+    def round(self, state=None):
+        self.ask("marker")
+        self.local.inventory.follow(state or self.state, 0, 0, scarce=False)
+        self.bucket.round(state or self.state, 0)
+        return self
+
+    def ask(self, act, **members):
+        holding, data = asyncio.run(self.bucket.answer({"Act": act, **members}))
+        return msgspec.json.decode(data) if holding is Holding.STORED else holding
+
+    def read(self):
+        return asyncio.run(self.bucket.piece(DIGEST, self.known, range(2, 5)))
+
+    def overwrite(self, name, data):
+        self.s3.put(name, io.BytesIO(data), len(data), sha256(data).hexdigest())
+
+    @property
+    def fault(self):
+        return self.bucket.status().get("Fault")
+
+
+@pytest.fixture
+def store(tmp_path, monkeypatch):
+    monkeypatch.setattr(s3, "_RETRY_PAUSES_S", (0, 0))
+    monkeypatch.setattr(BucketWatch, "start", lambda _: None)
+    with ObjectStore(tmp_path) as store:
+        yield store
+
+
+@pytest.fixture
+def node(tmp_path, store):
+    return Node(tmp_path, store).round()
+
+
+def damage_one_answer(store, monkeypatch):
+    usual = s3.S3.get
+
+    @contextmanager
+    def get(*arguments):
+        with usual(*arguments) as body:
+            store.fault = ""
+            yield body
+
+    store.fault = "wrong"
+    monkeypatch.setattr(s3.S3, "get", get)
+
+
+@pytest.mark.parametrize("cache_bytes", [len(DATA) - 1, len(DATA)])
+def test_a_file_that_is_read_is_stored_only_if_it_fits(tmp_path, store, cache_bytes):
+    node = Node(tmp_path, store, files_cache_bytes=cache_bytes).round()
+    assert node.read() == (Holding.STORED, b"234")
+    assert node.local.store.has(DIGEST) == (cache_bytes == len(DATA))
+
+
+def test_a_node_that_has_not_applied_the_claim_yet_calls_no_file_gone(tmp_path, store):
+    node = Node(tmp_path, store)
+    assert (node.read()[0], node.bucket.fetch_missing(DIGEST)) == (Holding.FAILED, Holding.FAILED)
+    node.round(BucketStory().state)
+    assert (node.read()[0], node.bucket.fetch_missing(DIGEST)) == (Holding.FAILED, Holding.FAILED)
+    assert node.round().bucket.fetch_missing(DIGEST) is Holding.STORED
+
+
+def test_a_team_without_a_claim_takes_nothing_from_the_prefix(node):
+    node.state = BucketStory().state
+    assert node.round().bucket.fetch_missing(DIGEST) is Holding.NOWHERE
+
+
+def test_one_wrong_answer_loses_no_object(node, store, monkeypatch):
+    damage_one_answer(store, monkeypatch)
+    assert (node.read()[0], node.fault, node.ask("lost")) == (Holding.FAILED, "wrong_bytes", [])
+    assert (node.read(), node.fault) == ((Holding.STORED, b"234"), None)
+
+
+def test_one_wrong_answer_does_not_end_the_move_out_of_a_file(node, store, monkeypatch):
+    node.commit(MoveOut())
+    node.round()
+    damage_one_answer(store, monkeypatch)
+    assert [node.bucket.fetch_missing(DIGEST) for _ in range(2)] == [Holding.FAILED, Holding.STORED]
+
+
+def test_a_damaged_object_is_reported_once_and_not_sought_again_and_again(node, store):
+    node.overwrite(store.name_of(DATA), DATA[::-1])
+    assert (node.read()[0], node.fault, node.local.store.has(DIGEST)) == (Holding.NOWHERE, "wrong_bytes", False)
+    assert (node.ask("lost"), node.ask("lost")) == ([list(node.known)], [])
+    assert node.bucket.fetch_missing(DIGEST) is Holding.NOWHERE
+    store.requests.clear()
+    assert (node.bucket.fetch_missing(DIGEST), store.requests) == (Holding.NOWHERE, {})
+
+
+def test_an_emptied_prefix_proves_no_loss(node, store):
+    for name in (MARKER, store.name_of(DATA)):
+        node.s3.delete(name)
+    assert (node.read()[0], node.bucket.fetch_missing(DIGEST), node.ask("lost")) == (Holding.FAILED, Holding.FAILED, [])
+
+
+def test_nobody_waits_for_a_store_that_is_down(node, store):
+    store.fault = "down"
+    assert (node.ask("marker"), node.fault) == (Holding.FAILED, "unreachable")
+    store.requests.clear()
+    assert (node.read()[0], node.bucket.fetch_missing(DIGEST), store.requests) == (Holding.FAILED, Holding.FAILED, {})
+    store.fault = ""
+    assert (node.round().fault, node.read()[0]) == (None, Holding.STORED)
+
+
+def test_a_full_store_fails_until_it_takes_a_file(node, store):
+    store.fault = "full"
+    node.read()
+    assert node.ask("put", Hash=DIGEST, Generation=2) is Holding.FAILED
+    assert node.round().fault == "full"
+    store.fault = ""
+    assert (node.ask("put", Hash=DIGEST, Generation=2)[:2], node.fault) == ([DIGEST, 2], None)
+
+
+def test_a_damaged_copy_is_not_put_into_the_bucket(node, store):
+    node.read()
+    node.local.store.remove(DIGEST)
+    with open(node.local.store.path(DIGEST), "wb") as file:
+        file.write(DATA[::-1])
+    assert (node.ask("put", Hash=DIGEST, Generation=2), len(store.files())) == (None, 1)
+    assert node.local.inventory.damaged == {DIGEST}
+
+
+@pytest.mark.parametrize("marker", [b"{", b'{"A":' + b"[" * 100_000], ids=["cut", "nested"])
+def test_a_damaged_marker_is_a_fault_that_names_the_way_out(node, marker):
+    node.overwrite(MARKER, marker)
+    assert (node.ask("marker"), node.fault) == (Holding.FAILED, "wrong_bytes")
+    assert "raft-chat bucket claim" in node.bucket.status()["Error"]
