@@ -47,6 +47,8 @@ _FROM_ALL_MEMBERS = (
     *("bucket_failing", "bucket_missing", "bucket_foreign"),
 )
 """The problems that depend on the reports of all members, and so do not end while one is silent."""
+_OF_MANY_CAUSES = ("bucket_failing", "bucket_foreign")
+"""These are told again if another remedy has held for `health_delay_ms`, but only once for each remedy."""
 
 
 def _require_disk_space(facts: Facts) -> None:
@@ -67,6 +69,9 @@ class HealthWatch:
         """The log time at which each problem was last a consequence of another. It gets time to end after its cause."""
         self._reminded_ms = 0.0
         """The estimated log time of this worker's last reminder. Timestamps stand still while the log is ahead."""
+        self._told_remedies: dict[ProblemID, set[str]] = {}
+        """For each open problem of `_OF_MANY_CAUSES`. What a new leader finds first counts as told."""
+        self._remedy_since_ms: dict[tuple[ProblemID, str], float] = {}
 
     async def run(self, *, is_deputy: bool = False) -> None:
         """Check periodically. All workers but the primary one are deputies, which only tell of their node's crashes."""
@@ -103,6 +108,7 @@ class HealthWatch:
         is_responsible = services.link.leads if state.level >= LEVEL else state.level >= NOTES_LEVEL
         if not (is_responsible and state.accounts.admins and services.replica.replayed and await services.keeps_up()):
             self._missed.clear()
+            self._told_remedies.clear()
             return
         assessment = assess(services, await services.link.status(services.config.status_timeout_ms, view=True))
         if state.level < LEVEL:
@@ -153,12 +159,26 @@ class HealthWatch:
         )
         return [problem for id, problem in announced.items() if self._missed[id] > MISSED_CHECKS_MAX]
 
+    def _with_new_remedy(self, assessment: Assessment) -> list[Finding]:
+        announced, now_ms = self._services.replica.state.health.open, self._services.replica.log_time_ms
+        found = {(each.id, each.remedy): each for each in assessment.findings if each.code in _OF_MANY_CAUSES}
+        self._remedy_since_ms = {key: min(self._remedy_since_ms.get(key, now_ms), now_ms) for key in found}
+        told = {id: {remedy} for id, remedy in found} | self._told_remedies
+        self._told_remedies = {id: remedies for id, remedies in told.items() if id in announced}
+        return [
+            found[id, remedy]
+            for (id, remedy), since_ms in self._remedy_since_ms.items()
+            if remedy not in told[id] and now_ms - since_ms >= self._services.config.health_delay_ms
+        ]
+
     async def _announce(self, assessment: Assessment) -> None:
         services, health = self._services, self._services.replica.state.health
+        changed = self._with_new_remedy(assessment)
         new = [
             finding
             for finding in self._lasting(assessment)
             if finding.id not in health.open
+            or finding in changed
             or finding.is_critical > health.open[finding.id].is_critical
             # Another node of an ended history may hold more than was announced.
             or (finding.code == HISTORY_ENDED and finding.detail != health.open[finding.id].detail)
@@ -183,6 +203,8 @@ class HealthWatch:
         if announcement.reminds:
             self._reminded_ms = now_ms
         for finding in new:
+            if finding.code in _OF_MANY_CAUSES:
+                self._told_remedies.setdefault(finding.id, set()).add(finding.remedy)
             log.warning("Telling the administrators: %s", finding.detail, extra={"problem": finding.code})
 
     async def _deliver(self) -> None:

@@ -29,6 +29,21 @@ def test_a_store_that_is_down_for_all_gives_one_notice(team):
     assert REMEDIES["unreachable"] in notice
 
 
+def test_another_fault_is_told_once_if_it_lasts(team):
+    def fails(fault, *after_s):
+        team.reports = {node: {"Bucket": {"Fault": fault, "Error": fault}} for node in team.reports}
+        return [notice for each in (0, *after_s) for notice in team.check(each)]
+
+    team.move_in()
+    assert len(fails("unreachable", 300)) == 1
+    assert fails("slow", 200) == fails("unreachable", 200) == fails("slow", 200) == fails("full", 290) == []
+    (notice,) = fails("full", 20)
+    assert REMEDIES["full"] in notice
+    assert fails("unreachable", 300) == fails("full", 300) == []
+    team.elect()
+    assert fails("full", 300) == []
+
+
 def test_each_fault_has_its_remedy_also_that_of_a_newer_version(team):
     team.reports[2] = {"Bucket": {"Fault": "no_keys", "Error": "there are no keys"}}
     team.reports[3] = {"Bucket": {"Fault": "new", "Error": "it is new"}}

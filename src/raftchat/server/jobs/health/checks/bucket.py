@@ -66,7 +66,7 @@ def _failing(facts: Facts) -> Iterator[Finding]:
     if facts.state.files.objects:
         detail += " Older files may not open, and new ones may stay on the disks."
     # A newer member may report a fault that this version does not know.
-    remedies = (REMEDIES.get(cast(Fault, fault), f"On that server, {READ_LOG}.") for fault in by_fault)
+    remedies = (REMEDIES.get(cast(Fault, fault), f"On that server, {READ_LOG}.") for fault in sorted(by_fault))
     yield Finding("bucket_failing", 0, detail, f"{' '.join(remedies)} The nodes try again by themselves.")
 
 
