@@ -198,7 +198,12 @@ def _show(found: dict[str, Any]) -> None:
     for problem in found["Problems"]:
         click.echo()
         output.say(problem["Detail"], f"  {problem['Remedy']}")
-    if state == "moved_out":
+    if state == "moved_out" and any(each["MissingFiles"] for each in found["Members"]):
+        click.echo()
+        output.say(
+            "Some files have not come back. Keep --files-bucket and the prefix, where the nodes still seek them."
+        )
+    elif state == "moved_out":
         click.echo()
         output.say(
             "All nodes have all files. You can remove --files-bucket. Delete the prefix once the backups from before "

@@ -61,3 +61,13 @@ def test_a_move_out_names_the_members_that_it_waits_for(team, ada):
     team.reports = {1: {"Files": {"CompleteIndex": team.use.left_index}}, 2: {"Files": {"Missing": 7}}, 3: None}
     code, text = said(ada.run("bucket"))
     assert (code, "node 2 lacks 7 files; node 3 does not answer" in text, "You can remove" in text) == (0, True, False)
+
+
+@pytest.mark.parametrize("gone", [0, 2])
+def test_the_prefix_may_go_only_if_the_move_out_has_brought_all_files(team, ada, gone):
+    team.move_in()
+    ada.done("bucket", "move-out")
+    files = {"CompleteIndex": team.use.left_index, "Missing": gone, "Gone": gone}
+    team.reports = {node: {"Files": files} for node in team.reports}
+    code, text = said(ada.run("bucket", "--wait"))
+    assert (code, "Keep --files-bucket" in text, "Delete the prefix" in text) == (bool(gone), bool(gone), not gone)

@@ -38,7 +38,7 @@ _CHANGE_ERRORS = (400, 401, 403, 408, 409, 413, 415, 422, 503, 507)
 _STAGE = Rule(
     "`moving_in`: files wait to be copied. `unclaimed`: the cluster only reads, because it was restored, recovered or"
     " copied, or the marker is lost. `claimed_by_another`: it only reads, because another cluster writes. `moved_out`:"
-    " all members have all files again."
+    " all members have all files again, except those of the problem `files_gone`."
 )
 
 
