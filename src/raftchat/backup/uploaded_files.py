@@ -26,6 +26,7 @@ from raftchat.datadir.file_store import FileStore
 
 DAMAGED = "its bytes do not match its name, which is their SHA-256"
 MISSING = "a message or picture shows this file, and it is not here"
+UNRECORDED = "a message shows this file, and it is neither here nor known to be in the bucket"
 COPY_AGAIN = "copy it into files/ of any member, from another member or a backup; a running node fetches what it lacks"
 LATE = "later entries came while the copy was made, and their files are not in it"
 

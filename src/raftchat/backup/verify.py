@@ -437,6 +437,7 @@ class _Verifier:
             self._report.in_bucket, self._report.unrecorded = in_bucket, unrecorded
             for path in missing:
                 self._report.warnings.append(Finding(path, None, uploaded_files.MISSING, uploaded_files.COPY_AGAIN))
+            self._report.notes += (Finding(store.path(each), None, uploaded_files.UNRECORDED) for each in unrecorded)
             if whole_index is not None:
                 reason = f"a restore ends at entry {whole_index}: {uploaded_files.LATE}"
                 self._report.warnings.append(Finding(store.directory, None, reason, "to keep them, copy files/ again"))

@@ -224,3 +224,11 @@ def test_weekly_backup_warns_and_tells_the_node(team, tmp_path):
     assert (noted.oldest_ms, round(noted.kept_ms / DAY_MS)) == (then.timestamp() * 1000, 28)
     reported = decode_members(memoryview(encode_members({"1": Vitals(Config(), "node", [], {}, Counters()).fields()})))
     assert (reported["1"]["Backup"]["OldestMs"], reported["1"]["Backup"]["KeptMs"]) == (noted.oldest_ms, noted.kept_ms)
+
+
+def test_verify_names_a_file_that_is_neither_here_nor_recorded_in_the_bucket(team):
+    """Health and `status` send the administrator to `verify` for the names of files that are gone."""
+    team.close()
+    team.files.remove(digest_of(NEW))
+    output = run("verify node")
+    assert (f"files/{digest_of(NEW)}: " in output, digest_of(EVICTED) in output) == (True, False)
