@@ -18,6 +18,7 @@ from raftchat.ipc.file_requests import Holding
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.jobs.bucket import copying, sweeping
 from raftchat.server.jobs.bucket.copying import Copying
+from raftchat.server.jobs.bucket.job import BucketWork
 from raftchat.server.jobs.bucket.ownership import Ownership
 from raftchat.server.jobs.bucket.sweeping import Sweeping
 from tests.support.chat.bucket_story import KEEP_MS, PERIOD_MS, SIZE_BYTES, BucketStory
@@ -296,3 +297,13 @@ def test_a_sweep_that_meets_many_failures_ends_and_begins_again(leader, monkeypa
     leader.refused.clear()
     asyncio.run(leader.sweeping.step())
     assert leader.in_bucket() == []
+
+
+def test_an_error_reaches_the_worker_as_what_it_is(leader, monkeypatch):
+    async def step(_):
+        raise LookupError
+
+    leader.is_ready = False
+    monkeypatch.setattr(Copying, "step", step)
+    with pytest.raises(LookupError):
+        asyncio.run(BucketWork(leader).run())

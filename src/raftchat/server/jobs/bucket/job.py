@@ -30,9 +30,12 @@ class BucketWork:
         """For one worker of each node."""
         services, ownership = self._services, self._ownership
         steps = self._beat, self._tell_of_losses, Copying(services, ownership).step, Sweeping(services, ownership).step
-        async with asyncio.TaskGroup() as tasks:
-            for step in steps:
-                tasks.create_task(self._repeat(step))
+        try:
+            async with asyncio.TaskGroup() as tasks:
+                for step in steps:
+                    tasks.create_task(self._repeat(step))
+        except ExceptionGroup as errors:
+            raise errors.exceptions[0] from None  # The worker has to recognize damage to the table.
 
     async def _repeat(self, step: Callable[[], Awaitable[bool]]) -> None:
         """`step` returns whether it has more to do at once."""
