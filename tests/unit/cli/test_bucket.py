@@ -1,6 +1,7 @@
 """`raft-chat bucket`."""
 
 import json
+from types import SimpleNamespace
 
 import pytest
 
@@ -14,8 +15,9 @@ __all__ = ["team"]
 
 @pytest.fixture
 def ada(team, tmp_path, monkeypatch):
-    monkeypatch.setattr(bucket, "_ASK_INTERVAL_S", 0.01)
-    monkeypatch.setattr(bucket, "_PATIENCE_S", 0.02)
+    slept_s = []
+    monkeypatch.setattr(bucket, "time", SimpleNamespace(monotonic=lambda: sum(slept_s), sleep=slept_s.append))
+    monkeypatch.setattr(bucket, "_PATIENCE_S", 1)
     operator = Operator(team.worker, tmp_path)
     operator.environment["RAFTCHAT_TOKEN"] = team.ada
     return operator

@@ -35,13 +35,13 @@ def test_another_fault_is_told_once_if_it_lasts(team):
         return [notice for each in (0, *after_s) for notice in team.check(each)]
 
     team.move_in()
-    assert len(fails("unreachable", 300)) == 1
-    assert fails("slow", 200) == fails("unreachable", 200) == fails("slow", 200) == fails("full", 290) == []
-    (notice,) = fails("full", 20)
+    assert len(fails("unreachable", 310)) == 1
+    assert fails("slow", 200) == fails("unreachable", 200) == fails("slow", 200) == fails("full", 200) == []
+    (notice,) = fails("full", 110)
     assert REMEDIES["full"] in notice
-    assert fails("unreachable", 300) == fails("full", 300) == []
+    assert fails("unreachable", 310) == fails("full", 310) == []
     team.elect()
-    assert fails("full", 300) == []
+    assert fails("full", 310) == []
 
 
 def test_each_fault_has_its_remedy_also_that_of_a_newer_version(team):
