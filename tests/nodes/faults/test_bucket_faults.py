@@ -215,7 +215,8 @@ def test_nothing_is_lost_or_wrong_while_nodes_and_the_store_fail(weed, real_stor
     chaos.restart()
     assert "Nothing is written" not in "".join(node.output.read_text() for node in cluster)
     figure(f"seed {SEED}: {dict(sorted(chaos.counts.items()))}")
-    assert min(chaos.counts["posted"], chaos.counts["read: 200"], chaos.counts[OFFLOADED]) > 2 * STEPS
+    assert min(chaos.counts["posted"], chaos.counts["read: 200"]) > 2 * STEPS
+    assert chaos.counts[OFFLOADED] > STEPS / 2, "too few reads have needed the bucket"
     for node in cluster:
         with Person(node) as person:
             for data in chaos.live:

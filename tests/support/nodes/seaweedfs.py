@@ -1,10 +1,12 @@
-"""SeaweedFS as a real object store. Run it in a network namespace: it takes fixed ports, and is not our program."""
+"""SeaweedFS as a real object store. Run it in a network namespace: it is not our program."""
 
 from __future__ import annotations
 
 import json
+import os
 import shutil
 import subprocess
+import time
 from contextlib import suppress
 from pathlib import Path
 
@@ -19,7 +21,8 @@ from tests.support.stand_ins.object_store import BUCKET, KEY_ID, KEYS, SECRET
 from tests.support.waiting import wait_for
 
 WEED = shutil.which("weed") or shutil.which(ROOT / "build/seaweedfs/bin/weed") or ""
-PORT = 8333
+PORT = 2000 + os.getpid() % 1900 * 4
+"""The first of four. Its Unix sockets in /tmp are named by its ports, so even two namespaces need different ones."""
 
 
 class SeaweedFS:
@@ -40,17 +43,22 @@ class SeaweedFS:
 
     def __exit__(self, *_):
         self.kill()
+        for port in (*range(PORT, PORT + 4), *range(PORT + 10_000, PORT + 10_004)):
+            for socket in Path("/tmp").glob(f"seaweedfs-*-{port}.sock"):
+                socket.unlink()
 
     def start(self) -> None:
         options = "-dir=. -ip=127.0.0.1 -s3 -s3.config=s3.json -master.volumeSizeLimitMB=256 -volume.max=40"
+        options += f" -s3.port={PORT} -master.port={PORT + 1} -volume.port={PORT + 2} -filer.port={PORT + 3}"
         with (self._directory / "log").open("ab") as log:
             self._process = subprocess.Popen(
                 [WEED, "server", *options.split()], cwd=self._directory, stdout=log, stderr=log
             )
         wait_for("SeaweedFS", self._takes_objects, 90, 0.5)
+        time.sleep(1.5)  # Soon after its start, one write takes 20 s.
+        wait_for("SeaweedFS", self._takes_objects, 90, 0.5)
 
     def _takes_objects(self) -> bool:
-        """Its first write takes up to 20 s."""
         url, keys = f"http://127.0.0.1:{PORT}/{BUCKET}", self._directory / "keys"
         signed = ["--aws-sigv4", "aws:amz:us-east-1:s3", "-u", f"{KEY_ID}:{SECRET}", "--noproxy", "*"]
         subprocess.run(

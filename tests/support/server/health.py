@@ -53,7 +53,7 @@ class Watched(Office):
 
     def announce(self):
         assert self.check() == []
-        (notice,) = self.check(5 * MINUTE_S)
+        (notice,) = self.check(5 * MINUTE_S + 10)  # The estimate of the log's time may stand still for a moment.
         return notice
 
     def notices(self, token=""):
