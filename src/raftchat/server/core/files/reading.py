@@ -103,6 +103,8 @@ class FileReader:
         holding, data = await self._link.files(request | self._in_bucket())
         if holding is Holding.NOWHERE:
             raise Problem("file_gone")
+        if holding is not Holding.STORED and self._in_bucket():
+            raise Problem("file_unavailable", "The storage for older files cannot be reached. Try again later.")
         if holding is not Holding.STORED:
             raise Problem("file_unavailable")
         if len(data) != len(part) or not accepts(data):

@@ -1,8 +1,14 @@
 """`/team/bucket`: the status, the claim and the move out."""
 
+import os
+from hashlib import sha256
+
 import pytest
 
 from raftchat.chat.files.marker import ABSENT, ABSENT_BESIDE_FILES, Marker
+from raftchat.datadir.file_store import FileStore
+from raftchat.ipc.file_requests import Holding
+from raftchat.server.core.services.link.raft_link import RaftLink
 from tests.support.server.bucket import TEAM, URL, team, team_with_bucket
 from tests.support.server.metrics import samples
 
@@ -121,3 +127,15 @@ def test_a_node_without_the_option_cannot_claim_and_moves_out_only_by_force(tmp_
         team.move_in(is_copy=True)
         assert [team.change("claim", Force=True), team.change("move-out")] == ["bucket_not_set"] * 2
         assert (team.change("move-out", Force=True), team.bucket()["URL"]) == (204, URL)
+
+
+def test_a_reader_is_not_told_of_a_damaged_file_while_the_store_is_down(team, monkeypatch):
+    async def fail(*_):
+        return Holding.FAILED, b""
+
+    team.move_in()
+    team.commit(team.share(b"abc"))
+    os.unlink(FileStore(team.worker.directory).path(digest := sha256(b"abc").hexdigest()))
+    monkeypatch.setattr(RaftLink, "files", fail)
+    problem = team.ask("GET", f"/files/{digest}/a.txt", team.ada).json()
+    assert (problem["code"], problem["detail"].endswith("Try again later.")) == ("file_unavailable", True)
