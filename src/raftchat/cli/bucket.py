@@ -24,6 +24,7 @@ _STATES = {
     "claimed_by_another": "read-only: another cluster has claimed it",
     "unclaimed": "read-only: this cluster has not claimed it",
 }
+_MARKERS = {None: "not asked yet", "": "has no marker"}
 
 EPILOG = f"""
 \b
@@ -165,7 +166,14 @@ def _progress(found: dict[str, Any]) -> str:
         return "; ".join(f"node {each['ID']} {_lack(each)}" for each in found["Members"] if not each["HasMovedOut"])
     if found["State"] == "unused" and any(each["Bucket"] for each in found["Members"]):
         return "the leader has not begun to move files in"
+    if found["State"] == "in_use" and not found["Problems"]:
+        # For a while after a claim, health cannot tell a mistyped prefix from a marker that is being written.
+        return "; ".join(f"node {each['ID']} has not found the marker" for each in found["Members"] if _unmarked(each))
     return ""
+
+
+def _unmarked(member: dict[str, Any]) -> bool:
+    return bool(member["Bucket"]) and member["Bucket"]["Team"] == ""
 
 
 def _lack(member: dict[str, Any]) -> str:
@@ -184,6 +192,8 @@ def _show(found: dict[str, Any]) -> None:
         return
     state = found["State"]
     rows = {"Bucket": found["URL"] or "none on this node", "State": _STATES.get(state, state.replace("_", " "))}
+    if state == "unclaimed" and all(each["Code"] != "bucket_unclaimed" for each in found["Problems"]):
+        rows["State"] = "read-only: the prefix lacks its marker"
     if state not in ("unused", "moving_out", "moved_out"):
         rows["In the bucket"] = _files(found["Files"], found["Bytes"])
         rows["Waiting"] = _files(found["WaitingFiles"], found["WaitingBytes"])
@@ -195,6 +205,9 @@ def _show(found: dict[str, Any]) -> None:
     click.echo(f"\n{'NODE':>4}  {'CACHE':<22}  {'MISSING FILES':>13}  BUCKET")
     for member in found["Members"]:
         output.echo(_line(member))
+    for member in found["Members"]:
+        if member["Bucket"] and member["Bucket"]["URL"] != found["URL"]:
+            output.echo(f"Node {member['ID']} uses {member['Bucket']['URL']}")
     for problem in found["Problems"]:
         click.echo()
         output.say(problem["Detail"], f"  {problem['Remedy']}")
@@ -215,6 +228,6 @@ def _line(member: dict[str, Any]) -> str:
     cache, access = "-", "no --files-bucket" if member["Answers"] else "(the node does not answer)"
     if own := member["Bucket"]:
         cache = f"{format_size(own['CacheBytes'])} of {format_size(own['CacheMaxBytes'])}"
-        access = f"fails: {own['Fault']}" if own["Fault"] else "not asked yet" if own["Team"] is None else "answers"
+        access = f"fails: {own['Fault']}" if own["Fault"] else _MARKERS.get(own["Team"], "answers")
     missing = "-" if member["MissingFiles"] is None else member["MissingFiles"]
     return f"{member['ID']:>4}  {cache:<22}  {missing:>13}  {access}"

@@ -43,6 +43,9 @@ REPLACES = """
 The new server takes the place of node {node}, unless that is up again by then.
 The old one is removed at that moment. The new one copies all messages and
 files, and then votes."""
+BUCKET = """
+The files in the bucket are not copied, and the token does not bring its keys.
+Put them into a file there, and add --files-bucket-keys FILE to the command."""
 NEW_ADDRESS = "If it has another address, correct your DNS records or your proxy afterwards."
 DOWN = """
 Node {node} is down. It still counts as a voter, so adding a server does not make
@@ -132,11 +135,21 @@ def invite(url: str, as_json: bool, replace: int | None) -> None:
             click.echo(NEW_ADDRESS, err=True)
     elif "Node" in made:
         click.echo(ADDS.format(node=int(made["Node"])), err=True)
+    if _has_bucket(url):
+        click.echo(BUCKET, err=True)
     if not replace and made.get("Voters", 1) == 1 and not made["LocalOnly"]:
         click.echo(NOT_TWO, err=True)
     for node in () if replace else made.get("Down", ()):
         click.echo(DOWN.format(node=int(node)), err=True)
     echo_steps(made.get("DnsSteps", ()))
+
+
+def _has_bucket(url: str) -> bool:
+    """Whether the node has --files-bucket, which a join passes on. False if it cannot tell."""
+    with contextlib.suppress(api.RequestFailed):
+        found = api.require_object(url, api.ask(url, "/team/bucket"), "Node", "Members")
+        return any(each["Bucket"] for each in found["Members"] if each["ID"] == found["Node"])
+    return False
 
 
 @member.command(

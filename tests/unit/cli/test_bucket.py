@@ -6,8 +6,9 @@ from types import SimpleNamespace
 import pytest
 
 from raftchat.chat.files.marker import ABSENT
-from raftchat.cli import bucket
-from tests.support.server.bucket import team
+from raftchat.cli import api, bucket
+from tests.support.server.bucket import URL, team
+from tests.support.server.health import now_ms
 from tests.support.server.operator import Operator
 
 __all__ = ["team"]
@@ -73,3 +74,33 @@ def test_the_prefix_may_go_only_if_the_move_out_has_brought_all_files(team, ada,
     team.reports = {node: {"Files": files} for node in team.reports}
     code, text = said(ada.run("bucket", "--wait"))
     assert (code, "Keep --files-bucket" in text, "Delete the prefix" in text) == (bool(gone), bool(gone), not gone)
+
+
+def test_a_member_with_a_mistyped_prefix_stands_out(team, ada):
+    team.move_in()
+    team.reports[2] = {"Bucket": {"URL": f"{URL}m", "Team": "", "Claim": ""}}
+    code, text = said(ada.run("bucket", "--wait"))
+    assert (code, "0 has no marker 3" in text, f"Node 2 uses {URL}m" in text) == (1, True, True)
+
+
+def test_just_after_a_claim_a_missing_marker_is_awaited(team, ada):
+    team.move_in()
+    team.use.starts_ms = [(team.use.spared, now_ms())]
+    team.reports[1] = {"Bucket": {"Team": "", "Claim": ""}}  # The leader's report is from before it wrote the marker.
+    code, text = said(ada.run("bucket"))
+    assert (code, "State in use" in text, "Progress node 1 has not found the marker" in text) == (0, True, True)
+
+
+def test_a_lost_marker_is_not_shown_as_a_missing_claim(team, ada):
+    team.move_in()
+    team.marker = ABSENT
+    assert "read-only: the prefix lacks its marker" in ada.run("bucket").stdout
+
+
+@pytest.mark.parametrize("has_bucket", [False, True])
+def test_an_invitation_says_that_the_new_server_needs_keys(team, ada, monkeypatch, has_bucket):
+    monkeypatch.setattr(api, "send", lambda *_: {"Token": "rcjoin-1", "LocalOnly": False, "Node": 4, "Voters": 3})
+    team.reports[1] = {"Bucket": {} if has_bucket else None}
+    result = ada.run("member", "invite")
+    assert result.stdout == "raft-chat service install --join-token rcjoin-1\n"
+    assert ("--files-bucket-keys FILE" in result.stderr) == has_bucket

@@ -30,9 +30,12 @@ def stage_of(facts: Facts) -> Stage:
     if not bucket.is_claimed_in(epoch):
         return "unclaimed"
     # A follower's marker may be a heartbeat old.
-    marker = next((_marker(each) for each in facts.status.members if each.id == facts.status.leader), None)
-    if marker and not bucket.owns(epoch, marker):
-        return "claimed_by_another" if marker.team else "unclaimed"
+    leader = next((each for each in facts.status.members if each.id == facts.status.leader), None)
+    if leader and (marker := _marker(leader)) and not bucket.owns(epoch, marker):
+        if marker.team:
+            return "claimed_by_another"
+        if _needs_marker(facts, leader, marker):
+            return "unclaimed"
     return "moving_in" if facts.state.files.waiting_for_bucket[0] else "in_use"
 
 
