@@ -159,6 +159,8 @@ def _wait(url: str) -> dict[str, Any]:
 def _progress(found: dict[str, Any]) -> str:
     """What is left of a move. Empty: none is under way."""
     if found["State"] == "moving_in":
+        if not found["WaitingFiles"]:
+            return "checking which files the bucket has"
         total_bytes = found["Bytes"] + found["WaitingBytes"]
         share = 100 * found["Bytes"] // max(1, total_bytes)
         return f"{share} % of {format_size(total_bytes)} copied, {_files(found['WaitingFiles'])} to go"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import asdict
 
 import click
@@ -55,8 +56,9 @@ def verify(directory: str | None, as_json: bool, bucket_objects: bool) -> None:
     if bucket_objects:
         if as_json:
             raise click.UsageError("--bucket-objects prints one name on each line: leave out --json")
-        with output.exit_on_error():
-            return _list_objects(directory)
+        with output.exit_on_error(), suppress(BrokenPipeError):  # As after `| head`.
+            _list_objects(directory)
+        return
     with output.exit_on_error(), output.progress(f"Reading {directory}") as on_progress:
         report = verify_directory(directory, on_progress, oldest_message)
     damaged = [*report.corrupt, *(fault for fault in report.unreadable if fault.remedy == FAILING)]

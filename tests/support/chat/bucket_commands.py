@@ -1,6 +1,6 @@
 """Random commands about the bucket, for the simulator and for random logs."""
 
-from raftchat.chat.files.bucket import BeginPeriod, Claim, MoveOut, NoteLost, NoteMarked, NoteObjects
+from raftchat.chat.files.bucket import BeginPeriod, Claim, MoveOut, NoteLost, NoteMarked, NoteObjects, NoteSwept
 
 _URL, _KEEP_MS = "https://s3.example.org/chat", 1000
 
@@ -19,6 +19,7 @@ def about_bucket(random, state):
         claim,
         NoteMarked(pick([use.claim or "none", "other"])),
         *[BeginPeriod(period + 1, token, random.randrange(period + 1), _URL, _KEEP_MS)] * 2,
+        NoteSwept(pick((1, period))),
         *[NoteObjects(stored)] * 4,
         *[NoteLost([lost[:2]])] * 2,
         MoveOut(),

@@ -56,6 +56,12 @@ class NoteMarked(BucketAct, tag="marked"):
     claim: Filled
 
 
+class NoteSwept(BucketAct, tag="swept"):
+    """The leader has compared all records with the bucket, beginning in this period."""
+
+    period: _Period
+
+
 class BeginPeriod(BucketAct, tag="period"):
     period: _Period
     claim: Filled
@@ -95,6 +101,8 @@ class _Stored(msgspec.Struct, array_like=True):
     """Nothing is deleted until this period has expired, since backups may need objects that the state lacks."""
     left_index: Natural = 0
     """Of the last `MoveOut`. A member whose files are complete up to here needs the bucket no more."""
+    is_in_doubt: bool = False
+    """The bucket that was claimed may lack recorded objects, so no node evicts a file until a sweep has looked."""
 
 
 class Bucket(Part):
@@ -152,6 +160,8 @@ class Bucket(Part):
         match given:
             case NoteMarked() if given.claim == use.claim:
                 use.replaces = None
+            case NoteSwept() if given.period >= use.spared:
+                use.is_in_doubt = False
             case BeginPeriod() if given.period == self.period + 1 and given.expired < self.period:
                 use.url, use.keep_ms, use.expired = given.url, given.keep_ms, max(use.expired, given.expired)
                 use.claim = given.claim
@@ -179,7 +189,7 @@ class Bucket(Part):
         use.url, use.keep_ms, use.team, use.epoch = given.url, given.keep_ms, given.team, given.epoch
         use.claim, use.replaces, use.spared = given.claim, given.found, period
         use.starts_ms.append((period, time_ms))
-        state.files.objects.period = period
+        state.files.objects.period, use.is_in_doubt = period, state.files.objects.count > 0
         return None
 
     def _note(self, state: ChatState, new: BucketObject) -> None:

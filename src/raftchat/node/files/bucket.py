@@ -89,7 +89,7 @@ class NodeBucket:
         if self._team and not self._is_teams:
             self._watch.look_soon()
         # With a wrong URL or an emptied bucket, the cache may have the last copies.
-        return self._cache.step(now_ms, may_evict=self._is_teams)
+        return self._cache.step(now_ms, may_evict=self._is_teams and not state.bucket.use.is_in_doubt)
 
     @property
     def _is_teams(self) -> bool:
@@ -152,6 +152,7 @@ class NodeBucket:
             self._objects.read(copy, new.write)
             self._local.place(new.path, new.finish())
         self._fetched_bytes += copy.size_bytes
+        self._cache.fetched_bytes += copy.size_bytes
 
     def _remote_piece(self, digest: str, known: BucketObject | None, part: range) -> tuple[Holding, bytes]:
         def read(copy: BucketObject) -> bytes:

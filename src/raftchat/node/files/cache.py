@@ -33,6 +33,8 @@ class Cache:
         """Too high if files were deleted or counted twice since the last walk."""
         self._added_bytes = 0
         """Since the present walk began."""
+        self.fetched_bytes = 0
+        """What was stored for readers since the last step, and so is not counted yet."""
         self._walk: Iterator[bool] | None = None
         self._began_ms = self._idle_ms = self._recount_ms = -inf
         self._may_evict = False
@@ -47,7 +49,7 @@ class Cache:
     def admits(self, size_bytes: int) -> bool:
         """Whether a file that somebody reads may be stored. In any thread."""
         config = self._config
-        fits = max(size_bytes, self.size_bytes) <= config.files_cache_bytes
+        fits = max(size_bytes, self.size_bytes + self.fetched_bytes) <= config.files_cache_bytes
         return fits and self._store.has_space(size_bytes + config.upload_max_bytes)
 
     def _add(self, digest: str) -> None:
@@ -58,7 +60,7 @@ class Cache:
 
     def step(self, now_ms: float, *, may_evict: bool) -> float:
         """Go on for a slice, right after the inventory's `follow`. Returns when to go on. Raises OSError."""
-        self._may_evict = may_evict
+        self._may_evict, self.fetched_bytes = may_evict, 0
         if self._walk is None:
             inventory = self._inventory
             can_shrink = may_evict and len(inventory.evicted) < _EVICTED_MAX

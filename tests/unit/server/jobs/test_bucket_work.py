@@ -3,6 +3,7 @@
 import asyncio
 import os
 from collections import Counter
+from dataclasses import replace
 from hashlib import sha256
 from types import SimpleNamespace
 
@@ -15,6 +16,7 @@ from raftchat.chat.files.marker import ABSENT, ABSENT_BESIDE_FILES, Marker
 from raftchat.chat.files.objects import BucketObject
 from raftchat.config import Config
 from raftchat.ipc.file_requests import Holding
+from raftchat.server.core.files.bucket import claim_of
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.jobs.bucket import copying, sweeping
 from raftchat.server.jobs.bucket.copying import Copying
@@ -64,8 +66,9 @@ class Leader(BucketStory):
     def propose_alone(self, command, resolve):
         resolve(self.commit(command))
 
-    async def status(self, timeout_ms):
-        return {"Members": self.members, "Clock": {"NowMs": self.now_ms}}
+    async def status(self, timeout_ms, view=False):
+        # Only the cluster's view has what the other members report.
+        return {"Members": self.members if view else [{}], "Clock": {"NowMs": self.now_ms}}
 
     async def files(self, request):
         self.asked[request["Act"]] += 1
@@ -127,6 +130,36 @@ def leader(monkeypatch):
     asyncio.run(leader.sweep(PERIODS_PER_KEEP + 1))
     leader.asked.clear()
     return leader
+
+
+def test_after_a_claim_the_records_are_in_doubt_until_a_sweep_has_checked_them_all(leader):
+    posted(leader, A, B)
+    leader.listed, leader.marker, leader.refused = {}, ABSENT, {B}
+    leader.commit(claim_of(leader, ABSENT).command())
+    with pytest.raises(Problem):
+        asyncio.run(leader.sweeping.step())
+    assert (leader.recorded(), leader.state.bucket.use.is_in_doubt) == ([B], True)
+    leader.refused = set()
+    asyncio.run(leader.sweeping.step())
+    assert (leader.recorded(), leader.state.bucket.use.is_in_doubt) == ([], False)
+
+
+def test_a_new_url_of_the_bucket_is_recorded_at_once(leader):
+    leader.config = replace(leader.config, files_bucket="https://new.example.org/chat/team")
+    asyncio.run(leader.sweeping.step())
+    assert leader.state.bucket.use.url == leader.config.files_bucket
+
+
+@pytest.mark.parametrize("other", [{}, {"Bucket": {"URL": "https://b.example.org/chat/taem"}}])
+def test_files_first_move_in_once_all_members_that_answer_name_the_same_prefix(other):
+    leader = Leader()
+    leader.config = replace(leader.config, files_bucket="https://a.example.org/chat/team")
+    leader.members = [{"Version": "1", **other}, {}]
+    assert not asyncio.run(leader.ownership.confirm())
+    assert (bool(leader.state.bucket), leader.marker) == (False, ABSENT)
+    leader.members[0]["Bucket"] = {"URL": "https://b.example.org/chat/team"}
+    leader.now_ms += 60_000
+    assert asyncio.run(leader.ownership.confirm())
 
 
 def posted(leader, *digests):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from typing import Any
+from urllib.parse import urlsplit
 
 import msgspec
 
@@ -21,6 +22,19 @@ async def ask_bucket(services: Services, act: str, answer: Any, **members: Any) 
     if holding is not Holding.STORED:
         raise Problem("bucket_failing", f"The bucket cannot be used: {data.decode() or 'this node does not answer'}.")
     return msgspec.json.decode(data, type=answer)
+
+
+async def member_reports(services: Services) -> list[dict[str, Any]]:
+    """Return what each member says of itself. One that does not answer has no `Version`. Raises Problem."""
+    try:
+        return list((await services.link.status(services.config.status_timeout_ms, view=True))["Members"])
+    except (TimeoutError, ConnectionError):
+        raise Problem("raft_process_silent") from None
+
+
+def place_of(url: str) -> str:
+    """Return the bucket and prefix. Members may reach one store by different names."""
+    return urlsplit(url).path
 
 
 def new_token(services: Services) -> str:

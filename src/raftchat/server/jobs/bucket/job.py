@@ -16,6 +16,7 @@ from raftchat.server.jobs.bucket.ownership import Ownership
 from raftchat.server.jobs.bucket.sweeping import Sweeping
 
 _LOOK_S = 1.0
+_FIRST_CLAIM_S = 5.0
 
 
 class BucketWork:
@@ -56,7 +57,9 @@ class BucketWork:
         elif services.clock_s() >= due_s or claim != services.replica.state.bucket.use.claim:
             claim = services.replica.state.bucket.use.claim
             await self._ownership.confirm()
-            self._beaten = claim, services.clock_s() + self._heartbeat_s
+            # A first claim waits for the last member's restart, and should follow it soon.
+            pause_s = self._heartbeat_s if claim else min(self._heartbeat_s, _FIRST_CLAIM_S)
+            self._beaten = claim, services.clock_s() + pause_s
         return False
 
     async def _tell_of_losses(self) -> bool:

@@ -10,7 +10,7 @@ import msgspec
 from raftchat.chat.files.bucket import LEVEL, NoteMarked
 from raftchat.chat.files.marker import ABSENT, Marker
 from raftchat.server.core.access.commits import commit_change
-from raftchat.server.core.files.bucket import ask_bucket, claim_of
+from raftchat.server.core.files.bucket import ask_bucket, claim_of, member_reports, place_of
 from raftchat.server.core.services.services import Services
 
 log = logging.getLogger(__name__)
@@ -46,12 +46,19 @@ class Ownership:
             found: Marker = await ask_bucket(services, "marker", Marker)
             await services.wait_current()
             if not replica.state.bucket and found == ABSENT:
+                if not await self._do_all_agree():
+                    return False
                 await self._begin()
             claim = replica.state.bucket.use.claim
             if owns := self._owns(found):
                 await self._renew(found)
             self._looked = claim, services.clock_s() + _CONFIRMED_HEARTBEATS * self._heartbeat_ms / 1000
             return owns and self.leads
+
+    async def _do_all_agree(self) -> bool:
+        """So that a team does not move into a prefix that is mistyped on one server. Health tells of the wait."""
+        reports, own = await member_reports(self._services), place_of(self._services.config.files_bucket)
+        return all(place_of(each.get("Bucket", {}).get("URL", "")) == own for each in reports if "Version" in each)
 
     async def _begin(self) -> None:
         claim = claim_of(self._services, ABSENT)

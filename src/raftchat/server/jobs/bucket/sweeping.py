@@ -8,10 +8,10 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from functools import partial
 from itertools import groupby, islice, takewhile
 
-from raftchat.chat.files.bucket import PERIODS_PER_KEEP, BeginPeriod, NoteLost, NoteObjects
+from raftchat.chat.files.bucket import PERIODS_PER_KEEP, BeginPeriod, NoteLost, NoteObjects, NoteSwept
 from raftchat.chat.files.objects import BucketObject
 from raftchat.server.core.access.commits import commit_change
-from raftchat.server.core.files.bucket import ask_bucket, new_token
+from raftchat.server.core.files.bucket import ask_bucket, member_reports, new_token
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.trusted_time import trusted_time
@@ -59,6 +59,8 @@ class Sweeping:
                 return False
             if self._postponed:
                 raise Problem("bucket_failing")
+            if (use := self._services.replica.state.bucket.use).is_in_doubt and self._swept >= use.spared:
+                await commit_change(self._services, NoteSwept(self._swept).command())
         return False
 
     def _postpone(self, failure: BaseException, work: Callable[[], Awaitable[object]]) -> None:
@@ -69,24 +71,25 @@ class Sweeping:
 
     async def _begin_period_if_due(self) -> None:
         services, replica = self._services, self._services.replica
-        began_ms = replica.state.bucket.use.starts_ms[-1][1]
-        if services.time_ms() < began_ms + self._keep_ms // PERIODS_PER_KEEP or not await self._ownership.confirm():
+        use, url = replica.state.bucket.use, services.config.files_bucket
+
+        def is_due(now_ms: int) -> bool:
+            # Backups and remedies name the recorded URL.
+            return url != use.url or now_ms >= use.starts_ms[-1][1] + self._keep_ms // PERIODS_PER_KEEP
+
+        if not is_due(services.time_ms()) or not await self._ownership.confirm():
             return
         self._keep_ms = await self._longest_keep_ms()
         now_ms, bucket = (await trusted_time(services)).now_ms, replica.state.bucket
-        if now_ms >= began_ms + self._keep_ms // PERIODS_PER_KEEP:
-            expired, url = bucket.expired_at(now_ms, self._keep_ms), services.config.files_bucket
+        if is_due(now_ms):
+            expired = bucket.expired_at(now_ms, self._keep_ms)
             command = BeginPeriod(bucket.period + 1, new_token(services), expired, url, self._keep_ms).command()
             await commit_change(services, command)
 
     async def _longest_keep_ms(self) -> int:
         """Of all members, so that one with the default option does not delete what another's backups need."""
         services = self._services
-        try:
-            members = (await services.link.status(services.config.status_timeout_ms))["Members"]
-        except (TimeoutError, ConnectionError):
-            raise Problem("raft_process_silent") from None
-        told = [each.get("Bucket", {}).get("KeepMs") for each in members]
+        told = [each.get("Bucket", {}).get("KeepMs") for each in await member_reports(services)]
         # A member that is down may be the one that asked for longer.
         before_ms = services.replica.state.bucket.use.keep_ms
         return max(services.config.files_keep_ms, *(before_ms if each is None else each for each in told))

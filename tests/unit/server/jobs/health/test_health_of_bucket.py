@@ -53,7 +53,7 @@ def test_each_fault_has_its_remedy_also_that_of_a_newer_version(team):
 
 def test_a_member_without_the_option_is_a_problem_until_the_team_moves_out(team):
     team.reports[1] = LACKING
-    assert "while the leader lacks it" in only(team, "bucket_missing")
+    assert "until all nodes have it" in only(team, "bucket_missing")
     team.move_in()
     team.reports = {1: {}, 2: LACKING, 3: {}}
     text = only(team, "bucket_missing")
@@ -139,3 +139,8 @@ def test_a_store_with_versions_gives_a_hint_that_can_be_dismissed(team):
     assert has_hint()
     team.ask("POST", "/team/health/dismiss", team.ada, {"Code": "bucket_versioned"}).raise_for_status()
     assert not has_hint()
+
+
+def test_members_that_name_different_prefixes_before_the_first_move_are_told(team):
+    team.reports[2] = {"Bucket": {"URL": "https://s3.example.org/chat/taem"}}
+    assert "node 2 has https://s3.example.org/chat/taem" in only(team, "bucket_missing")

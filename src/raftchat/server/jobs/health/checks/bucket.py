@@ -12,6 +12,7 @@ from typing import Literal, cast
 from raftchat.chat.files.bucket import LEVEL
 from raftchat.chat.files.marker import ABSENT, Marker
 from raftchat.ipc.bucket_requests import REMEDIES, Fault
+from raftchat.server.core.files.bucket import place_of
 from raftchat.server.jobs.health.facts import READ_LOG, Facts, Finding
 from raftchat.server.jobs.health.members import Member
 
@@ -36,7 +37,7 @@ def stage_of(facts: Facts) -> Stage:
             return "claimed_by_another"
         if _needs_marker(facts, leader, marker):
             return "unclaimed"
-    return "moving_in" if facts.state.files.waiting_for_bucket[0] else "in_use"
+    return "moving_in" if facts.state.files.waiting_for_bucket[0] or bucket.use.is_in_doubt else "in_use"
 
 
 def has_moved_out(facts: Facts, member: Member) -> bool:
@@ -86,7 +87,9 @@ def _missing(facts: Facts) -> Iterator[Finding]:
         detail = f"The option --files-bucket is missing on {_nodes(lacking)}."
         if state.files.objects:
             detail += " Files that are only in the bucket do not open there."
-        if any(each.id == facts.status.leader for each in lacking):
+        if is_wanted:
+            detail += " No file moves into the bucket until all nodes have it."
+        elif any(each.id == facts.status.leader for each in lacking):
             detail += " No file moves into the bucket while the leader lacks it."
         remedy = (
             f"There, run `raft-chat service install --files-bucket {state.bucket.use.url or urls[0] or 'URL'} "
@@ -95,6 +98,10 @@ def _missing(facts: Facts) -> Iterator[Finding]:
         if state.files.objects:
             remedy += " To do without the bucket, then run `raft-chat bucket move-out`."
         yield Finding("bucket_missing", 0, detail, remedy)
+    elif is_wanted and len(set(map(place_of, urls))) > 1:
+        named = "; ".join(f"node {each.id} has {each.bucket.url}" for each in members if each.bucket)
+        detail = f"No file moves into the bucket until all nodes name the same prefix: {named}."
+        yield Finding("bucket_missing", 0, detail, "Correct `--files-bucket` where it is wrong, and restart that node.")
 
 
 def _foreign(facts: Facts) -> Iterator[Finding]:
