@@ -37,7 +37,8 @@ from raftchat.net.certificates import BadCertificate, outgoing_context
 for _library in ("botocore", "urllib3"):
     logging.getLogger(_library).setLevel(logging.CRITICAL)
 
-_STEP_BYTES = 1 << 20
+_STEP_BYTES = 128 << 10
+"""Each thread keeps a few buffers of this size."""
 _DOCUMENT_MAX_BYTES = 8 << 20
 _RATE_MIN_BYTES_PER_S = 32 << 10
 """A transfer that falls `bucket_timeout_ms` behind this rate fails."""
@@ -87,11 +88,12 @@ class Body:
 
     def whole(self, max_bytes: int = _DOCUMENT_MAX_BYTES) -> bytes:
         """Raises BucketFailed."""
-        data = b""
+        data = bytearray()
         for piece in self.pieces():
-            if len(data := data + piece) > max_bytes:
+            data += piece
+            if len(data) > max_bytes:
                 raise BucketFailed("wrong_bytes", "the store sends more than it was asked for")
-        return data
+        return bytes(data)
 
 
 class S3:
@@ -209,7 +211,7 @@ class S3:
     def _paced(self, file: IO[bytes]) -> Iterator[bytes]:
         file.seek(0)
         deadline_s = time.monotonic() + self._timeout_s
-        while piece := file.read(_STEP_BYTES // 4):
+        while piece := file.read(_STEP_BYTES):
             yield piece
             if time.monotonic() > (deadline_s := deadline_s + len(piece) / _RATE_MIN_BYTES_PER_S):
                 raise TimeoutError

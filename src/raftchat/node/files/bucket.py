@@ -26,7 +26,7 @@ from raftchat.chat.files.objects import BucketObject
 from raftchat.chat.state import ChatState
 from raftchat.config import BUCKET_OBJECT_MAX_BYTES, Config
 from raftchat.datadir.errors import DISK_FULL
-from raftchat.datadir.file_store import NewFile
+from raftchat.datadir.file_store import STEP_BYTES, NewFile
 from raftchat.ipc.file_requests import Holding
 from raftchat.node.files.bucket_watch import BucketWatch
 from raftchat.node.files.cache import Cache
@@ -36,7 +36,7 @@ log = logging.getLogger(__name__)
 
 T = TypeVar("T")
 
-_READERS = 16
+_READERS = 8
 _WRITERS = 4
 _REMEMBERED_MAX = 10_000
 _SUSPECTS_MAX = 100
@@ -149,7 +149,17 @@ class NodeBucket:
     def _download(self, copy: BucketObject) -> None:
         self._store.require_space(copy.size_bytes)
         with closing(NewFile(self._store, self._commit_index)) as new:
-            self._objects.read(copy, new.write)
+            step: list[bytes] = []
+
+            def write(piece: bytes) -> None:
+                # Only whole steps give way to the flushes of the log.
+                step.append(piece)
+                if sum(map(len, step)) >= STEP_BYTES:
+                    new.write(*step)
+                    step.clear()
+
+            self._objects.read(copy, write)
+            new.write(*step)
             self._local.place(new.path, new.finish())
         self._fetched_bytes += copy.size_bytes
         self._cache.fetched_bytes += copy.size_bytes

@@ -15,6 +15,7 @@ from raftchat.bucket.faults import BucketFailed
 from raftchat.bucket.objects import BucketObjects
 from raftchat.chat.files.marker import Marker
 from raftchat.config import Config
+from raftchat.ipc import heap
 from raftchat.ipc.bucket_requests import REMEDIES
 
 log = logging.getLogger(__name__)
@@ -51,6 +52,7 @@ class BucketWatch:
             self._is_due.clear()
             with suppress(BucketFailed):
                 self.read_marker()
+            heap.trim()  # The threads of transfers would keep their buffers.
             time.sleep(pause_s := min(_RETRY_MAX_S, self._heartbeat_s))
             if not self.is_down:
                 self._is_due.wait(self._heartbeat_s - pause_s)
