@@ -6,6 +6,7 @@ log nothing. Signature counters are ignored: synced passkeys do not count upward
 
 from __future__ import annotations
 
+import asyncio
 import hmac
 from hashlib import sha256
 from typing import Any, NamedTuple
@@ -29,6 +30,7 @@ _TIME_SIZE_BYTES, _NONCE_SIZE_BYTES = 8, 16
 _CREDENTIAL_MAX_BYTES = 4096
 """Of its ID and its key together. An ID has at most 1,023 bytes, and an RSA key a little more than its modulus."""
 _LOGIN = b"login"
+_LOOK_S = 0.05
 
 Json = dict[str, Any]
 
@@ -37,6 +39,15 @@ class Assertion(NamedTuple):
     account: Account
     passkey: Passkey
     challenge: Challenge
+
+
+async def wait_for_key(services: Services) -> None:
+    """An imported cluster gets the key of its challenges just after its first start. Raises Problem `not_ready`."""
+    until_s = services.clock_s() + services.config.leader_wait_max_ms / 1000
+    while not services.replica.state.team.setup_code:
+        if services.clock_s() >= until_s:
+            raise Problem("not_ready", "This cluster is still starting.")
+        await asyncio.sleep(_LOOK_S)
 
 
 def registration_options(services: Services, site: Site, login: Session) -> Json:

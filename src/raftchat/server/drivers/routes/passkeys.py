@@ -74,8 +74,9 @@ class AddedPasskey(Shape):
     exclusive=True,
 )
 async def _begin_passkey(services: Services, request: Request) -> Response:
-    session = await confirmed_login(services, request)
-    options = passkeys.registration_options(services, site_of(services, request.scope), session)
+    session, site = await confirmed_login(services, request), site_of(services, request.scope)
+    await passkeys.wait_for_key(services)
+    options = passkeys.registration_options(services, site, session)
     return json_response(services, PasskeyOptions(options))
 
 
@@ -130,6 +131,7 @@ async def _remove_passkey(services: Services, request: Request) -> Response:
 async def _begin_login(services: Services, request: Request) -> Response:
     site = site_of(services, request.scope)
     await services.require_level(acts.LEVEL)
+    await passkeys.wait_for_key(services)
     return json_response(services, PasskeyOptions(passkeys.login_options(services, site)))
 
 

@@ -1,5 +1,6 @@
 """Passkeys, with a stand-in that also does what no browser would. tests/browser/ has Chromium's authenticator."""
 
+import threading
 from copy import deepcopy
 
 import pytest
@@ -50,6 +51,17 @@ def test_a_challenge_works_once_and_not_for_long(company):
     late = company.signed(passkey)
     company.office.wait(330)
     assert [tried(company, late), tried(company, answer)] == ["passkey_invalid"] * 2
+
+
+@pytest.mark.slow
+def test_a_challenge_waits_for_the_key_that_an_imported_cluster_gets_after_its_start(company):
+    passkey, team = company.add_passkey(company.bob), company.state.team
+    team.setup_code = ""
+    arrival = threading.Timer(0.2, setattr, (team, "setup_code", "of the first leader"))
+    arrival.start()
+    answer = company.signed(passkey)
+    arrival.join()
+    assert tried(company, answer) == "bob"
 
 
 def test_only_this_clusters_challenge_for_this_purpose_counts(company):
