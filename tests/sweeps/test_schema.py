@@ -51,8 +51,12 @@ CANNOT_BE_SAID = {
     "profile_character",
     "retention_out_of_range",  # of quantities with a unit
     "url_invalid",  # a port above 65535
+    "url_missing",  # that a change of the calls' settings needs any one of its members
     "call_url_invalid",
+    "call_servers_invalid",
+    "call_secret_invalid",  # spaces around it, and the name of coturn's option, are left out first
     "oauth_request_invalid",
+    "language_invalid",  # which spellings of a language's tag are taken
     "user_space",  # which names may be registered (chat/accounts/names.py)
     "user_dot",
     "user_mixed_scripts",
@@ -118,7 +122,7 @@ def stays_open(node: Node) -> Iterator[None]:
     assert node.get("/users").status_code == 200, "an administrator was created"
 
 
-OPENS_CONNECTIONS = ["putHookPolicy", "putTeamPush", "putLinkPreviewSettings"]
+OPENS_CONNECTIONS = ["putHookPolicy", "putTeamPush", "putLinkPreviewSettings", "putTeamMail"]
 """These settings stay as they are, so that the node never connects to a generated address."""
 CHOSEN = sample(OPERATIONS, 25, "schema")
 
@@ -155,7 +159,8 @@ def test_every_answer_is_as_the_document_says(case: schemathesis.Case, node: Nod
         allowed = allowed or len(CURSORS & set(case.query or ())) > 1
         # A form needs a text or a file.
         allowed = allowed or (is_upload and response.json()["code"].startswith(("message_", "user_", "invalid_")))
-        allowed = allowed or (response.json()["code"] == "email_invalid" and may_be_invisible(case.body["Email"]))
+        if response.json()["code"] == "email_invalid":  # Only the server knows what it can send mail to.
+            allowed = "Email" not in case.body or may_be_invisible(case.body["Email"])
         assert allowed, f"{response.status_code} {response.text}: {case.as_curl_command()}"
 
 

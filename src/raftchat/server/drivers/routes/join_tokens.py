@@ -55,7 +55,7 @@ class NewJoinToken(Shape):
     parameters=[
         api.query(
             "replace",
-            {"type": "integer", "minimum": 1},
+            api.INDEX | {"minimum": 1},
             "A member that is down. It is removed when the server joins with its id, unless it is up again by then.",
         )
     ],
