@@ -72,7 +72,7 @@ def hints(facts: Facts, auth: str) -> Iterator[HealthHint]:
     yield from _election_timeout(facts)
     yield from _upgrade_backups(facts)
     if (outliving := backup_keep.outliving_backups(facts)) and backup_keep.CODE not in facts.state.dismissals.hints:
-        yield HealthHint(backup_keep.CODE, *outliving, True)
+        yield HealthHint("backups_outlive_files", *outliving, True)
     yield from _rooms_named_like_people(facts)
     yield from _failed_calls(facts)
     yield from _bucket_versions(facts)
