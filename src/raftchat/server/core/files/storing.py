@@ -95,11 +95,13 @@ async def store_on_majority(services: Services, new: Sequence[IncomingFile] = ()
     holding, _ = await services.link.files({"Want": "keep", "Hashes": digests, "New": paths})
     if holding is Holding.DISK_FULL:
         raise Problem("disk_full", "The disks of a majority of the nodes have no space for this file.")
-    has_left = services.replica.state.bucket and not services.replica.state.files.objects
-    if holding is Holding.NOWHERE and not new and has_left and services.config.files_bucket:
-        raise Problem("file_not_stored", "This file is not back from the bucket yet. Try again later.")
+    if holding is Holding.NOWHERE and not new:
+        state = services.replica.state
+        if services.config.files_bucket and state.bucket and not state.files.objects:
+            raise Problem("file_not_stored", "This file is not back from the bucket yet. Try again later.")
+        raise Problem("file_unknown")
     if holding is not Holding.STORED:
-        raise Problem("file_unknown" if holding is Holding.NOWHERE and not new else "file_not_stored")
+        raise Problem("file_not_stored")
 
 
 async def require_copied(services: Services, leaving: int) -> None:
