@@ -149,6 +149,7 @@ def test_reminders_of_a_note_and_of_a_message_reach_the_inbox(new_context, node)
     choose(row(page, question), "Remind me")
     page.get_by_role("button", name="In 1 hour").press("Enter")
     expect(row(page, question).locator(".saved-mark")).to_be_visible()
+    expect(page.locator("dialog[open]")).to_have_count(0)  # It may close after the mark, and would take the keys.
     page.locator("#message").press_sequentially("/rem")
     expect(page.get_by_role("option")).to_contain_text("/remind")
     page.keyboard.press("Tab")
