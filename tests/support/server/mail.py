@@ -15,7 +15,7 @@ from raftchat.chat.accounts.account_commands import Role, set_role
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.mail.mailboxes import ImportMailbox
 from raftchat.config import Config
-from raftchat.server.jobs.mail import mails
+from raftchat.server.jobs.mail import mails, schedule
 from raftchat.server.jobs.outgoing import sender
 from raftchat.server.jobs.timer import accounts
 from tests.support.server.clock import time_passes
@@ -103,6 +103,7 @@ def mailing(tmp_path: Path, patch: pytest.MonkeyPatch, server: MailServer, confi
     patch.setattr(FakeRaft, "append", stamped)
     patch.setattr(mails.missed.MissedFinder, "run_round", counted_round)
     patch.setattr(mails.Mails, "_close_all", counted_end)
+    patch.setattr(schedule, "_RESET_SPREAD_MS", 0)
     for name in ("_IDLE_S", "_POLL_S", "_ROUND_S"):
         patch.setattr(mails, name, 0.02)
     for module, name in ((sender, "_REPORT_INTERVAL_S"), (sender, "_POLL_INTERVAL_S"), (accounts, "_LOOK_S")):

@@ -34,8 +34,8 @@ COUNTERS = {
     "internal_errors": "Unexpected errors in a worker. Each cost a request, a socket or an item of background work.",
     "pushes_sent": "Pushes that their service took.",
     "pushes_failed": "Attempts to push that a service refused or did not answer. A device that is gone does not count.",
-    "mails_sent": "Mails that the mail server took.",
-    "mails_failed": "Attempts to mail that the server refused, deferred or did not answer.",
+    "mails_sent": "Mails that the mail server took, except those of the form for a forgotten password.",
+    "mails_failed": "Attempts to mail that the server refused, deferred or did not answer, with that exception.",
     "calls_joined": "Times that somebody joined or began a built-in call.",
     "call_connections_failed": "Times that a participant of a built-in call could not connect to another.",
 }

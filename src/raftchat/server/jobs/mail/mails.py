@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING
 
 from raftchat.chat.commands import Command
 from raftchat.chat.mail.commands import NoteOutcomes, Outcome, Result
-from raftchat.chat.mail.queue import Mail
+from raftchat.chat.mail.queue import Mail, Purpose
 from raftchat.chat.team.commands import code_digest
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.mail.loading import load_smtp
@@ -175,8 +175,9 @@ class Mails(Kind[Delivery]):
             self._idle.append((connection, self._services.clock_s()))
         delivery.connection = None
         counters, now_s = self._services.counters, self._services.clock_s()
-        counters.mails_sent += result is Result.SENT
-        counters.mails_failed += bool(error)
+        if delivery.mail.purpose is not Purpose.RESET:  # `/metrics` needs no login, and would tell which names exist.
+            counters.mails_sent += result is Result.SENT
+            counters.mails_failed += bool(error)
         if result is Result.DROPPED:  # It has not used up its share of the rate.
             self._allowed_s -= 60 / self._replica.state.mail_settings.current.per_minute
         if result in (Result.UNAVAILABLE, Result.REJECTED) and now_s >= self._warned_s:

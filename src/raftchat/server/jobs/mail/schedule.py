@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import zlib
+
 from raftchat.chat.attention.rule import is_quiet
 from raftchat.chat.mail.commands import Result
 from raftchat.chat.mail.queue import LINK_LIFETIME_MS, Mail, Purpose
@@ -13,6 +15,9 @@ AGE_MAX_MS = 3 * DAY_MS
 _DOUBLINGS_MAX = 5
 _PAUSES = (1 / 12, 1 / 4, 1, 2, 5)
 """While the server is unavailable, in units of `mail_retry_ms`. Servers ban a client whose logins fail in a row."""
+_RESET_SPREAD_MS = 2000
+"""A reset waits a random part of this. Otherwise the moment at which its outcome raises the public log index would tell
+whether the mail server was asked, and so whether the account exists."""
 _RANKS = {purpose: rank for rank, purpose in enumerate(Purpose)}
 
 
@@ -52,6 +57,8 @@ def is_overdue(state: ChatState, mail: Mail, now_ms: float) -> bool:
 def is_due(state: ChatState, config: Config, mail: Mail, now_ms: float) -> bool:
     if mail.deferrals and now_ms < mail.tried_ms + (config.mail_retry_ms << min(mail.deferrals - 1, _DOUBLINGS_MAX)):
         return False
+    if mail.purpose is Purpose.RESET:
+        return now_ms >= mail.queued_ms + _RESET_SPREAD_MS * zlib.crc32(mail.key.encode()) / 2**32
     return mail.purpose is not Purpose.MISSED or not is_quiet(state, mail.account, int(now_ms))
 
 

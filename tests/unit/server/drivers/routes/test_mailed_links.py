@@ -12,7 +12,10 @@ from raftchat.chat.accounts.account_commands import Role, disable, register
 from raftchat.chat.accounts.profiles import set_profile
 from raftchat.chat.accounts.sign_on import Import
 from raftchat.chat.mail.mailboxes import NoteVerified
+from raftchat.chat.mail.queue import Mail, Purpose
+from raftchat.chat.state import ChatState
 from raftchat.chat.team.commands import set_name
+from raftchat.server.jobs.mail.schedule import is_due
 from tests.support.blocks import next_frame
 from tests.support.rest import problem
 from tests.support.server.mail import BOB, MINUTE_S, YAN, Mailed, mailed, mailing
@@ -240,3 +243,18 @@ def test_sockets_learn_when_mail_is_turned_on_or_off(mailed):
         assert "Mail" not in next_frame(socket, "Team")
         mailed.settings(On=True)
         assert next_frame(socket, "Team")["Mail"] is True
+
+
+def test_public_metrics_do_not_tell_that_a_reset_was_mailed(mailed: Mailed):
+    forget(mailed, "yan")
+    mailed.server.take(YAN)
+    mailed.settle()
+    counters = mailed.worker.server._services.counters
+    assert (counters.mails_sent, counters.mails_failed) == (0, 0)
+
+
+def test_resets_are_due_at_random_moments_so_that_the_log_index_does_not_time_the_mail_server():
+    resets = [Mail(Purpose.RESET, f"key {number}", "", 0, 0) for number in range(100)]
+    due = [sum(is_due(ChatState(), FAST, each, now_ms) for each in resets) for now_ms in (500, 1500, 2000)]
+    assert 10 < due[0] < due[1] < 90
+    assert due[2] == 100
