@@ -30,8 +30,19 @@ def load(path: str) -> Keys:
         if not {KEY_ID, SECRET} & os.environ.keys():
             raise BucketFailed("no_keys", f"there are no keys: neither --files-bucket-keys nor {KEY_ID} is set")
         return _of_variables(os.environ, "the environment")
+    return parse(read(path), path)
+
+
+def read(path: str) -> str:
+    """Return the text of the keys' file. Raises BucketFailed."""
     try:
-        return parse(text_files.read(path), path)
+        os.lstat(path)
+    except OSError as error:
+        # The path is not quoted, because it may be a key that was typed in its place.
+        reason = f"the file of --files-bucket-keys cannot be read: {error.strerror}"
+        raise BucketFailed("no_keys", f"{reason} (the option takes a path, not the keys themselves)") from None
+    try:
+        return text_files.read(path)
     except text_files.Unreadable as error:
         raise BucketFailed("no_keys", str(error)) from None
 

@@ -13,7 +13,6 @@ import click
 from raftchat.cli import output, systemd
 from raftchat.cli.bucket_options import BUCKET, KEYS, check_bucket
 from raftchat.cli.installed import NODE_OPTIONS
-from raftchat.common import text_files
 from raftchat.config import Config
 from raftchat.ipc.bucket_requests import REMEDIES
 
@@ -75,8 +74,8 @@ def _of_file(path: str) -> bytes:
     from raftchat.bucket import faults, keys  # Imported late: a command without the option has none of that package.
 
     try:
-        keys.parse(text := text_files.read(path), path)
-    except (text_files.Unreadable, faults.BucketFailed) as error:
+        keys.parse(text := keys.read(path), path)
+    except faults.BucketFailed as error:
         raise click.UsageError(f"--{KEYS}: {error}") from None
     return text.encode()
 

@@ -8,7 +8,7 @@ from typing import Any
 
 import click
 
-from raftchat.cli.param_types import Age, GivenPath, Size
+from raftchat.cli.param_types import Age, OptionalPath, Size, expand_home
 from raftchat.cli.settings import F, option
 from raftchat.common.units import format_duration, format_size
 from raftchat.config import BUCKET_OBJECT_MAX_BYTES, Config
@@ -33,16 +33,15 @@ class _BucketUrl(click.ParamType):  # type: ignore[type-arg]  # generic only in 
             self.fail(str(error), param, ctx)
 
 
-class _KeysFile(GivenPath):
-    """A whole path, or an empty text for none. The file may be missing: a node must start without it."""
-
-    def __init__(self) -> None:
-        super().__init__(readable=False, dir_okay=False)
+class _KeysFile(OptionalPath):
+    """Refuses, without quoting it, a value that may be the keys themselves. Only an absolute path may be missing."""
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> str:
-        if isinstance(value, str) and "=" in value:
-            self.fail("give the path of a file that has the keys", param, ctx)  # The value may be a key.
-        return "" if value == "" else os.path.abspath(str(super().convert(value, param, ctx)))
+        if isinstance(value, str):
+            path = expand_home(value)
+            if not path or os.path.lexists(path) or (os.path.isabs(path) and "=" not in path):
+                return super().convert(value, param, ctx)
+        self.fail("there is no such file. Give the path of a file with the keys, not the keys themselves", param, ctx)
 
 
 class _Keep(Age):
@@ -63,7 +62,7 @@ def bucket_access_options(function: F, purpose: str = _PURPOSE) -> F:
     )
     keys = option(
         f"--{KEYS}",
-        type=_KeysFile(),
+        type=_KeysFile(dir_okay=False),
         metavar="FILE",
         default="",
         show_default=False,

@@ -9,7 +9,7 @@ from typing import Any
 
 import click
 
-from raftchat.cli.param_types import Age, GivenPath
+from raftchat.cli.param_types import Age, OptionalPath
 from raftchat.cli.settings import F, option
 from raftchat.common import text_files
 from raftchat.common.units import format_duration
@@ -22,17 +22,12 @@ _PRIVATE_FOLDERS = ("/tmp", "/var/tmp")
 """The service has its own, by `PrivateTmp`."""
 
 
-class _OptionalPath(GivenPath):
-    """A whole path, or an empty text for none. The file may be missing: a node must start without it."""
-
-    def __init__(self) -> None:
-        super().__init__(readable=False)
-
+class _BarePath(OptionalPath):
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> str:
         if isinstance(value, str) and {"=", " "} & set(value):
             # It is not quoted, because it may have a token.
             self.fail(f"give only a path. Arguments belong into a script, and NAME=value into --{ENV_FILE}", param, ctx)
-        return "" if value == "" else os.path.abspath(str(super().convert(value, param, ctx)))
+        return super().convert(value, param, ctx)
 
 
 class _Timeout(Age):
@@ -45,7 +40,7 @@ class _Timeout(Age):
 def dns_command_options(function: F) -> F:
     command = option(
         f"--{COMMAND}",
-        type=_OptionalPath(),
+        type=_BarePath(),
         metavar="PROGRAM",
         default="",
         show_default=False,
@@ -55,7 +50,7 @@ def dns_command_options(function: F) -> F:
     )
     env_file = option(
         f"--{ENV_FILE}",
-        type=_OptionalPath(),
+        type=_BarePath(),
         metavar="FILE",
         default="",
         show_default=False,

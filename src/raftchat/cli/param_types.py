@@ -53,6 +53,16 @@ class GivenPath(click.Path):
         return None if os.access(path, os.R_OK) else PermissionError()
 
 
+class OptionalPath(GivenPath):
+    """Converts to an absolute path, or keeps an empty text. The file may be missing: a node must start without it."""
+
+    def __init__(self, *, dir_okay: bool = True) -> None:
+        super().__init__(readable=False, dir_okay=dir_okay)
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> str:
+        return "" if value == "" else os.path.abspath(str(super().convert(value, param, ctx)))
+
+
 class Number(click.IntRange):
     """A whole number. Fractions and booleans from TOML are refused."""
 

@@ -7,6 +7,7 @@ import os
 
 import click
 
+from raftchat.cli.bucket_options import KEYS
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.settings import typed_values
 from raftchat.datadir import saved_options
@@ -23,6 +24,8 @@ def record(ctx: click.Context, data_dir: str) -> None:
     for param in ctx.command.params:
         if isinstance(param.type, GivenPath) and options.get(name := param.opts[0].removeprefix("--")):
             options[name] = os.path.abspath(os.path.expanduser(options[name]))
+    if options.get(KEYS) and not os.path.lexists(options[KEYS]):
+        options[KEYS] = saved_options.HIDDEN  # A secret key may begin with a slash, and so pass for a path.
     try:
         # The file must not be empty, or a node without options would look like one whose options are unknown.
         saved_options.store(data_dir, {"port": ctx.params["port"]} | options)

@@ -35,6 +35,8 @@ ENVIRONMENT = {
 """Variables that belong to no option."""
 SECRET_OPTION = re.compile(r"ping[-_ ]?url|after[-_ ]?backup(?![-_ ]?timeout)", re.IGNORECASE)
 """Matches the names of the options whose values may hold a secret, in any spelling."""
+_KEYS_OPTION = re.compile(r"files[-_ ]?bucket[-_ ]?keys", re.IGNORECASE)
+"""Its value is a path, but may be the keys themselves by mistake."""
 F = TypeVar("F", bound=Callable[..., Any])
 _PLACES = "raftchat.places"
 """Key in a context's `meta`: option → its location in the TOML file."""
@@ -157,7 +159,7 @@ def _hint(text: str, error: str) -> str:
         return f": {key} is there twice"
     if not value or value[0] in "\"'[{":
         return ""
-    if secret := SECRET_OPTION.search(key):
+    if secret := SECRET_OPTION.search(key) or _KEYS_OPTION.search(key):
         key, value = secret[0], "…"  # If the line lacks its `=`, the key has a part of the value.
     return f'. Put text in straight quotes: {key} = "{value.strip("“”„‟«»‘’")}"'
 

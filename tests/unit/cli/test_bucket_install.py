@@ -4,9 +4,11 @@ from types import SimpleNamespace
 
 import pytest
 
-from raftchat.cli import service, systemd
+from raftchat.bucket import faults, keys
+from raftchat.cli import recorded_options, service, systemd
 from raftchat.cli.join_options import shared_options
 from raftchat.cli.serve import serve
+from raftchat.datadir import saved_options
 from tests.support.nodes.bucket import store
 from tests.support.service_command import commands, invoke, options_of_the_node
 from tests.support.stand_ins.object_store import KEY_ID, SECRET
@@ -94,9 +96,36 @@ def test_a_newcomer_gets_the_bucket_apart_from_what_older_versions_read_and_neve
     [
         ("--files-cache 1GiB", "--files-cache needs --files-bucket"),
         ("--files-keep 9d", "--files-keep needs --files-bucket"),
-        ("--files-bucket-keys keys", "--files-bucket-keys needs --files-bucket"),
+        ("--files-bucket-keys /keys", "--files-bucket-keys needs --files-bucket"),
         ("{flags} --max-upload 6GiB", "lower --max-upload"),
     ],
 )
 def test_options_that_cannot_work_are_refused(store, command, flags, said):
     assert said in invoke(f"{command} {flags.format(flags=' '.join(store.flags))}", 2).output
+
+
+@pytest.mark.parametrize("command", ["serve --check", "service install", "service install --dry-run", "export a.jsonl"])
+@pytest.mark.parametrize("typed", ["AKIA:hush/hush", "AKIA hush", "'AKIA hush'", "AWS_SECRET_ACCESS_KEY=hush"])
+def test_keys_in_place_of_their_file_are_refused_and_not_quoted(store, command, typed):
+    said = invoke(f"{command} --files-bucket {store.url} --files-bucket-keys {typed}", 2).output
+    assert "not the keys themselves" in said
+    assert ("hush" in said, "AKIA" in said, systemd.CONFIG.exists()) == (False, False, False)
+
+
+@pytest.mark.parametrize("typed", ["AKIA:hush", '"AKIA:hush"', '["AKIA", "hush"]', '{secret = "hush"}'])
+def test_keys_in_the_configuration_file_are_not_quoted(tmp_path, typed):
+    (tmp_path / "node.toml").write_text(f"files_bucket_keys = {typed}\n")
+    assert "hush" not in invoke("serve --check --config node.toml", 2).output
+
+
+def test_a_key_that_looks_like_an_absolute_path_is_neither_quoted_nor_recorded(store, tmp_path):
+    def recorded(path):
+        context = serve.make_context("serve", ["--files-bucket", store.url, "--files-bucket-keys", path])
+        recorded_options.record(context, str(tmp_path))
+        return saved_options.load(str(tmp_path))["files-bucket-keys"]
+
+    assert "hush" not in install(f"--files-bucket {store.url} --files-bucket-keys /hush/hush", 2)
+    with pytest.raises(faults.BucketFailed, match="not the keys themselves") as raised:
+        keys.load("/hush/hush")
+    assert "hush" not in str(raised.value)
+    assert (recorded("/hush/hush"), recorded(str(store.keys_file))) == (saved_options.HIDDEN, str(store.keys_file))
