@@ -45,6 +45,7 @@ const HEADLINES = {
   backup_failed: t("A backup failed."),
   backup_stale: t("A backup may be missing messages."),
   backup_overdue: t("A backup is overdue."),
+  backups_outlive_files: t("Old backups may restore without some files."),
   offsite_failed: t("Copying a backup off-site failed."),
   offsite_ended: t("Backups are no longer copied off-site."),
   pushes_failing: t("Push notifications are failing."),
@@ -78,7 +79,6 @@ const HEADLINES = {
   calls_failing: t("People in a call could not connect."),
   bucket_versioned: t("The bucket keeps deleted files."),
   old_upgrade_backup: t("An old backup still holds deleted messages."),
-  backups_outlive_files: t("Old backups may restore without some files."),
   no_notices: t("Nobody is notified of problems."),
 };
 

@@ -35,6 +35,9 @@ export function dismissalTexts(code) {
   if (code === "history_ended") {
     return { yes: t("Dismiss"), question: t("Dismiss this problem?"), explain: t("First export the messages that you need from the other copy.") };
   }
+  if (code === "backups_outlive_files") {
+    return { yes: t("Dismiss"), question: t("Dismiss this problem?"), explain: t("Old backups may restore without some files.") };
+  }
   if (["off_since_restore", "offsite_ended"].includes(code)) {
     // Translators: "Them" are features that are off since a restore, or off-site copies of backups.
     return { yes: t("Leave them off"), question: t("Leave them off?"), explain: t("Administrators will not be reminded again. You can still turn them on later.") };

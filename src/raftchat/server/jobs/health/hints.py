@@ -10,7 +10,6 @@ from typing import Annotated
 from raftchat.datadir.last_backup import UPGRADE_BACKUP_OLD_DAYS
 from raftchat.server.core.access.proxy_check import advice_for
 from raftchat.server.core.http.shape import Rule, Shape
-from raftchat.server.jobs.health import backup_keep
 from raftchat.server.jobs.health.facts import COPY_AGE_MAX_INTERVALS, DAY_MS, Facts, format_time
 
 DISMISSIBLE_RULE = Rule("Whether `POST /team/health/dismiss` takes its code.")
@@ -31,8 +30,7 @@ class HealthHint(Shape):
             " `/metrics`; `election_timeout_short`: the voters are too far apart for `--election-timeout`;"
             " `old_upgrade_backup`: a member keeps an old backup from before an upgrade; `room_is_person`: a public"
             " room is named `@` and an account; `calls_failing`: participants of a built-in call could not connect"
-            " within the last day; `bucket_versioned`: the bucket keeps deleted files as former versions;"
-            " `backups_outlive_files`: backups are kept for longer than `--files-keep`."
+            " within the last day; `bucket_versioned`: the bucket keeps deleted files as former versions."
             " Later versions may add more."
         ),
     ]
@@ -71,8 +69,6 @@ def hints(facts: Facts, auth: str) -> Iterator[HealthHint]:
     yield from _metrics(facts)
     yield from _election_timeout(facts)
     yield from _upgrade_backups(facts)
-    if (outliving := backup_keep.outliving_backups(facts)) and backup_keep.CODE not in facts.state.dismissals.hints:
-        yield HealthHint("backups_outlive_files", *outliving, True)
     yield from _rooms_named_like_people(facts)
     yield from _failed_calls(facts)
     yield from _bucket_versions(facts)

@@ -44,7 +44,7 @@ _EARLY_SHARE = 1 / 8
 _FROM_ALL_MEMBERS = (
     *("clocks_apart", "versions_differ", "auth_differs", "sign_on_differs", "domain_differs"),
     *("ping_failing", "pings_paused", "access_blocked"),
-    *("bucket_failing", "bucket_missing", "bucket_foreign"),
+    *("bucket_failing", "bucket_missing", "bucket_foreign", "backups_outlive_files"),
 )
 """The problems that depend on the reports of all members, and so do not end while one is silent."""
 _OF_MANY_CAUSES = ("bucket_failing", "bucket_foreign")

@@ -71,6 +71,7 @@ CODES = {
     "backup_failed": "A member's last backup failed.",
     "backup_stale": "A member's last backup may lack messages.",
     "backup_overdue": "The cluster's newest backup is older than `--backup-overdue`.",
+    "backups_outlive_files": "A member keeps its backups for longer than `--files-keep`.",
     "offsite_failed": "A member's command of `--after-backup` failed, hung, or does not run.",
     "offsite_ended": "The only member with `--after-backup` was removed, or was replaced or restored without it.",
     "options_lost": "A restored member lacks options of the copied node, such as those of single sign-on.",

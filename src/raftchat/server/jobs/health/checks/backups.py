@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from raftchat.datadir.last_backup import days_to_keep
 from raftchat.datadir.saved_options import FORMER
 from raftchat.server.jobs.health.facts import Facts, Finding, format_time
 from raftchat.server.jobs.health.members import Member
@@ -40,6 +41,25 @@ def _backup_age(facts: Facts) -> Iterator[Finding]:
             "Run `systemctl start raft-chat-backup` for one now, and `systemctl enable --now raft-chat-backup.timer` "
             "for one each night. Without systemd, start a node with `--backup-dir`. If you make backups less often or "
             "by other means, set `--backup-overdue` on all nodes.",
+        )
+
+
+def _kept_longer_than_files(facts: Facts) -> Iterator[Finding]:
+    """Report backups that are kept for longer than the bucket keeps the deleted files that they refer to."""
+    state, members = facts.state, facts.status.members
+    if not (members and state.files.objects) or "backups_outlive_files" in state.dismissals.hints:
+        return
+    # The longest option counts, but the state learns of it only with the next period.
+    keep_ms = max([state.bucket.use.keep_ms, *(each.bucket.keep_ms for each in members if each.bucket)])
+    member = max(members, key=lambda each: each.backup.kept_ms)
+    if days := days_to_keep(member.backup.kept_ms, keep_ms):
+        yield Finding(
+            "backups_outlive_files",
+            0,
+            f"Node {member.id} keeps its backups for longer than the bucket keeps deleted files, so the older ones may "
+            f"restore without some files. Its oldest is from {format_time(member.backup.oldest_ms)}.",
+            f"Give all nodes `--files-keep {days}d` and run `raft-chat restart`, or keep fewer backups. To leave it as "
+            "it is, run `raft-chat dismiss backups_outlive_files`.",
         )
 
 
@@ -110,4 +130,4 @@ def _missed_options(facts: Facts, member: Member) -> Iterator[Finding]:
 
 
 OF_MEMBER = (_last_backup, _offsite_failure, _offsite_age, _missed_options)
-OF_CLUSTER = (_backup_age, _offsite_end)
+OF_CLUSTER = (_backup_age, _kept_longer_than_files, _offsite_end)
