@@ -130,6 +130,21 @@ for (const [name, room, told, isRead] of [
   });
 }
 
+test("a missed group call is read for those who declined it", () => {
+  for (const [name, expected] of [["ben", [["dm", 9]]], ["cy", []]]) {
+    const [on, marks] = [{}, []];
+    const store = { name, rooms: new Map([["dm", { direct: GROUP, unread: 1, lastID: 9 }]]), on: (topic, listener) => (on[topic] = listener) };
+    readAnsweredLines({ store, session: { markRead: (...mark) => marks.push(mark) } }, new Map());
+    on.arrived({ room: "dm", message: { ID: 9, BuiltInCall: { State: "missed", Declined: ["ben"] } } });
+    assert.deepEqual(marks, expected);
+  }
+});
+
+test("a deleted participant is not shown as the account that took the name later", () => {
+  const text = (ID) => lineText({ ID, User: "ben", BuiltInCall: { State: "ended", People: ["ada"] } }, "ben");
+  assert.deepEqual([text(0), text(9)], ["📞 Call ended · ada", "📞 Call ended · Ada Byron"]);
+});
+
 test("the line says who took part and for how long, or what became of the call", () => {
   const text = (BuiltInCall, me = "ben") => lineText({ User: "ada", BuiltInCall }, me);
   assert.equal(text({ State: "ended", People: PAIR, Seconds: 3900 }), "📞 Call ended · 1 hour 5 minutes · Ada Byron and ben");

@@ -1,4 +1,4 @@
-// Whoever has answered or declined a direct call has seen it, so its line is no news to them.
+// Whoever has answered or declined a direct call has seen it, so its line is marked as read.
 
 import { roomOf } from "../frame/rooms.js";
 
@@ -9,17 +9,22 @@ import { roomOf } from "../frame/rooms.js";
 export function readAnsweredLines({ store, session }, lists) {
   /** @type {Map<string, number>} The line of each call that is not answered yet, by its room. */
   const lines = new Map();
+  const read = (/** @type {string} */ room, /** @type {number} */ id) => {
+    const { unread, some, lastID } = roomOf(store, room);
+    if (unread === 1 && !some && lastID === id) session.markRead(room, id);
+  };
   const look = () => {
     for (const [room, id] of lines) {
       const list = lists.get(room);
       if (!list && lists.isCurrent) lines.delete(room);
       if (!list?.Declined.includes(store.name) && !list?.Participants.some(({ User }) => User === store.name)) continue;
       lines.delete(room);
-      const { unread, some, lastID } = roomOf(store, room);
-      if (unread === 1 && !some && lastID === id) session.markRead(room, id);
+      read(room, id);
     }
   };
   store.on("arrived", (/** @type {{ room: string, message: import("../protocol.js").Message }} */ { room, message }) => {
+    // A group call that only some declined is posted again, as missed.
+    if (message.BuiltInCall?.Declined?.includes(store.name)) read(room, message.ID);
     if (message.BuiltInCall?.State !== "open" || !roomOf(store, room).direct) return;
     lines.set(room, message.ID);
     look();

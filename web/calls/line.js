@@ -1,6 +1,6 @@
-// The line that a built-in call leaves in its room. Its stored text is English, so the page words it anew.
+// The line that a built-in call leaves in its room. Its stored text is English, so the page builds a translated one.
 
-import { shownName } from "../state/people.js";
+import { authorName, shownName } from "../state/people.js";
 import { listText, t, tc } from "../text/i18n.js";
 import { durationText } from "../text/units.js";
 import { icon } from "../ui/icons.js";
@@ -20,12 +20,14 @@ function lengthText(seconds) {
 }
 
 /** The heading, and what is known besides. @param {Message} message @param {string} me */
-function wordsOf({ User, BuiltInCall }, me) {
+function wordsOf({ ID, User, BuiltInCall }, me) {
   const { State, People = [], Seconds, Declined } = BuiltInCall ?? {};
   if (State === "missed" && !Declined?.includes(me)) return [User === me ? t("Call not answered") : t("Missed call")];
   if (State === "missed" || State === "declined") return [t("Call declined")];
   if (State !== "ended") return [tc("noun", "Call")];
-  return [t("Call ended"), typeof Seconds === "number" ? lengthText(Seconds) : "", namesText(People)].filter(Boolean);
+  // Like an author, a deleted participant must not get the display name of whoever has the name now.
+  const names = listText(People.map((user) => authorName({ User: user, ID })));
+  return [t("Call ended"), typeof Seconds === "number" ? lengthText(Seconds) : "", names].filter(Boolean);
 }
 
 /** @param {Message} message @param {string} me */

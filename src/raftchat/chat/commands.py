@@ -70,6 +70,8 @@ class MessageChange(NamedTuple):
     """The bots that it mentions, and the text before did not. From feature level 4 on."""
     amends: int = 0
     """Of an *amendment*, which only adds a link's preview: the entry whose text it repeats. From feature level 6 on."""
+    is_call_line: bool = False
+    """The message is the line of a built-in call, which only the cluster edits."""
 
 
 def edit_message(
@@ -112,7 +114,7 @@ def parse_change(kind: int, key: bytes, value: bytes) -> MessageChange:
     if {name: type(member) for name, member in given.items()} != members or given["ID"] < 1 or given["By"] < 0:
         raise ValueError(f"a change of a message must have the fields {', '.join(members)}")
     about = given["ID"], given["By"], given.get("User", ""), given.get("Message")
-    return MessageChange(*about, "Streaming" in given, new_bots, amends)
+    return MessageChange(*about, "Streaming" in given, new_bots, amends, "BuiltInCall" in given)
 
 
 def trim_json(trim: RoomTrim) -> bytes:

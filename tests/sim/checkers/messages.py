@@ -82,7 +82,7 @@ class Messages(Checker):
         state = ChatState()
         for entry in filter(None, self.simulation.committed.entries if self.simulation.plan.marks else ()):
             if entry.kind == KIND_EDIT and state.room_settings.is_archived(entry.key):
-                if parse_change(entry.kind, entry.key, entry.value).id in state.built_in_calls.lines:
+                if parse_change(entry.kind, entry.key, entry.value).is_call_line:
                     self._reached["line of a call edited in an archived room"] += 1
                 else:
                     yield entry.index

@@ -84,12 +84,8 @@ class Changes(TablePart, ChangeRows):
             return "message_not_found"  # It would undo an edit, or add a card that is no longer wanted.
         if change.ends_answer:  # Also in an archived room, where it would stay open for ever.
             return None if change.id in state.answers.open else "answer_ended"
-        # The line of a call that ended with the archiving must not stay open either.
-        if (
-            change.text is not None
-            and state.room_settings.is_archived(key)
-            and change.id not in state.built_in_calls.lines
-        ):
+        # Also in an archived room, a call's line must get its outcome, and lose the name of a purged account.
+        if change.text is not None and state.room_settings.is_archived(key) and not change.is_call_line:
             return "room_archived"
         return None if self.quotas is None else self.quotas.refusal(change.id, change.by, _right(state, key, change))
 

@@ -1,7 +1,8 @@
-"""The settings of the calls that take place in the page (kind 111), and the calls whose line is still open (kind 114).
+"""The settings of built-in calls (kind 111), and the open lines (kind 114).
 
-Who is in a call is not chat state (`server/core/calls/`). The log has only what its line in the room will need: the
-post with `"BuiltInCall":{"State":"open"}`, who has taken part, and the end.
+A call's *line* is its message in the room. It is *open* from the post with `"BuiltInCall":{"State":"open"}` until the
+outcome is edited in. The log records who has taken part. Who is in a call right now is not chat state
+(`server/core/calls/`).
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 
 import msgspec
 
+from raftchat.chat.conversation.escaping import as_sentence
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -38,14 +40,15 @@ LEVEL = 6
 LISTED_MAX = 50
 """The most people whom the line of a call names."""
 SERVERS_MAX = 4
-"""Firefox warns that more slow each connection down."""
+"""Firefox warns that more STUN and TURN servers slow down connecting."""
 
+_TEXTS = {"open": "📞 Call", "ended": "📞 Call", "missed": "📞 Missed call", "declined": "📞 Declined call"}
 _HOST = r"(?:[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?|\[[0-9a-f:.]{2,45}\])"
 _URL = re.compile(rf"(stun|turn|turns):{_HOST}(?::([0-9]{{1,5}}))?(\?transport=(?:udp|tcp))?", re.ASCII)
 
 
 def is_server_url(url: str) -> bool:
-    """Whether it is in lower case, and a browser takes it for a STUN or TURN server."""
+    """Whether this is a lower-case STUN or TURN URL that browsers accept."""
     found = _URL.fullmatch(url)
     return found is not None and 0 < int(found[2] or 1) < 2**16 and not (found[1] == "stun" and found[3])
 
@@ -60,6 +63,7 @@ class CallSettings(NamedTuple):
 
     @property
     def relays(self) -> list[str]:
+        """The URLs of the TURN servers."""
         return [url for url in self.servers if url.startswith("turn")]
 
 
@@ -91,6 +95,18 @@ class CallSummary(Value):
     def to_members(self) -> dict[str, Any]:
         return {"BuiltInCall": msgspec.to_builtins(self)}
 
+    def text(self) -> str:
+        """The message's text, in English: for search, and for clients that do not know `BuiltInCall`."""
+        parts = [as_sentence(", ".join(self.people))] if self.people else []
+        if self.seconds is not None:
+            parts.append(f"{self.seconds} s" if self.seconds < 60 else f"{round(self.seconds / 60)} min")
+        return ": ".join(filter(None, (_TEXTS[self.state], " · ".join(parts))))
+
+    def without(self, name: str) -> CallSummary:
+        people = self.people and [each for each in self.people if each != name]
+        declined = [each for each in self.declined or () if each != name] or None
+        return CallSummary(self.state, people, self.seconds, declined)
+
 
 def call_state(members: Members) -> str | None:
     """Return the `State` of a call's line, or None for any other message."""
@@ -99,7 +115,7 @@ def call_state(members: Members) -> str | None:
 
 
 def has_answered(name: str, members: Members) -> bool:
-    """Whether a message is the line of a finished call that somebody whom it rang has joined or declined."""
+    """Whether a message is the line of a finished call that the callee `name` joined or declined."""
     summary = members.get("BuiltInCall", {})
     return summary.get("State") == "declined" or name in (*summary.get("People", ()), *summary.get("Declined", ()))
 
@@ -120,7 +136,7 @@ class AddParticipants(LineAct, tag="add"):
 
 
 class CloseLine(LineAct, tag="close"):
-    """The message has its last text, or is gone."""
+    """The message has the call's outcome, or is deleted."""
 
 
 class OpenLine(NamedTuple):

@@ -1,7 +1,8 @@
-"""On the leader: posts the line of each built-in call, notes who takes part, and gives the line its last text.
+"""On the leader: posts a message for each built-in call, records its participants, and edits in the outcome.
 
+That message is the call's *line*, which is *open* until the call ends.
 The open lines are chat state (`chat/team/built_in_calls.py`), so a new leader goes on where the old one stopped.
-Followers watch the calls of these lines too, because one may end during an election.
+Followers track these calls too, because one may end during an election.
 """
 
 from __future__ import annotations
@@ -14,7 +15,6 @@ from functools import partial
 
 from raftchat._log import LogError
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message
-from raftchat.chat.conversation.escaping import as_sentence
 from raftchat.chat.team.built_in_calls import (
     LISTED_MAX,
     AddParticipants,
@@ -38,7 +38,6 @@ log = logging.getLogger(__name__)
 
 _DOING = "writing the line of a call"
 _LOOK_S = 1.0
-_TEXTS = {"open": "📞 Call", "ended": "📞 Call", "missed": "📞 Missed call", "declined": "📞 Declined call"}
 
 
 @dataclass(slots=True)
@@ -47,9 +46,9 @@ class _Followed:
 
     call: Call | None
     live_s: float
-    """When the call was last seen to go on, or else when this leader found its line."""
+    """When the call was last seen in progress, or else when this leader found the line."""
     has_gap: bool = False
-    """This node lost sight of the call for a while."""
+    """This node got no heartbeats of the call for a while, so it may have missed a participant."""
 
 
 class CallLines:
@@ -88,11 +87,11 @@ class CallLines:
                 self._match(id, line)
 
     def _stand_by(self) -> None:
-        """Account for the time in which this node did not lead, and so may have been cut off."""
+        """Restart the timeouts while this node does not lead: a partition may be why it gets no heartbeats."""
         self._match_all()
         for followed in self._followed.values():
             followed.live_s = self._services.clock_s()
-            if followed.call is not None and followed.call.has_faded:
+            if followed.call is not None and followed.call.has_timed_out:
                 followed.call, followed.has_gap = None, True
 
     def _match_all(self) -> None:
@@ -100,11 +99,11 @@ class CallLines:
         self._followed = {id: self._match(id, line) for id, line in lines.items()}
 
     def _match(self, id: int, line: OpenLine) -> _Followed:
-        """Take the room's call for the line's own, unless that is known to have ended, or the call is a later one."""
+        """Associate the line with its room's current call, unless the line's call has ended or this one is newer."""
         followed = self._followed.setdefault(id, _Followed(None, self._services.clock_s()))
         own, call = followed.call, self._rosters.calls.get(line.key)
-        is_sought = own is None or own.has_faded or (own.is_over and not _is_complete(own, line))
-        if is_sought and call is not None and (call.began_index < id or call.is_resumed):
+        needs_call = own is None or own.has_timed_out or (own.is_over and not _has_all_participants(own, line))
+        if needs_call and call is not None and (call.began_index < id or call.is_resumed):
             followed.call = call
             followed.has_gap |= own is not None
         return followed
@@ -134,7 +133,7 @@ class CallLines:
                     await self._open(call)
 
     async def _open(self, call: Call) -> None:
-        # The list may be a second behind, and a post would bring back a room that was just removed.
+        # The roster may be a second behind, and a post would bring back a room that was just removed.
         listed = (call.participants[id] for id in call.in_order())
         author = next((each.account for each in listed if refusal_of(self._services, each) is None), None)
         if author is not None and (id := await self._post(call.key, author, CallSummary("open"), None)):
@@ -151,16 +150,20 @@ class CallLines:
             if not call.is_over:
                 followed.live_s = now_s
                 return
-        # A worker that has just started has not heard of everybody who is still talking. A new call cannot wait for
-        # them if it has to ring.
+        # A worker that has just started may lack participants who are still talking, so it waits for their heartbeats.
+        # It does not wait if a new call rings in the room, because that needs its own line.
         later = self._rosters.calls.get(line.key)
-        if _is_complete(call, line) or now_s >= followed.live_s + RETURN_S or (later is not None and later.is_ringing):
+        if (
+            _has_all_participants(call, line)
+            or now_s >= followed.live_s + RETURN_S
+            or (later is not None and later.is_ringing)
+        ):
             await self._finish(id, line, followed)
             await commit_change(services, CloseLine(id).command())
             self._has_news.set()
 
     async def _finish(self, id: int, line: OpenLine, followed: _Followed) -> None:
-        """Give the message its last text. It is safe to repeat."""
+        """Write the call's outcome into its message. Idempotent."""
         services, replica, call = self._services, self._services.replica, followed.call
         post, fields = replica.post(id), replica.stored_fields(line.key, id)
         if post is None or fields is None or call_state(fields) != "open":
@@ -179,11 +182,11 @@ class CallLines:
         if call is not None and summary.state != "declined":
             known = replica.state.accounts.by_id
             summary.declined = [known[each].name for each in sorted(call.declined) if each in known] or None
-        # Only a new message is pushed. No client's key has a line feed.
+        # Edits are not pushed, so a missed call is posted anew. No client's idempotency key has a line feed.
         if summary.state == "missed" and await self._post(line.key, by, summary, b"missed call\n%d" % id):
             command = delete_message(line.key, id, by)
         else:
-            content = fields["User"], _text_of(summary), services.config, fields | summary.to_members()
+            content = fields["User"], summary.text(), services.config, fields | summary.to_members()
             command = edit_message(line.key, id, by, *content)
         await _change_message(services, command)
 
@@ -192,7 +195,7 @@ class CallLines:
         services = self._services
         try:
             account = services.replica.state.accounts.by_id[author]
-            value = check_as(services, account, key, {"Message": _text_of(summary)}, summary.to_members())
+            value = check_as(services, account, key, {"Message": summary.text()}, summary.to_members())
         except (KeyError, Problem):
             return 0
         outcome = await outcome_of(partial(propose, services, b"", idempotency_key), Command(KIND_POST, key, value))
@@ -210,14 +213,6 @@ async def _change_message(services: Services, command: Command) -> None:
         raise failed_post(outcome, keyed=False)
 
 
-def _is_complete(call: Call | None, line: OpenLine) -> bool:
-    """Whether this worker has heard of all whom the line knows."""
+def _has_all_participants(call: Call | None, line: OpenLine) -> bool:
+    """Whether this worker's roster of the call has every participant that the log records for the line."""
     return call is not None and call.accounts.keys() >= set(line.accounts)
-
-
-def _text_of(summary: CallSummary) -> str:
-    """In English, for search and for programs that do not know the member."""
-    parts = [as_sentence(", ".join(summary.people))] if summary.people else []
-    if summary.seconds is not None:
-        parts.append(f"{summary.seconds} s" if summary.seconds < 60 else f"{round(summary.seconds / 60)} min")
-    return ": ".join(filter(None, (_TEXTS[summary.state], " · ".join(parts))))

@@ -1,5 +1,6 @@
 """On the leader, finds a purged account's messages and deletes them in batches (`chat/accounts/purges.py`).
 
+It also removes the account's name from the lines of calls that others began.
 Its place is not in the log. A new leader searches from the newest message again, and finds only what is left.
 """
 
@@ -9,9 +10,13 @@ import asyncio
 import contextlib
 import logging
 from collections.abc import Callable
+from functools import partial
+
+import msgspec
 
 from raftchat.chat.accounts.purges import Purge, end_purge
-from raftchat.chat.commands import Command, delete_message
+from raftchat.chat.commands import Command, delete_message, edit_message
+from raftchat.chat.team.built_in_calls import CallSummary
 from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.search import query
 from raftchat.search.find import Found, Search
@@ -78,17 +83,41 @@ class Purging:
         if purge.hooks:
             rooms, first_hook = {room.encode() for _, room in purge.hooks}, min(id for id, _ in purge.hooks)
             await self._delete(purge, query.in_rooms(rooms, max(first_id, first_hook)), before, purge.is_by_hook)
+        calls = query.parse("call", self._services.replica.state)  # The text of every call's line has this word.
+        calls.first_id = first_id
+        await self._change(calls, before, partial(self._edit_without_name, purge))
+
+    def _edit_without_name(self, purge: Purge, line: Found, fields: _Fields) -> Command | None:
+        """Return the edit that removes the account from a call's line, or None if the message does not list it."""
+        if "BuiltInCall" not in fields:
+            return None
+        summary = msgspec.convert(fields["BuiltInCall"], CallSummary)
+        if (rest := summary.without(purge.user)) == summary:
+            return None
+        content = str(fields["User"]), rest.text(), self._services.config, fields | rest.to_members()
+        return edit_message(line.key, line.id, purge.id, *content)
 
     async def _delete(self, purge: Purge, wanted: query.Query, before: int, is_due: Callable[[_Fields], bool]) -> None:
-        replica = self._services.replica
+        def deletion(one: Found, fields: _Fields) -> Command | None:
+            return delete_message(one.key, one.id, purge.id) if is_due(fields) else None
+
+        self._deleted += await self._change(wanted, before, deletion)
+
+    async def _change(
+        self, wanted: query.Query, before: int, command_for: Callable[[Found, _Fields], Command | None]
+    ) -> int:
+        """Commit the command for each message found that has one. Returns their number."""
+        replica, count = self._services.replica, 0
         while found := await self._find(wanted, before):
             with reading():
-                due = [one for one in found if (fields := replica.stored_fields(one.key, one.id)) and is_due(fields)]
+                stored = ((one, replica.stored_fields(one.key, one.id)) for one in found)
+                due = [command for one, fields in stored if fields and (command := command_for(one, fields))]
             if due:
-                await self._commit([delete_message(one.key, one.id, purge.id) for one in due])
-                self._deleted += len(due)
+                await self._commit(due)
+                count += len(due)
                 await asyncio.sleep(_BATCH_PAUSE_S)
             before = found[-1].id
+        return count
 
     async def _find(self, wanted: query.Query, before: int) -> list[Found]:
         replica = self._services.replica

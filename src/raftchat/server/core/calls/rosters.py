@@ -1,8 +1,8 @@
-"""Who is in each room's call. Every worker of every node keeps all lists, from signals.
+"""The roster of each room's call: its participants. Every worker of every node builds all rosters from signals.
 
-A browser repeats that it is in its call, and whoever is no longer heard is taken off the list. So lost signals and
-killed nodes need no handling of their own. Each worker applies the same rules to what it hears, and so they agree
-without a leader: the first eight to join are in, and of one account only the last.
+Browsers send heartbeats, and a participant expires without them. So lost signals and killed nodes need no handling of
+their own. All workers apply the same rules, and so converge without a leader: the first eight to join are admitted,
+and an account's latest join replaces its earlier one.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ REPEAT_S = 2
 EXPIRY_S = 8
 RING_S = 45
 RETURN_S = 30
-"""How long a call outlasts participants who fell silent. They may be talking on, while their node is down."""
+"""How long a call waits for expired participants. They may still be talking while their node is down."""
 _TOMBSTONE_S = 60
 _FAILURES_MAX = 100
 
@@ -37,20 +37,20 @@ class Call:
     heard_ms: int
     """When somebody was last known to be in it."""
     began_index: int
-    """It began before any later entry was committed."""
+    """A log index that was applied when the call began. Its line has a higher ID, and earlier calls' lines do not."""
     participants: dict[str, Participant] = field(default_factory=dict)
     """By ID."""
     accounts: dict[int, None] = field(default_factory=dict)
     """All who have taken part, in order."""
     declined: set[int] = field(default_factory=set)
     silent: dict[int, tuple[float, Participant]] = field(default_factory=dict)
-    """By account: who was taken off the list without having left, and when."""
+    """By account: when a participant expired without having left, and the participant."""
     is_ringing: bool = False
     is_resumed: bool = False
-    """It is older than this worker, which so may not know all who took part."""
+    """The call began before this worker started, so `accounts` may be incomplete."""
     is_over: bool = False
-    has_faded: bool = False
-    """It is over because nobody was heard any more. The reason may be that this node is cut off."""
+    has_timed_out: bool = False
+    """The call is over because all heartbeats stopped. The cause may be that this node is partitioned."""
 
     def in_order(self) -> list[str]:
         return sorted(self.participants, key=lambda id: _rank(id, self.participants[id]))
@@ -80,16 +80,16 @@ class Rosters(Feature):
         self._of_account: dict[int, str] = {}
         self._tombstones: dict[str, tuple[float, Problem]] = {}
         """By ID: when and why it ended. So neither a late signal nor a tab that was offline brings it back."""
-        services.signals.on("in call", self._hear, str)
+        services.signals.on("in call", self._on_heartbeat, str)
         services.signals.on("left call", self._on_leave, str)
         services.signals.on("moved call", self._on_move, str)
         services.signals.on("declined call", self._on_decline, str, int)
         services.signals.on("call answers", self._on_answers, str, int, list, list)
         services.signals.on("failed call", lambda: self.failures_ms.append(services.time_ms()))
 
-    # What a client says. The caller has checked that it may.
+    # Clients' requests, broadcast to all workers. The caller has authorized them.
 
-    def repeat(self, id: str) -> None:
+    def heartbeat(self, id: str) -> None:
         self._services.signals.send("in call", id)
 
     def leave(self, id: str) -> None:
@@ -102,10 +102,10 @@ class Rosters(Feature):
         self._services.counters.call_connections_failed += 1
         self._services.signals.send("failed call")
 
-    # Questions
+    # Queries
 
     def joining_ms(self, account: int, key: bytes) -> int:
-        """The time for somebody who joins now. It follows all that it is compared with, whatever the clocks say."""
+        """The timestamp for a new join. Despite clock skew, it is later than all joins that it is ranked against."""
         call, own = self.calls.get(key), self.participants.get(self._of_account.get(account, ""))
         earlier = [call.heard_ms, *(each.joined_ms for each in call.participants.values())] if call else []
         return max(self._services.time_ms(), max([*earlier, own.joined_ms if own else 0]) + 1)
@@ -118,7 +118,7 @@ class Rosters(Feature):
         return [account for account in waiting if account is not None and not account.disabled]
 
     def must_drop(self, id: str, key: bytes) -> bool:
-        """Whether the others in this room's call must disconnect from a peer. Mere silence is no reason."""
+        """Whether the others in this room's call must disconnect from a peer. Missing heartbeats are no reason."""
         participant = self.participants.get(id) or participant_of(self._services, id)
         if participant is None or participant.key != key or id in self._tombstones:
             return True
@@ -138,9 +138,9 @@ class Rosters(Feature):
             return Problem("call_full")
         return None
 
-    # Signals and time
+    # Signal handlers and timeouts
 
-    def _hear(self, id: str) -> None:
+    def _on_heartbeat(self, id: str) -> None:
         services = self._services
         if id not in self.participants:
             if (participant := participant_of(services, id)) is None:
@@ -216,7 +216,7 @@ class Rosters(Feature):
     def tick(self) -> None:
         services, now_s = self._services, self._services.clock_s()
         self._tombstones = {id: each for id, each in self._tombstones.items() if each[0] > now_s - _TOMBSTONE_S}
-        # Each call is announced once, also if a dead node takes all its participants off the list.
+        # Each call is announced once, also if a dead node makes all its participants expire.
         changed = set()
         for id, participant in list(self.participants.items()):
             if (refusal := self._final_refusal(participant)) is not None:
@@ -234,9 +234,9 @@ class Rosters(Feature):
             if call in changed:
                 self._changed(call)
             elif not (call.participants or call.silent):
-                call.has_faded = True
+                call.has_timed_out = True
                 self._end(call)
-            # Nobody repeats that they have declined, or have joined and left again.
+            # Declines and past joins have no heartbeat, so they are rebroadcast for workers that missed them.
             if call.is_ringing and call.participants and (call.declined or len(call.accounts) > len(call.participants)):
                 answers = list(call.accounts), list(call.declined)
                 services.signals.send("call answers", call.key.decode(), call.started_ms, *answers)
@@ -249,7 +249,7 @@ class Rosters(Feature):
         return is_direct and self._services.time_ms() < call.started_ms + RING_S * 1000
 
     def _expel(self, id: str, refusal: Problem) -> Call:
-        """Returns its call, whose change the caller announces."""
+        """Remove a participant and tell it why. Returns its call, whose change the caller must announce."""
         call = self._remove(id)
         if refusal.code != "call_full":  # This worker may have missed that somebody left.
             self._tombstones[id] = self._services.clock_s(), refusal.with_traceback(None)

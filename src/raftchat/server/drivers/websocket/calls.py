@@ -1,6 +1,6 @@
 """The feed of built-in calls: tells sockets who is in a call, and serves those that take part.
 
-This feed is not in `server/core/feeds/`, because the rules of calls are above that package.
+This feed is not in `server/core/feeds/`, because it imports `server/core/calls/`, which is a higher layer.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ declare("too_many_signals", Kind(429, True, "This account sends too many frames 
 
 
 @dataclass(eq=False, slots=True)
-class _Attendance:
+class _LocalParticipant:
     """A participant whose socket is at this worker."""
 
     id: str
@@ -58,8 +58,8 @@ class BuiltInCallsFeed(AccountFeed):
         self._rosters = Rosters.of(services)
         self._rosters.on_change.append(self._announce)
         self._rosters.on_refusal = self._on_refusal
-        self._by_id: dict[str, _Attendance] = {}
-        self._by_socket: dict[Subscription, _Attendance] = {}
+        self._by_id: dict[str, _LocalParticipant] = {}
+        self._by_socket: dict[Subscription, _LocalParticipant] = {}
         self._signal_limit = RateLimit(call_frames.SIGNALS_PER_S, call_frames.SIGNALS_BURST)
         self._join_limit = RateLimit(_JOINS_PER_S, _JOINS_BURST)
         self._failure_limit = RateLimit(_FAILURES_PER_S, _FAILURES_BURST)
@@ -78,7 +78,7 @@ class BuiltInCallsFeed(AccountFeed):
             self._rosters.failures_ms.clear()
             for each in self._by_id.values():
                 each.renew_at_s = -inf
-        # Somebody may have gained the room.
+        # Somebody may have gained access to the room.
         keys = {change.key for change in applied.events(AccessChanged)}
         externals = {change.account for change in applied.events(ExternalChanged)}
         for key, call in list(self._rosters.calls.items()):
@@ -105,23 +105,23 @@ class BuiltInCallsFeed(AccountFeed):
             if isinstance(frame, call_frames.JoinCallRequest):
                 self._join(subscription, session, frame.join_call.room_name)
             elif session is not None:
-                self._take(subscription, session, frame)
+                self._dispatch(subscription, session, frame)
         except Problem as problem:
             subscription.send(call_frames.CallRefusedFrame(call_frames.CallRefusal(problem.code, problem.detail)))
 
-    def _take(self, subscription: Subscription, session: Session, frame: Frame) -> None:
-        """Raises Problem."""
+    def _dispatch(self, subscription: Subscription, session: Session, frame: Frame) -> None:
+        """Rate-limit and handle any frame but `JoinCall`. Raises Problem."""
         services, account, own = self._services, session.account.id, self._by_socket.get(subscription)
         size = len(frame.call_signal.data.encode()) if isinstance(frame, call_frames.CallSignalRequest) else 0
         if size > call_frames.SIGNAL_MAX_BYTES:
             raise Problem("signal_too_long")
-        # Counted apart, so that a burst of signals cannot take their sender off the list.
+        # Counted apart, so that a burst of signals cannot get the sender's heartbeats refused.
         bucket = account, isinstance(frame, call_frames.CallSignalRequest)
         if self._signal_limit.take(bucket, services.clock_s(), max(1, size / call_frames.SIGNAL_COST_BYTES)):
             raise Problem("too_many_signals")
         match frame:
             case call_frames.InCallRequest(in_call=heartbeat):
-                self._stay(subscription, session, heartbeat)
+                self._on_heartbeat(subscription, session, heartbeat)
             case call_frames.CallSignalRequest(call_signal=signal) if own is not None:
                 services.signals.send("call signal", own.id, signal.to, signal.data)
             case call_frames.LeaveCallRequest(leave_call=given):
@@ -146,16 +146,16 @@ class BuiltInCallsFeed(AccountFeed):
             assert participant is not None
             if (refusal := self._rosters.refusal(id, participant)) is not None:
                 raise refusal
-            self._send_admission(own := _Attendance(id, participant, subscription))
+            self._send_admission(own := _LocalParticipant(id, participant, subscription))
         except Problem as problem:
             subscription.send(_left(room, "", problem))
             return
-        self._attend(own)
+        self._register(own)
         Joining.of(services).join_to_post(session, participant.key)
         services.counters.calls_joined += 1
-        self._rosters.repeat(id)
+        self._rosters.heartbeat(id)
 
-    def _stay(self, subscription: Subscription, session: Session, heartbeat: call_frames.CallHeartbeat) -> None:
+    def _on_heartbeat(self, subscription: Subscription, session: Session, heartbeat: call_frames.CallHeartbeat) -> None:
         services, id = self._services, heartbeat.id
         if (own := self._by_socket.get(subscription)) is None or own.id != id:
             if not services.replica.state.built_in_calls.key:
@@ -167,23 +167,23 @@ class BuiltInCallsFeed(AccountFeed):
                 if not is_ahead(services, participant):
                     subscription.send(_left(participant.room, id, refusal))
                 return
-            # An old ID can begin a call as a join does. The client repeats itself, so it needs no answer.
+            # An old ID can begin a call as a join does. The next heartbeat retries, so this one needs no answer.
             if id not in self._rosters.participants and self._join_limit.take(participant.account, services.clock_s()):
                 return
-            self._attend(own := _Attendance(id, participant, subscription))
+            self._register(own := _LocalParticipant(id, participant, subscription))
             self._renew(own)
         own.peers = heartbeat.peers
-        self._rosters.repeat(id)
+        self._rosters.heartbeat(id)
         self._drop_peers(own)
 
-    def _attend(self, new: _Attendance) -> None:
+    def _register(self, new: _LocalParticipant) -> None:
         self._forget(self._by_id.get(new.id))
         if (earlier := self._by_socket.get(new.subscription)) is not None:
             self._on_refusal(earlier.id, Problem("moved"))
         self._by_id[new.id] = self._by_socket[new.subscription] = new
 
-    def _send_admission(self, to: _Attendance) -> None:
-        """Raises Problem."""
+    def _send_admission(self, to: _LocalParticipant) -> None:
+        """Send `CallJoined` with fresh TURN credentials. Raises Problem."""
         services = self._services
         servers = ice_servers(services, to.participant.account)
         is_relay_only = services.replica.state.built_in_calls.settings.is_relay_only
@@ -216,12 +216,12 @@ class BuiltInCallsFeed(AccountFeed):
                 elif not is_ahead(services, each.participant):
                     self._on_refusal(each.id, refusal)
 
-    def _renew(self, of: _Attendance) -> None:
+    def _renew(self, of: _LocalParticipant) -> None:
         if self._services.clock_s() >= of.renew_at_s or (not of.has_secret and relay_secret(self._services)):
             with suppress(Problem):  # It is tried again until this node has the settings and the secret.
                 self._send_admission(of)
 
-    def _drop_peers(self, of: _Attendance) -> None:
+    def _drop_peers(self, of: _LocalParticipant) -> None:
         if dropped := [id for id in of.peers if self._rosters.must_drop(id, of.participant.key)]:
             of.peers = [id for id in of.peers if id not in dropped]
             of.subscription.send(call_frames.CallDroppedFrame(call_frames.DroppedPeers(dropped)))
@@ -232,13 +232,13 @@ class BuiltInCallsFeed(AccountFeed):
             refused.subscription.send(_left(refused.participant.room, id, problem))
 
     def closed(self, subscription: Subscription) -> None:
-        """Its participant stays on the list for a while: it may be back at another node."""
+        """The socket's participant stays in the roster until it expires: it may reconnect to another node."""
         super().closed(subscription)
         self._forget(self._by_socket.get(subscription))
 
-    def _forget(self, attendance: _Attendance | None) -> None:
-        if attendance is not None:
-            del self._by_id[attendance.id], self._by_socket[attendance.subscription]
+    def _forget(self, local: _LocalParticipant | None) -> None:
+        if local is not None:
+            del self._by_id[local.id], self._by_socket[local.subscription]
 
 
 def _left(room: str, id: str, problem: Problem) -> Frame:

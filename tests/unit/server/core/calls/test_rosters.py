@@ -54,7 +54,7 @@ class Cluster:
         id, worker = f"p{len(self.ids)}", self.workers[number]
         joined_ms = worker.joining_ms(account, room.encode())
         self.ids[id], self.tabs[id] = Participant(room, account, len(self.ids), joined_ms, 1, 0), number
-        worker.repeat(id)
+        worker.heartbeat(id)
         return id
 
     def leave(self, id):
@@ -77,7 +77,7 @@ class Cluster:
             worker.tick()
             self.check(number)
         for id, number in self.tabs.items():
-            self.workers[number].repeat(id)
+            self.workers[number].heartbeat(id)
 
     def settle(self, seconds):
         for _ in range(seconds):
