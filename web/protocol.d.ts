@@ -1400,6 +1400,7 @@ export type Message = {
   };
   LinkPreview?: LinkPreview;
   PreviewRequested?: string;
+  Files?: File[];
   Layout?: Layout;
   Fallback?: boolean;
   Source?: string;
@@ -1410,7 +1411,6 @@ export type Message = {
   ByAssistant?: boolean;
   Bot?: boolean;
   Guest?: boolean;
-  Files?: File[];
   Pinned?: boolean;
   Replies?: number;
   LastReplyID?: number;

@@ -1,4 +1,4 @@
-// The ways into a built-in call, and the signs that a room has one. The call itself is in ongoing.js.
+// The buttons that start or join a built-in call, and the indicators that a room has one. The call itself is in ongoing.js.
 
 import { slots } from "../slots.js";
 import { people } from "../state/people.js";

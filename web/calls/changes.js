@@ -1,4 +1,4 @@
-// Words what has changed among a call's peers, for those who cannot see it.
+// Describes changes among a call's peers, for screen readers.
 
 import { shownName } from "../state/people.js";
 import { t } from "../text/i18n.js";

@@ -1,4 +1,4 @@
-// Whom a participant waits for, and when waiting is in vain. Knows neither the document nor a clock.
+// The phase of a call, and the timeouts that end it. Uses neither the DOM nor a clock.
 
 /** @typedef {import("./lists.js").List} List */
 /** @typedef {"ringing" | "talking" | "awaiting_return" | "alone"} Phase */

@@ -1,4 +1,4 @@
-// What has ended a built-in call, or hinders it, in plain sentences.
+// The texts for a built-in call's end, errors and connection states.
 
 import { sentences, t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";

@@ -1,4 +1,4 @@
-"""The client's methods about the calls that take place in the page. Only a browser can take part in one."""
+"""The client's methods for built-in calls. Only a browser can take part in one."""
 
 from __future__ import annotations
 

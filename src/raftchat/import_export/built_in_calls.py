@@ -1,4 +1,4 @@
-"""Writes the settings of built-in calls, and checks the lines of calls. An export lacks the TURN servers' secret."""
+"""Imports the settings of built-in calls, and validates calls' messages. An export lacks the TURN secret."""
 
 from __future__ import annotations
 
@@ -7,7 +7,14 @@ from typing import Annotated, Any
 
 import msgspec
 
-from raftchat.chat.team.built_in_calls import LISTED_MAX, SERVERS_MAX, CallSummary, SetBuiltInCalls, is_server_url
+from raftchat.chat.team.built_in_calls import (
+    LISTED_MAX,
+    SERVERS_MAX,
+    CallSettings,
+    CallSummary,
+    SetBuiltInCalls,
+    is_server_url,
+)
 from raftchat.import_export.model import Lose
 from raftchat.import_export.new_log import NewLog
 
@@ -21,17 +28,17 @@ class _Settings(msgspec.Struct, rename="pascal"):
 
     @property
     def has_relay(self) -> bool:
-        return any(url.startswith("turn") for url in self.servers)
+        return bool(CallSettings(servers=self.servers).relays)
 
     def __post_init__(self) -> None:
         if not all(map(is_server_url, self.servers)):
-            raise ValueError("Servers has something else than the URL of a STUN or TURN server")
+            raise ValueError("an item of Servers is not the URL of a STUN or TURN server")
         if self.relay_only and not self.has_relay:
             raise ValueError("RelayOnly needs a TURN server")
 
 
 def add_call_settings(log: NewLog, given: Iterable[Any], lose: Lose) -> None:
-    """Write the settings. A call tells addresses to its participants, so of several exports the strictest counts."""
+    """Write the settings. Calls reveal IP addresses, so the strictest of several exports wins."""
     try:
         found = [msgspec.convert(each or {}, _Settings) for each in given]
     except ValueError as error:

@@ -1,5 +1,5 @@
-// A built-in call, as the page sees it: a mesh with one connection to each other participant. Nodes only introduce
-// them, so a connection that works is never closed because a node or its list is gone. No DOM.
+// A built-in call, as the page sees it: a mesh with one connection to each other participant. Nodes only do the
+// signalling, so a connection that works is never closed because a node or its list is gone. No DOM.
 
 import { Capture } from "./capture.js";
 import { now } from "./clock.js";

@@ -23,7 +23,7 @@ export class Connection {
   gathered = { hasRelay: false, wasRefused: false };
   /** @type {import("./quality.js").Reading | null} */
   reading = null;
-  /** No ICE restart can mend it. */
+  /** The connection has failed beyond what an ICE restart can repair. */
   isBroken = false;
   #rtc;
   #channel;

@@ -1,4 +1,4 @@
-// One's place on the nodes' list of a call: joins, stays through reconnects, and leaves. Knows nothing of media.
+// This tab's entry in a call's roster: joins, sends heartbeats across reconnects, and leaves. Knows nothing of media.
 
 import { now } from "./clock.js";
 

@@ -1,4 +1,4 @@
-// Another participant: keeps a connection to them alive, and says how it does.
+// Another participant: keeps a connection to them alive, and reports its state.
 //
 // Each new connection of a pair has the next *generation*. Either side may begin one, and the other follows.
 
@@ -149,7 +149,7 @@ export class Peer {
     else if (canSignal) this.#recover();
   }
 
-  /** Says goodbye on both ways, since either may be down. @param {boolean} hungUp */
+  /** Announces the departure by data channel and by signalling, since either may be down. @param {boolean} hungUp */
   leave(hungUp) {
     const bye = { bye: true, hungUp };
     this.#connection?.note(bye);

@@ -31,7 +31,7 @@ class IceServer(Shape, omit_defaults=True):
 
 
 def checked_servers(given: Sequence[str]) -> tuple[str, ...]:
-    """Raises Problem `call_servers_invalid` for what a browser would refuse: then no call could connect."""
+    """Normalize the URLs. Raises Problem `call_servers_invalid` for one that browsers reject, which breaks calls."""
     if len(given) > SERVERS_MAX:
         raise Problem("call_servers_invalid", f"Name at most {SERVERS_MAX} servers.")
     urls = tuple(dict.fromkeys(url.strip().lower() for url in given))
@@ -44,7 +44,7 @@ def checked_servers(given: Sequence[str]) -> tuple[str, ...]:
 
 
 def relay_secret(services: Services) -> str | None:
-    """None if there is none, or this node has not got it yet."""
+    """The TURN servers' shared secret, or None if none is set or this node has not received it yet."""
     return SigningSecrets.of(services).get(services.replica.state.built_in_calls.settings.secret)
 
 

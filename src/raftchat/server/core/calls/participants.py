@@ -1,7 +1,7 @@
 """A participant of a call: its ID, and its right to be there.
 
-The ID is the sealed `Participant`. So any worker can check a participant of whom it has never heard, or whose own node
-is down, and the browsers are the only ones that have to remember a call.
+The ID is the sealed `Participant`. So any worker can verify a participant that it has never seen, or whose own node
+is down, and only the browsers have to keep a call's state.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ class Participant(msgspec.Struct, frozen=True, array_like=True):
     joined_ms: int
     epoch: int
     applied_index: int
-    """Of the worker that admitted it. One that is behind that entry cannot refuse it."""
+    """Of the worker that admitted the participant. A worker that has applied less must not refuse it."""
     is_relay_only: bool = False
     """The team's setting at that entry."""
 
@@ -54,7 +54,7 @@ def admit_participant(services: Services, session: Session, room: str, joined_ms
 
 
 def participant_of(services: Services, id: str) -> Participant | None:
-    """None if this cluster has not given out the ID."""
+    """Unseal a participant's ID. Returns None if this cluster has not issued it."""
     key = services.replica.state.built_in_calls.key
     participant = unseal(id, bytes.fromhex(key), _CONTEXT, Participant) if key else None
     # Base64 has many spellings of the same bytes, and IDs are compared as text.

@@ -1,4 +1,4 @@
-"""Whether the team has a meeting service, and built-in calls. Those have a feed of their own."""
+"""Tells clients which kinds of calls are on. Built-in calls themselves are in `drivers/websocket/calls.py`."""
 
 from __future__ import annotations
 

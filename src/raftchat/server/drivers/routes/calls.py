@@ -36,7 +36,7 @@ from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.request import destination_of, own_session, query_of, room_of
 from raftchat.slack_text.markdown import finished, link
 
-declare("calls_off", Kind(409, False, "No administrator has set up this kind of calls."))
+declare("calls_off", Kind(409, False, "No administrator has set up this kind of call."))
 declare("call_url_invalid", Kind(422, False, f"The URL of a meeting service is `https` and has `{PLACEHOLDER}`."))
 declare("call_secret_missing", Kind(422, False, "A TURN server needs its secret: coturn's `static-auth-secret`."))
 declare("call_secret_invalid", Kind(422, False, "The secret has 16 to 256 ASCII characters, without spaces."))

@@ -49,6 +49,11 @@ def layout_schemas() -> dict[str, Json]:
 
 def served_schemas() -> dict[str, Json]:
     """The schemas of all `MEMBERS`, as they are served."""
+    return _context_schemas() | _content_schemas() | _bot_schemas() | _authorship_schemas()
+
+
+def _context_schemas() -> dict[str, Json]:
+    """What a message refers to, and what caused it."""
     mentions = (
         "`here`, `all`, and the accounts that could read the room, if the text has them after `@`, in any case, outside"
         f" code, links, quotes and paths. `@channel` and `@everyone` are `all`. The first {MENTIONS_MAX} `@` count."
@@ -69,6 +74,12 @@ def served_schemas() -> dict[str, Json]:
         "Scheduled": api.ID | {"description": "The cluster posted it for this item of `/me/scheduled`."},
         "Reminder": api.shape({"RoomName": {"type": "string"}, "ID": api.ID})
         | {"description": "The saved message that this reminds of."},
+    }
+
+
+def _content_schemas() -> dict[str, Json]:
+    """What a message shows beside its text."""
+    return {
         "Call": {"type": "string", "description": "The URL of the meeting that it invites to. An edit removes it."},
         "BuiltInCall": api.shape(
             {"State": {"type": "string", "enum": ["open", "ended", "missed", "declined"]}},
@@ -94,6 +105,16 @@ def served_schemas() -> dict[str, Json]:
             "type": "string",
             "description": "The link whose preview its author asked for. It stays if the link has none.",
         },
+        "Files": {
+            "type": "array",
+            "items": api.ref("File"),
+            "description": "A file stays in this list after `MaxFileBytes` has removed its content.",
+        },
+    }
+
+
+def _bot_schemas() -> dict[str, Json]:
+    return {
         "Layout": {"type": "array", **api.ref("Layout")},
         "Fallback": {"type": "boolean", "description": "`Layout` is shown in place of the text, not below it."},
         "Source": {"type": "string", "description": "JSON: the blocks, attachments and metadata given to Slack's API."},
@@ -104,6 +125,11 @@ def served_schemas() -> dict[str, Json]:
         },
         "Assistant": api.shape({"Context": {"type": "string"}})
         | {"description": "It begins a conversation with an assistant. `Context` is the room that was open, or empty."},
+    }
+
+
+def _authorship_schemas() -> dict[str, Json]:
+    return {
         "ByAssistant": {
             "type": "boolean",
             "description": "An AI assistant posted it through `/mcp`, in the name of `User`. An edit keeps this.",
@@ -116,10 +142,5 @@ def served_schemas() -> dict[str, Json]:
         "Guest": {
             "type": "boolean",
             "description": "It was posted without a login, in a team that had an administrator. `User` proves nothing.",
-        },
-        "Files": {
-            "type": "array",
-            "items": api.ref("File"),
-            "description": "A file stays in this list after `MaxFileBytes` has removed its content.",
         },
     }

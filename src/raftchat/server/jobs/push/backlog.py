@@ -54,7 +54,7 @@ class Waiting(NamedTuple):
     message_id: int = 0
     """The message to push. It differs from `id` if the cause is the edit that ends a streamed answer."""
     is_call: bool = False
-    """It rings for a built-in call in a direct room, and so cannot wait for somebody to read it."""
+    """The message begins a built-in call in a direct room, so it is pushed without the usual delay."""
 
 
 @dataclass(slots=True)
