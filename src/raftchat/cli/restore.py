@@ -138,7 +138,24 @@ def restore(
         )
     _report(made, target, was_cut=up_to_entry is not None)
     _report_ids(made, max(ids_above, used_id), is_installed=installed)
-    urls = ",".join(cluster)
+    flags = _flags_for_others(made, ids_above, up_to_fault=up_to_fault, no_retention=no_retention)
+    flags = ["--cluster", ",".join(cluster), *flags, "--epoch", str(made.identity.epoch)]
+    if service is not None:
+        _start_service(service, made, target, flags if epoch is None and sum(map(bool, cluster)) > 1 else [])
+        return
+    if epoch is None:
+        place = " --data-dir DIR" if data_dir else ""
+        for other in range(1, len(cluster) + 1):
+            if other != node_id:
+                command = ["raft-chat", "restore", source, "--id", str(other), *flags]
+                output.echo(f"node {other}: {shlex.join(command)}{place}")
+    tell_start(node_id, cluster, target, is_closed=made.is_closed)
+    former_options.tell(target)
+    output.echo(_ACCOUNTS)
+
+
+def _flags_for_others(made: Restored, ids_above: int, *, up_to_fault: bool, no_retention: bool) -> list[str]:
+    """Return the flags with which the other nodes restore the same state from this copy."""
     flags = [flag for flag, given in (("--up-to-fault", up_to_fault), ("--no-retention", no_retention)) if given]
     if made.left_out or made.lost_files:
         # Where a copy ends by itself depends on its files' times, which may be lost on the way to the other servers.
@@ -147,27 +164,20 @@ def restore(
         flags += ["--without-entry", str(entry.index)]
     if made.skipped_ids > SKIPPED_IDS:
         flags += ["--ids-above", str(ids_above)]
-    if service is not None:
-        output.echo(_ACCOUNTS)
-        for line in service.revived(made.last_index):
-            output.echo(f"  since then, {line}", is_bad=True)
-        former_options.tell(target, service.node.options)
-        if epoch is None and sum(map(bool, cluster)) > 1:
-            # The other servers' own backups have the same path, but are other copies.
-            command = ["raft-chat", "restore", "./best", "--installed", "--cluster", urls, *flags]
-            click.echo("\nOn each other server, stop the node, bring this copy there as ./best, and run:")
-            output.echo(f"  {shlex.join(command)} --epoch {made.identity.epoch}")
-        service.start(is_closed=made.is_closed)
-        return
-    if epoch is None:
-        place = " --data-dir DIR" if data_dir else ""
-        for other in range(1, len(cluster) + 1):
-            if other != node_id:
-                command = ["raft-chat", "restore", source, "--id", str(other), "--cluster", urls, *flags]
-                output.echo(f"node {other}: {shlex.join(command)} --epoch {made.identity.epoch}{place}")
-    tell_start(node_id, cluster, target, is_closed=made.is_closed)
-    former_options.tell(target)
+    return flags
+
+
+def _start_service(service: InstalledRestore, made: Restored, target: str, flags_for_others: list[str]) -> None:
+    """Print what is left to do, and start the restored service. Without flags, no other server has to follow."""
     output.echo(_ACCOUNTS)
+    for line in service.revived(made.last_index):
+        output.echo(f"  since then, {line}", is_bad=True)
+    former_options.tell(target, service.node.options)
+    if flags_for_others:
+        # The other servers' own backups have the same path, but are other copies.
+        click.echo("\nOn each other server, stop the node, bring this copy there as ./best, and run:")
+        output.echo(f"  raft-chat restore ./best --installed {shlex.join(flags_for_others)}")
+    service.start(is_closed=made.is_closed)
 
 
 def _report(made: Restored, target: str, *, was_cut: bool) -> None:
