@@ -15,14 +15,16 @@ OPTION = "files-bucket"
 
 
 def had_option(directory: str) -> bool:
-    """Whether the directory's node last started with a bucket. It spares the others the reading of their state."""
+    """Whether the directory's node last started with `--files-bucket`. Much cheaper than decoding its state."""
     return OPTION in saved_options.load(directory)
 
 
 @dataclass(slots=True)
 class Reliance:
+    """The files that a copy of a data directory lacks and needs from the bucket, and how long they stay there."""
+
     url: str
-    """As the state has it. It is only shown, because a copy must not decide what is called."""
+    """From the copy's state. Only for display: a copy must not decide which server is contacted."""
     keep_ms: int
     until_ms: int
     """A file that is deleted after the copy's last entry stays in the bucket at least until then."""
@@ -37,7 +39,7 @@ class Reliance:
 
     @classmethod
     def of(cls, state: ChatState, directory: str) -> Reliance | None:
-        """Return one without files yet. None: the team has no bucket, or has moved out and dropped the option."""
+        """Return one with zero counts. None: the team has no bucket, or has moved out and dropped the option."""
         use, is_in_use = state.bucket.use, bool(state.files.objects)
         if is_in_use or (state.bucket and (had_option(directory) or not saved_options.load(directory))):
             return cls(use.url, use.keep_ms, _kept_from_ms(state, directory) + use.keep_ms, is_in_use)
@@ -67,7 +69,7 @@ def _kept_from_ms(state: ChatState, directory: str) -> int:
 
 
 def absent_files(state: ChatState, directory: str) -> Iterator[str]:
-    """Yield the files of messages that the directory leaves to its bucket."""
+    """Yield the files of messages that the directory lacks and needs from its bucket."""
     if Reliance.of(state, directory) is not None:
         store = FileStore(directory)
         yield from (digest for digest in state.files.references.digests() if not store.has(digest))

@@ -25,7 +25,7 @@ class Keys:
 
 
 def load(path: str) -> Keys:
-    """Raises BucketFailed."""
+    """Read the keys from this file, or from the environment if `path` is empty. Raises BucketFailed."""
     if not path:
         if not {KEY_ID, SECRET} & os.environ.keys():
             raise BucketFailed("no_keys", f"there are no keys: neither --files-bucket-keys nor {KEY_ID} is set")

@@ -1,4 +1,4 @@
-"""A team's files and its marker as objects. Nothing that is read counts before it has its SHA-256."""
+"""Stores a team's files and its marker as S3 objects. A file that is read whole is verified by its SHA-256."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ class BucketObjects:
             with self._s3.get(MARKER) as body:
                 return msgspec.json.decode(next(body.pieces(), b""), type=Marker)
         except NoSuchObject:
-            # Some stores tell of a missing bucket only in a list.
+            # Some stores report a missing bucket only when it is listed.
             return ABSENT_BESIDE_FILES if self._s3.list(FOLDER, "", 1)[0] else ABSENT
         except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
             self._s3.list(FOLDER, "", 1)  # This tells a damaged marker from a web server that answers everything.
@@ -48,7 +48,7 @@ class BucketObjects:
             raise BucketFailed("wrong_bytes", reason) from None
 
     def mark(self, marker: Marker) -> bool:
-        """Returns whether the store keeps former versions of objects."""
+        """Write the marker. Returns whether the bucket has versioning turned on."""
         data = msgspec.json.encode(marker)
         return self._s3.put(MARKER, io.BytesIO(data), len(data), hashlib.sha256(data).hexdigest())
 
@@ -74,7 +74,7 @@ class BucketObjects:
         return wanted._replace(tag=_tag(body.etag))
 
     def read_part(self, wanted: BucketObject, part: range) -> bytes:
-        """The caller has to verify these bytes. Also raises NoSuchObject."""
+        """Read a byte range, which the caller has to verify. Also raises NoSuchObject."""
         with self._s3.get(object_name(wanted.digest, wanted.generation), part) as body:
             if not body.is_partial and len(part) < wanted.size_bytes:
                 raise BucketFailed("not_s3", "the store does not serve ranges")
@@ -104,8 +104,8 @@ class BucketObjects:
         """Return some objects in the order of their digests, and the cursor for the next ones, or "" at the end."""
         return self._page(FOLDER, after)
 
-    def _page(self, beginning: str, after: str) -> tuple[list[BucketObject], str]:
-        rows, has_more = self._s3.list(beginning, after, _PAGE)
+    def _page(self, name_prefix: str, after: str) -> tuple[list[BucketObject], str]:
+        rows, has_more = self._s3.list(name_prefix, after, _PAGE)
         if has_more and not (rows and rows[-1].name > after):
             raise BucketFailed("not_s3", "the store's list of objects does not advance")
         named = ((_NAME.fullmatch(row.name), row) for row in rows)

@@ -1,4 +1,4 @@
-"""S3's four requests that are needed: get, put, list and delete. botocore signs them, and urllib3 sends them.
+"""A minimal S3 client: get, put, list and delete. botocore signs them, and urllib3 sends them.
 
 botocore's own client is not used: it looks for profiles, endpoints and credentials in the environment, the home
 directory and a cloud's metadata service, and cannot take the node's TLS context.
@@ -44,7 +44,7 @@ _RATE_MIN_BYTES_PER_S = 32 << 10
 """A transfer that falls `bucket_timeout_ms` behind this rate fails."""
 _CONNECTIONS = 16
 _RETRY_PAUSES_S = (0.1, 0.5)
-_PASSING = (500, 502, 503)
+_TRANSIENT_STATUSES = (500, 502, 503)
 _EMPTY = hashlib.sha256().hexdigest()
 
 
@@ -62,7 +62,7 @@ class _Signer(S3SigV4Auth):  # type: ignore[misc]  # botocore has no types
 
 
 class Body:
-    """Of an answer."""
+    """The body of a response, read with a minimum transfer rate, and the headers that describe it."""
 
     def __init__(self, response: urllib3.BaseHTTPResponse, timeout_s: float) -> None:
         self.etag = response.headers.get("ETag", "").strip('"')
@@ -74,7 +74,7 @@ class Body:
     def pieces(self) -> Iterator[bytes]:
         """Raises BucketFailed."""
         buffer = bytearray()
-        with _explained():
+        with _as_bucket_failure():
             while data := self._response.read1(_STEP_BYTES - len(buffer)):
                 self._deadline_s += len(data) / _RATE_MIN_BYTES_PER_S
                 if time.monotonic() > self._deadline_s:
@@ -103,7 +103,7 @@ class S3:
         self.address = address.parse(config.files_bucket)
         self._config = config
         self._timeout_s = config.bucket_timeout_ms / 1000
-        self._told_region = ""
+        self._region_from_store = ""
 
     @contextmanager
     def get(self, name: str, part: range | None = None) -> Iterator[Body]:
@@ -113,7 +113,7 @@ class S3:
             yield body
 
     def put(self, name: str, file: IO[bytes], size_bytes: int, digest: str) -> bool:
-        """Returns whether the store keeps former versions of objects."""
+        """Upload an object. Returns whether the bucket has versioning turned on."""
         headers = {"Content-Length": str(size_bytes), "Content-Type": "application/octet-stream"}
         with self._request("PUT", self._url_of(name), headers, file, digest) as body:
             body.whole()
@@ -123,10 +123,10 @@ class S3:
         with suppress(NoSuchObject), self._request("DELETE", self._url_of(name)) as body:
             body.whole()
 
-    def list(self, beginning: str, after: str, count: int) -> tuple[list[Listed], bool]:
+    def list(self, name_prefix: str, after: str, count: int) -> tuple[list[Listed], bool]:
         """Return at most `count` objects in the order of their names, and whether there are more."""
         prefix = self.address.prefix
-        query = {"list-type": "2", "max-keys": str(count), "prefix": prefix + beginning}
+        query = {"list-type": "2", "max-keys": str(count), "prefix": prefix + name_prefix}
         query |= {"start-after": prefix + after} if after else {}
         url = f"{self.address.endpoint}/{self.address.bucket}?{urlencode(query, quote_via=quote)}"
         with self._request("GET", url, doing="listing") as body:
@@ -175,15 +175,16 @@ class S3:
                     response.release_conn()
                 if (code := _text(error, "Code")) == "NoSuchKey" and method != "PUT" and not doing:
                     raise NoSuchObject
-                if not (pauses_s and (self._learns_region(code, error) or response.status in _PASSING)):
+                if not (pauses_s and (self._adopt_region(code, error) or response.status in _TRANSIENT_STATUSES)):
                     raise refusal(doing or method, response.status, code)
             time.sleep(pauses_s.pop(0))
 
-    def _learns_region(self, code: str, error: ElementTree.Element) -> bool:
+    def _adopt_region(self, code: str, error: ElementTree.Element) -> bool:
+        """Sign for the region that the store's error names. Returns whether it names one."""
         region = _text(error, "Region")
         if code != "AuthorizationHeaderMalformed" or not re.fullmatch("[A-Za-z0-9_-]{1,64}", region):
             return False
-        self._told_region = region
+        self._region_from_store = region
         return True
 
     def _send(
@@ -193,9 +194,9 @@ class S3:
         own = keys.load(self._config.files_bucket_keys)
         request = AWSRequest(method, url, dict(headers))
         request.context["digest"] = digest
-        region = self._told_region or own.region or self.address.region
+        region = self._region_from_store or own.region or self.address.region
         _Signer(Credentials(own.key_id, own.secret, own.token or None), "s3", region).add_auth(request)
-        with _explained():
+        with _as_bucket_failure():
             return self._pool.urlopen(
                 method,
                 url,
@@ -244,7 +245,7 @@ class S3:
 
 
 @contextmanager
-def _explained() -> Iterator[None]:
+def _as_bucket_failure() -> Iterator[None]:
     try:
         yield
     except exceptions.SSLError as error:

@@ -16,10 +16,10 @@ from raftchat.console.exits import RUNTIME
 _PATH = "/team/bucket"
 _ASK_INTERVAL_S = 0.5
 _PROGRESS_INTERVAL_S = 10.0
-_PATIENCE_S = 10.0
-"""--wait outlasts a problem for this long: after a start or a claim, the members' reports lag."""
-_PASSING = ("no_leader", "raft_process_silent", "shutting_down")
-_FORCIBLE = ("bucket_owner_alive", "bucket_too_large")
+_PROBLEM_GRACE_S = 10.0
+"""--wait gives up once a problem has lasted this long: after a start or a claim, the members' reports lag."""
+_TRANSIENT_ERRORS = ("no_leader", "raft_process_silent", "shutting_down")
+_FORCIBLE_ERRORS = ("bucket_owner_alive", "bucket_too_large")
 _STATES = {
     "claimed_by_another": "read-only: another cluster has claimed it",
     "unclaimed": "read-only: this cluster has not claimed it",
@@ -52,7 +52,7 @@ def bucket() -> None:
 def status(url: str, wait: bool, as_json: bool) -> None:
     """Show the bucket's state and problems. This is the default command."""
     with output.exit_on_error(), api.exit_on_error():
-        found = _wait(url) if wait else _ask(url)
+        found = _wait(url) if wait else _get_status(url)
     if as_json:
         click.echo(terminal.as_json(found))
     else:
@@ -71,7 +71,7 @@ def claim(url: str, force: bool, yes: bool) -> None:
     Run it after a restore or `recover`, to move in again after a move out, or if the bucket has lost its marker.
     """
     with api.exit_on_error():
-        found = _ask(url)
+        found = _get_status(url)
         if warning := _claim_warning(found):
             output.say(warning, err=True)
             if not yes:
@@ -89,12 +89,12 @@ def move_out(url: str, force: bool) -> None:
     The chat goes on meanwhile. `raft-chat bucket claim` moves in again.
     """
     with api.exit_on_error():
-        _ask(url)
+        _get_status(url)
         _change(url, "move-out", force)
     output.say("The nodes fetch all files. Keep --files-bucket until `raft-chat bucket --wait` has returned.")
 
 
-def _ask(url: str) -> dict[str, Any]:
+def _get_status(url: str) -> dict[str, Any]:
     try:
         return api.require_object(url, api.ask(url, _PATH), "State", "Members", "Problems")
     except api.RequestFailed as error:
@@ -107,7 +107,7 @@ def _change(url: str, act: str, force: bool) -> None:
     try:
         api.send(url, f"{_PATH}/{act}", "POST", {"Force": force})
     except api.RequestFailed as error:
-        if error.code in _FORCIBLE:
+        if error.code in _FORCIBLE_ERRORS:
             raise api.RequestFailed(f"{error} Or add --force.", error.code) from None
         if error.code == "bucket_failing":
             raise api.RequestFailed(f"{error} `raft-chat bucket` says what to do.", error.code) from None
@@ -115,7 +115,7 @@ def _change(url: str, act: str, force: bool) -> None:
 
 
 def _claim_warning(found: dict[str, Any]) -> str:
-    """Empty if the claim cannot harm anybody, or will be refused."""
+    """Return what the user must confirm before a claim. Empty if the claim is harmless, or will be refused."""
     own = next((each["Bucket"] for each in found["Members"] if each["ID"] == found["Node"]), None)
     if not own or found["State"] == "unused":
         return ""
@@ -136,19 +136,19 @@ def _claim_warning(found: dict[str, Any]) -> str:
 
 def _wait(url: str) -> dict[str, Any]:
     """Return the status at the end of the move, or once a problem has lasted. Raises RequestFailed."""
-    shown, show_at_s, fine_s = "", 0.0, time.monotonic()
+    shown, show_at_s, healthy_at_s = "", 0.0, time.monotonic()
     while True:
         try:
-            found = _ask(url)
+            found = _get_status(url)
         except api.RequestFailed as error:
             # A node that has answered may be restarting.
-            if error.code not in _PASSING and not (shown and not error.code):
+            if error.code not in _TRANSIENT_ERRORS and not (shown and not error.code):
                 raise
-            progress, fine_s = str(error), time.monotonic()
+            progress, healthy_at_s = str(error), time.monotonic()
         else:
             if not found["Problems"]:
-                fine_s = time.monotonic()
-            if not (progress := _progress(found)) or time.monotonic() - fine_s >= _PATIENCE_S:
+                healthy_at_s = time.monotonic()
+            if not (progress := _progress(found)) or time.monotonic() - healthy_at_s >= _PROBLEM_GRACE_S:
                 return found
         if progress != shown and time.monotonic() >= show_at_s:
             shown, show_at_s = progress, time.monotonic() + _PROGRESS_INTERVAL_S
@@ -157,7 +157,7 @@ def _wait(url: str) -> dict[str, Any]:
 
 
 def _progress(found: dict[str, Any]) -> str:
-    """What is left of a move. Empty: none is under way."""
+    """Describe the progress of a move into or out of the bucket. Empty if no move is under way."""
     if found["State"] == "moving_in":
         if not found["WaitingFiles"]:
             return "checking which files the bucket has"
@@ -165,20 +165,18 @@ def _progress(found: dict[str, Any]) -> str:
         share = 100 * found["Bytes"] // max(1, total_bytes)
         return f"{share} % of {format_size(total_bytes)} copied, {_files(found['WaitingFiles'])} to go"
     if found["State"] == "moving_out":
-        return "; ".join(f"node {each['ID']} {_lack(each)}" for each in found["Members"] if not each["HasMovedOut"])
+        pending = (each for each in found["Members"] if not each["HasMovedOut"])
+        return "; ".join(f"node {each['ID']} {_move_out_progress(each)}" for each in pending)
     if found["State"] == "unused" and any(each["Bucket"] for each in found["Members"]):
         return "the leader has not begun to move files in"
     if found["State"] == "in_use" and not found["Problems"]:
         # For a while after a claim, health cannot tell a mistyped prefix from a marker that is being written.
-        return "; ".join(f"node {each['ID']} has not found the marker" for each in found["Members"] if _unmarked(each))
+        unmarked = (each for each in found["Members"] if each["Bucket"] and each["Bucket"]["Team"] == "")
+        return "; ".join(f"node {each['ID']} has not found the marker" for each in unmarked)
     return ""
 
 
-def _unmarked(member: dict[str, Any]) -> bool:
-    return bool(member["Bucket"]) and member["Bucket"]["Team"] == ""
-
-
-def _lack(member: dict[str, Any]) -> str:
+def _move_out_progress(member: dict[str, Any]) -> str:
     if not member["Answers"]:
         return "does not answer"
     return f"lacks {_files(member['MissingFiles'])}" if member["MissingFiles"] else "counts its files"
@@ -206,7 +204,7 @@ def _show(found: dict[str, Any]) -> None:
         output.say(f"{'Progress':<15}{progress}")
     click.echo(f"\n{'NODE':>4}  {'CACHE':<22}  {'MISSING FILES':>13}  BUCKET")
     for member in found["Members"]:
-        output.echo(_line(member))
+        output.echo(_member_row(member))
     for member in found["Members"]:
         if member["Bucket"] and member["Bucket"]["URL"] != found["URL"]:
             output.echo(f"Node {member['ID']} uses {member['Bucket']['URL']}")
@@ -215,9 +213,7 @@ def _show(found: dict[str, Any]) -> None:
         output.say(problem["Detail"], f"  {problem['Remedy']}")
     if state == "moved_out" and any(each["MissingFiles"] for each in found["Members"]):
         click.echo()
-        output.say(
-            "Some files have not come back. Keep --files-bucket and the prefix, where the nodes still seek them."
-        )
+        output.say("Some files have not come back. Keep --files-bucket and the prefix: the nodes keep trying.")
     elif state == "moved_out":
         click.echo()
         output.say(
@@ -226,7 +222,7 @@ def _show(found: dict[str, Any]) -> None:
         )
 
 
-def _line(member: dict[str, Any]) -> str:
+def _member_row(member: dict[str, Any]) -> str:
     cache, access = "-", "no --files-bucket" if member["Answers"] else "(the node does not answer)"
     if own := member["Bucket"]:
         cache = f"{format_size(own['CacheBytes'])} of {format_size(own['CacheMaxBytes'])}"

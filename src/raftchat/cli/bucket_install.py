@@ -1,4 +1,4 @@
-"""What `raft-chat service install` does for a bucket: it copies the keys, and tries them before it changes anything."""
+"""What `raft-chat service install` does for a bucket: it tests the keys, and then copies them for the service."""
 
 from __future__ import annotations
 
@@ -17,16 +17,16 @@ from raftchat.config import Config
 from raftchat.ipc.bucket_requests import REMEDIES
 
 _TIMEOUT_MS = 5000
-_DEFINITE = ("no_keys", "keys", "denied", "no_bucket", "not_s3")
-"""Any other fault may pass, and a node starts without its bucket."""
+_PERMANENT_FAULTS = ("no_keys", "keys", "denied", "no_bucket", "not_s3")
+"""The faults that stop an installation. Any other may be transient, and a node starts without its bucket."""
 
 
 def prepare(
     options: Mapping[str, Any], named: dict[str, Any], stored: Mapping[str, Any], *, joins: bool, dry_run: bool
 ) -> dict[Path, bytes]:
-    """Return the service's copy of new keys, and make `named` refer to it. Raises UsageError.
+    """Check the bucket's options. Return the keys file to install, if any, and point `named` to it.
 
-    `options`: those of the file, `stored`, with those of the command line, `named`.
+    `options` merges the configuration file's (`stored`) and the command line's (`named`). Raises ClickException.
     """
     url = _value(options, BUCKET)
     check_bucket(
@@ -37,9 +37,9 @@ def prepare(
     is_new = bool(url) and url != _value(stored, BUCKET)
     keys = b""
     if named.get(KEYS):
-        keys = _of_file(named[KEYS])
+        keys = _keys_from_file(named[KEYS])
     elif BUCKET in named and url and KEYS not in named and not options.get(KEYS):
-        keys = _of_environment()
+        keys = _keys_from_environment()
         if not keys and is_new:
             raise click.UsageError(
                 f"--{BUCKET} needs --{KEYS}, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment, "
@@ -47,7 +47,7 @@ def prepare(
             )
     # With an empty --files-bucket-keys, the unit's own environment has the keys.
     if url and not dry_run and (keys or (is_new and options.get(KEYS))):
-        _try(options, keys, may_refuse=True)
+        _test_access(options, keys, may_refuse=True)
     if not keys:
         return {}
     named[KEYS] = str(systemd.BUCKET_KEYS)
@@ -55,13 +55,16 @@ def prepare(
 
 
 def after_join(options: dict[str, Any], keys: bytes | None) -> dict[Path, bytes]:
-    """Like `prepare` for the bucket that a join has brought. It refuses nothing, because the token is used up."""
-    if not options.get(BUCKET) or not (keys := keys or (b"" if KEYS in options else _of_environment())):
+    """Return the keys file to install if the joined cluster uses a bucket, and point `options` to it.
+
+    Wrong keys only cause a warning, because the join token is already used up.
+    """
+    if not options.get(BUCKET) or not (keys := keys or (b"" if KEYS in options else _keys_from_environment())):
         return {}
     options[KEYS] = str(systemd.BUCKET_KEYS)
-    # The authority and the proxy's login that the join has brought are not in their files yet.
+    # The CA certificate and the proxy login that came with the join are not written to their files yet.
     if not (options.get("ca-file") or options.get("outgoing-proxy-login-file")):
-        _try(options, keys, may_refuse=False)
+        _test_access(options, keys, may_refuse=False)
     return {systemd.BUCKET_KEYS: keys}
 
 
@@ -70,8 +73,8 @@ def _value(options: Mapping[str, Any], name: str) -> Any:
     return option.type_cast_value(click.get_current_context(), options.get(name, option.default))
 
 
-def _of_file(path: str) -> bytes:
-    from raftchat.bucket import faults, keys  # Imported late: a command without the option has none of that package.
+def _keys_from_file(path: str) -> bytes:
+    from raftchat.bucket import faults, keys  # Imported late: only a command with a bucket needs that package.
 
     try:
         keys.parse(text := keys.read(path), path)
@@ -80,8 +83,8 @@ def _of_file(path: str) -> bytes:
     return text.encode()
 
 
-def _of_environment() -> bytes:
-    """Empty unless it has usable keys."""
+def _keys_from_environment() -> bytes:
+    """Return the environment's keys as the content of a keys file. Empty if it has no valid ones."""
     from raftchat.bucket import faults, keys
 
     try:
@@ -93,8 +96,8 @@ def _of_environment() -> bytes:
     return "".join(f"{name}={value}\n" for name in names if (value := os.environ.get(name, "").strip())).encode()
 
 
-def _try(options: Mapping[str, Any], new_keys: bytes, *, may_refuse: bool) -> None:
-    """Read the marker as the node will."""
+def _test_access(options: Mapping[str, Any], new_keys: bytes, *, may_refuse: bool) -> None:
+    """Test the URL and the keys by reading the bucket's marker, as the node will. Raises ClickException."""
     from raftchat.bucket.faults import BucketFailed
     from raftchat.bucket.objects import BucketObjects
 
@@ -114,6 +117,6 @@ def _try(options: Mapping[str, Any], new_keys: bytes, *, may_refuse: bool) -> No
             BucketObjects(config).marker()
         except BucketFailed as failure:
             remedy = "Correct the keys." if failure.fault in ("keys", "no_keys") else REMEDIES[failure.fault]
-            if may_refuse and failure.fault in _DEFINITE:
+            if may_refuse and failure.fault in _PERMANENT_FAULTS:
                 raise click.ClickException(f"Nothing was changed: {failure}.\n{remedy}") from None
             output.say(f"Warning: the bucket cannot be used now: {failure}. {remedy}", err=True)

@@ -16,7 +16,7 @@ from raftchat.config import BUCKET_OBJECT_MAX_BYTES, Config
 BUCKET, KEYS, CACHE, KEEP = "files-bucket", "files-bucket-keys", "files-cache", "files-keep"
 _PURPOSE = "Keep the files of messages in this S3 bucket: https://s3.example.org/bucket/prefix. Each node needs it."
 _KEEP_MIN_MS = 3_600_000
-"""A post may name a file whose last message is deleted meanwhile, and relies on its object."""
+"""A post may reuse a file whose last message is being deleted, so the object must outlast the request."""
 
 
 class _BucketUrl(click.ParamType):  # type: ignore[type-arg]  # generic only in newer versions
@@ -25,7 +25,7 @@ class _BucketUrl(click.ParamType):  # type: ignore[type-arg]  # generic only in 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> str:
         if value == "":
             return ""
-        from raftchat.bucket import address  # Imported late: a node without the option has none of that package.
+        from raftchat.bucket import address  # Imported late: only a node with a bucket needs that package.
 
         try:
             return str(address.parse(str(value)))
@@ -92,9 +92,12 @@ def bucket_options(function: F) -> F:
 
 
 def check_bucket(url: str, upload_max_bytes: int, typed: Container[str]) -> None:
-    """`typed`: the options of this command line. A file may keep the others after a move out. Raises UsageError."""
-    if not url and BUCKET not in typed and (idle := [name for name in (KEYS, CACHE, KEEP) if name in typed]):
-        raise click.UsageError(f"--{idle[0]} needs --{BUCKET}")
+    """Raise UsageError for options that have no effect without a bucket, or that a bucket cannot serve.
+
+    `typed`: the options of this command line. Those of a configuration file may be left over from a move out.
+    """
+    if not url and BUCKET not in typed and (unused := [name for name in (KEYS, CACHE, KEEP) if name in typed]):
+        raise click.UsageError(f"--{unused[0]} needs --{BUCKET}")
     if url and upload_max_bytes > BUCKET_OBJECT_MAX_BYTES:
         raise click.UsageError(
             f"a bucket takes files of at most {format_size(BUCKET_OBJECT_MAX_BYTES)}: lower --max-upload"

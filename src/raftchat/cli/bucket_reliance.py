@@ -1,4 +1,4 @@
-"""Words what a backup or a restored directory needs of its team's bucket (`backup/bucket_files.py`)."""
+"""Describes which files a backup or a restored directory needs from the bucket (`backup/bucket_files.py`)."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from raftchat.common.units import format_size, rfc3339
 
 
 def described(relied: Reliance | None) -> Iterator[str]:
-    """Yield nothing for a copy that has all its files."""
+    """Yield lines about the files that the copy needs from the bucket; none if it has all its files."""
     if relied is None:
         return
     if relied.files:
@@ -20,7 +20,7 @@ def described(relied: Reliance | None) -> Iterator[str]:
     if relied.unrecorded:
         yield (
             f"files neither here nor known to be in the bucket {relied.url}: {relied.unrecorded}. They may have been "
-            "moving in or out; a node with --files-bucket seeks them there"
+            "moving in or out; a node with --files-bucket looks for them there"
         )
     if (relied.files or relied.unrecorded) and not expiry(relied):
         yield f"a file that is deleted later stays in the bucket until {_until(relied)}"

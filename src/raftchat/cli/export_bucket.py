@@ -29,12 +29,12 @@ def export_bucket_options(function: F) -> F:
 
 
 def bucket_access(directory: str, no_bucket: bool, **given: Any) -> BucketAccess:
-    """Take what is not `given` from the installed node, if `directory` is its own."""
+    """Return the export's bucket settings. For the installed node's directory, that node's options are the defaults."""
     fields = {name: value for name, value in given.items() if value}
     if (service := installed_directory()) and os.path.realpath(service) == os.path.realpath(directory):
         own = _of_installed([*given, "outgoing_proxy_resolves"])
         if fields.get("files_bucket") not in (None, own.get("files_bucket")):
-            own.pop("files_bucket_keys", None)  # They are not for another store.
+            own.pop("files_bucket_keys", None)  # The node's keys must not be used for another store.
         fields = own | fields
     return BucketAccess(Config(**fields) if fields.get("files_bucket") else None, no_bucket)
 

@@ -249,7 +249,7 @@ def _say_how_recent(found: Survivor, recency: Recency) -> None:
     if recency.unrecorded_files:
         output.say(
             f"Warning: {recency.unrecorded_files} of the uploaded files are neither on this node nor known to be in "
-            "the bucket. The node will seek them there."
+            "the bucket. The node will look for them there."
         )
 
 

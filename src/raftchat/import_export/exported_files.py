@@ -28,7 +28,7 @@ class BucketAccess(NamedTuple):
     config: Config | None = None
     """None: the user has named no bucket."""
     is_waived: bool = False
-    """What only the bucket has counts as missing."""
+    """`--no-bucket`: files that are only in the bucket count as missing."""
 
 
 NO_ACCESS = BucketAccess()
@@ -68,7 +68,7 @@ class ExportedFiles:
         return None
 
     def copy(self, digest: str, target: IO[bytes]) -> bool:
-        """False if there is no intact copy. An import would notice that, but perhaps after the cluster is gone."""
+        """Write the file to `target`, verified: an import would notice damage too late. False if no copy is intact."""
         found = hashlib.sha256()
         with suppress(FileNotFoundError), open(self._store.path(digest), "rb") as original:
             while piece := original.read(STEP_BYTES):

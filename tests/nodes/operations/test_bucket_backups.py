@@ -72,7 +72,7 @@ def test_copy_whose_state_does_not_know_that_a_file_has_left_still_serves_it(new
     wait_offloaded([node], FILES[1])
     FileStore(tmp_path / "plain").remove(sha256(FILES[1]).hexdigest())  # As if `files/` were copied only now.
     drill, said = restored(new_cluster, store, tmp_path / "plain")
-    assert "seeks them there" in said
+    assert "looks for them there" in said
     with Person(drill) as reader:
         assert reader.sees(FILES[1])
 

@@ -18,7 +18,7 @@ __all__ = ["team"]
 def ada(team, tmp_path, monkeypatch):
     slept_s = []
     monkeypatch.setattr(bucket, "time", SimpleNamespace(monotonic=lambda: sum(slept_s), sleep=slept_s.append))
-    monkeypatch.setattr(bucket, "_PATIENCE_S", 1)
+    monkeypatch.setattr(bucket, "_PROBLEM_GRACE_S", 1)
     operator = Operator(team.worker, tmp_path)
     operator.environment["RAFTCHAT_TOKEN"] = team.ada
     return operator

@@ -47,7 +47,7 @@ class Claim(BucketAct, tag="claim"):
     found_period: _Number
     keep_ms: Natural
     is_first: bool = False
-    """The leader found the option. That has no effect on a team that has used a bucket."""
+    """The leader claims by itself, since it has `--files-bucket`. Refused if the team has used a bucket before."""
 
 
 class NoteMarked(BucketAct, tag="marked"):
@@ -86,23 +86,24 @@ class MoveOut(BucketAct, tag="out"):
 
 class _Stored(msgspec.Struct, array_like=True):
     url: str = ""
-    """As the leader had it lately. It is only shown: each node calls what its own option names."""
+    """The leader's last `--files-bucket`. Only for display: each node uses its own option."""
     keep_ms: Natural = 0
     team: str = ""
     epoch: Natural = 0
-    """Of the cluster that made the claim. A restore, `recover` and the start of a copy all begin another."""
+    """The epoch of the claiming cluster. A restore, `recover` and the start of a copy all begin another."""
     claim: str = ""
     replaces: str | None = None
-    """The claim that was in the marker, until it has this cluster's."""
+    """The previous claim in the marker. None once the marker has this cluster's claim."""
     starts_ms: list[tuple[Positive, Natural]] = []
-    """The periods that have not expired, ascending."""
+    """The number and start of each period that has not expired, ascending."""
     expired: Natural = 0
+    """The last period that has expired."""
     spared: Natural = 0
     """Nothing is deleted until this period has expired, since backups may need objects that the state lacks."""
     left_index: Natural = 0
-    """Of the last `MoveOut`. A member whose files are complete up to here needs the bucket no more."""
+    """The log index of the last `MoveOut`. A member that has all files up to it no longer needs the bucket."""
     is_in_doubt: bool = False
-    """The bucket that was claimed may lack recorded objects, so no node evicts a file until a sweep has looked."""
+    """The bucket that was claimed may lack recorded objects, so no node evicts a file until a sweep has checked."""
 
 
 class Bucket(Part):

@@ -14,14 +14,15 @@ class Marker(msgspec.Struct, frozen=True, rename="pascal"):
     team: _Token
     """The same for a cluster and all that are restored or recovered from it."""
     claim: _Token
-    """Of the one cluster that may write. It changes with each period, so two clones cannot both keep it."""
+    """Identifies the one cluster that may write. It changes with each period, so two clones cannot both keep it."""
     period: _Number
     time_ms: _Number
     """That cluster's leader renews the marker each `bucket_heartbeat_ms`."""
     epoch: Annotated[int, msgspec.Meta(ge=0)] = 0
-    """Of that cluster."""
+    """The epoch of the cluster that may write."""
 
 
 ABSENT = Marker("", "", 0, 0)
 """Stands for a prefix with neither a marker nor files."""
 ABSENT_BESIDE_FILES = Marker("", "unknown", 0, 0)
+"""Stands for a prefix with files, but without a marker."""

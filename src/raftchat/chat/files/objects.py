@@ -25,7 +25,7 @@ class BucketObject(NamedTuple):
 
 
 def object_name(digest: str, generation: int | str) -> str:
-    """Below the bucket's prefix."""
+    """Return the object's key, relative to the bucket's prefix."""
     return f"{FOLDER}{digest}.{generation}"
 
 
@@ -34,7 +34,7 @@ class Objects:
         self.count = 0
         self.size_bytes = 0
         self.period = 0
-        """Under which deleted files are noted. 0: the bucket is not in use."""
+        """The current period, under which deleted files are recorded. 0: the bucket is not in use."""
         self._on_change = on_change
         self._stored = Keyspace(table, Space.OBJECT_OF_FILE)
         self._released = Keyspace(table, Space.FILES_RELEASED_IN_PERIOD)
@@ -47,7 +47,7 @@ class Objects:
         return None if row is None else BucketObject(digest, *row)
 
     def each(self, after: str = "") -> Iterator[BucketObject]:
-        """In the order of their digests."""
+        """Yield the recorded objects in the order of their digests."""
         rows = self._stored.scan(start=(bytes.fromhex(after),) if after else ())
         return (BucketObject(digest, *row) for raw, *row in rows if (digest := raw.hex()) != after)
 
@@ -67,7 +67,7 @@ class Objects:
         self._on_change(stored.digest)
 
     def release(self, digest: str) -> None:
-        """The last message that showed the file is gone. Backups may still need its objects."""
+        """Record that the file's last message is gone. Its objects stay for the backups until this period expires."""
         if self.period:
             self.remove(digest)
             self._released.put((self.period, bytes.fromhex(digest)))
@@ -80,7 +80,7 @@ class Objects:
         self._released.cut(stop=(last_period + 1,))
 
     def clear(self) -> None:
-        """It reports no changes: there may be millions."""
+        """Remove all records without calling `on_change`: there may be millions."""
         self._stored.cut()
         self._released.cut()
         self.count = self.size_bytes = self.period = 0

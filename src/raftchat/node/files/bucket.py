@@ -43,7 +43,7 @@ _SUSPECTS_MAX = 100
 _LOSS_HEARTBEATS = 15
 """A loss is reported for long enough that the administrators are told, even if the object is put back at once."""
 _ABSENT_HEARTBEATS = 60
-"""A file that the bucket lacks is sought in the background only once in this many heartbeats. Requests cost money."""
+"""The background fetch asks for a file that the bucket lacks once in this many heartbeats: requests cost money."""
 
 
 class NodeBucket:
@@ -53,7 +53,7 @@ class NodeBucket:
         self._store = local.store
         self._commit_index = commit_index
         self._objects = BucketObjects(config)
-        self._watch = BucketWatch(config, self._objects, self._on_other_marker)
+        self._watch = BucketWatch(config, self._objects, self._on_marker_change)
         self._cache = Cache(config, local.store, local.inventory)
         self._readers = ThreadPoolExecutor(_READERS, "bucket reader")
         self._writers = ThreadPoolExecutor(_WRITERS, "bucket writer")
@@ -78,21 +78,21 @@ class NodeBucket:
             "CopiedBytes": self._copied_bytes,
         }
 
-    def _on_other_marker(self) -> None:
+    def _on_marker_change(self) -> None:
         self._absent.clear()
         self._local.wake()
 
     def round(self, state: ChatState, now_ms: float) -> float:
-        """In the maintenance thread. Returns when the next round is due. Raises OSError."""
+        """Follow the state and shrink the cache, in the maintenance thread. Returns when to go on. Raises OSError."""
         self._team, self._is_in_use = state.bucket.use.team, bool(state.files.objects)
         self._is_behind = state.applied_index < self._commit_index()
-        if self._team and not self._is_teams:
+        if self._team and not self._has_team_marker:
             self._watch.look_soon()
         # With a wrong URL or an emptied bucket, the cache may have the last copies.
-        return self._cache.step(now_ms, may_evict=self._is_teams and not state.bucket.use.is_in_doubt)
+        return self._cache.step(now_ms, may_evict=self._has_team_marker and not state.bucket.use.is_in_doubt)
 
     @property
-    def _is_teams(self) -> bool:
+    def _has_team_marker(self) -> bool:
         return bool(self._team) and self._watch.marker is not None and self._watch.marker.team == self._team
 
     # For readers, and for missing files
@@ -152,7 +152,7 @@ class NodeBucket:
             step: list[bytes] = []
 
             def write(piece: bytes) -> None:
-                # Only whole steps give way to the flushes of the log.
+                # `NewFile` yields the disk to the log's flushes only after writes of `STEP_BYTES`.
                 step.append(piece)
                 if sum(map(len, step)) >= STEP_BYTES:
                     new.write(*step)
@@ -191,7 +191,7 @@ class NodeBucket:
                     self._confirm_loss(copy, is_known=copy is known)
         except (BucketFailed, _OtherBucket):
             return Holding.FAILED, None
-        return Holding.FAILED if self._is_in_use and not self._is_teams else Holding.NOWHERE, None
+        return Holding.FAILED if self._is_in_use and not self._has_team_marker else Holding.NOWHERE, None
 
     def _confirm_loss(self, copy: BucketObject, *, is_known: bool) -> None:
         """Read an object again, since one bad answer must not make a file count as gone. Raises as `_verified`."""
@@ -225,11 +225,11 @@ class NodeBucket:
             return Holding.STORED, msgspec.json.encode([self._lost.pop() for _ in range(min(500, len(self._lost)))])
         threads = self._marking if request["Act"] in ("marker", "mark") else self._writers
         try:
-            return Holding.STORED, msgspec.json.encode(await self._run(threads, self._carry_out, request))
+            return Holding.STORED, msgspec.json.encode(await self._run(threads, self._execute, request))
         except (BucketFailed, _OtherBucket) as failure:
             return Holding.FAILED, str(failure).encode()
 
-    def _carry_out(self, request: dict[str, Any]) -> object:
+    def _execute(self, request: dict[str, Any]) -> object:
         match request:
             case {"Act": "marker"}:
                 return self._watch.read_marker()

@@ -27,12 +27,12 @@ _FAULT_HEARTBEATS = 4
 
 
 class BucketWatch:
-    """For any thread."""
+    """Thread-safe."""
 
     def __init__(self, config: Config, objects: BucketObjects, on_change: Callable[[], None]) -> None:
-        """`on_change()`: the marker is another one, or can be read again."""
+        """`on_change` is called when the marker names another team, or can be read again after a failure."""
         self.marker: Marker | None = None
-        """As it was last read or written."""
+        """The marker that was last read or written."""
         self._objects = objects
         self._on_change = on_change
         self._heartbeat_s = config.bucket_heartbeat_ms / 1000
@@ -59,7 +59,7 @@ class BucketWatch:
 
     @property
     def is_down(self) -> bool:
-        """Then readers do not wait for it."""
+        """Whether the last read of the marker failed. Readers then do not wait for the bucket."""
         return _READING_MARKER in self._faults
 
     def read_marker(self) -> Marker:

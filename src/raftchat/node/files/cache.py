@@ -18,7 +18,7 @@ from raftchat.node.files.inventory import Inventory, advanced
 
 _EVICTED_MAX = 10_000
 _SHRUNK_SHARE = 0.9
-"""Of the limit. The rest spares a walk for each new file."""
+"""Eviction shrinks the cache to this share of its limit, so that not every new file causes a walk."""
 _PAUSE_MIN_MS = 500
 _SPARE_UPLOADS = 2
 """On a small disk the cache shrinks, so that this many of the largest uploads fit."""
@@ -30,9 +30,9 @@ class Cache:
         self._store = store
         self._inventory = inventory
         self._staying_bytes = 0
-        """Too high if files were deleted or counted twice since the last walk."""
+        """The size of the cached files that are not being evicted. It may be too high until the next walk."""
         self._added_bytes = 0
-        """Since the present walk began."""
+        """The size of the files that were cached since the present walk began."""
         self.fetched_bytes = 0
         """What was stored for readers since the last step, and so is not counted yet."""
         self._walk: Iterator[bool] | None = None
@@ -43,11 +43,11 @@ class Cache:
 
     @property
     def size_bytes(self) -> int:
-        """In any thread."""
+        """The size of all cached files. Thread-safe."""
         return self._staying_bytes + sum(self._inventory.evicted.copy().values())
 
     def admits(self, size_bytes: int) -> bool:
-        """Whether a file that somebody reads may be stored. In any thread."""
+        """Whether a file that somebody reads may be cached. Thread-safe."""
         config = self._config
         fits = max(size_bytes, self.size_bytes + self.fetched_bytes) <= config.files_cache_bytes
         return fits and self._store.has_space(size_bytes + config.upload_max_bytes)
@@ -59,7 +59,7 @@ class Cache:
             self._added_bytes += size_bytes
 
     def step(self, now_ms: float, *, may_evict: bool) -> float:
-        """Go on for a slice, right after the inventory's `follow`. Returns when to go on. Raises OSError."""
+        """Do a slice of the walk, right after `Inventory.follow`. Returns when the next is due. Raises OSError."""
         self._may_evict, self.fetched_bytes = may_evict, 0
         if self._walk is None:
             inventory = self._inventory

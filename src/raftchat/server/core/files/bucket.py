@@ -17,7 +17,7 @@ declare("bucket_failing", Kind(503, True, "The bucket of `--files-bucket` cannot
 
 
 async def ask_bucket(services: Services, act: str, answer: Any, **members: Any) -> Any:
-    """Returns the answer in the shape `answer`. Raises Problem `bucket_failing`."""
+    """Send the request `act`, and decode its result as the type `answer`. Raises Problem `bucket_failing`."""
     holding, data = await services.link.files({"Want": "bucket", "Act": act, **members})
     if holding is not Holding.STORED:
         raise Problem("bucket_failing", f"The bucket cannot be used: {data.decode() or 'this node does not answer'}.")
@@ -32,7 +32,7 @@ async def member_reports(services: Services) -> list[dict[str, Any]]:
         raise Problem("raft_process_silent") from None
 
 
-def place_of(url: str) -> str:
+def bucket_path(url: str) -> str:
     """Return the bucket and prefix. Members may reach one store by different names."""
     return urlsplit(url).path
 

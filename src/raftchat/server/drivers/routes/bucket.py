@@ -118,7 +118,7 @@ async def _get(services: Services, request: Request) -> Response:
     body=api.json_body(BucketChange) | {"required": False},
 )
 async def _claim(services: Services, request: Request) -> Response:
-    manager, is_forced = await _change(services, request)
+    manager, is_forced = await _read_change(services, request)
     await services.require_level(LEVEL)
     was_used = bool(services.replica.state.bucket)
     found = await _marker(services)
@@ -153,7 +153,7 @@ async def _claim(services: Services, request: Request) -> Response:
     body=api.json_body(BucketChange) | {"required": False},
 )
 async def _move_out(services: Services, request: Request) -> Response:
-    manager, is_forced = await _change(services, request)
+    manager, is_forced = await _read_change(services, request)
     if not services.replica.state.bucket:
         raise Problem("bucket_unused")
     if not services.replica.state.files.objects:
@@ -166,7 +166,7 @@ async def _move_out(services: Services, request: Request) -> Response:
     return no_content(services)
 
 
-async def _change(services: Services, request: Request) -> tuple[Manager, bool]:
+async def _read_change(services: Services, request: Request) -> tuple[Manager, bool]:
     """Return who asks, and whether they force it."""
     manager = cluster_manager(services, caller_of(request.scope))
     change = parse(BucketChange, await read_object(request, services.config, is_optional=True), services.config)

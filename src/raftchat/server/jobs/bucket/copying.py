@@ -82,6 +82,6 @@ class Copying:
             await asyncio.sleep(0)
 
     def _append(self, digests: Iterable[str]) -> None:
-        """No file overtakes another, or some might never get their turn."""
+        """Add files at the end of the queue. Those already in it keep their place, so that none starves."""
         for digest in digests:
             self._queue.setdefault(digest, 0.0)

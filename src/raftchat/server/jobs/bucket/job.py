@@ -15,7 +15,7 @@ from raftchat.server.jobs.bucket.copying import Copying
 from raftchat.server.jobs.bucket.ownership import Ownership
 from raftchat.server.jobs.bucket.sweeping import Sweeping
 
-_LOOK_S = 1.0
+_POLL_S = 1.0
 _FIRST_CLAIM_S = 5.0
 
 
@@ -24,13 +24,18 @@ class BucketWork:
         self._services = services
         self._heartbeat_s = services.config.bucket_heartbeat_ms / 1000
         self._ownership = Ownership(services)
-        self._beaten: tuple[str, float] = "", 0.0
+        self._last_heartbeat: tuple[str, float] = "", 0.0
         """The claim at the last heartbeat, and when the next is due."""
 
     async def run(self) -> None:
-        """For one worker of each node."""
+        """Run until cancelled. One worker of each node does this."""
         services, ownership = self._services, self._ownership
-        steps = self._beat, self._tell_of_losses, Copying(services, ownership).step, Sweeping(services, ownership).step
+        steps = (
+            self._heartbeat,
+            self._report_losses,
+            Copying(services, ownership).step,
+            Sweeping(services, ownership).step,
+        )
         try:
             async with asyncio.TaskGroup() as tasks:
                 for step in steps:
@@ -40,30 +45,30 @@ class BucketWork:
 
     async def _repeat(self, step: Callable[[], Awaitable[bool]]) -> None:
         """`step` returns whether it has more to do at once."""
-        pause_s = look_s = min(_LOOK_S, self._heartbeat_s / 4)
+        pause_s = poll_s = min(_POLL_S, self._heartbeat_s / 4)
         while True:
             try:
-                has_more, pause_s = await step(), look_s
+                has_more, pause_s = await step(), poll_s
             except Problem:
                 # The Raft process logs and reports a failing bucket, and health tells of a missing leader.
                 has_more, pause_s = False, min(2 * pause_s, self._heartbeat_s)
             await asyncio.sleep(0 if has_more else pause_s)
 
-    async def _beat(self) -> bool:
+    async def _heartbeat(self) -> bool:
         services = self._services
-        claim, due_s = self._beaten
+        claim, due_s = self._last_heartbeat
         if not self._ownership.leads:
-            self._beaten = "", 0.0
+            self._last_heartbeat = "", 0.0
         elif services.clock_s() >= due_s or claim != services.replica.state.bucket.use.claim:
             claim = services.replica.state.bucket.use.claim
             await self._ownership.confirm()
             # A first claim waits for the last member's restart, and should follow it soon.
             pause_s = self._heartbeat_s if claim else min(self._heartbeat_s, _FIRST_CLAIM_S)
-            self._beaten = claim, services.clock_s() + pause_s
+            self._last_heartbeat = claim, services.clock_s() + pause_s
         return False
 
-    async def _tell_of_losses(self) -> bool:
-        """Any node does that, so that the others keep their copies."""
+    async def _report_losses(self) -> bool:
+        """Commit the objects that this node found missing or damaged, so that all nodes keep their copies."""
         services = self._services
         if not (services.is_ready and services.replica.state.files.objects):
             return False

@@ -10,13 +10,13 @@ import msgspec
 from raftchat.chat.files.bucket import LEVEL, NoteMarked
 from raftchat.chat.files.marker import ABSENT, Marker
 from raftchat.server.core.access.commits import commit_change
-from raftchat.server.core.files.bucket import ask_bucket, claim_of, member_reports, place_of
+from raftchat.server.core.files.bucket import ask_bucket, bucket_path, claim_of, member_reports
 from raftchat.server.core.services.services import Services
 
 log = logging.getLogger(__name__)
 
 _CONFIRMED_HEARTBEATS = 0.1
-"""A look at the marker counts for this long."""
+"""The result of reading the marker is reused for this long."""
 
 
 class Ownership:
@@ -24,8 +24,8 @@ class Ownership:
         self._services = services
         self._heartbeat_ms = services.config.bucket_heartbeat_ms
         self._lock = asyncio.Lock()
-        self._looked: tuple[str, float] = "", 0.0
-        """The cluster's claim at the last look at the marker, and until when that look counts."""
+        self._last_check: tuple[str, float] = "", 0.0
+        """The cluster's claim when the marker was last read, and until when that result is reused."""
         self._was_foreign = False
 
     @property
@@ -40,27 +40,27 @@ class Ownership:
             bucket = replica.state.bucket
             if not self.leads or (bucket and not bucket.is_claimed_in(replica.epoch)):
                 return False
-            if self._looked[0] == bucket.use.claim and services.clock_s() < self._looked[1]:
+            if self._last_check[0] == bucket.use.claim and services.clock_s() < self._last_check[1]:
                 return not self._was_foreign
-            self._looked = "", 0.0
+            self._last_check = "", 0.0
             found: Marker = await ask_bucket(services, "marker", Marker)
             await services.wait_current()
             if not replica.state.bucket and found == ABSENT:
-                if not await self._do_all_agree():
+                if not await self._all_have_same_prefix():
                     return False
-                await self._begin()
+                await self._claim_first()
             claim = replica.state.bucket.use.claim
             if owns := self._owns(found):
                 await self._renew(found)
-            self._looked = claim, services.clock_s() + _CONFIRMED_HEARTBEATS * self._heartbeat_ms / 1000
+            self._last_check = claim, services.clock_s() + _CONFIRMED_HEARTBEATS * self._heartbeat_ms / 1000
             return owns and self.leads
 
-    async def _do_all_agree(self) -> bool:
-        """So that a team does not move into a prefix that is mistyped on one server. Health tells of the wait."""
-        reports, own = await member_reports(self._services), place_of(self._services.config.files_bucket)
-        return all(place_of(each.get("Bucket", {}).get("URL", "")) == own for each in reports if "Version" in each)
+    async def _all_have_same_prefix(self) -> bool:
+        """Keeps a team from moving into a prefix that is mistyped on one server. Health reports the mismatch."""
+        reports, own = await member_reports(self._services), bucket_path(self._services.config.files_bucket)
+        return all(bucket_path(each.get("Bucket", {}).get("URL", "")) == own for each in reports if "Version" in each)
 
-    async def _begin(self) -> None:
+    async def _claim_first(self) -> None:
         claim = claim_of(self._services, ABSENT)
         claim.is_first = True
         await commit_change(self._services, claim.command())

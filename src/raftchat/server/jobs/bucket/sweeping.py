@@ -22,7 +22,7 @@ log = logging.getLogger(__name__)
 _BATCH = 16
 _SLICE = 250
 _POSTPONED_MAX = 100
-"""With more failures, the sweep begins again."""
+"""With more failed requests than this, the whole sweep is repeated."""
 _END = "g"
 """Sorts after every digest."""
 
@@ -39,10 +39,10 @@ class Sweeping:
         """The period of the last sweep that this worker has finished."""
         self._keep_ms = services.config.files_keep_ms
         self._postponed: list[Callable[[], Awaitable[object]]] = []
-        """Work on single files that has failed. It must not keep the files after them beyond their deadline."""
+        """Failed requests for single files. They are retried after the sweep, so that they delay no other deletion."""
 
     async def step(self) -> bool:
-        """Do what is due. Raises Problem."""
+        """Begin a period, sweep, or retry postponed work, whichever is due. Raises Problem."""
         if not self._ownership.leads:
             self._swept = 0
         elif self._services.replica.state.bucket:
@@ -87,7 +87,7 @@ class Sweeping:
             await commit_change(services, command)
 
     async def _longest_keep_ms(self) -> int:
-        """Of all members, so that one with the default option does not delete what another's backups need."""
+        """Return the members' longest `--files-keep`, so that no leader deletes what another's backups need."""
         services = self._services
         told = [each.get("Bucket", {}).get("KeepMs") for each in await member_reports(services)]
         # A member that is down may be the one that asked for longer.

@@ -12,7 +12,7 @@ from typing import Literal, cast
 from raftchat.chat.files.bucket import LEVEL
 from raftchat.chat.files.marker import ABSENT, Marker
 from raftchat.ipc.bucket_requests import REMEDIES, Fault
-from raftchat.server.core.files.bucket import place_of
+from raftchat.server.core.files.bucket import bucket_path
 from raftchat.server.jobs.health.facts import READ_LOG, Facts, Finding
 from raftchat.server.jobs.health.members import Member
 
@@ -41,7 +41,7 @@ def stage_of(facts: Facts) -> Stage:
 
 
 def has_moved_out(facts: Facts, member: Member) -> bool:
-    """A file that counts as gone may still be in the bucket, unless the member has looked for it there."""
+    """Whether the member has all files again. One that counts as gone must have been looked for in the bucket."""
     use, marker = facts.state.bucket.use, _marker(member)
     has_looked = marker is not None and marker.team == use.team
     return member.files.complete_index >= use.left_index and (has_looked or not member.files.gone)
@@ -98,7 +98,7 @@ def _missing(facts: Facts) -> Iterator[Finding]:
         if state.files.objects:
             remedy += " To do without the bucket, then run `raft-chat bucket move-out`."
         yield Finding("bucket_missing", 0, detail, remedy)
-    elif is_wanted and len(set(map(place_of, urls))) > 1:
+    elif is_wanted and len(set(map(bucket_path, urls))) > 1:
         named = "; ".join(f"node {each.id} has {each.bucket.url}" for each in members if each.bucket)
         detail = f"No file moves into the bucket until all nodes name the same prefix: {named}."
         yield Finding("bucket_missing", 0, detail, "Correct `--files-bucket` where it is wrong, and restart that node.")
@@ -129,6 +129,7 @@ def _foreign(facts: Facts) -> Iterator[Finding]:
 
 
 def _needs_marker(facts: Facts, member: Member, found: Marker) -> bool:
+    """Whether it is a problem that this member finds no marker of the team."""
     use = facts.state.bucket.use
     if not facts.state.files.objects:
         return bool(member.files.gone)  # After a move out, the prefix may be deleted.
