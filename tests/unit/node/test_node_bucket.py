@@ -122,6 +122,7 @@ def test_one_wrong_answer_does_not_end_the_move_out_of_a_file(node, store, monke
 def test_a_damaged_object_is_reported_once_and_not_sought_again_and_again(node, store):
     node.overwrite(store.name_of(DATA), DATA[::-1])
     assert (node.read()[0], node.fault, node.local.store.has(DIGEST)) == (Holding.NOWHERE, "wrong_bytes", False)
+    assert "a file within the last " in node.bucket.status()["Error"]  # It stays after the object is put back.
     assert (node.ask("lost"), node.ask("lost")) == ([list(node.known)], [])
     assert node.bucket.fetch_missing(DIGEST) is Holding.NOWHERE
     store.requests.clear()

@@ -24,6 +24,7 @@ from raftchat.bucket.objects import BucketObjects, DamagedObject
 from raftchat.chat.files.marker import Marker
 from raftchat.chat.files.objects import BucketObject
 from raftchat.chat.state import ChatState
+from raftchat.common.units import format_duration
 from raftchat.config import BUCKET_OBJECT_MAX_BYTES, Config
 from raftchat.datadir.errors import DISK_FULL
 from raftchat.datadir.file_store import STEP_BYTES, NewFile
@@ -214,7 +215,8 @@ class NodeBucket:
                 raise _OtherBucket from None
             how = "missing" if isinstance(error, NoSuchObject) else "damaged"
             log.error("A file is %s in the bucket: putting it back if a node has it", how, extra={"file": known.digest})
-            failure = BucketFailed("wrong_bytes", "the store has lost or damaged a file")
+            span = format_duration(_LOSS_HEARTBEATS * self._config.bucket_heartbeat_ms)
+            failure = BucketFailed("wrong_bytes", f"the store has lost or damaged a file within the last {span}")
             self._watch.note("loss", failure, _LOSS_HEARTBEATS)
             return None
 
