@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 
+from raftchat.backup.failed_entries import state_in
 from raftchat.chat.state import ChatState
 from raftchat.datadir import identity, saved_options
 from raftchat.datadir.errors import StorageError
@@ -17,6 +18,11 @@ OPTION = "files-bucket"
 def had_option(directory: str) -> bool:
     """Whether the directory's node last started with `--files-bucket`. Much cheaper than decoding its state."""
     return OPTION in saved_options.load(directory)
+
+
+def uses_bucket(directory: str) -> bool:
+    """Whether files move into a bucket. After a move out, a claim would move them in again."""
+    return had_option(directory) and ((state := state_in(directory)) is None or bool(state.files.objects))
 
 
 @dataclass(slots=True)

@@ -13,9 +13,8 @@ from typing import Any
 
 import click
 
-from raftchat.backup.bucket_files import had_option
+from raftchat.backup.bucket_files import uses_bucket
 from raftchat.backup.directory_writer import segment_size_of
-from raftchat.backup.failed_entries import state_in
 from raftchat.backup.recency import Recency, recency_of
 from raftchat.chat.takeovers import SAFEGUARDS_LEVEL
 from raftchat.cli import output, stopped_node, systemd
@@ -115,18 +114,13 @@ def recover(data_dir: str | None, yes: bool, wait_ms: int, lost: tuple[int, ...]
                     f"Nothing to do: node {found.own.member_id} is its cluster's only voter, and needs no other."
                 )
                 return
-            uses_bucket = _uses_bucket(data_dir)
+            has_bucket = uses_bucket(data_dir)
             if is_service:
                 stopped_node.start_service()
     except NodeFailed as failure:
         output.say(f"Error: {failure}.", err=True)
         raise SystemExit(failure.code) from None
-    _say_what_is_left(found, _addresses(data_dir, options).domain, is_service=is_service, uses_bucket=uses_bucket)
-
-
-def _uses_bucket(data_dir: str) -> bool:
-    """Whether files move into a bucket. After a move out, a claim would move them in again."""
-    return had_option(data_dir) and ((state := state_in(data_dir)) is None or bool(state.files.objects))
+    _say_what_is_left(found, _addresses(data_dir, options).domain, is_service=is_service, has_bucket=has_bucket)
 
 
 def _recover(
@@ -253,7 +247,7 @@ def _say_how_recent(found: Survivor, recency: Recency) -> None:
         )
 
 
-def _say_what_is_left(found: Survivor, domain: str, *, is_service: bool, uses_bucket: bool) -> None:
+def _say_what_is_left(found: Survivor, domain: str, *, is_service: bool, has_bucket: bool) -> None:
     node_id = found.own.member_id
     steps = dns_steps.for_leaving(domain, found.membership.members.keys() - {node_id}, [node_id])
     where = f"the DNS records of {domain}: `raft-chat dns` shows them" if domain else "your DNS records or your proxy"
@@ -263,7 +257,7 @@ def _say_what_is_left(found: Survivor, domain: str, *, is_service: bool, uses_bu
         "What is left for you:",
         *([] if is_service else ["- Start the node with the same options as before."]),
         *([] if steps else [f"- Take the lost servers out of {where}."]),
-        *([_CLAIM] if uses_bucket else []),
+        *([_CLAIM] if has_bucket else []),
         "- Repeat any deletion or end of access that may have been lost.",
         "- Run `raft-chat status`. Retention and the trash remove nothing until you decide. Scheduled messages wait "
         "for their writers, and open invites and reset links have ended.",

@@ -7,6 +7,7 @@ from contextlib import ExitStack, closing, suppress
 
 import click
 
+from raftchat.backup.bucket_files import uses_bucket
 from raftchat.backup.copies import Copy
 from raftchat.cli import output
 from raftchat.cli.param_types import GivenPath
@@ -35,6 +36,12 @@ they are stopped, it cannot know: for such a copy, create a new cluster with raf
 Exit codes: 0 done, 2 wrong usage, 3 the node runs, or this directory has to recover or is outdated, 4 corrupt data.
 """
 
+# A trusted copy keeps its epoch and its claim, so the marker cannot tell it from the original.
+_SHARES_BUCKET = (
+    "Warning: this copy writes and deletes in the bucket, as its original does. If the original goes on, do not start "
+    "this copy: the original could lose files. Use `raft-chat restore` instead, whose copy only reads the bucket."
+)
+
 
 @click.command(epilog=EPILOG, short_help="Accept a copied data directory as the original.")
 @click.argument("directory", type=GivenPath(exists=True, file_okay=False))
@@ -49,6 +56,7 @@ def trust(directory: str) -> None:
             is_copy = incarnation.resume(directory).recovering in incarnation.LOOKS_COPIED
             serving = _serving_member(directory) if is_copy else None
             trusted = serving is None and incarnation.trust(directory)
+            shares_bucket = trusted and uses_bucket(directory)
     if serving is not None:
         output.say(f"{directory}: nothing to do. {serving} has a leader, so start this node, and it recovers.")
         return
@@ -60,6 +68,8 @@ def trust(directory: str) -> None:
         if trusted
         else f"{directory}: nothing to do, as it is no copy: the node counts as it is"
     )
+    if shares_bucket:
+        output.say(_SHARES_BUCKET, err=True)
 
 
 def _serving_member(directory: str) -> Place | None:

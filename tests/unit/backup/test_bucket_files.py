@@ -7,11 +7,11 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from raftchat.backup import backup as backup_module
+from raftchat.backup.bucket_files import uses_bucket
 from raftchat.backup.failed_entries import state_in
 from raftchat.backup.recency import recency_of
 from raftchat.chat.files.bucket import MoveOut
 from raftchat.chat.files.commands import LOGO, set_picture
-from raftchat.cli import recover
 from raftchat.common.units import rfc3339
 from raftchat.config import Config
 from raftchat.datadir import last_backup, saved_options, table_files
@@ -147,10 +147,10 @@ def test_logo_never_reaches_the_bucket_so_a_late_one_still_ends_the_restore(team
 
 
 def test_during_a_move_out_files_are_sought_and_nobody_is_told_to_claim(team):
-    assert recover._uses_bucket("node")
+    assert uses_bucket("node")
     team.say(MoveOut().command())
     team.close()
-    assert not recover._uses_bucket("node")
+    assert not uses_bucket("node")
     run("backup copy --keep 1 --data-dir node")
     assert held("copy/latest") == {digest_of(CACHED), digest_of(NEW)}
     output = run("restore copy/latest --data-dir new")

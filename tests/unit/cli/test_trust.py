@@ -5,10 +5,12 @@ import shutil
 
 import pytest
 
+from raftchat.chat.files.bucket import MoveOut
 from raftchat.cli import peer_access
 from raftchat.datadir import incarnation
 from raftchat.datadir.cluster_view import ClusterView, Standing
 from tests.support.command_line import invoke
+from tests.support.storage.bucket_directory import BucketTeam
 from tests.support.storage.data_dir import DataDir
 
 URLS = [f"http://127.0.0.1:{node}" for node in (1, 2, 3)]
@@ -42,3 +44,17 @@ def test_copied_directory_is_trusted_only_if_no_intact_member_has_a_newer_log(
     assert (result.exit_code, said in " ".join(result.output.split())) == (code, True), result.output
     assert bool(incarnation.why_recovering(str(copy))) != is_trusted
     assert (copy / incarnation.FILE_NAME).stat().st_uid == copy.stat().st_uid
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("has_moved_out", [False, True])
+def test_trusting_a_copy_warns_if_it_will_write_to_the_bucket_of_its_original(tmp_path, has_moved_out):
+    team = BucketTeam(tmp_path / "original")
+    if has_moved_out:
+        team.say(MoveOut().command())
+    team.close()
+    incarnation.begin(str(team.path), incarnation.NOT_RECOVERING)
+    result = invoke("trust", str(shutil.copytree(team.path, tmp_path / "copy")))
+    said = " ".join(result.output.split())
+    assert (result.exit_code, "counts as soon" in said) == (0, True), said
+    assert ("writes and deletes in the bucket" in said, "`raft-chat restore`" in said) == (not has_moved_out,) * 2
