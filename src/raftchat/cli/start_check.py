@@ -15,7 +15,7 @@ import click
 
 from raftchat import __version__
 from raftchat._log import LogError
-from raftchat.cli import admin_sockets, local_nodes
+from raftchat.cli import admin_sockets, local_nodes, output
 from raftchat.cli.domain_options import PORT_TAKEN
 from raftchat.cli.join_options import needs_new_key
 from raftchat.cli.node_ports import Addresses, bind_http, bind_peer
@@ -48,6 +48,16 @@ def check(data_dir: str, own: Addresses, domain: str, *, authenticates: bool, jo
     if domain and (taken := others & {HTTP_PORT, HTTPS_PORT}):
         raise NodeFailed(CANNOT_START, f"--domain: port {min(taken)} {PORT_TAKEN}")
     click.echo(f"The options are valid for raft-chat {__version__}")
+
+
+def warn_of_bucket_keys(path: str) -> None:
+    """Say if the file has no keys. That is no refusal, because a node starts without its bucket."""
+    from raftchat.bucket import faults, keys  # Imported late: a node without the option has none of that package.
+
+    try:
+        keys.load(path)
+    except faults.BucketFailed as failure:
+        output.say(f"Warning: the node cannot use the bucket: {failure}. Correct --files-bucket-keys.", err=True)
 
 
 def _hosts_of(sockets: list[socket.socket]) -> list[str]:

@@ -88,3 +88,19 @@ def test_member_at_a_network_address_is_refused_without_its_key(directory: Path,
     (tmp_path / "member/cluster.key").touch(0o600)
     (tmp_path / "member/cluster.key").write_text("0123456789abcdef" * 4)
     assert not refusal(tmp_path / "member", "--cluster", ",".join(cluster))
+
+
+@pytest.mark.parametrize(
+    ("text", "warning"),
+    [(None, "No such file"), ("id:hush", "NAME=value"), ("AWS_ACCESS_KEY_ID=id\nAWS_SECRET_ACCESS_KEY=hush", "")],
+    ids=["missing", "malformed", "usable"],
+)
+def test_unusable_bucket_keys_bring_a_warning_but_no_refusal(directory: Path, text: str | None, warning: str) -> None:
+    keys = directory.parent / "bucket.keys"
+    if text is not None:
+        keys.write_text(text)
+    flags = "--files-bucket", "http://127.0.0.1:1/chat", "--files-bucket-keys", str(keys)
+    result = invoke("serve", "--check", "--data-dir", str(directory), "--cluster", URL, "--port", "12380", *flags)
+    assert (result.exit_code, "cannot use the bucket" in result.stderr) == (0, bool(warning)), result.output
+    assert warning in result.stderr
+    assert "hush" not in result.output
