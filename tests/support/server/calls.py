@@ -24,9 +24,9 @@ TURN, STUN, SECRET = "turn:turn.example.org:3478", "stun:turn.example.org", "a-s
 class Tab:
     """A socket with the flag, and the frames that it has not looked at."""
 
-    def __init__(self, office, token):
+    def __init__(self, office, token, flags=""):
         self.office, self.id, self.unseen = office, "", []
-        self.stream = office.sockets.enter_context(office.team.socket(token, "?built_in_calls=true"))
+        self.stream = office.sockets.enter_context(office.team.socket(token, f"?built_in_calls=true{flags}"))
 
     def send(self, name, **members):
         self.stream.send(json.dumps({name: members}))

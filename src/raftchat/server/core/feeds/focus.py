@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import Annotated
 
 from msgspec import Meta, field
@@ -13,6 +13,7 @@ from raftchat.server.core.feeds.frame import Frame
 from raftchat.server.core.feeds.me import MeFeed
 from raftchat.server.core.feeds.presence import PresenceFeed
 from raftchat.server.core.http.shape import Shape
+from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.visibility import is_external
 
 ROOMS_MAX, PEOPLE_MAX = 200, 1_000
@@ -59,6 +60,11 @@ class FocusFeed(Feed):
         " needs `show` for such a room. An older node ignores the flag; its `Hello` lacks `Focus`."
     )
 
+    def __init__(self, services: Services) -> None:
+        super().__init__(services)
+        self.on_missed: list[Callable[[Subscription, bytes], None]] = []
+        """Called with each room that a socket begins to get because it shows it."""
+
     def received(self, subscription: Subscription, frame: ShowRequest) -> None:
         services = self._services
         rooms = shown_keys(frame.show.rooms, services.config)
@@ -71,3 +77,5 @@ class FocusFeed(Feed):
             subscription.send(MissedFrame(Missed([key.decode() for key in missed], services.replica.applied_index)))
         for key in missed:
             MeFeed.of(services).send_record(subscription, key)
+            for listener in self.on_missed:
+                listener(subscription, key)

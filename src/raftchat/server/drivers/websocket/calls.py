@@ -14,6 +14,7 @@ from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.accounts.externals import ExternalChanged
 from raftchat.chat.rate_limit import RateLimit
 from raftchat.chat.rooms.access import AccessChanged
+from raftchat.chat.rooms.my_rooms import RecordChanged
 from raftchat.chat.team.calls import CallsChanged
 from raftchat.server.core.actions.auto_join import Joining
 from raftchat.server.core.calls.ice_servers import ice_servers, relay_secret
@@ -21,10 +22,12 @@ from raftchat.server.core.calls.participants import Participant, admit_participa
 from raftchat.server.core.calls.rosters import Call, Rosters, not_in_call
 from raftchat.server.core.calls.view import shown_call
 from raftchat.server.core.feeds.feed import AccountFeed, Subscription
+from raftchat.server.core.feeds.focus import FocusFeed
 from raftchat.server.core.feeds.frame import Frame
 from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.services.applying.applied import Slice
 from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.visibility import is_external
 from raftchat.server.drivers.websocket import call_frames
 
 _JOINS_PER_S, _JOINS_BURST = 0.2, 10
@@ -50,14 +53,17 @@ class _LocalParticipant:
 
 class BuiltInCallsFeed(AccountFeed):
     flag, frames, takes = "built_in_calls", call_frames.FROM_NODE, call_frames.FROM_CLIENT
-    note = ""
-    events = (CallsChanged, AccessChanged, ExternalChanged)
+    note = "With `focus`, `Call` begins only for rooms that the socket gets, and for the account's own call."
+    events = (CallsChanged, AccessChanged, ExternalChanged, RecordChanged)
 
     def __init__(self, services: Services) -> None:
         super().__init__(services)
         self._rosters = Rosters.of(services)
         self._rosters.on_change.append(self._announce)
         self._rosters.on_refusal = self._on_refusal
+        FocusFeed.of(services).on_missed.append(self._introduce)
+        self._informed: dict[bytes, set[Subscription]] = {}
+        """By room key: the sockets that have its call's list. They get each change, so that none keeps an old one."""
         self._by_id: dict[str, _LocalParticipant] = {}
         self._by_socket: dict[Subscription, _LocalParticipant] = {}
         self._signal_limit = RateLimit(call_frames.SIGNALS_PER_S, call_frames.SIGNALS_BURST)
@@ -69,33 +75,56 @@ class BuiltInCallsFeed(AccountFeed):
 
     def logged_in(self, subscription: Subscription, session: Session) -> None:
         super().logged_in(subscription, session)
-        for key, call in self._rosters.calls.items():
-            if call.participants and subscription.watches(key) and self._services.visibility.sees(session, key):
-                subscription.send(call_frames.CallFrame(key.decode(), shown_call(self._services, call)))
+        for key in self._rosters.calls:
+            self._introduce(subscription, key)
 
     def applied(self, applied: Slice) -> None:
         if applied.events(CallsChanged):
             self._rosters.failures_ms.clear()
             for each in self._by_id.values():
                 each.renew_at_s = -inf
-        # Somebody may have gained access to the room.
-        keys = {change.key for change in applied.events(AccessChanged)}
-        externals = {change.account for change in applied.events(ExternalChanged)}
-        for key, call in list(self._rosters.calls.items()):
-            if key in keys:
-                self._announce(call)
-            elif externals:
+        # Somebody may have gained access to a room, or joined it.
+        calls, private = self._rosters.calls, self._services.replica.state.access.rooms
+        for change in applied.events(AccessChanged):
+            if change.key in calls:
+                self._announce(calls[change.key], change.accounts if change.key in private else ())
+        if externals := {change.account for change in applied.events(ExternalChanged)}:
+            for call in list(calls.values()):
                 self._announce(call, externals)
+        for key, account in applied.events(RecordChanged):
+            if key in calls and key not in private:
+                for subscription in list(self._by_account.get(account or 0, ())):
+                    with self.serving([subscription]):
+                        self._introduce(subscription, key)
+
+    def _introduce(self, to: Subscription, key: bytes) -> None:
+        """Send the list of a room's call, unless the socket has it or does not need it."""
+        call, session = self._rosters.calls.get(key), self._by_account.get(self._account_of.get(to, 0), {}).get(to)
+        if call is None or not call.participants or session is None or to in self._informed.get(key, ()):
+            return
+        if self._needs(to, session, call) and self._may_know(to, session, key):
+            self._informed.setdefault(key, set()).add(to)
+            to.send(call_frames.CallFrame(key.decode(), shown_call(self._services, call)))
 
     def _announce(self, call: Call, only_to: Iterable[int] = ()) -> None:
         key, services = call.key, self._services
+        informed = self._informed.setdefault(key, set()) if call.participants else self._informed.pop(key, set())
         with self.serving_room(key):
             data = call_frames.CallFrame(key.decode(), shown_call(services, call)).encoded()
             private = services.replica.state.access.rooms.get(key)
             for account in list(only_to or (self._by_account if private is None else private.members)):
                 for each, session in list(self._by_account.get(account, {}).items()):
-                    if each.watches(key) and services.visibility.sees(session, key):
+                    if (each in informed or self._needs(each, session, call)) and self._may_know(each, session, key):
+                        informed.add(each)
                         each.socket.write(data)
+
+    def _needs(self, subscription: Subscription, session: Session, call: Call) -> bool:
+        """Without this, every page of a large team would get every change of the calls in all public rooms."""
+        is_reader = self._services.focuses.gets(subscription.socket, call.key)
+        return is_reader or session.account.id in call.accounts or is_external(session)
+
+    def _may_know(self, subscription: Subscription, session: Session, key: bytes) -> bool:
+        return subscription.watches(key) and self._services.visibility.sees(session, key)
 
     # A client's frames
 
@@ -234,6 +263,8 @@ class BuiltInCallsFeed(AccountFeed):
     def closed(self, subscription: Subscription) -> None:
         """The socket's participant stays in the roster until it expires: it may reconnect to another node."""
         super().closed(subscription)
+        for informed in self._informed.values():
+            informed.discard(subscription)
         self._forget(self._by_socket.get(subscription))
 
     def _forget(self, local: _LocalParticipant | None) -> None:
