@@ -196,7 +196,7 @@ export class Ongoing {
   #notesView(call) {
     const failures = failureTexts(call.peers);
     const isCutOff = call.state === "joined" && !call.isSignalling;
-    const texts = [TROUBLES[call.trouble ?? ""], ...failures, isCutOff && t("No server answers. The call goes on, but nobody can join it.")];
+    const texts = [TROUBLES[call.trouble ?? ""], ...failures, isCutOff && t("No server answers. The call goes on, but whoever joins now cannot talk with you.")];
     for (const text of this.#dismissed) if (!texts.includes(text)) this.#dismissed.delete(text);
     return texts.map((text) => {
       if (!text || this.#dismissed.has(text)) return null;
