@@ -40,7 +40,7 @@ IMPERSONAL_FILES = """
     hard-state identity life ballast ballast.parts/ removed other-histories former-members member-addresses options.toml
     former-options.toml restoring cluster.key joined.json signing-secrets/ reachability dns-command-output.* crashes
     last-backup last-offsite offsite.lock found-damage failing-disk scrub damaged disk-trend upgrade outage ping-error
-    pings-paused LOCK
+    pings-paused trusted-copy LOCK
 """
 NOT_COPIED = "Account PasswordHash Factors Avatar Scheduled SignOn Bot Mail"
 """The fields of an exported account that are secret, or that the download has in a form of its own."""

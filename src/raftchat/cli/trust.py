@@ -12,7 +12,7 @@ from raftchat.backup.copies import Copy
 from raftchat.cli import output
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.peer_access import NotAsked, fellow_views
-from raftchat.datadir import identity, incarnation, lock, removed
+from raftchat.datadir import identity, incarnation, lock, removed, trusted_copy
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.lock import DirectoryLock
 from raftchat.node.takeover import survivor
@@ -36,10 +36,9 @@ they are stopped, it cannot know: for such a copy, create a new cluster with raf
 Exit codes: 0 done, 2 wrong usage, 3 the node runs, or this directory has to recover or is outdated, 4 corrupt data.
 """
 
-# A trusted copy keeps its epoch and its claim, so the marker cannot tell it from the original.
-_SHARES_BUCKET = (
-    "Warning: this copy writes and deletes in the bucket, as its original does. If the original goes on, do not start "
-    "this copy: the original could lose files. Use `raft-chat restore` instead, whose copy only reads the bucket."
+_ONLY_READS = (
+    "It only reads the bucket, because its original may still run. If this copy replaces the original, run `raft-chat "
+    "bucket claim` once it has started."
 )
 
 
@@ -55,8 +54,9 @@ def trust(directory: str) -> None:
             stack.callback(_chown_to_owner, directory)  # Also after a refusal: root's files would block the node.
             is_copy = incarnation.resume(directory).recovering in incarnation.LOOKS_COPIED
             serving = _serving_member(directory) if is_copy else None
+            if shares_bucket := is_copy and serving is None and uses_bucket(directory):
+                trusted_copy.store(directory)
             trusted = serving is None and incarnation.trust(directory)
-            shares_bucket = trusted and uses_bucket(directory)
     if serving is not None:
         output.say(f"{directory}: nothing to do. {serving} has a leader, so start this node, and it recovers.")
         return
@@ -69,7 +69,7 @@ def trust(directory: str) -> None:
         else f"{directory}: nothing to do, as it is no copy: the node counts as it is"
     )
     if shares_bucket:
-        output.say(_SHARES_BUCKET, err=True)
+        output.say(_ONLY_READS, err=True)
 
 
 def _serving_member(directory: str) -> Place | None:
@@ -109,6 +109,6 @@ def _chown_to_owner(directory: str) -> None:
     """When run as root, give the written files to the directory's owner."""
     if os.geteuid() == 0:
         owner = os.stat(directory)
-        for name in (incarnation.FILE_NAME, lock.FILE_NAME):
+        for name in (incarnation.FILE_NAME, lock.FILE_NAME, trusted_copy.FILE_NAME):
             with suppress(FileNotFoundError):
                 os.chown(os.path.join(directory, name), owner.st_uid, owner.st_gid)

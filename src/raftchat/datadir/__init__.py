@@ -29,6 +29,7 @@
 | `upgrade` | the upgrade that waits for its turn: upgrade_note.py | nobody is told that it waits |
 | `outage` | the devices that were told of an outage: outage_note.py | they may be told again |
 | `ping-error`, `pings-paused` | why pings fail, and their pause after a restore: pings.py | the node pings |
+| `trusted-copy` | this copy has yet to give up its bucket: trusted_copy.py | it may write there as its original |
 | `LOCK` | locked by the supervisor while the node runs: lock.py | made again |
 
 Does not know Raft's rules, processes or peers. `segment_files.py`, `segment_records.py` and `index_file.py` read a log

@@ -31,7 +31,7 @@ def everything(store):
     return store.direct.list("files/", "", 1000)[0]
 
 
-@pytest.mark.parametrize("how", ["restore", "cp"])
+@pytest.mark.parametrize("how", ["restore", "cp", "cp and trust"])
 def test_a_copy_beside_its_original_changes_nothing_until_it_claims_the_bucket(new_cluster, store, tmp_path, how):
     original, copy = (with_bucket(new_cluster(1, *BUCKET_FLAGS), store, files_keep_ms=3000) for _ in range(2))
     admin = Admin(original)
@@ -43,6 +43,8 @@ def test_a_copy_beside_its_original_changes_nothing_until_it_claims_the_bucket(n
             command("restore", tmp_path / "backup", "--data-dir", copy[1].data_dir, "--cluster", copy.peers[0])
         else:
             shutil.copytree(original[1].data_dir, copy[1].data_dir, ignore=shutil.ignore_patterns("*.tmp", "*.sock"))
+        if how == "cp and trust":
+            command("trust", copy[1].data_dir)
         ada.share("hall", NEW)
         wait_offloaded(original, NEW)
     # With keys of its own, so that the store can tell its requests apart.

@@ -1,6 +1,6 @@
 """Random commands about the bucket, for the simulator and for random logs."""
 
-from raftchat.chat.files.bucket import BeginPeriod, Claim, MoveOut, NoteLost, NoteMarked, NoteObjects, NoteSwept
+from raftchat.chat.files.bucket import BeginPeriod, Claim, GiveUp, MoveOut, NoteLost, NoteMarked, NoteObjects, NoteSwept
 
 _URL, _KEEP_MS = "https://s3.example.org/chat", 1000
 
@@ -23,5 +23,6 @@ def about_bucket(random, state):
         *[NoteObjects(stored)] * 4,
         *[NoteLost([lost[:2]])] * 2,
         MoveOut(),
+        GiveUp(),
     ]
     return [each.command() for each in acts]

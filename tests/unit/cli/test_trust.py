@@ -7,7 +7,7 @@ import pytest
 
 from raftchat.chat.files.bucket import MoveOut
 from raftchat.cli import peer_access
-from raftchat.datadir import incarnation
+from raftchat.datadir import incarnation, trusted_copy
 from raftchat.datadir.cluster_view import ClusterView, Standing
 from tests.support.command_line import invoke
 from tests.support.storage.bucket_directory import BucketTeam
@@ -48,7 +48,7 @@ def test_copied_directory_is_trusted_only_if_no_intact_member_has_a_newer_log(
 
 @pytest.mark.slow
 @pytest.mark.parametrize("has_moved_out", [False, True])
-def test_trusting_a_copy_warns_if_it_will_write_to_the_bucket_of_its_original(tmp_path, has_moved_out):
+def test_a_trusted_copy_is_marked_to_give_up_the_bucket_of_its_original(tmp_path, has_moved_out):
     team = BucketTeam(tmp_path / "original")
     if has_moved_out:
         team.say(MoveOut().command())
@@ -57,4 +57,4 @@ def test_trusting_a_copy_warns_if_it_will_write_to_the_bucket_of_its_original(tm
     result = invoke("trust", str(shutil.copytree(team.path, tmp_path / "copy")))
     said = " ".join(result.output.split())
     assert (result.exit_code, "counts as soon" in said) == (0, True), said
-    assert ("writes and deletes in the bucket" in said, "`raft-chat restore`" in said) == (not has_moved_out,) * 2
+    assert ("bucket claim`" in said, trusted_copy.exists(str(tmp_path / "copy"))) == (not has_moved_out,) * 2

@@ -84,6 +84,10 @@ class MoveOut(BucketAct, tag="out"):
     """All nodes keep all files again."""
 
 
+class GiveUp(BucketAct, tag="give_up"):
+    """The cluster may be a copy that has its original's epoch, so it only reads until the next `Claim`."""
+
+
 class _Stored(msgspec.Struct, array_like=True):
     url: str = ""
     """The leader's last `--files-bucket`. Only for display: each node uses its own option."""
@@ -104,6 +108,7 @@ class _Stored(msgspec.Struct, array_like=True):
     """The log index of the last `MoveOut`. A member that has all files up to it no longer needs the bucket."""
     is_in_doubt: bool = False
     """The bucket that was claimed may lack recorded objects, so no node evicts a file until a sweep has checked."""
+    is_given_up: bool = False
 
 
 class Bucket(Part):
@@ -123,7 +128,7 @@ class Bucket(Part):
         return self.use.starts_ms[-1][0] if self else 0
 
     def is_claimed_in(self, epoch: int) -> bool:
-        return bool(self) and self.use.epoch == epoch
+        return bool(self) and self.use.epoch == epoch and not self.use.is_given_up
 
     def owns(self, epoch: int, marker: Marker) -> bool:
         """Whether the cluster of this epoch may change the bucket that has this marker."""
@@ -177,6 +182,8 @@ class Bucket(Part):
                 for digest, generation in given.objects:
                     if (stored := objects.get(digest)) is not None and stored.generation == generation:
                         objects.remove(digest)
+            case GiveUp():
+                use.is_given_up = True
             case MoveOut() if objects:
                 objects.clear()
                 use.spared, use.left_index, state.files.changed = self.period, entry.index, None
@@ -188,7 +195,7 @@ class Bucket(Part):
             return "bucket_foreign"
         period = max(self.period, given.found_period) + 1
         use.url, use.keep_ms, use.team, use.epoch = given.url, given.keep_ms, given.team, given.epoch
-        use.claim, use.replaces, use.spared = given.claim, given.found, period
+        use.claim, use.replaces, use.spared, use.is_given_up = given.claim, given.found, period, False
         use.starts_ms.append((period, time_ms))
         state.files.objects.period, use.is_in_doubt = period, state.files.objects.count > 0
         return None

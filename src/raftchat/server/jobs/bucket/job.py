@@ -5,10 +5,12 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable
 
-from raftchat.chat.files.bucket import NoteLost
+from raftchat.chat.files.bucket import GiveUp, NoteLost
 from raftchat.chat.files.objects import BucketObject
+from raftchat.datadir import trusted_copy
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.files.bucket import ask_bucket
+from raftchat.server.core.files.worker_files import WorkerFiles
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services
 from raftchat.server.jobs.bucket.copying import Copying
@@ -30,6 +32,7 @@ class BucketWork:
     async def run(self) -> None:
         """Run until cancelled. One worker of each node does this."""
         services, ownership = self._services, self._ownership
+        await self._give_up_if_copied()
         steps = (
             self._heartbeat,
             self._report_losses,
@@ -42,6 +45,19 @@ class BucketWork:
                     tasks.create_task(self._repeat(step))
         except ExceptionGroup as errors:
             raise errors.exceptions[0] from None  # The worker has to recognize damage to the table.
+
+    async def _give_up_if_copied(self) -> None:
+        """After `raft-chat trust`, the original may still run. So nothing is changed until an administrator claims."""
+        services = self._services
+        await services.replica.wait_replayed()
+        directory = WorkerFiles.of(services).data_dir
+        while trusted_copy.exists(directory):
+            try:
+                await commit_change(services, GiveUp().command())
+            except Problem:
+                await asyncio.sleep(_POLL_S)
+            else:
+                trusted_copy.remove(directory)
 
     async def _repeat(self, step: Callable[[], Awaitable[bool]]) -> None:
         """`step` returns whether it has more to do at once."""
