@@ -334,6 +334,7 @@ def test_a_sweep_that_meets_many_failures_ends_and_begins_again(leader, monkeypa
 
 def test_an_error_reaches_the_worker_as_what_it_is(leader, monkeypatch):
     monkeypatch.setattr(BucketWork, "_give_up_if_copied", Leader.wait_current)
+
     async def step(_):
         raise LookupError
 

@@ -45,6 +45,10 @@ RUNNING_MAX = 4
 """How many downloads one worker sends at a time."""
 VALID_MS = 10 * 60_000
 _BUSY_S = 60
+_CONTENT = {
+    f"application/{name}": {"schema": {"type": "string", "format": "binary"}} for name in ("octet-stream", "zip")
+}
+"""A client that openapi-python-client generates returns only the first of these types."""
 _HEADERS = (
     (b"content-type", b"application/zip"),
     (b"content-disposition", b'attachment; filename="my-data.zip"'),
@@ -124,7 +128,7 @@ class _Downloads:
         "GET /me/downloads/{id}",
         "getMyData",
         "One's own data, as a ZIP file",
-        answers=api.answer({"type": "string", "format": "binary"}, "The archive", media_type="application/zip"),
+        answers={"200": {"description": "The archive", "content": _CONTENT, "headers": api.INDEX_HEADER}},
         errors=(400, 401, 403, 404, 429, 503),
         description=(
             f"{_LOGIN_ONLY} `index.html` is for people. In the folder `json`, the index has the `Account`,"
