@@ -299,7 +299,7 @@ def test_frames(company):
             )
 
 
-def test_calls_in_other_rooms(company):
+def test_an_external_person_learns_nothing_of_calls_in_other_rooms(company):
     company.must("PUT", "/team/calls", company.ada, {"BuiltIn": True})
 
     def opened(token):

@@ -103,7 +103,7 @@ def test_copy_that_is_older_than_the_bucket_keeps_deleted_files_warns(tmp_path, 
 
 
 @pytest.mark.parametrize("case", ["owner", "restored", "moving out"])
-def test_only_the_owner_of_a_bucket_in_use_renews_the_promise_with_each_backup(tmp_path, monkeypatch, case):
+def test_files_keep_counts_from_the_backups_time_only_for_the_owner_of_a_bucket_in_use(tmp_path, monkeypatch, case):
     monkeypatch.chdir(tmp_path)
     team = BucketTeam(tmp_path / "node", age_days=9)
     if case == "moving out":
@@ -207,12 +207,12 @@ def test_no_damaged_page_of_the_table_makes_a_file_of_the_bucket_count_as_lost(t
         ([0, 7, 7.1, 14], 4, 29),  # One was made by hand.
     ],
 )
-def test_advice_follows_the_usual_pace_of_backups(days, keep, advice):
+def test_the_advised_files_keep_follows_the_usual_interval_of_backups(days, keep, advice):
     kept = Rotation.of([int(day * DAY_MS) for day in days], keep, 8 * DAY_MS)
     assert days_to_keep(kept.kept_ms, 8 * DAY_MS) == advice
 
 
-def test_weekly_backup_warns_and_tells_the_node(team, tmp_path):
+def test_weekly_backups_that_outlive_files_keep_warn_and_are_reported_by_the_node(team, tmp_path):
     team.close()
     assert "--files-keep" not in run("backup weekly --keep 4 --data-dir node")
     (first,) = (tmp_path / "weekly").glob("2*")

@@ -101,7 +101,7 @@ def test_a_file_is_put_listed_read_and_deleted(objects, data):
         objects.read(stored)
 
 
-def test_a_prefix_is_empty_has_files_or_has_a_marker(store, objects):
+def test_reading_the_marker_tells_an_empty_prefix_from_unmarked_files_and_from_a_damaged_marker(store, objects):
     put(BucketObjects(store.config(files_bucket=f"{store.url}2")))
     assert objects.marker() == ABSENT
     put(objects)
@@ -114,7 +114,7 @@ def test_a_prefix_is_empty_has_files_or_has_a_marker(store, objects):
     assert fault_of(objects.marker) == "wrong_bytes"
 
 
-def test_pages_have_each_object_once_and_nothing_else(store, objects):
+def test_the_pages_of_a_list_have_each_files_object_once_and_no_foreign_object(store, objects):
     stored, store.page_max = [put(objects, b"%d" % number) for number in range(3)], 2
     for name in ("files/0", "files/00", "files/notes.txt"):
         store.direct.put(name, io.BytesIO(DATA), len(DATA), sha256(DATA).hexdigest())
@@ -138,7 +138,7 @@ def test_a_download_passes_over_a_damaged_and_a_missing_object(store, objects):
     ("state", "fault"),
     [("down", "unreachable"), ("slow", "slow"), ("full", "full"), ("wrong", "wrong_bytes"), ("refusing", "denied")],
 )
-def test_each_state_of_the_store_has_its_fault_and_no_log_has_a_key(store, caplog, state, fault):
+def test_each_way_in_which_the_store_fails_is_named_and_no_key_is_logged(store, caplog, state, fault):
     caplog.set_level(logging.DEBUG)
     store.fault = state
     assert fault_of(put, BucketObjects(store.config(bucket_timeout_ms=50 if state == "slow" else 20_000))) == fault
@@ -186,7 +186,7 @@ def error(code):
     ],
     ids=lambda value: str(value)[:45],
 )
-def test_an_answer_has_the_fault_whose_remedy_helps_and_no_redirect_is_followed(store, status, body, fault):
+def test_an_unexpected_answer_is_classified_by_its_cause_and_no_redirect_is_followed(store, status, body, fault):
     with answering(store, status, body) as objects:
         assert fault_of(objects.marker) == fault
     assert not store.requests
@@ -236,7 +236,7 @@ def test_tls_needs_a_known_authority_and_only_a_public_store_is_called_through_t
     assert b"Basic YWRhOnB3" in head
 
 
-def test_no_profile_endpoint_or_proxy_of_the_surroundings_counts(store, tmp_path, monkeypatch):
+def test_aws_profiles_and_the_environments_endpoints_and_proxies_are_ignored(store, tmp_path, monkeypatch):
     (aws := tmp_path / ".aws").mkdir()
     (aws / "credentials").write_text(f"[default]\n{store.keys_file.read_text()}[own]\n{store.keys_file.read_text()}")
     with relay(store.endpoint) as (port, connections):

@@ -19,7 +19,7 @@ LINES = f"AWS_ACCESS_KEY_ID={KEY_ID}\nAWS_SECRET_ACCESS_KEY={SECRET}\n"
         ("https://s3.us-west-004.example.com/b", ("https://s3.us-west-004.example.com", "b", "", "us-west-004")),
     ],
 )
-def test_addresses(url, parts):
+def test_a_url_is_split_into_endpoint_bucket_prefix_and_region(url, parts):
     assert address.parse(url) == address.parse(str(address.parse(url))) == parts
 
 
@@ -50,7 +50,7 @@ def test_a_refused_address_gets_advice_and_is_not_quoted(url, advice):
         f"[default]\naws_access_key_id = {KEY_ID}\naws_secret_access_key = {SECRET}\noutput = json\n".encode(),
     ],
 )
-def test_files_of_keys(tmp_path, data):
+def test_a_file_of_keys_is_read_in_each_usual_syntax_and_encoding(tmp_path, data):
     (path := tmp_path / "keys").write_bytes(data)
     assert keys.load(str(path)) == keys.Keys(KEY_ID, SECRET, "", "")
     assert "hush" not in repr(keys.load(str(path)))
@@ -73,7 +73,7 @@ def test_a_refused_file_of_keys_is_explained_and_not_quoted(text, reason):
     assert (raised.value.fault, "hush" in str(raised.value), KEY_ID in str(raised.value)) == ("no_keys", False, False)
 
 
-def test_the_environment_counts_only_without_a_file(tmp_path, monkeypatch):
+def test_keys_come_from_the_environment_only_without_a_file_of_keys(tmp_path, monkeypatch):
     for name, value in {keys.KEY_ID: KEY_ID, keys.SECRET: SECRET, keys.TOKEN: "token", keys.REGION: "eu"}.items():
         monkeypatch.setenv(name, value)
     assert keys.load("") == keys.Keys(KEY_ID, SECRET, "token", "eu")

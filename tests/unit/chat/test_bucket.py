@@ -73,7 +73,7 @@ def test_a_claim_replaces_only_the_marker_that_it_found_and_holds_for_one_epoch(
 
 
 @pytest.mark.parametrize("fields", [{"is_first": True}, {"team": "other"}])
-def test_a_late_first_claim_and_another_teams_are_refused(story, fields):
+def test_a_repeated_initial_claim_and_the_claim_of_another_team_are_refused(story, fields):
     before = story.state.bucket.to_json()
     assert story.claim(**fields) == "bucket_foreign"
     assert story.state.bucket.to_json() == before
@@ -167,7 +167,7 @@ def test_a_late_note_records_no_deleted_file_and_no_object_that_a_deletion_may_h
     assert story.surplus(old) == story.surplus(old, new._replace(tag=1)) == [], "the new one is lost or overwritten"
 
 
-def test_notes_change_only_the_object_that_they_name(story):
+def test_a_record_of_a_stored_or_lost_object_changes_only_the_generation_that_it_names(story):
     story.post(A)
     stored, objects = story.store(A), story.state.files.objects
     story.pass_periods()

@@ -90,6 +90,6 @@ def test_no_needed_object_is_deleted_and_no_other_stays(seed):
 
 
 @pytest.mark.deep
-def test_the_same_on_many_seeds():
+def test_no_needed_object_is_deleted_and_no_other_stays_on_many_seeds():
     for seed in range(4, 200):
         check_seed(seed)

@@ -44,7 +44,7 @@ def test_the_keys_are_copied_for_the_service_alone_and_the_option_can_be_removed
     assert (options_of_the_node()["files_bucket"], store.requests) == ("", {})
 
 
-def test_keys_of_the_environment_are_taken_but_replace_none(store, monkeypatch):
+def test_keys_of_the_environment_are_installed_but_never_replace_installed_ones(store, monkeypatch):
     assert "needs --files-bucket-keys" in install(f"--files-bucket {store.url}", 2)
     with_keys(monkeypatch)
     install(f"--files-bucket {store.url}")
@@ -53,7 +53,7 @@ def test_keys_of_the_environment_are_taken_but_replace_none(store, monkeypatch):
     assert systemd.BUCKET_KEYS.read_text() == store.keys_file.read_text()
 
 
-def test_what_the_store_refuses_changes_nothing(store, tmp_path):
+def test_an_install_with_a_wrong_bucket_or_wrong_keys_changes_nothing(store, tmp_path):
     install(" ".join(store.flags))
     before = systemd.CONFIG.read_text(), systemd.BUCKET_KEYS.read_text()
     assert "no such bucket" in install(f"--files-bucket {store.endpoint}/mistyped/team", 1)

@@ -78,7 +78,7 @@ def test_the_files_that_were_not_read_for_longest_go_until_the_rest_fits(tmp_pat
     assert node.disk.walks == walks
 
 
-def test_the_bound_holds_while_files_arrive(tmp_path):
+def test_the_cache_stays_within_its_limit_while_files_arrive(tmp_path):
     node = Node(tmp_path, 4)
     for _ in range(4):
         node.add(3)
@@ -139,7 +139,7 @@ def test_on_a_small_disk_the_cache_leaves_space_for_two_uploads(tmp_path):
     assert node.cache.admits(SIZE_BYTES)
 
 
-def test_a_node_that_is_cut_off_lists_few_files_and_does_not_walk_on_and_on(tmp_path, monkeypatch):
+def test_a_node_that_is_cut_off_bounds_its_list_of_evicted_files_and_stops_scanning(tmp_path, monkeypatch):
     monkeypatch.setattr(cache_module, "_EVICTED_MAX", 3)
     node = Node(tmp_path, 0)
     node.add(8)

@@ -135,6 +135,19 @@ def test_an_emptied_prefix_proves_no_loss(node, store):
     assert (node.read()[0], node.bucket.fetch_missing(DIGEST), node.ask("lost")) == (Holding.FAILED, Holding.FAILED, [])
 
 
+@pytest.mark.parametrize("doubt", [None, "no marker", "another team's marker", "a new claim"])
+def test_a_node_evicts_nothing_while_the_bucket_may_lack_the_recorded_objects(tmp_path, store, doubt):
+    node = Node(tmp_path, store, files_cache_bytes=0)
+    node.local.store.add(io.BytesIO(DATA))
+    if doubt == "no marker":
+        node.s3.delete(MARKER)
+    elif doubt == "another team's marker":
+        node.objects.mark(Marker("other", "first", 1, 0))
+    elif doubt == "a new claim":
+        node.claim(claim="second")
+    assert [*node.round().local.inventory.evicted] == ([] if doubt else [DIGEST])
+
+
 def test_nobody_waits_for_a_store_that_is_down(node, store):
     store.fault = "down"
     assert (node.ask("marker"), node.fault) == (Holding.FAILED, "unreachable")

@@ -194,6 +194,20 @@ def test_only_the_owners_leader_changes_the_bucket(leader, who):
     assert leader.log.last_index == last_index
 
 
+def test_a_sweep_stops_deleting_when_a_copy_claims_the_bucket_in_the_middle_of_a_page(leader, monkeypatch):
+    def answer(request, usual=leader._answer):
+        if request["Act"] == "delete":
+            leader.marker = Marker(leader.marker.team, "copy", 99, 0)
+            leader.now_ms += leader.config.bucket_heartbeat_ms
+        return usual(request)
+
+    for digest in (A, B, C):
+        leader.add(digest, 1)
+    monkeypatch.setattr(leader, "_answer", answer)
+    asyncio.run(leader.sweep())
+    assert leader.in_bucket() == [B, C]
+
+
 def test_a_displaced_leader_does_not_read_the_marker_at_every_step_and_goes_on_once_it_has_a_claim(leader):
     leader.post(A)
     leader.marker = Marker(leader.marker.team, "copy", 99, 0)
@@ -288,7 +302,7 @@ def test_a_sweep_across_pages_finds_what_is_surplus_lost_and_overwritten(leader)
     assert leader.asked["verify"] == 4
 
 
-def test_a_period_has_one_sweep(leader):
+def test_the_bucket_is_not_swept_again_within_a_period(leader):
     for _ in range(5):
         asyncio.run(leader.sweeping.step())
     assert not leader.asked
@@ -332,7 +346,7 @@ def test_a_sweep_that_meets_many_failures_ends_and_begins_again(leader, monkeypa
     assert leader.in_bucket() == []
 
 
-def test_an_error_reaches_the_worker_as_what_it_is(leader, monkeypatch):
+def test_an_error_of_a_step_reaches_the_worker_without_an_exception_group(leader, monkeypatch):
     monkeypatch.setattr(BucketWork, "_give_up_if_copied", Leader.wait_current)
 
     async def step(_):

@@ -1,4 +1,4 @@
-"""What people are told of a file that only the bucket has, while no node can give it."""
+"""What people get of a file that only the bucket has, while that fails."""
 
 import io
 import json
@@ -51,3 +51,18 @@ def test_a_file_is_posted_again_without_the_bucket_and_can_wait_during_a_move_ou
         team.change("move-out", Force=True)
         refusal = team.ask("POST", "/rooms/hall", team.ada, {"Files": [DIGEST]}).json()
     assert (refusal["code"], "not back from the bucket" in refusal["detail"]) == ("file_not_stored", True)
+
+
+@pytest.mark.parametrize(("second", "status"), [(b"abc", 200), (b"abd", 503)])
+def test_wrong_bytes_from_the_bucket_are_not_served_and_are_asked_for_once_more(offloaded, second, status):
+    asked, pieces = [], [b"abd", second, b"abc"]
+
+    async def files(_, request):
+        asked.append(request["Want"])
+        return Holding.STORED, pieces.pop(0) if request["Want"] == "piece" else b""
+
+    with pytest.MonkeyPatch.context() as monkeypatch:
+        monkeypatch.setattr(RaftLink, "files", files)
+        answer = offloaded.ask("GET", f"/files/{DIGEST}/a.txt", offloaded.ada)
+    assert (answer.status_code, answer.content == b"abc") == (status, status == 200)
+    assert asked == ["piece", "check", "piece"]

@@ -45,9 +45,10 @@ def test_a_node_without_the_option_has_no_metrics_of_a_bucket(team):
 
 
 @pytest.mark.parametrize(("method", "path"), [("GET", ""), ("POST", "/claim"), ("POST", "/move-out")])
-def test_it_is_for_administrators(team, method, path):
+def test_only_administrators_see_claim_or_leave_the_bucket(team, method, path):
     team.move_in(is_copy=True)
     assert team.ask(method, f"/team/bucket{path}", "").status_code == 401
+    assert team.ask(method, f"/team/bucket{path}", team.bob).json()["code"] == "admin_only"
     assert (team.bucket()["State"], audited(team)) == ("unclaimed", [])
 
 

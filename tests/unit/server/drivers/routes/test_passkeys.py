@@ -1,11 +1,12 @@
 """Passkeys, with a stand-in that also does what no browser would. tests/browser/ has Chromium's authenticator."""
 
-import threading
 from copy import deepcopy
+from types import SimpleNamespace
 
 import pytest
 
 from raftchat.chat.attention.push import AddDevice
+from raftchat.server.core.factors import passkeys
 from raftchat.server.jobs.domain.former_users import users_of
 from tests.support.server.people import PASSWORD
 from tests.support.stand_ins.authenticator import PRESENT, Passkey
@@ -54,13 +55,15 @@ def test_a_challenge_works_once_and_not_for_long(company):
 
 
 @pytest.mark.slow
-def test_a_challenge_waits_for_the_key_that_an_imported_cluster_gets_after_its_start(company):
+def test_a_challenge_waits_for_the_key_that_an_imported_cluster_gets_after_its_start(company, monkeypatch):
+    async def key_arrives(_):
+        team.setup_code = "of the first leader"
+
     passkey, team = company.add_passkey(company.bob), company.state.team
     team.setup_code = ""
-    arrival = threading.Timer(0.2, setattr, (team, "setup_code", "of the first leader"))
-    arrival.start()
+    monkeypatch.setattr(passkeys, "asyncio", SimpleNamespace(sleep=key_arrives))
     answer = company.signed(passkey)
-    arrival.join()
+    assert team.setup_code, "the request has not waited"
     assert tried(company, answer) == "bob"
 
 

@@ -24,7 +24,7 @@ from raftchat.server.core.services.sealing import seal
 from raftchat.server.drivers.websocket import call_frames
 from raftchat.server.drivers.websocket import calls as calls_feed
 from tests.support.server.calls import SECRET, STUN, TURN, Tab, office, quick_looks
-from tests.support.server.people import login
+from tests.support.server.people import login, member
 from tests.support.server.team import ADMIN
 from tests.support.waiting import wait_for
 from tests.unit.server.social_team import team
@@ -113,6 +113,25 @@ def test_whoever_loses_a_right_is_dropped_by_the_others_even_if_its_node_is_down
         assert (yan.ends(), yan.got("CallSignalled")) == (["room_not_found"], [])
 
 
+def test_no_signal_of_somebody_who_was_removed_arrives_while_they_are_still_listed(office, monkeypatch):
+    for feature in (Rosters, calls_feed.BuiltInCallsFeed):
+        monkeypatch.setattr(feature.of(office.services), "tick", lambda: None)
+    zoe, yan = office.tab("zoe").join(), office.tab("yan").join()
+    office.team.take_out("yan")
+    office.team.signal("call signal", yan.id, zoe.id, "offer")
+    assert zoe.got("CallSignalled") == []
+    assert yan.id in Rosters.of(office.services).participants
+
+
+def test_a_read_only_token_neither_joins_nor_declines_a_call(office):
+    token = office.team.ask("POST", "/me/tokens", office.team.yan, {"ReadOnly": True}).json()["Token"]
+    reader, room = office.tab(token), office.direct()
+    zoe = office.tab("zoe").join(room)
+    assert reader.refusal(room) == ["token_read_only"]
+    reader.send("DeclineCall", RoomName=room)
+    assert zoe.got("Call")[-1]["Ringing"] == ["yan"]
+
+
 def test_a_participant_resumes_at_a_worker_that_never_heard_of_it(office):
     zoe, yan = office.tab("zoe").join(), office.tab("yan").join()
     office.noted(2)
@@ -159,7 +178,7 @@ def test_joining_in_another_room_leaves_the_first_call(office):
     wait_for("the first line ends", lambda: office.lines()[0]["BuiltInCall"]["State"] == "ended")
 
 
-def test_one_too_many_is_told_why_and_yields_to_somebody_who_was_there_before(office, monkeypatch):
+def test_a_full_call_refuses_a_newcomer_and_gives_a_returning_participant_their_seat_back(office, monkeypatch):
     monkeypatch.setattr(rosters, "PARTICIPANTS_MAX", 2)
     zoe, yan, bob = office.tab("zoe").join("hall"), office.tab("yan").join("hall"), office.tab("bob")
     assert bob.refusal("hall") == ["call_full"]
@@ -167,6 +186,14 @@ def test_one_too_many_is_told_why_and_yields_to_somebody_who_was_there_before(of
     bob.join("hall")
     yan.stay()
     assert (bob.ends(), bob.lists()[-1]) == (["call_full"], ["zoe", "yan"])
+
+
+@pytest.mark.slow
+def test_eight_people_join_a_call_and_the_ninth_is_refused(office):
+    *eight, ninth = "zoe", "yan", "bob", *(member(office.team.worker, f"guest{number}") for number in range(6))
+    for each in eight:
+        office.tab(each).join("hall")
+    assert office.tab(ninth).refusal("hall") == ["call_full"]
 
 
 def test_a_direct_call_rings_until_it_is_answered_on_any_device(office):
@@ -177,7 +204,7 @@ def test_a_direct_call_rings_until_it_is_answered_on_any_device(office):
     assert [call["Ringing"] for call in laptop.got("Call")] == [["yan"], [], []]
 
 
-def test_an_unanswered_call_stops_ringing_and_becomes_a_new_message(office):
+def test_an_unanswered_call_stops_ringing_and_is_posted_anew_as_missed(office):
     room, yan = office.direct(), office.tab("yan")
     zoe = office.tab("zoe").join(room)
     office.noted(1)
@@ -202,7 +229,7 @@ def test_a_declined_call_says_so_and_the_next_one_rings_again(office):
     assert zoe.join(room).got("Call")[-1]["Ringing"] == ["yan"]
 
 
-def test_a_new_call_rings_while_the_last_one_waits_for_a_closed_lid(office):
+def test_a_new_call_rings_while_the_last_one_waits_for_a_silent_participant(office):
     room = office.direct()
     zoe, yan = office.tab("zoe").join(room), office.tab("yan").join(room)
     office.noted(2)
@@ -269,6 +296,19 @@ def test_signals_and_joins_are_limited_in_size_and_rate(office):
     for _ in range(10):
         yan.stream.send('{"JoinCall":{"RoomName":"vault"}}')
     assert "too_many_posts" in yan.ends()
+
+
+def test_the_size_of_a_signal_is_counted_in_bytes(office):
+    zoe = office.tab("zoe").join()
+    zoe.stream.send(json.dumps({"CallSignal": {"To": zoe.id, "Data": "é" * (16 * 1024 + 1)}}, ensure_ascii=False))
+    assert [each["Code"] for each in zoe.got("CallRefused")] == ["signal_too_long"]
+
+
+def test_empty_signals_count_towards_the_rate_limit(office):
+    zoe = office.tab("zoe").join()
+    for _ in range(call_frames.SIGNALS_BURST + 1):
+        zoe.stream.send('{"CallSignal":{"To":"","Data":""}}')
+    assert [each["Code"] for each in zoe.got("CallRefused")] == ["too_many_signals"]
 
 
 def test_credentials_are_coturns_and_follow_the_settings_and_the_secret_stays_out_of_sight(office):
@@ -475,7 +515,7 @@ def test_a_worker_that_is_behind_does_not_lift_relay_only(office, monkeypatch):
     assert [each["RelayOnly"] for each in again.got("CallJoined")] == [True]
 
 
-def test_a_dead_node_costs_each_of_its_calls_one_frame(office):
+def test_participants_who_fall_silent_together_leave_the_list_in_one_frame(office):
     bob = office.tab("bob")
     for name in ("zoe", "yan"):
         office.tab(name).join("hall")
@@ -491,3 +531,11 @@ def test_only_the_external_person_who_gains_a_room_is_told_of_its_call(office):
     team.worker.call(lambda: team.state.journal.note(ExternalChanged(team.account("bob"))))
     team.commit(SetBuiltInCalls().command())
     assert (zoe.lists(), bob.lists()) == ([], [["zoe"]])
+
+
+def test_an_external_person_whose_rooms_change_is_not_told_of_a_call_in_another_room(office):
+    team, bob = office.team, office.tab("bob")
+    office.tab("zoe").join()
+    team.worker.call(lambda: team.state.journal.note(ExternalChanged(team.account("bob"))))
+    team.commit(SetBuiltInCalls().command())
+    assert bob.lists() == []

@@ -29,7 +29,7 @@ def test_a_store_that_is_down_for_all_gives_one_notice(team):
     assert REMEDIES["unreachable"] in notice
 
 
-def test_another_fault_is_told_once_if_it_lasts(team):
+def test_a_change_of_the_stores_fault_gives_one_more_notice_if_it_lasts(team):
     def fails(fault, *after_s):
         team.reports = {node: {"Bucket": {"Fault": fault, "Error": fault}} for node in team.reports}
         return [notice for each in (0, *after_s) for notice in team.check(each)]
@@ -66,7 +66,7 @@ def test_a_member_without_the_option_is_a_problem_until_the_team_moves_out(team)
     assert "give the nodes `--files-bucket` again" in only(team, "files_gone")
 
 
-def test_the_option_waits_for_an_upgrade(tmp_path):
+def test_health_says_that_the_bucket_is_unused_until_all_nodes_are_upgraded(tmp_path):
     with team_with_bucket(tmp_path, level=5) as team:
         assert "until all nodes are upgraded" in only(team, "bucket_missing")
 
@@ -80,7 +80,7 @@ def test_the_option_waits_for_an_upgrade(tmp_path):
         (True, ABSENT, "lacks this team's marker"),
     ],
 )
-def test_a_prefix_that_is_not_the_teams(team, is_in_use, marker, said):
+def test_a_prefix_that_is_not_the_teams_is_a_problem_that_names_the_node_and_the_cause(team, is_in_use, marker, said):
     if is_in_use:
         team.move_in()
     team.reports[2] = {"Bucket": msgspec.to_builtins(marker)}
@@ -119,7 +119,7 @@ def test_a_copy_is_told_to_claim_or_to_move_out(team):
     assert team.problems() == []
 
 
-def test_a_low_disk_names_the_cache(team):
+def test_the_remedy_for_a_low_disk_names_the_cache_and_its_size(team):
     team.move_in()
     team.reports[2] = {
         "Disk": {"FreeBytes": 1, "SizeBytes": 1 << 30, "BytesPerDay": 0},
