@@ -204,13 +204,13 @@ def test_somebody_who_is_removed_stops_receiving_although_their_page_ignores_it(
     )
     talk(ada, bob, eve)
     eve.run(STUBBORN)
-    time.sleep(10)  # so that she is on no list either
+    ada.wait("eve is off the list", lambda: len(net.ask("GET", "/rooms/secret/call")["Participants"]) == 2)
     eve.record()
     eve.receives("sound", 2)
     removed_ms = time.time() * 1000
     net.ask("DELETE", "/rooms/secret/members/eve")
     talk(ada, bob)
-    time.sleep(8)
+    time.sleep(8)  # Longer than the bound, so that packets that still came would show.
     took_s = (eve.run(LAST_PACKET_MS) - removed_ms) / 1000
     figure(f"the last packet came {took_s:.1f} s after the removal")
     assert took_s < 5

@@ -51,7 +51,6 @@ CANNOT_BE_SAID = {
     "profile_character",
     "retention_out_of_range",  # of quantities with a unit
     "url_invalid",  # a port above 65535
-    "url_missing",  # that a change of the calls' settings needs any one of its members
     "call_url_invalid",
     "call_servers_invalid",
     "call_secret_invalid",  # spaces around it, and the name of coturn's option, are left out first
@@ -157,6 +156,8 @@ def test_every_answer_is_as_the_document_says(case: schemathesis.Case, node: Nod
         # 401 and 403 are about who asks, 429 about how often.
         allowed = response.status_code in (401, 403, 404, 409, 429) or response.json()["code"] in CANNOT_BE_SAID
         allowed = allowed or len(CURSORS & set(case.query or ())) > 1
+        # A change of the calls' settings needs any one of its members.
+        allowed = allowed or (case.path, response.json()["code"]) == ("/team/calls", "url_missing")
         # A form needs a text or a file.
         allowed = allowed or (is_upload and response.json()["code"].startswith(("message_", "user_", "invalid_")))
         if response.json()["code"] == "email_invalid":  # Only the server knows what it can send mail to.

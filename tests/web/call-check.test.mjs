@@ -28,7 +28,7 @@ for (const [stun, turn, result] of [
   ["stun:up.example:3479", "turn:up.example:3478", "unreachable"],
   ["stun:down.example", "turn:down.example", "unreachable"],
 ]) {
-  test(`${stun} is ${result} beside ${turn}`, async ({ mock }) => {
+  test(`without a NAT, the check finds ${stun} ${result} if the relay is ${turn}`, async ({ mock }) => {
     mock.timers.enable({ apis: ["setTimeout"] });
     const [first] = await checkServers({ IceServers: [{ URLs: [stun] }, { URLs: [turn] }] });
     assert.deepEqual(first, { url: stun, result });

@@ -59,7 +59,7 @@ test("a change of network restarts ICE on the same connection", async (t) => {
   assert.equal(world.connections.length, 2);
 });
 
-test("the socket is doubted when all voices stop, and not when one does", async (t) => {
+test("the socket is checked when all voices stop, and not when one does", async (t) => {
   const world = new World(t);
   const [ada] = await world.talk("ada", "bob", "cy");
   const receivers = world.connections.map(({ transceivers }) => transceivers[0].receiver);
@@ -193,7 +193,7 @@ test("a reload is no hanging up, and the person is shown once", async (t) => {
   assert.deepEqual([world.live, [...world.listed]], [[], []]);
 });
 
-test("the next page leaves for one whose socket was closed before it was hidden", async (t) => {
+test("after a reload, the new page leaves the call that the old page could not leave", async (t) => {
   const [world, items] = [new World(t), new Map()];
   globalThis.sessionStorage = { setItem: items.set.bind(items), getItem: items.get.bind(items), removeItem: items.delete.bind(items) };
   const [{ chat }] = await world.talk("ada");

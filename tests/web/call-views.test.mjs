@@ -34,7 +34,7 @@ const STORIES = {
     [0, ALONE, list(["ada"], ["ben"]), "ringing"], [45_000, ALONE, ONLY_ME, "ringing"], [45_000 + LAST_RING_MS, ALONE, ONLY_ME, "no_answer"]],
   "an answer is not taken for the end of the ringing": [PAIR,
     [0, ALONE, list(["ada"], ["ben"]), "ringing"], [1, ALONE, list(PAIR), "ringing"], [9000, ALONE, list(PAIR), "ringing"], [9001, TALKING, list(PAIR), "talking"]],
-  "a lost list is not taken for it either, but nobody rings for ever": [PAIR,
+  "a lost list is not taken for the end of the ringing, but nobody rings for ever": [PAIR,
     [0, ALONE, list(["ada"], ["ben"]), "ringing"], [1, ALONE, undefined, "ringing"], [9000, ALONE, undefined, "ringing"], [RETURN_MS, ALONE, undefined, "no_answer"]],
   "a group rings on after one has declined": [GROUP,
     [0, ALONE, list(["ada"], ["cy"], ["ben"]), "ringing"], [1, ALONE, list(["ada"], [], ["ben"]), "ringing"], [9000, ALONE, list(["ada"], [], ["ben"]), "no_answer"]],
@@ -113,8 +113,8 @@ test("a list goes with its call, its room and the login", (t) => {
 
 for (const [name, room, told, isRead] of [
   ["answering reads a call's line", { unread: 1, lastID: 9 }, list(PAIR), true],
-  ["declining reads it too", { unread: 1, lastID: 9 }, list(["ada"], [], ["ben"]), true],
-  ["it stays unread while it rings, and when another of the group answers", { unread: 1, lastID: 9 }, list(["ada", "cy"], ["ben"]), false],
+  ["declining reads a call's line", { unread: 1, lastID: 9 }, list(["ada"], [], ["ben"]), true],
+  ["a call's line stays unread while it rings, and when another of the group answers", { unread: 1, lastID: 9 }, list(["ada", "cy"], ["ben"]), false],
   ["answering does not read an earlier message", { unread: 2, lastID: 9 }, list(PAIR), false],
   ["answering does not read a later message", { unread: 1, lastID: 10 }, list(PAIR), false],
 ]) {

@@ -7,6 +7,7 @@ import shutil
 import time
 from collections import Counter
 from contextlib import ExitStack, suppress
+from functools import partial
 from hashlib import sha256
 from random import Random
 
@@ -26,7 +27,9 @@ __all__ = ["store"]
 MIB = 1 << 20
 SEED = int(os.environ.get("BUCKET_SEED", "1"))
 STEPS = 40
-OFFLOADED = "read of a file that no node had"
+OFFLOADED = "whole read of a file that no node had"
+OUTAGE_S = 12
+"""Several times as long as a fault is remembered, so a notice or a log line that repeats would show."""
 
 
 @pytest.fixture
@@ -76,7 +79,7 @@ def test_a_lost_or_damaged_object_is_put_back_from_the_one_node_that_has_it(new_
 
 @pytest.mark.deep
 @pytest.mark.timeout(900)
-def test_small_disks_take_ten_times_their_size(real_store, new_cluster, figure):
+def test_a_cluster_with_a_bucket_stores_and_serves_ten_times_the_size_of_its_disks(real_store, new_cluster, figure):
     disk_bytes, flags = 64 * MIB, (*BUCKET_FLAGS, "--max-upload", "4MiB")
     cluster, random = with_bucket(new_cluster(3, *flags), real_store, "16MiB"), Random(SEED)
     sizes, refusals = [], 0
@@ -95,18 +98,22 @@ def test_small_disks_take_ten_times_their_size(real_store, new_cluster, figure):
         assert (stored(cluster[3]), own_report(cluster[3])["FetchedBytes"]) == (set(), 0)
         return time.monotonic() - began_s
 
-    def post_until(total_bytes):
+    def is_posted(person, data):
         nonlocal refusals
+        answer = person.post("/rooms/hall", files={"file": ("a", data)})
+        assert answer.status_code == 201 or code(answer) == (507, "disk_full")
+        refusals += answer.is_error
+        return answer.is_success
+
+    def post_until(total_bytes):
         while sum(sizes) < total_bytes:
             sizes.append(random.choice([random.randrange(1, 4 * MIB - 1000), 4 * MIB - 1000, 30_000]))
             with Person(random.choice(cluster.nodes)) as person:
-                form = {"file": ("a", file(len(sizes) - 1))}
-                while (answer := person.post("/rooms/hall", files=form)).status_code != 201:
-                    assert code(answer) == (507, "disk_full")
-                    refusals += 1
-                    time.sleep(0.5)
-        wait_for("the copies", lambda: len(real_store.files()) == len(sizes), 60)
-        time.sleep(1)
+                wait_for("space for a file", partial(is_posted, person, file(len(sizes) - 1)), 120, 0.5)
+        wait_for(
+            "the records", lambda: {node.metrics()["raftchat_bucket_files"] for node in cluster} == {len(sizes)}, 60
+        )
+        assert len(real_store.files()) == len(sizes)
 
     with ExitStack() as disks:
         for node in cluster:
@@ -160,10 +167,10 @@ class Chaos:
         is_offloaded = not any(sha256(data).hexdigest() in stored(node) for node in self.cluster)
         with self.person() as person, suppress(httpx2.TransportError), person.stream("GET", path_of(data)) as answer:
             self.counts[f"read: {answer.status_code}"] += 1
-            self.counts[OFFLOADED] += is_offloaded
             for piece in answer.iter_raw() if answer.is_success else ():
                 received += piece
                 assert data.startswith(received)
+            self.counts[OFFLOADED] += is_offloaded and received == data
 
     def fail(self):
         kind = self.random.choice(["kill a node", "kill the leader", "kill the store", *FAULTS, "wrong", "heal"])
@@ -197,7 +204,7 @@ class Chaos:
             if len(self.live) > 5:
                 self.read()
                 self.random.choice([self.read, self.delete])()
-            time.sleep(self.random.random() * 0.5)
+            time.sleep(self.random.random() * 0.5)  # So that periods and evictions fall between the faults.
 
 
 @pytest.mark.deep
@@ -216,7 +223,7 @@ def test_nothing_is_lost_or_wrong_while_nodes_and_the_store_fail(weed, real_stor
     assert "Nothing is written" not in "".join(node.output.read_text() for node in cluster)
     figure(f"seed {SEED}: {dict(sorted(chaos.counts.items()))}")
     assert min(chaos.counts["posted"], chaos.counts["read: 200"]) > 2 * STEPS
-    assert chaos.counts[OFFLOADED] > STEPS / 2, "too few reads have needed the bucket"
+    assert chaos.counts[OFFLOADED] > STEPS / 2, "too few reads were served from the bucket"
     for node in cluster:
         with Person(node) as person:
             for data in chaos.live:
@@ -243,13 +250,19 @@ TOLD = {
 def test_a_failing_store_is_told_once_while_posts_and_recent_files_work(real_store, new_cluster, fault):
     cluster = with_bucket(new_cluster(3, *BUCKET_FLAGS), real_store, "1GiB")
     admin, (detail, remedy) = Admin(cluster, health_delay_ms=2000), TOLD[fault]
+
+    def failures():
+        return sum(each["Bucket"]["Failures"] for each in admin.ask("GET", "/team/bucket")["Members"])
+
     with Person(cluster[2], admin.token) as ada:
         ada.share("hall", b"before")
         wait_for("its object", lambda: admin.ask("GET", "/team/bucket")["Files"])
         real_store.fault = fault
         ada.share("hall", b"meanwhile")
         assert remedy in admin.is_told("bucket_failing", detail)["Remedy"]
-        time.sleep(12)
+        time.sleep(OUTAGE_S)
+        before = failures()
+        wait_for("the store still fails", lambda: failures() > before)
         assert [ada.sees(b"before"), ada.sees(b"meanwhile")] == [True, True]
         assert [each["Code"] for each in admin.health()["Problems"]] == ["bucket_failing"]
     real_store.fault = ""
