@@ -518,7 +518,11 @@ class FullStory(Story):
             *[SetKeepOnDevices(self.by.account, pick((True, False))).command()] * (self.state.level >= 6),
             *[
                 SetAuditLimit(self.by.account, pick((None, 7, 7, 30))).command(),
-                ExpireRecords(self.random.randint(1, self.state.applied_index + 1), pick((7, 7, 30))).command(),
+                *(
+                    ExpireRecords(self.random.randint(1, self.state.applied_index + 1), days).command()
+                    for days in (pick((7, 30)), *[self.state.audit_limit.days] * 4)
+                    if days
+                ),
                 RecordDownload("::1").command(),
             ]
             * (self.state.level >= 6),
