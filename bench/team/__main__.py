@@ -82,7 +82,7 @@ def aims(ours: Costs, theirs: Costs | None) -> Iterator[Aim]:
 def growth(small: Costs, large: Costs) -> Iterator[Aim]:
     """Reactions are left out: ten times as many people get ten times as many."""
     for name, cost in large.items():
-        if name != day.REACTIONS and name in small:
+        if name not in (day.REACTIONS, day.REACTIONS_WATCHED) and name in small:
             yield Aim(f"{name}, × {SMALL} people", cost.cpu_s / small[name].cpu_s, GROWTH_MAX)
 
 

@@ -11,6 +11,7 @@ import orjson
 
 from bench.team.page import Connection, Page
 from bench.team.team import POSTERS, TEXT, Cost, Team, each, name_of
+from raftchat.server.core.services.fanout.reaction_frames import UNSHOWN_MAX_S
 
 ROOMS = 200
 UNREAD = 500
@@ -33,6 +34,7 @@ MESSAGE = "a message to all"
 MESSAGE_READ = "a message to all, and all mark it"
 AT_ALL = "@all, with claims and marks"
 REACTIONS = "a tenth react to one message"
+REACTIONS_WATCHED = "the same, while all show the room"
 RETURN = "a node's pages return after a restart"
 LEAVING = "half of the people leave"
 
@@ -129,12 +131,24 @@ async def _sockets(team: Team) -> Rows:
         for page in pages[: len(pages) // 10]:
             await page.http.insist("PUT", f"/rooms/general/messages/{posted}/reactions/👍")
             await asyncio.sleep(0.05)
+        await asyncio.sleep(UNSHOWN_MAX_S)
+
+    async def show_general(watching: list[Page]) -> None:
+        for page in watching:
+            if page.compact:
+                page.send({"Show": page.shown | {"Rooms": ["general"]}})
 
     await team.measure(announce_and_read(1))  # The first mark also makes the record.
     yield MESSAGE, await team.measure(announce(20), 20)
     yield MESSAGE_READ, await team.measure(announce_and_read(3), 3)
     yield AT_ALL, await team.measure(announce_and_read(3, "@all lunch"), 3)
+    await team.measure(show_general(pages[: len(pages) // 10]))
     yield REACTIONS, await team.measure(applaud())
+    await team.measure(show_general(pages))
+    yield REACTIONS_WATCHED, await team.measure(applaud())
+    for page in pages:
+        if page.compact:
+            page.send({"Show": page.shown})
 
 
 async def _restart(team: Team) -> Rows:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from raftchat.server.core.feeds.feed import Feed
 from raftchat.server.core.feeds.frame import Frame, Message
 from raftchat.server.core.http.shape import Shape
-from raftchat.server.core.services.fanout.reaction_frames import HOLD_MAX_S
+from raftchat.server.core.services.fanout.reaction_frames import HOLD_MAX_S, UNSHOWN_MAX_S
 
 
 class ChangedFrame(Frame):
@@ -28,7 +28,8 @@ class ReactionChange(Shape):
 class ReactedFrame(Frame):
     meaning = (
         "these people now have this reaction, and those no longer. Reactions of others are merged for up to"
-        f" {HOLD_MAX_S} s, but come before any frame of a later entry. It has no `Index`: after `since`, the message"
+        f" {HOLD_MAX_S} s, or {UNSHOWN_MAX_S} s in a room that a socket with `focus` does not show, but come before any"
+        " frame of a later entry. It has no `Index`: after `since`, the message"
         " comes as `Changed`. Some reactions come as `Changed` anyway. A page whose `X-Raft-Index` is at least `AsOf`"
         " has the change already. Do not resume from `AsOf`."
     )

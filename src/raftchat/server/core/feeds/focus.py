@@ -70,6 +70,7 @@ class FocusFeed(Feed):
         rooms = shown_keys(frame.show.rooms, services.config)
         named = services.replica.state.accounts.named
         people = frozenset(account.name if (account := named(name)) else name for name in frame.show.people)
+        subscription.socket.write(b"")  # It sends the reactions that were held because their room was not shown.
         PresenceFeed.of(services).show(subscription, people)
         missed = services.focuses.show(subscription.socket, rooms)
         # An external person gets all their rooms, and the answer would tell which other names are private.

@@ -22,7 +22,7 @@ class OpenSockets(Feature):
         BotSockets.of(services).counters["all"] = self.logins.count
         self.audience = Audience(services.hub, services.replica, services.visibility, services.focuses)
         self.reactions = ReactionFrames(
-            services.replica, services.visibility, self.audience.sockets_of, services.focuses.gets
+            services.replica, services.visibility, self.audience.sockets_of, services.focuses
         )
         self.resumes = asyncio.Semaphore(_RESUMES_PER_ITERATION)
         """Limits the sockets that read history in one iteration of the event loop."""

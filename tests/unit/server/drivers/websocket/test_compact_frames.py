@@ -107,6 +107,27 @@ def test_held_reactions_come_without_a_further_frame(team: People, held: int, mo
         assert [frame(guest)["Reacted"]["Added"] for _ in range(2)] == [["zoe"], ["yan"]]
 
 
+def test_reactions_in_a_room_that_is_not_shown_wait_until_it_is(team: People, held: int, monkeypatch) -> None:
+    monkeypatch.setattr(reaction_frames, "UNSHOWN_MAX_S", 3600)
+    query = f"{CONVERSATION}&focus=true"
+    with team.socket(team.yan, f"{query}&show=hall") as watching, team.socket(team.bob, query) as elsewhere:
+        greeted(watching), greeted(elsewhere)
+        team.commit(reaction(team, "zoe", held))
+        assert frame(watching)["Reacted"]["Added"] == ["zoe"]
+        team.commit(reaction(team, "yan", held))
+        elsewhere.send(json.dumps({"Show": {"Rooms": ["hall"]}}))
+        assert frame(elsewhere)["Reacted"]["Added"] == ["zoe", "yan"]
+
+
+def test_reactions_in_a_room_that_is_not_shown_come_at_last(team: People, held: int, monkeypatch) -> None:
+    monkeypatch.setattr(reaction_frames, "UNSHOWN_MAX_S", 0.05)
+    with team.socket(team.bob, f"{CONVERSATION}&focus=true") as elsewhere:
+        greeted(elsewhere)
+        for user in ("zoe", "yan"):
+            team.commit(reaction(team, user, held))
+            assert frame(elsewhere)["Reacted"]["Added"] == [user]
+
+
 def test_an_own_reaction_is_not_held(team: People, held: int) -> None:
     with team.socket(team.yan, CONVERSATION) as yan:
         greeted(yan)

@@ -89,6 +89,11 @@ class Focuses:
         """Whether `readers` decides about this socket."""
         return sink in self.of and self.of[sink].account != 0
 
+    def shows_any(self, sink: Sink, keys: set[bytes]) -> bool:
+        """Whether one of these rooms may be on the client's screen. Only a narrow socket tells which are not."""
+        focus = self.of.get(sink)
+        return focus is None or not focus.account or not keys.isdisjoint(focus.shown)
+
     def gets(self, sink: Sink, key: bytes) -> bool:
         """Whether the socket is a reader of a room now, provided that it may read it."""
         focus, state = self.of.get(sink), self._replica.state

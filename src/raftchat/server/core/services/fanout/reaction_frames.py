@@ -2,7 +2,7 @@
 
 A write costs about the same whatever its size, so 200 reactions must not cause 200 writes to each socket. The held
 reactions go ahead of whatever else a socket is sent. So no frame that a client resumes from overtakes them, and they
-need no `Index` of their own.
+need no `Index` of their own. A socket that does not show the room mostly gets them with its heartbeat, at no write.
 """
 
 from __future__ import annotations
@@ -18,11 +18,14 @@ from raftchat.chat.conversation.store import Reacted
 from raftchat.server.core.services.applying.applied import Slice
 from raftchat.server.core.services.applying.replica import Replica
 from raftchat.server.core.services.fanout.conversation_frames import differences
+from raftchat.server.core.services.fanout.focus import Focuses
 from raftchat.server.core.services.fanout.hub import Rooms, Sink, text_frame
 from raftchat.server.core.services.visibility import Login, Visibility
 
 HOLD_MIN_S, HOLD_MAX_S = 0.25, 1
 """The time doubles while reactions keep coming. The first after a quiet time is not held, and nobody's own is."""
+UNSHOWN_MAX_S = 5
+"""The longest hold for a socket with `focus` that does not show the room."""
 
 _Subject = tuple[bytes, int, str]
 """What one frame is about: a room's key, a message's ID, and an emoji."""
@@ -40,16 +43,18 @@ class ReactionFrames:
         replica: Replica,
         visibility: Visibility,
         sockets_of: Callable[[int], Iterable[Sink]],
-        gets: Callable[[Sink, bytes], bool],
+        focuses: Focuses,
     ) -> None:
-        """`sockets_of(account ID)`. `gets`: `Focuses.gets`."""
-        self._gets = gets
+        """`sockets_of(account ID)`."""
+        self._focuses = focuses
         self._replica = replica
         self._visibility = visibility
         self._sockets_of = sockets_of
         self._sockets: dict[Holding, tuple[Rooms, Login]] = {}
         self._up_to_date: set[Holding] = set()
         self._held: list[Reacted] = []
+        self._due: set[bytes] = set()
+        """The rooms whose latest reactions were not yet sent to the sockets that show them."""
         self._timer: asyncio.TimerHandle | None = None
         self._rendered: dict[tuple[int, int], dict[bytes, bytes]] = {}
         """Frames by room, for the stretches of `_held` that sockets lack."""
@@ -76,22 +81,29 @@ class ReactionFrames:
         for socket in self._up_to_date:
             socket.held = partial(self._take, socket, len(self._held))
         self._up_to_date.clear()
+        if not self._held:
+            asyncio.get_running_loop().call_later(UNSHOWN_MAX_S, self._send_all)
         self._held += reactions
+        self._due.update(reaction.changed.key for reaction in reactions)
         if self._timer is None:
-            self._send_all(HOLD_MIN_S)
-            return
+            self._send_shown(HOLD_MIN_S)
         for account in {reaction.account for reaction in reactions}:
             for own in list(self._sockets_of(account)):
                 own.write(b"")
 
-    def _send_all(self, hold_s: float) -> None:
-        self._timer = None
-        if self._held:
-            for socket in list(self._sockets):
+    def _send_shown(self, hold_s: float) -> None:
+        due, self._due, self._timer = self._due, set(), None
+        if due:
+            shows_any = self._focuses.shows_any
+            for socket in [each for each in self._sockets if shows_any(each, due)]:
                 socket.write(b"")
-            self._held.clear()
-            self._rendered.clear()
-            self._timer = asyncio.get_running_loop().call_later(hold_s, self._send_all, min(2 * hold_s, HOLD_MAX_S))
+            self._timer = asyncio.get_running_loop().call_later(hold_s, self._send_shown, min(2 * hold_s, HOLD_MAX_S))
+
+    def _send_all(self) -> None:
+        for socket in list(self._sockets):
+            socket.write(b"")
+        self._held.clear()
+        self._rendered.clear()
 
     def _take(self, socket: Holding, start: int) -> bytes:
         """The frames of the held reactions from `start` on, as far as the socket may see them now."""
@@ -110,7 +122,7 @@ class ReactionFrames:
         rooms, login = self._sockets[socket]
         data = b""
         for key, frames in self._rendered[stretch].items():
-            is_wanted = self._gets(socket, key) if rooms is None else key in rooms
+            is_wanted = self._focuses.gets(socket, key) if rooms is None else key in rooms
             if is_wanted and not self._visibility.is_hidden(login.session, key):
                 data += frames
         return data
