@@ -59,10 +59,10 @@ class App:
         self._services = services
         self._stream = Stream(services)
         self._former = FormerRequests.of(services)
-        self._router = Router(services, WebClient(web, services), PageStart(services, self._serve), health)
-        self._starlette = self._application(self._router.others)
+        self.router = Router(services, WebClient(web, services), PageStart(services, self._serve), health)
+        self._starlette = self._application(self.router.others)
         # Starlette tries its routes one by one, and those of reactions and edits would come after a hundred others.
-        in_rooms = [each for each in self._router.others if each.path.startswith(("/rooms/", "/{"))]
+        in_rooms = [each for each in self.router.others if each.path.startswith(("/rooms/", "/{"))]
         self._starlette_for_rooms = self._application(in_rooms)
 
     def _application(self, resources: list[Resource]) -> Starlette:
@@ -109,7 +109,7 @@ class App:
             await respond(send, 204, allowed, b"")
             return
         to_change = scope["method"] not in SAFE_METHODS
-        access, credential = self._router.access(path), None
+        access, credential = self.router.access(path), None
         if path == b"/mcp":
             send = oauth.with_challenge(self._services, scope, send)
         try:
@@ -145,7 +145,7 @@ class App:
         if access is Access.SECRET_URL:
             return None
         if to_change:
-            require_origin(services, scope, self._router.is_upload)
+            require_origin(services, scope, self.router.is_upload)
         if access is Access.LOGIN or scope["method"] == "OPTIONS":
             return None
         credential = credential_in(services, scope)
@@ -164,7 +164,7 @@ class App:
             session = None
         scope[SESSION] = session
         if session is not None:
-            if to_change and session.read_only and not self._router.also_reads(scope["method"], scope["raw_path"]):
+            if to_change and session.read_only and not self.router.also_reads(scope["method"], scope["raw_path"]):
                 require_writable(session)
             return credential
         if access is not Access.GUESTS:
@@ -174,7 +174,7 @@ class App:
         return None
 
     def _is_before_factor(self, scope: Scope) -> bool:
-        return (scope["method"], scope["raw_path"]) in self._router.before_factor
+        return (scope["method"], scope["raw_path"]) in self.router.before_factor
 
     def _admit_guest(self, scope: Scope) -> None:
         """Raises Problem `login_required`."""
@@ -248,7 +248,7 @@ class App:
         scope["path"] = path.decode("latin-1")
         try:
             if scope["method"] in _STRICT and scope["query_string"]:
-                self._require_known(scope, self._router.find(path))
+                self._require_known(scope, self.router.find(path))
             application = self._starlette_for_rooms if path.startswith(b"/rooms/") else self._starlette
             await application(scope, receive, send)
         except Problem as problem:
@@ -259,7 +259,7 @@ class App:
                 await self._answer(send, self._problem_of(scope, error))
 
     async def _room(self, scope: Scope, receive: Receive, send: Send, segment: bytes) -> None:
-        method, room = scope["method"], self._router.room
+        method, room = scope["method"], self.router.room
         try:
             if method in _STRICT:
                 self._require_known(scope, room)
@@ -302,7 +302,7 @@ class App:
 
     async def _on_http_exception(self, request: Request, error: Exception) -> Response:
         assert isinstance(error, HTTPException)
-        if error.status_code == 405 and (resource := self._router.find(request.scope["raw_path"])) is not None:
+        if error.status_code == 405 and (resource := self.router.find(request.scope["raw_path"])) is not None:
             problem = _not_allowed("This path", resource)
         elif error.status_code == 404:
             empty = b"" in request.scope["raw_path"].split(b"/")[1:]
@@ -319,10 +319,10 @@ class App:
         return await self._on_problem(request, self._problem_of(request.scope, error))
 
     def _takes(self, method: str, path: bytes) -> bool:
-        return is_room(path) or ((resource := self._router.find(path)) is not None and method in resource.handlers)
+        return is_room(path) or ((resource := self.router.find(path)) is not None and method in resource.handlers)
 
     def _tolerates_slashes(self, path: bytes) -> bool:
-        return (resource := self._router.find(path)) is not None and resource.extra_slashes
+        return (resource := self.router.find(path)) is not None and resource.extra_slashes
 
 
 def _not_allowed(subject: str, resource: Resource) -> Problem:

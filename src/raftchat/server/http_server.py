@@ -161,7 +161,7 @@ def _settings(services: Services, app: App) -> uvicorn.Config:
             (HttpProtocol,),
             {
                 "limits": config,
-                "select_cycle": staticmethod(cycle_selector(services, proxies)),
+                "select_cycle": staticmethod(cycle_selector(services, proxies, app.router)),
                 "head_cache": head_cache,
                 "fast_posts": fast,
                 "addresses": connections,

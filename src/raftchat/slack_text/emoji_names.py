@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 import unicodedata
-from functools import cache
+from functools import cache, lru_cache
 from itertools import product
 from string import ascii_lowercase
 
@@ -111,6 +111,7 @@ def all_names() -> dict[str, str]:
     return {name: char for name in sorted(wanted) if name.isascii() and "-" not in name and (char := emoji_of(name))}
 
 
+@lru_cache(maxsize=256)
 def usual_form(char: str) -> str:
     """The same string for an emoji with and without U+FE0F. One that the library does not know stays as it is."""
     return _qualified(char.replace("\ufe0f", "")) or char

@@ -24,6 +24,7 @@ from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.team.commands import set_closed
 from raftchat.ipc.frames import Refusal
+from raftchat.server.drivers.fast_path.commands import CommandCycle
 from tests.support.fuzz import Mutator
 from tests.support.server.socketless_worker import Connection, Way, Worker
 from tests.sweeps.differential import bodies
@@ -34,6 +35,7 @@ _NAMES = ("ann", "bob", "ann lee", 'z"oë')
 _OTHER_ORIGIN = "https://other.example"
 _ROOMS = (b"a", b"a", b"a", b"b", b"secret", b"%C3%A9")
 _ODD_ROOMS = (b"%zz", b"a%2Fb", b"..", b"r" * 300, b"a?x=1", b"a/", b"a#b", b"%00")
+_EMOJI = (b"%F0%9F%91%8D", b"%E2%9D%A4", b"%E2%9D%A4%EF%B8%8F")
 _ODD_KEYS = (b"k", b'"k"', b'a"b', b'"a\\"b"', b"a\\b", b"k" * 255, b"k" * 256, b"", b"a b", b" k", b"k ", b"\xc3\xa9")
 _ORIGINS = (b"http://chat", b"http://chat", _OTHER_ORIGIN.encode(), b"https://foreign.example")
 _ODD_FIELDS = (b"Connection: close", b"Idempotency-Key: again", b"Idempotency-Key:tight", b"Content-Type: text/plain")
@@ -86,6 +88,8 @@ class _Story:
             if random.random() < 0.1:
                 await self._change()
             await self._exchange()
+            if random.random() < 0.5:
+                await self._exchange(self._command())
             if self._replies and random.random() < 0.3:
                 await self._exchange(self._reply_again())
         if not self._breaks_http:
@@ -207,6 +211,33 @@ class _Story:
         head = head.replace(b"<size>", size).replace(b"<key>", key)
         return (self._mutator.one_of([head]) if self._breaks_http and random.random() < 0.1 else head) + body
 
+    def _command(self) -> bytes:
+        """A reaction, an edit or a change of one's record of a room."""
+        random = self._random
+
+        def mostly(usual: bytes, *odd: bytes) -> bytes:
+            return random.choice(odd) if random.random() < 0.06 else usual
+
+        fields, _ = random.choice(self._clients)
+        room = mostly(random.choice(_ROOMS), *_ODD_ROOMS)
+        message = b"/rooms/%b/messages/%b" % (room, mostly(b"%d" % self._parent(room), b"0", b"x", b"", b"9" * 20))
+        emoji = mostly(random.choice(_EMOJI), b"x", b"%zz", b":own:", b"%F0%9F%91%8D?x=1", b"%F0%9F%91%8D/", b"")
+        if self._breaks_http:
+            emoji = mostly(emoji, b"a%cb" % random.randrange(256))
+        target, body = random.choice(
+            (
+                *((b"%b %b/reactions/%b" % (method, message, emoji), b"") for method in (b"PUT", b"PUT", b"DELETE")),
+                (b"PATCH " + message, bodies.body(self._mutator, [], 0.04)),
+                (b"PUT /me/rooms/" + room, mostly(b'{"Starred":true}', b"", b"[]", b'{"Joined":false}')),
+            )
+        )
+        if not body and random.random() < 0.9:
+            fields = [field for field in fields if b"<key>" not in field and not field.startswith(b"Content-Type")]
+        if random.random() < 0.04:
+            fields = [*fields, random.choice(_ODD_FIELDS + _BROKEN_FIELDS * self._breaks_http)]
+        head = b"\r\n".join((target + b" HTTP/1.1", *fields, b"", b""))
+        return head.replace(b"<size>", b"%d" % len(body)).replace(b"<key>", random.randbytes(8).hex().encode()) + body
+
     def _reply_again(self) -> bytes:
         """A recent reply with a new key, so that its permit and parent are likely to be cached."""
         key = self._random.randbytes(8).hex().encode()
@@ -238,6 +269,7 @@ class _Story:
             if not results:
                 self.cases["in C" if connection.is_in_c else "in Python"] += 1
                 self.cases["replies in C"] += connection.is_in_c and b"ReplyTo" in request
+                self.cases["commands without ASGI"] += isinstance(connection.protocol.cycle, CommandCycle)
             await worker.settle()
             if worker.services.replica.applied_index < worker.raft.committed:
                 worker.raft.commit()

@@ -13,7 +13,7 @@ from tests.sweeps.differential.fuzzers import FUZZERS
 FIRST_SEEDS = (0, 4, 8)
 OUTCOMES = {
     "bodies": ("taken", "mentions", "replies", "declined", "left to the skeleton"),
-    "requests": ("in C", "in Python", "replies in C"),
+    "requests": ("in C", "in Python", "replies in C", "commands without ASGI"),
     "streams": ("in C", "in Python"),
     "batches": ("whole", "broken"),
     "link": ("whole", "cut"),

@@ -115,6 +115,8 @@ def _not_a_string(name: str, body: dict[str, Any]) -> Refused:
 
 def members_of(decoded: Members) -> dict[str, Any]:
     """Those of `MEMBERS` that a decoded post or edit has, in order, unless they are empty or of the wrong type."""
+    if MEMBERS.keys().isdisjoint(decoded):  # Most messages have none.
+        return {}
     return {
         name: member
         for name, kind in MEMBERS.items()

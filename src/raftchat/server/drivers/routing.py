@@ -31,6 +31,8 @@ PACKAGES = (
 """Every module in these is imported at a worker's start."""
 ROOM_PATH = "/rooms/{room}"
 """The busiest path. Its handlers bypass Starlette: they take `scope, receive, send, segment` instead of a request."""
+_PLAIN_SEGMENT = r"[0-9A-Za-z._~%:@!$&'()*+,;=-]+"
+"""RFC 3986 section 3.3. The path of a cached head is not seen by the HTTP parser."""
 _FORM = b"multipart/form-data"
 
 
@@ -98,6 +100,13 @@ class Router:
         }
         """Method and raw path of the routes with `Route.before_factor`."""
         self._access_by_pattern = [(_pattern(each.path), each.access) for each in special if "{" in each.path]
+        self._frequent: dict[str, list[tuple[re.Pattern[str], Handler]]] = {}
+        for at, each in enumerate(self.others):
+            for method in (method for method, route in each.routes.items() if route.is_frequent):
+                if each.access is not Access.USUAL or any(_overlap(each.path, it.path) for it in self.others[:at]):
+                    raise ValueError(f"{method} {each.path} needs the framework, so it cannot be `is_frequent`")
+                pattern = re.compile(re.sub(r"{(\w+)}", lambda name: f"(?P<{name[1]}>{_PLAIN_SEGMENT})", each.path))
+                self._frequent.setdefault(method, []).append((pattern, each.handlers[method]))
 
     def _bind(self, handler: Handler) -> Handler:
         class_name = handler.__qualname__.rpartition(".")[0]
@@ -115,6 +124,13 @@ class Router:
         text = path.decode("latin-1")
         return next((each for each in self.others if each.starlette_route.path_regex.match(text)), None)
 
+    def frequent(self, method: str, url: bytes) -> tuple[Handler, dict[str, str]] | None:
+        """Return the handler and the path's parameters, if a route with `is_frequent` takes this URL."""
+        for pattern, handler in self._frequent.get(method, ()):
+            if found := pattern.fullmatch(url.decode("latin-1")):
+                return handler, found.groupdict()
+        return None
+
     def is_upload(self, path: bytes, media_type: bytes) -> bool:
         """Whether the path accepts a file in a body of this media type: raw bytes of any type, or a form."""
         declared = resource.body_types if (resource := self.find(path)) is not None else set()
@@ -131,6 +147,13 @@ class Router:
             if pattern.fullmatch(path):
                 return access
         return self._access_by_path.get(path, Access.USUAL)
+
+
+def _overlap(path: str, other: str) -> bool:
+    """Whether some request could match both paths."""
+    pairs = list(zip(path.split("/"), other.split("/"), strict=False))
+    is_as_long = path.count("/") == other.count("/") or other.endswith(":path}")
+    return is_as_long and all(ours == theirs or "{" in ours + theirs for ours, theirs in pairs)
 
 
 def _pattern(path: str) -> re.Pattern[bytes]:

@@ -93,13 +93,15 @@ def require_origin(services: Services, scope: Scope, is_upload: Callable[[bytes,
         return
     if origin is None and header_of(scope, b"sec-fetch-site") != b"same-origin":
         raise Problem("origin_forbidden", "With a cookie this needs an Origin; programs send the token in a header.")
-    if header_of(scope, b"content-length") in (None, b"0") and header_of(scope, b"transfer-encoding") is None:
+    if _is_json_or_empty(scope):
         return
-    media_type = _media_type(scope)
-    if media_type == b"application/json":
-        return
-    if not (is_upload and is_upload(scope["raw_path"], media_type) and is_own_page(scope)):
+    if not (is_upload and is_upload(scope["raw_path"], _media_type(scope)) and is_own_page(scope)):
         raise Problem("json_required", "With a cookie the body has to be sent as application/json.")
+
+
+def _is_json_or_empty(scope: Scope) -> bool:
+    is_empty = header_of(scope, b"content-length") in (None, b"0") and header_of(scope, b"transfer-encoding") is None
+    return is_empty or _media_type(scope) == b"application/json"
 
 
 def _media_type(scope: Scope) -> bytes:
@@ -111,7 +113,7 @@ def passes_always(services: Services, scope: Scope, *, with_cookie: bool) -> boo
     origin = header_of(scope, b"origin")
     if origin is None:
         return not with_cookie
-    return is_allowed(services, scope, origin) and (not with_cookie or _media_type(scope) == b"application/json")
+    return is_allowed(services, scope, origin) and (not with_cookie or _is_json_or_empty(scope))
 
 
 def preflight_headers(services: Services, scope: Scope) -> Headers:

@@ -2,40 +2,62 @@
 
 from __future__ import annotations
 
-from raftchat.chat.accounts.account_commands import bind_to_session
+from raftchat.chat import principals
 from raftchat.chat.accounts.accounts import Session
-from raftchat.chat.commands import Command
 from raftchat.chat.conversation import commands, polls
+from raftchat.chat.conversation.commands import Toggle
 from raftchat.chat.team.emoji import name_in
 from raftchat.ipc.outcome import Failure, Posted
 from raftchat.server.core.access.commits import outcome_of
 from raftchat.server.core.access.rights import require_room
-from raftchat.server.core.actions.read_access import Message, find_message
+from raftchat.server.core.actions.read_access import Message, find_message, stored_message
 from raftchat.server.core.actions.writing import Writer, logged_in, principal_of
 from raftchat.server.core.http.problems import Problem, failed_change, refused_command
 from raftchat.server.core.services.services import Services
 from raftchat.slack_text.emoji_names import emoji_of, usual_form
 
 
-async def react(services: Services, writer: Writer, room: bytes, message_id: int, emoji: str, *, on: bool) -> bool:
-    """Add the writer's reaction to a message, or take it back. False: it was so already. Raises Problem."""
+async def react(
+    services: Services, writer: Writer, room: bytes, message_id: int, emoji: str, *, on: bool, is_exact: bool = True
+) -> bool:
+    """Add the writer's reaction to a message, or take it back. False: it was so already. Raises Problem.
+
+    Without `is_exact`, a repetition through another node may return True, and most reactions need not catch up first.
+    """
     session = logged_in(writer)
     require_room(session, room)
     emoji = f":{name}:" if (name := name_in(emoji)) else emoji
     if not (commands.is_emoji(emoji) or await _is_teams(services, emoji, may_be_removed=not on)):
         raise Problem("emoji_invalid", "A reaction is one emoji: the character, or :name: for one of the team's.")
+    reaction = commands.React(message_id, session.account.id, on, emoji := usual_form(emoji))
+    if not is_exact and _passes_now(services, session, room, reaction):
+        return await _switch(services, session, room, reaction)
     found = await find_message(services, writer, room, message_id, level=commands.LEVEL)
-    emoji, poll = usual_form(emoji), polls.poll_in(found.members) if found else None
+    poll = polls.poll_in(found.members) if found else None
     options, conversation = polls.option_emoji(poll), services.replica.state.conversation
     if on and options and emoji not in options and not conversation.has_room_for(room, message_id, [*options, emoji]):
         raise refused_command("too_many_reactions")  # It would leave no room for an option's first vote.
-    reaction = commands.React(message_id, session.account.id, on, emoji, polls.replaced_by(poll, emoji) if on else ())
+    reaction.replaces = polls.replaced_by(poll, emoji) if on else ()
     if poll and emoji in options:
         if poll.closed and not conversation.is_done(room, reaction):
             raise refused_command("poll_closed")
         if services.replica.state.level >= polls.CLOSING_LEVEL:
             reaction.open_at = services.replica.applied_index
-    return await _toggle(services, session, found, reaction.command(room))
+    return await _toggle(services, session, room, found, reaction)
+
+
+def _passes_now(services: Services, session: Session, room: bytes, reaction: commands.React) -> bool:
+    """Whether this worker's state, which may lag, lets a reaction through that the log can judge by itself.
+
+    Applying it checks the session, the room and the message again. It does not know polls, so those need current state.
+    """
+    state = services.replica.state
+    if state.level < principals.LEVEL or not services.replica.caught_up or not services.visibility.sees(session, room):
+        return False
+    found = stored_message(services, room, reaction.id)
+    if found is None or "Poll" in found.members or state.room_settings.is_archived(room):
+        return False
+    return not state.conversation.is_done(room, reaction)
 
 
 async def _is_teams(services: Services, code: str, *, may_be_removed: bool) -> bool:
@@ -50,39 +72,39 @@ async def pin(services: Services, writer: Writer, room: bytes, message_id: int, 
     """Pin a message, or unpin it. False: it was so already. Raises Problem."""
     session = logged_in(writer)
     found = await find_message(services, writer, room, message_id, level=commands.LEVEL)
-    return await _toggle(services, session, found, commands.pin(room, message_id, session.account.id, on))
+    return await _toggle(services, session, room, found, commands.Pin(message_id, session.account.id, on))
 
 
-async def _toggle(services: Services, session: Session, found: Message | None, command: Command) -> bool:
-    """Switching off succeeds even if there is no such message."""
-    room, toggle = command.key, commands.parse_toggle(command)
-    refusal = None
+async def _toggle(services: Services, session: Session, room: bytes, found: Message | None, toggle: Toggle) -> bool:
     if found is None:
-        refusal = "message_not_found"
-    elif services.replica.state.room_settings.is_archived(room):
-        refusal = "room_archived"
-    elif services.replica.state.conversation.is_done(room, toggle):
-        return False
-    else:
-        refusal = await _commit(services, session, command)
-    if refusal is not None and (toggle.on or refusal != "message_not_found"):
-        raise refused_command(refusal)
-    return refusal is None
+        return _has_switched(toggle, "message_not_found")
+    if services.replica.state.room_settings.is_archived(room):
+        raise refused_command("room_archived")
+    return not services.replica.state.conversation.is_done(room, toggle) and await _switch(
+        services, session, room, toggle
+    )
 
 
-async def _commit(services: Services, session: Session, command: Command) -> str | None:
-    """Why the command had no effect, if so. Reactions are frequent, so they share batches with posts."""
+async def _switch(services: Services, session: Session, room: bytes, toggle: Toggle) -> bool:
+    """Commit a checked reaction or pin. They are frequent, so they share batches with posts."""
     refusal = None
 
     def read_refusal(posted: Posted) -> None:
         nonlocal refusal
         refusal = services.replica.state.refusal(posted.id)
 
-    bound = bind_to_session(command, session.account.id, session.id)
-    record = services.pack(*bound, principal_of(services, session))
+    toggle.session = session.account.id, session.id
+    record = services.pack(*toggle.command(room), principal_of(services, session))
     outcome = await outcome_of(services.link.propose, record, read_refusal)
     if outcome is Failure.MESSAGE_NOT_FOUND:
-        return "message_not_found"
-    if isinstance(outcome, Failure):
+        refusal = "message_not_found"
+    elif isinstance(outcome, Failure):
         raise failed_change(outcome)
-    return refusal
+    return _has_switched(toggle, refusal)
+
+
+def _has_switched(toggle: Toggle, refusal: str | None) -> bool:
+    """Raise the Problem for a refusal, except that switching off succeeds even if there is no such message."""
+    if refusal is not None and (toggle.on or refusal != "message_not_found"):
+        raise refused_command(refusal)
+    return refusal is None

@@ -12,6 +12,7 @@ from raftchat.chat.rooms.room import Room
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.rights import require_room
+from raftchat.server.core.actions.writing import Writer
 from raftchat.server.core.http.problems import Problem, unreadable
 from raftchat.server.core.services.services import Services
 
@@ -43,7 +44,7 @@ async def find_room(
     """
     require_room(caller.session, room)
     if consistency is None:
-        await services.wait_current()
+        await (services.catch_up_to_post() if isinstance(caller, Writer) else services.wait_current())
     else:
         await services.wait_readable(consistency.local(), consistency.min_index())
     await services.require_level(level)

@@ -87,6 +87,9 @@ class Route:
     """Other methods of this path get 405, even if a route such as `GET /{room}` matches."""
     extra_slashes: bool = False
     """The path is also served with redundant slashes. Then a proxy cannot block it by its exact path."""
+    is_frequent: bool = False
+    """A small PUT, PATCH or DELETE whose usual requests skip ASGI (`server/drivers/fast_path/commands.py`). Its handler
+    must return a response with its whole body."""
 
     def __call__(self, handler: _Handler) -> _Handler:
         if self.method not in METHODS or not self.path.startswith("/"):

@@ -11,7 +11,7 @@ from raftchat.server.core.services.applying.replica import Replica
 from raftchat.server.core.services.link.pending import Resolve
 from raftchat.server.core.services.link.raft_link import RaftLink
 from raftchat.server.drivers.fast_path._fast_connection import FastConnection
-from raftchat.server.drivers.fast_path.cycle import Connection, FastCycle, MakeCycle
+from raftchat.server.drivers.fast_path.cycle import Connection, FastCycle
 
 _Make = Callable[[bytes, bytes | None, Connection], FastCycle]
 
@@ -70,7 +70,7 @@ class FastPosts:
     def __init__(
         self,
         *,
-        find: Callable[[bytes], MakeCycle | PostHead | None],
+        find: Callable[[bytes], object],
         link: RaftLink,
         replica: Replica,
         ask_permit: Callable[[Credential | None, bytes, bytes, int], Permit | None],

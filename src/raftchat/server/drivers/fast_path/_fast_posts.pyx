@@ -15,7 +15,7 @@ from libc.string cimport memchr, memcpy, memset
 from raftchat.log.record cimport HEADER_BYTES, KIND_POST_, Record, hash_function
 from raftchat.server.drivers.fast_path._fast_connection cimport FastConnection
 from raftchat.server.drivers.fast_path._fast_reads cimport PageHead
-from raftchat.server.drivers.fast_path._post_parser cimport Head, Span, parse_body, parse_head, write_text
+from raftchat.server.drivers.fast_path._post_parser cimport Head, Span, parse_body, parse_head, split_command, write_text
 from raftchat.server.core.services.link._queues cimport Outbox
 
 from raftchat.chat.messages.keys import digest_of, other_form
@@ -290,7 +290,7 @@ cdef class FastPosts:
             return False
         shape = parse_head(PyBytes_AS_STRING(data), PyBytes_GET_SIZE(data), &head)
         if shape is None:
-            return self._begin_read(protocol, data)
+            return self._begin_bodiless(protocol, data)
         known = self.find(shape)
         if known is None or head.size > self.head_max or head.key.size > self.key_max or head.body_size > self.body_max:
             return False
@@ -302,8 +302,14 @@ cdef class FastPosts:
         self._begin_post(protocol, <PostHead?>known, &head, data)
         return True
 
-    cdef bint _begin_read(self, FastConnection protocol, bytes data) except -1:
-        make = self.find(data) if data.endswith(b"\r\n\r\n") else None
+    cdef bint _begin_bodiless(self, FastConnection protocol, bytes data) except -1:
+        if not data.endswith(b"\r\n\r\n") or <size_t>len(data) > self.head_max:
+            return False
+        make = self.find(data)
+        if make is None:
+            shape, path = split_command(data)
+            known = self.find(shape)
+            make = None if known is None else known.for_path(path)
         if make is None:
             return False
         if type(make) is not PageHead or not (<PageHead>make).join(protocol):

@@ -20,3 +20,4 @@ cdef struct Head:
 cdef bytes parse_head(const char *start, size_t size, Head *head)
 cdef bytes parse_body(const char *start, size_t size, Span *text, uint64_t *parent)
 cdef Py_ssize_t write_text(const Span *text, size_t size_max, char *out, bint *may_mention) noexcept
+cpdef tuple split_command(bytes head)

@@ -8,3 +8,6 @@ def split_body(body: bytes, text_max_bytes: int) -> tuple[bytes, bytes, bool, in
 
     Returns the skeleton, the text as a record stores it, whether the text may have a mention, and `ReplyTo` or 0.
     """
+
+def split_command(head: bytes) -> tuple[bytes, bytes]:
+    """The shape and the path of a head. The shape lacks the path and the last line end, so it equals no head."""

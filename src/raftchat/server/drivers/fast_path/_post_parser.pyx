@@ -103,6 +103,12 @@ cdef bytes parse_head(const char *start, size_t size, Head *head):
     return PyBytes_FromStringAndSize(shape, shape_size) if head.body_size else None
 
 
+cpdef tuple split_command(bytes head):
+    """The shape and the path of a head. The shape lacks the path and the last line end, so it equals no head."""
+    cdef Py_ssize_t start = head.find(b" ") + 1, end = head.find(b" ", start)
+    return head[:start] + head[end:-2], head[start:end]
+
+
 # The body
 
 cdef const char *_skip_space(const char *at, const char *end) noexcept:

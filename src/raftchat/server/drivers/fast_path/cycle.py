@@ -8,18 +8,22 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
+from functools import cache
 from http import HTTPStatus
 from typing import Any, Protocol
 
 from raftchat.chat.accounts.accounts import Session
 from raftchat.server.core.access.identity import Credential, live_session, session_or_guest
+from raftchat.server.core.access.origins import Cors, login_is_on
 from raftchat.server.core.access.rights import require_login, settle_guest
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.security import API_HEADERS, Headers
+from raftchat.server.core.http.trusted_proxies import ForwardedClient
 from raftchat.server.core.services.bot_refusals import BotRefusals
 from raftchat.server.core.services.services import Services
 
 
+@cache
 def status_line(code: int) -> bytes:
     return b"HTTP/1.1 %d %b\r\n" % (code, HTTPStatus(code).phrase.encode())
 
@@ -29,7 +33,9 @@ class Connection(Protocol):
 
     client: Any
     headers: Any
+    loop: Any
     parser: Any
+    peer: Any
     proxy: Any
     scheme: Any
     transport: Any
@@ -73,6 +79,7 @@ class FastCycle:
     """Whether the request writes."""
     is_current = False
     """Whether the worker has caught up with the leader since the request arrived."""
+    _cors: Cors | None = None
 
     def __init__(
         self,
@@ -82,7 +89,7 @@ class FastCycle:
         credential: Credential | None,
         protocol: Connection,
     ) -> None:
-        """`segment`: the raw path segment that names the room. `credential`: None for guests."""
+        """`segment`: the raw path segment that names the room, or a command's path. `credential`: None for guests."""
         self._services = services
         self._segment = segment
         self.keep_alive = keep_alive
@@ -125,18 +132,28 @@ class FastCycle:
         """`session`: None for a guest. Raises Problem."""
         raise NotImplementedError
 
+    @property
+    def _call(self) -> str:
+        """Method and path, for the author of a bot."""
+        return f"{'POST' if self.changes else 'GET'} /rooms/{self._segment.decode('latin-1')}"
+
+    def _client(self, named: ForwardedClient | None) -> Any:
+        """`named`: the client that the head names. A cached head may come from anybody, so only a proxy is believed."""
+        proxy = self._protocol.proxy
+        return self._protocol.client if proxy is None else named or proxy
+
     def _refuse(self, problem: Problem) -> None:
+        self._services.faults.note_if_unexpected("answering a request", problem)
         if problem.status < 500:
             self._services.counters.requests_refused += 1
         if self._credential is not None:
-            call = f"{'POST' if self.changes else 'GET'} /rooms/{self._segment.decode('latin-1')}"
             BotRefusals.of(self._services).note(
-                live_session(self._services, self._credential), call, problem.code, problem.detail
+                live_session(self._services, self._credential), self._call, problem.code, problem.detail
             )
         self._answer(status_line(problem.status), self._lines([*problem.headers(), *API_HEADERS]), problem.body())
 
     def _lines(self, headers: Headers) -> bytes:
-        return lines(headers)
+        return lines(self._cors(headers) if self._cors is not None and login_is_on(self._services) else headers)
 
     def _answer(self, status_line: bytes, header_lines: bytes, body: bytes) -> None:
         self._send(

@@ -26,6 +26,7 @@ from raftchat.server.core.http.socket_owner import PEER, Peer
 from raftchat.server.core.http.trusted_proxies import ForwardedClient, TrustedProxies
 from raftchat.server.drivers.fast_path._fast_connection import FastConnection
 from raftchat.server.drivers.fast_path._fast_posts import FastPosts
+from raftchat.server.drivers.fast_path.commands import ParsedCommand
 from raftchat.server.drivers.fast_path.cycle import CycleSelector, FastCycle, MakeCycle, lines, status_line
 from raftchat.server.drivers.fast_path.posts import ParsedPost
 from raftchat.server.drivers.fast_path.request_head_cache import RequestHeadCache
@@ -95,7 +96,7 @@ class HttpProtocol(FastConnection, HttpToolsProtocol):
             self.server = ("localhost", 0)
         self.flow = _Flow(self.transport, self.pipeline)
         self.arriving_since_s = self.loop.time()
-        self._peer = Peer(transport)
+        self.peer = Peer(transport)
         self._counted_as = host = self.client[0] if self.client else ""
         if self.client and host in self.proxies:
             # Scripts on this machine have the same address as a proxy there, and stay local clients.
@@ -136,7 +137,7 @@ class HttpProtocol(FastConnection, HttpToolsProtocol):
         in_between = self.arriving_since_s is None and (cycle is None or cycle.response_complete)
         self._parse(data)
         if in_between and (make := self._make) is not None and self._begun == 1 and self.cycle.keep_alive:
-            self.head_cache.store(data, make.head if isinstance(make, ParsedPost) else make)
+            self.head_cache.store(data, make.head if isinstance(make, ParsedPost | ParsedCommand) else make)
 
     def _parse_held_head(self) -> None:
         """Leave a post whose body is late to the parser, which knows about deadlines and incomplete requests."""
@@ -253,7 +254,7 @@ class HttpProtocol(FastConnection, HttpToolsProtocol):
         self.url, self.expect_100_continue = url, expects
         self.headers += headers
         scope = cast("dict[str, Any]", self.scope)
-        scope[TRANSPORT], scope[PEER] = self.transport, self._peer
+        scope[TRANSPORT], scope[PEER] = self.transport, self.peer
         super().on_headers_complete()
 
     @property

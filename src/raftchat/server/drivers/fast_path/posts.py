@@ -28,7 +28,6 @@ from raftchat.server.core.actions.posting import (
 from raftchat.server.core.actions.writing import Writer, admit, failed, principal_of, propose
 from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.problems import no_leader
-from raftchat.server.core.http.security import Headers
 from raftchat.server.core.http.trusted_proxies import ForwardedClient
 from raftchat.server.core.services.room_addresses import room_meant
 from raftchat.server.core.services.services import Services
@@ -67,7 +66,7 @@ class PostCycle(FastCycle):
         self, services: Services, sender: _Sender, segment: bytes, key: bytes | None, protocol: Connection
     ) -> None:
         super().__init__(services, segment, sender.keep_alive, sender.credential, protocol)
-        self._sender = sender
+        self._sender, self._cors = sender, sender.cors
         self._key = key
 
     def resume(self, session: Session | None, index: int) -> None:
@@ -77,7 +76,7 @@ class PostCycle(FastCycle):
     def _run(self, session: Session | None) -> None:
         services = self._services
         self._began_s = services.clock_s()
-        writer = admit(services, Caller(session, self._client()))
+        writer = admit(services, Caller(session, self._client(self._sender.named)))
         room, body = services.room_of_segment(self._segment), json_of(self.body)
         if not must_wait(services, writer, room, body):
             self._propose(session, room, check(services, writer, room, body))
@@ -85,11 +84,6 @@ class PostCycle(FastCycle):
             self._check(writer, room, body)
         else:
             services.link.catch_up(partial(self._caught_up, partial(self._check, writer, room, body)))
-
-    def _client(self) -> Any:
-        """A cached head is not parsed again, and may come from anybody. Only a trusted proxy is believed."""
-        proxy = self._protocol.proxy
-        return self._protocol.client if proxy is None else self._sender.named or proxy
 
     def _caught_up(self, go_on: Callable[[], None], index: int) -> None:
         if not index:
@@ -149,10 +143,6 @@ class PostCycle(FastCycle):
 
         # The loop keeps only a weak reference to the task.
         self._task = asyncio.get_running_loop().create_task(guarded())
-
-    def _lines(self, headers: Headers) -> bytes:
-        cors = self._sender.cors
-        return lines(cors(headers) if cors is not None and login_is_on(self._services) else headers)
 
     def _decided(self, outcome: Outcome) -> None:
         services, sender = self._services, self._sender

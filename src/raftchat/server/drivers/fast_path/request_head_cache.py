@@ -1,24 +1,27 @@
-"""Caches what was decided about request heads: those of reads by their bytes, those of posts by their shape.
+"""Caches what was decided about request heads: those of reads by their bytes, those of writes by their shape.
 
-A keep-alive client sends the same head again and again, so it is parsed only the first time. A shape leaves out the
-room, the body's size and the idempotency key (`server/drivers/fast_path/_post_parser.pyx`).
+A keep-alive client sends the same head again and again, so it is parsed only the first time. A post's shape leaves
+out the room, the body's size and the idempotency key. That of a command without a body leaves out the path
+(`server/drivers/fast_path/_post_parser.pyx`).
 """
 
 from __future__ import annotations
 
 from raftchat.config import Config
 from raftchat.server.drivers.fast_path._fast_posts import PostHead
-from raftchat.server.drivers.fast_path._post_parser import shape_of
+from raftchat.server.drivers.fast_path._post_parser import shape_of, split_command
+from raftchat.server.drivers.fast_path.commands import CommandHead
 from raftchat.server.drivers.fast_path.cycle import MakeCycle
 
 HEAD_END = b"\r\n\r\n"
+Known = MakeCycle | PostHead | CommandHead
 
 
 class RequestHeadCache:
     """Evicts the oldest head when it is full. Only `find` is on the hot path."""
 
     def __init__(self, config: Config) -> None:
-        self._heads: dict[bytes, MakeCycle | PostHead] = {}
+        self._heads: dict[bytes, Known] = {}
         self._count_max = config.known_heads_max
         self._size_max_bytes = config.known_head_max_bytes
         self.find = self._heads.get
@@ -27,7 +30,7 @@ class RequestHeadCache:
     def __len__(self) -> int:
         return len(self._heads)
 
-    def store(self, request: bytes, make: MakeCycle | PostHead) -> None:
+    def store(self, request: bytes, make: Known) -> None:
         """Cache the head of `request`, a read in which the parser found one whole keep-alive head and no other.
 
         It is not cached if its end is ambiguous: a line does not end in CR LF, or the parser skipped bytes.
@@ -42,6 +45,8 @@ class RequestHeadCache:
         ):
             return
         known_as = shape_of(head) if isinstance(make, PostHead) else head if head == request else None
+        if known_as is not None and isinstance(make, CommandHead):
+            known_as = split_command(head)[0] if make.is_bodiless else None
         if known_as is None or known_as in self._heads:
             return
         if len(self._heads) >= self._count_max:

@@ -11,16 +11,18 @@ from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.http.trusted_proxies import TrustedProxies
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.pages import Pages
+from raftchat.server.drivers.fast_path.commands import CommandHead, ParsedCommand
 from raftchat.server.drivers.fast_path.cycle import Connection, CycleSelector, MakeCycle
 from raftchat.server.drivers.fast_path.pages import page_head
 from raftchat.server.drivers.fast_path.posts import ParsedPost, body_max_bytes, post_head
+from raftchat.server.drivers.routing import Router
 
 _ROOM = b"/rooms/"
 _CREDENTIALS = frozenset((b"authorization", b"cookie"))
 _UNUSUAL = frozenset((b"content-encoding", b"expect", b"transfer-encoding", b"x-forwarded-prefix"))
 
 
-def cycle_selector(services: Services, proxies: TrustedProxies) -> CycleSelector:
+def cycle_selector(services: Services, proxies: TrustedProxies, router: Router) -> CycleSelector:
     """Build the function that picks a request's cycle factory.
 
     The choice is cached by the bytes of the head, so cycles check rights themselves. Until the worker's state is ready,
@@ -36,12 +38,24 @@ def cycle_selector(services: Services, proxies: TrustedProxies) -> CycleSelector
         https = is_tls(protocol.scheme) or is_tls_at_proxy(config, headers, near=near)
         return credential_of(headers, https=https, cluster_id=replica.cluster_id)
 
-    def select_cycle(protocol: Connection) -> MakeCycle | None:
-        url = protocol.url
-        if not url.startswith(_ROOM):
+    def command(
+        protocol: Connection, credential: Credential, *, keep_alive: bool, is_bodiless: bool
+    ) -> MakeCycle | None:
+        headers, method = protocol.headers, protocol.parser.get_method().decode()
+        scope = {"headers": headers}
+        if not replica.caught_up or not passes_always(services, scope, with_cookie=credential.is_cookie):
             return None
+        named, cors = proxies.named_client(headers), cors_of(services, scope)
+        head = CommandHead(services, router, method, headers, keep_alive, is_bodiless, credential, named, cors)
+        make = head.for_path(protocol.url)
+        return None if make is None else ParsedCommand(head, make)
+
+    def select_cycle(protocol: Connection) -> MakeCycle | None:
+        url, parser = protocol.url, protocol.parser
+        method = parser.get_method()
         segment, question, query = url[len(_ROOM) :].partition(b"?")
-        if not segment or b"/" in segment or b"#" in url:
+        is_command = router.frequent(method.decode(), url) is not None
+        if not is_command and (not url.startswith(_ROOM) or not segment or b"/" in segment or b"#" in url):
             return None
         if config.domain and former.domain_in(protocol.headers):
             return None  # Only ASGI notes who uses a former domain.
@@ -69,9 +83,11 @@ def cycle_selector(services: Services, proxies: TrustedProxies) -> CycleSelector
             return None
         # Whether any other page may do this depends on more than the head. The team may be closed while it is cached.
         any_origin_may = not has_origin or (config.auth == "open" and credential is None)
-        parser = protocol.parser
-        method = parser.get_method()
         keep_alive = parser.get_http_version() != "1.0" and parser.should_keep_alive()
+        if is_command:
+            if credential is None or (size_bytes or 0) > size_max_bytes:
+                return None
+            return command(protocol, credential, keep_alive=keep_alive, is_bodiless=not size_bytes and key is None)
         if method == b"POST" and not question and size_bytes is not None and size_bytes <= size_max_bytes:
             scope = {"headers": protocol.headers}
             with_cookie = credential is not None and credential.is_cookie

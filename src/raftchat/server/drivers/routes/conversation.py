@@ -8,6 +8,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.conversation.store import PINS_MAX
+from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.actions.reacting import pin, react
@@ -38,6 +39,7 @@ _DELETE_RULES = f"{_PUT_RULES} 204 also if there is no such message."
     errors=(*_ERRORS, 404),
     description=_PUT_RULES,
     parameters=[MESSAGE_ID, _EMOJI],
+    is_frequent=True,
 )
 @api.Route(
     "DELETE /rooms/{room}/messages/{id}/reactions/{emoji}",
@@ -47,12 +49,13 @@ _DELETE_RULES = f"{_PUT_RULES} 204 also if there is no such message."
     errors=_ERRORS,
     description=_DELETE_RULES,
     parameters=[MESSAGE_ID, _EMOJI],
+    is_frequent=True,
 )
 async def _react(services: Services, request: Request) -> Response:
     writer = _admit(services, request)
     room, message_id = message_in_path(services, request)
     emoji = unquote_to_bytes(request.path_params["emoji"].encode("latin-1")).decode(errors="replace")
-    await react(services, writer, room, message_id, emoji, on=request.method == "PUT")
+    await react(services, writer, room, message_id, emoji, on=request.method == "PUT", is_exact=False)
     return no_content(services)
 
 
@@ -100,5 +103,5 @@ async def _get_pins(services: Services, request: Request) -> Response:
 
 
 def _admit(services: Services, request: Request) -> Writer:
-    own_session(request)  # A guest is refused before it uses up its address's rate.
-    return admit(services, caller_of(request.scope))
+    # A guest is refused before it uses up its address's rate. An operator has no special right here.
+    return admit(services, Caller(own_session(request), request.scope.get("client")))

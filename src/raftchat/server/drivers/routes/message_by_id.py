@@ -71,6 +71,7 @@ async def _get_message(services: Services, request: Request) -> Response:
     ),
     parameters=lambda config: [MESSAGE_ID, key_parameter(config)],
     body=api.json_body("MessageEdit"),
+    is_frequent=True,
     extra_slashes=True,
 )
 async def _edit_message(services: Services, request: Request) -> Response:

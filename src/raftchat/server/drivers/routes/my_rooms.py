@@ -116,6 +116,7 @@ async def _get_my_rooms(services: Services, request: Request) -> Response:
     ),
     parameters=[api.flag("back", "`true`: accept a `ReadID` below the stored one, which marks messages as unread.")],
     body=api.json_body(MyRoomChange),
+    is_frequent=True,
 )
 async def _put_my_room(services: Services, request: Request) -> Response:
     session = own_session(request)

@@ -244,12 +244,12 @@ def test_only_its_author_or_an_administrator_closes_a_poll_in_a_public_room(team
 
 def test_vote_that_the_closing_overtakes_is_refused(team, monkeypatch):
     team.commit(raise_level(CLOSING_LEVEL))
-    poll, commit = team.poll(), reacting._commit
+    poll, commit = team.poll(), reacting._switch
 
     async def after_closing(*given):
         assert await asyncio.to_thread(close, team, team.zoe, poll) is None
         return await commit(*given)
 
-    monkeypatch.setattr(reacting, "_commit", after_closing)
+    monkeypatch.setattr(reacting, "_switch", after_closing)
     assert team.vote(team.yan, poll, ONE) == "poll_closed"
     assert team.served(poll).votes["Pizza"] == ()
