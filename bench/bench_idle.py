@@ -9,6 +9,7 @@ import time
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
+import httpx2
 import orjson
 from pytest_benchmark.fixture import BenchmarkFixture
 
@@ -79,3 +80,22 @@ def test_waiting_messages_cost_an_idle_node_nothing(benchmark: BenchmarkFixture,
         ratio=own / reference,
         floor="ratio <= 1.5",
     )
+
+
+def test_removing_a_room_with_10_000_scheduled_messages(benchmark: BenchmarkFixture, tmp_path: Path) -> None:
+    """The worker applies the removal in one step, so its CPU time is how long its other clients wait."""
+    with Cluster(1, "--workers", "1") as cluster:
+        import_scheduled(cluster, tmp_path / "team.jsonl", 100)
+        node = cluster.start()[1]
+        node.must_post("general", "hello")
+        (worker,) = node.wait_processes().workers
+        loop_thread = Path(f"/proc/{worker.pid}/task/{worker.pid}/schedstat")
+        wait_for("start-up work has ended", lambda: worker.cpu_percent(0.5) < 5, 60)
+
+        def remove() -> float:
+            before_ns = int(loop_thread.read_text().split()[0])
+            httpx2.delete(f"{node.url}/rooms/general", timeout=30).raise_for_status()
+            return (int(loop_thread.read_text().split()[0]) - before_ns) / 1e9
+
+        stall_s = run_once(benchmark, remove)
+    add_figure(benchmark, "pause: a room with 10,000 scheduled messages is removed", stall_s, "s", aim="figure <= 0.1")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from math import inf
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.schedule.commands import Content
@@ -53,6 +53,10 @@ class Item(NamedTuple):
     def due_ms(self) -> float:
         """When the leader has to post the message, the reminder, or the notice of the failure."""
         return inf if self.is_told else 0 if self.failure else self.at_ms
+
+
+_FAILURE = Item._fields.index("failure")
+"""`is_told` follows it."""
 
 
 class Rows:
@@ -112,8 +116,22 @@ class Rows:
     def reminder_of(self, account: int, key: bytes, saved_id: int) -> Item | None:
         return next(self._each(self._in_room.scan(key, saved_id, account)), None)
 
+    def fail(self, item: Item, code: bytes, is_told: int) -> None:
+        """Store an item's failure. A room may fail thousands at once, so only the rows that change are written."""
+        id = item.id
+        self._put_item((*item[:_FAILURE], code, is_told, *item[_FAILURE + 2 :]))
+        if item.for_room:
+            self._for_room.remove(item.key, id)
+        if not item.is_told:
+            self._queue.remove(0 if item.failure else item.at_ms, id)
+        if not is_told:
+            self._queue.put((0, id))
+
+    def _put_item(self, fields: tuple[Any, ...]) -> None:
+        self._items.put(fields[:1], fields[1:] if any(fields[_OLD_FIELDS:]) else fields[1:_OLD_FIELDS])
+
     def put(self, item: Item) -> None:
-        self._items.put((item.id,), item[1:] if any(item[_OLD_FIELDS:]) else item[1:_OLD_FIELDS])
+        self._put_item(item)
         if item.for_room and not item.failure:
             self._for_room.put((item.key, item.id))
         if item.repeats:

@@ -199,7 +199,8 @@ class Schedule(TablePart):
     def _fail(self, item: Item, code: str, *, is_told: bool = False) -> None:
         """The first failure stays, but that the room is gone matters more: the message must never go there."""
         if not item.failure or code in ROOM_GONE:
-            self._replace(item, item._replace(failure=code.encode(), is_told=int(item.is_told or is_told)))
+            self.rows.fail(item, code.encode(), int(item.is_told or is_told))
+            self._note(item)
 
     def _store(self, state: ChatState, item: Item, content: Content) -> None:
         self.rows.put(item)
