@@ -193,6 +193,7 @@ def test_every_attribute_is_in_the_digest() -> None:
     state = ChatState()
     # How many commands a process applied, and what it keeps for its requests and sockets, is its own affair.
     own = {"commands", "rare_commands", "journal", "_refusals", "refused_writes", "valid_principals"}
+    own.add("reply_people")
     assert state.dead is state.vacuum._dead
     assert (
         vars(state).keys()

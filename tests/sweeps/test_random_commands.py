@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import secrets
 from random import Random
+from unittest.mock import patch
 
 import pytest
 
-from raftchat.chat import keyspaces, vacuum
+from raftchat.chat import apply, keyspaces, vacuum
 from raftchat.chat.apply import advance
 from raftchat.chat.rooms._posts import apply_plain_posts
 from raftchat.chat.state import ChatState
@@ -57,7 +58,8 @@ def check_seed(seed):
             if random.random() < 0.04 or entry.index == ENTRIES:
                 batch = range(batched.applied_index + 1, entry.index + 1)
                 for name, other in (("batches", batched), ("snapshots", reloaded)):
-                    advance(other, log, batch[0], batch[-1])
+                    with patch.object(apply, "apply_plain_posts", lambda *_: False):
+                        advance(other, log, batch[0], batch[-1])
                     assert refusals(other, batch) == refusals(state, batch), f"{name} change a refusal in {batch}"
                     assert other.state_hash() == state.state_hash(), f"{name} change the hash in {batch}"
                 reloaded = restarted(reloaded, random)

@@ -15,7 +15,7 @@ from raftchat.chat.entries import Entry, Run
 from raftchat.chat.errors import BadCommand, UnknownKind, blame_entry
 from raftchat.chat.events import AccountCreated
 from raftchat.chat.messages.message import members_of
-from raftchat.chat.rooms._posts import are_rightful
+from raftchat.chat.rooms._posts import apply_plain_posts, are_rightful
 from raftchat.chat.rooms.my_rooms import KIND_MARKS
 from raftchat.chat.rooms.rooms import Replied, RichPost
 from raftchat.chat.rooms.settings import PostRefused
@@ -63,6 +63,7 @@ def apply_command(state: ChatState, entry: Entry) -> None:
         blame_entry(entry.kind, entry.index, error)
     if entry.kind not in _FREQUENT_KINDS or state.commands != commands:
         state.valid_principals.clear()
+        state.reply_people.clear()
     if refusal is not None:
         state.refuse(entry.index, refusal)
     state.applied_index = entry.index
@@ -113,18 +114,25 @@ def apply_members(state: ChatState, posts: Iterable[Entry]) -> None:
 
 
 def advance(
-    state: ChatState, source: Source, first_index: int, last_index: int, *, stop_before: Container[int] = ()
+    state: ChatState,
+    source: Source,
+    first_index: int,
+    last_index: int,
+    *,
+    stop_before: Container[int] = (),
+    runs: Sequence[Run] | None = None,
 ) -> bool:
     """Apply the entries `first_index` to `last_index`, which follow those applied so far. False: none is a command.
 
     Stops early, right before a command whose kind is in `stop_before`, unless that command is the first entry.
+    `runs`: the scan of these entries, if the caller has it.
 
     Posts of different rooms commute, so they are applied in runs between the commands. Raises the log's read errors,
     UnknownKind with the state as it was before that entry, and EntryFailed. The process must then halt, or its state
     would be wrong.
     """
     assert first_index == state.applied_index + 1, (first_index, state.applied_index)
-    runs = source.scan(first_index, last_index)
+    runs = source.scan(first_index, last_index) if runs is None else runs
     commands = sorted((index, run.kind) for run in runs if run.kind not in KINDS_IN_RUNS for index in run.indexes)
     if not commands:
         _apply_posts(state, source, last_index, runs)
@@ -159,7 +167,11 @@ def _advance_posts(state: ChatState, source: Source, last_index: int) -> None:
 
 def _apply_posts(state: ChatState, source: Source, last_index: int, runs: Sequence[Run]) -> None:
     """Apply posts, refusing those whose principal lacks the right. Posts change no rights, so all are checked first."""
-    doubtful = sorted(index for run in runs if not are_rightful(state, run) for index in run.indexes)
+    if apply_plain_posts(state, runs, last_index, True):
+        _apply_members_at(state, source, [index for run in runs for index in run.referring])
+        return
+    doubted = (run for run in runs if not are_rightful(state, run.principals, run.key, run.last_time_ms))
+    doubtful = sorted(index for run in doubted for index in run.indexes)
     if not doubtful:
         _apply_rightful(state, source, last_index, runs)
         return
@@ -192,8 +204,12 @@ def _apply_rightful(state: ChatState, source: Source, last_index: int, runs: Seq
         judged = [index for run in runs if run.kind == KIND_POST and run.key in restricted for index in run.indexes]
         refused = {at for at in sorted(judged) if not _admits(state, source.entries(at, at)[0])}
         rich = [index for index in rich if index not in refused]
-    if rich:
-        apply_members(state, (source.entries(index, index)[0] for index in sorted(rich)))
+    _apply_members_at(state, source, rich)
+
+
+def _apply_members_at(state: ChatState, source: Source, indexes: list[int]) -> None:
+    if indexes:
+        apply_members(state, (source.entries(index, index)[0] for index in sorted(indexes)))
 
 
 def _admits(state: ChatState, post: Entry) -> bool:

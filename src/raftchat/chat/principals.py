@@ -18,6 +18,7 @@ from raftchat.chat.accounts.logins import lacks_factor, login_of
 from raftchat.chat.commands import KIND_POST
 from raftchat.chat.entries import Entry
 from raftchat.chat.messages.keys import META_SIZE_BYTES
+from raftchat.chat.rooms._posts import are_rightful
 from raftchat.chat.rooms.access_commands import RoomRole
 
 if TYPE_CHECKING:
@@ -69,7 +70,7 @@ def session_of(state: ChatState, entry: Entry) -> Session | None:
 
 def refusal(state: ChatState, entry: Entry) -> str | None:
     """Return why the principal of the next entry may not write it, as an error code, or None."""
-    if not (principal := in_meta(entry.meta)):
+    if not (principal := in_meta(entry.meta)) or are_rightful(state, (principal,), entry.key, entry.time_ms):
         return None
     verdict = _judge(state, principal, entry.key, entry.time_ms)
     if verdict in ("room_private", "room_in_trash") and entry.kind != KIND_POST:

@@ -194,6 +194,8 @@ class ChatState:
         self.refused_writes: dict[int, str] = {}
         """The error codes of the latest entries that lacked a right, by ascending index, to answer their writers."""
         self.valid_principals = ValidPrincipals()
+        self.reply_people: dict[tuple[bytes, str], tuple[int, list[int]]] = {}
+        """A cache of whom a reply makes a follower, by room and author. It lasts as long as `valid_principals`."""
         self.table = Table()
         """The rows of all `TablePart`s."""
         self.dead = DeadRows()

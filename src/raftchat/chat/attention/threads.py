@@ -47,6 +47,7 @@ UNREAD_LEVEL = 4
 """From here on, a read mark can move back, and whoever leaves a room leaves its threads."""
 KEEP_UNREAD_LEVEL = 5
 """From here on, a reply with `Scheduled` or `KeepUnread` does not move its author's read mark."""
+_PEOPLE_CACHED_MAX = 4096
 
 
 class ThreadAct(Requested, tag_field="Act"):
@@ -135,8 +136,8 @@ class Threads(TablePart, ThreadRows):
         if (level := state.level) < LEVEL:
             return
         add_reply, keeps_unread = self._writer.add_reply, level >= KEEP_UNREAD_LEVEL
-        # No command comes between these replies, so accounts and rights are the same for all of them.
-        known: dict[tuple[bytes, str], tuple[int, list[int]]] = {}
+        if len(known := state.reply_people) > _PEOPLE_CACHED_MAX:
+            known.clear()
         for key, root, reply, fields in replied.replies:
             try:
                 user = fields.get("User")

@@ -29,12 +29,10 @@ cdef bint is_cached(dict cache, key, int64_t time_ms) except -1:
     return until_ms != NULL and time_ms < <double><object>until_ms
 
 
-cpdef bint are_rightful(state, run) except -1:
-    principals = run.principals
+cpdef bint are_rightful(state, principals, key, int64_t time_ms) except -1:
     if not principals:
         return True
-    key, valid = run.key, state.valid_principals
-    cdef int64_t time_ms = run.last_time_ms
+    valid = state.valid_principals
     cdef bint is_public = key not in state.access.rooms
     for principal in principals:
         if is_public and is_cached(valid.in_public, principal, time_ms):
@@ -44,20 +42,20 @@ cpdef bint are_rightful(state, run) except -1:
     return True
 
 
-def apply_plain_posts(state, runs, last_index):
+def apply_plain_posts(state, runs, last_index, bint with_members=False):
     """Python twin: `chat/apply.py::apply_runs`."""
     cdef PyObject *found
     cdef list posted_to = []
     rooms, restricted = state.rooms, state.room_settings.restricted
     for run in runs:
         key = run.key
-        if run.kind != KIND_POST or run.referring or key in restricted:
+        if run.kind != KIND_POST or (run.referring and not with_members) or key in restricted:
             return False
         found = PyDict_GetItemWithError(rooms, key)
         if found == NULL:
             return False
         posted_to.append(<object>found)
-        if not are_rightful(state, run):
+        if not are_rightful(state, run.principals, key, run.last_time_ms):
             return False
     cdef Room room
     cdef Py_ssize_t at

@@ -262,19 +262,18 @@ class MyRooms(TablePart, RecordRows):
             return False
         old = self.record(mark.account, key)
         read_id = old.read_id if mark.read_id is None else min(mark.read_id, last_id)
-        new = Record(
+        new = (
             (old.joined or mark.invited_by > old.left_at) if mark.joined is None else mark.joined,
             index if mark.joined is False else old.left_at,
             old.starred if mark.starred is None else mark.starred,
             mark.notify or old.notify,
             read_id if mark.back else max(read_id, old.read_id),
-            old.changed_at,
         )
-        if new != old or not old.changed_at:
+        if new != old[:-1] or not old.changed_at:
             self.first_record.setdefault(mark.account, index)
-            self._store(mark.account, key, new._replace(changed_at=index), old if old.changed_at else None)
+            self._store(mark.account, key, Record(*new, index), old if old.changed_at else None)
             self._journal.note(RecordChanged(key, mark.account))
-        return new.joined and not old.joined
+        return new[0] and not old.joined
 
     def _store(self, account: int, key: bytes, record: Record, old: Record | None) -> None:
         self._put(account, key, record, old)

@@ -142,10 +142,10 @@ cdef class SliceLoop:
         cdef bint is_plain = True
         cdef object state = self.state, edits = (), events = ()
         cdef double time_ms = state.applied_time_ms, now_s = self._clock_s()
-        # The large slices of the replay are hardly ever plain, and would be scanned twice.
-        if not (self.replayed and apply_plain_posts(state, self._reader.scan(first, last), last)):
+        runs = self._reader.scan(first, last)
+        if not apply_plain_posts(state, runs, last):
             breaks = _SLICE_BREAKS if self._hub.watched else ()
-            has_commands = apply.advance(state, self._reader, first, last, stop_before=breaks)
+            has_commands = apply.advance(state, self._reader, first, last, stop_before=breaks, runs=runs)
             last, events = state.applied_index, state.journal.take()
             if has_commands or events:
                 is_plain, edits = False, state.changes.between(first, last)
