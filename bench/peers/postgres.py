@@ -1,4 +1,4 @@
-"""Runs PostgreSQL with two standbys on loopback, and loads it with a prepared INSERT by `pgbench`.
+"""Runs PostgreSQL with two standbys on loopback, and loads it with prepared statements by `pgbench`.
 
 A commit waits for the flush of the primary and of either standby. All other settings that affect speed are defaults.
 """
@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 from bench.peers import debian, servers
-from bench.peers.client_posts import PEOPLE, ROOMS
+from bench.peers.client_posts import MIX, PEOPLE, ROOMS, THREADS
 from bench.wrk import Rate
 from tests.support.nodes.cluster import HOST, free_port
 from tests.support.waiting import wait_for
@@ -34,13 +34,40 @@ CREATE TABLE messages (
     id bigserial, room int, author int, key text UNIQUE, message text, posted_at timestamptz DEFAULT now()
 );
 CREATE INDEX ON messages (room, id);
+CREATE TABLE roots (id bigint PRIMARY KEY, room int, replies int, last_reply bigint);
+CREATE TABLE replies (root bigint, id bigint, PRIMARY KEY (root, id));
+CREATE TABLE followers (root bigint, author int, read_id bigint, PRIMARY KEY (root, author));
+CREATE TABLE reactions (message bigint, emoji text, author int, PRIMARY KEY (message, emoji, author));
 """
-_INSERT = rf"""
-\set room random(1, {ROOMS})
+_ROOTS = f"""
+INSERT INTO roots SELECT id, 1 + id % {ROOMS}, 0, 0 FROM generate_series(1, {THREADS}) AS id;
+"""
+_VARIABLES = rf"""
+\set root random(1, {THREADS})
+\set room 1 + :root % {ROOMS}
 \set author random(1, {PEOPLE})
 \set key random(1, {2**62})
-INSERT INTO messages (room, author, key, message) VALUES (:room, :author, :key, :message);
 """
+_STATEMENTS = {
+    "post": "INSERT INTO messages (room, author, key, message) VALUES (:room, :author, :key, :message);",
+    # As ours, a reply updates its thread, makes its author follow, and marks the thread as read for them.
+    "reply": """
+WITH reply AS (
+    INSERT INTO messages (room, author, key, message) VALUES (:room, :author, :key, :message) RETURNING id
+), listed AS (
+    INSERT INTO replies SELECT :root, id FROM reply
+), thread AS (
+    UPDATE roots SET replies = replies + 1, last_reply = reply.id FROM reply
+    WHERE roots.id = :root AND room = :room RETURNING last_reply
+)
+INSERT INTO followers SELECT :root, :author, last_reply FROM thread
+ON CONFLICT (root, author) DO UPDATE SET read_id = excluded.read_id;""",
+    # As in our load, no reaction is repeated.
+    "reaction": """
+INSERT INTO reactions SELECT id, :key, :author FROM roots WHERE id = :root AND room = :room ON CONFLICT DO NOTHING;""",
+}
+WORKS = {"inserts": ("post",), "replies": ("reply",), "mixed": MIX}
+"""The statements of each workload, in their shares."""
 
 
 @contextlib.contextmanager
@@ -91,17 +118,22 @@ class Postgres:
                 self.pids += stack.enter_context(servers.running([command], self._directory, **self._options))
                 self._wait_ready(port)
             self._wait_for_standbys()
-            self.query(_SCHEMA)
+            self.query(_SCHEMA + _ROOTS)
             yield
 
     def query(self, sql: str, port: str = "") -> str:
         """Return the rows as text. The default port is the primary's."""
         return self._run("psql", "-XAt", "-p", port or self._ports[0], "-c", sql).strip()
 
-    def insert(self, *, message: str, seconds: int, connections: int) -> Rate:
-        """Load the primary. Each connection has one insert in flight, as with `wrk.run`."""
+    def insert(self, *, message: str, seconds: int, connections: int, work: str = "inserts") -> Rate:
+        """Load the primary with one of `WORKS`. Each connection has one statement in flight, as with `wrk.run`."""
+        for kind in WORKS[work]:
+            (self._directory / kind).write_text(_VARIABLES + _STATEMENTS[kind])
+            (self._directory / kind).chmod(0o644)
         load = f"-c{connections}", f"-T{seconds}", f"-Dmessage={message}"
-        self._run("pgbench", "--no-vacuum", "--protocol=prepared", "--log", "--file=-", *load, stdin=_INSERT)
+        self._run(
+            "pgbench", "--no-vacuum", "--protocol=prepared", "--log", *(f"--file={each}" for each in WORKS[work]), *load
+        )
         (log,) = self._directory.glob("pgbench_log.*")
         rate = rate_in_log(log.read_text())
         log.unlink()
@@ -110,9 +142,9 @@ class Postgres:
     def reset(self) -> None:
         """Finish the background work of a round. Raises unless both standbys are still in the quorum.
 
-        The table is emptied, because after a checkpoint the next round would log each old page that it changes in full.
+        The tables are emptied, because after a checkpoint the next round would log each page that it changes in full.
         """
-        self.query("TRUNCATE messages")
+        self.query("TRUNCATE messages, roots, replies, followers, reactions;" + _ROOTS)
         self.query("CHECKPOINT")
         self._wait_for_standbys()
         for port in self._ports[1:]:
@@ -132,10 +164,10 @@ class Postgres:
             WHERE state = 'streaming' AND sync_state = 'quorum' AND replay_lsn >= '{end}'"""
         wait_for("both standbys of PostgreSQL are in the quorum and up to date", lambda: self.query(count) == "2", 30)
 
-    def _run(self, program: str, *arguments: str, stdin: str = "") -> str:
+    def _run(self, program: str, *arguments: str) -> str:
         command = [str(self._programs / program), *arguments]
         done = subprocess.run(
-            command, cwd=self._directory, input=stdin, capture_output=True, text=True, timeout=600, **self._options
+            command, cwd=self._directory, input="", capture_output=True, text=True, timeout=600, **self._options
         )
         if done.returncode:
             raise RuntimeError(f"{program} ended with {done.returncode}: {done.stderr}")

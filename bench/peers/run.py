@@ -14,8 +14,10 @@ The nodes have a cluster key, and the team has an administrator. Workloads:
   plain    posts with a token but no key, with the same text and room each time
   guest    a guest's posts, for which the leader confirms that the team is open
 
-PostgreSQL always gets a bare, prepared INSERT, and etcd a put by gRPC. Like
-raft-chat, they answer once two of three nodes have flushed, and have one
+PostgreSQL gets a bare, prepared INSERT, and etcd a put by gRPC. Beside replies
+and the mixed load, PostgreSQL also does their own work: it keeps threads,
+followers and reactions, but checks no rights and serves no HTTP. Like
+raft-chat, both answer once two of three nodes have flushed, and have one
 request in flight on each connection. JetStream flushes every two minutes, and
 gets 64 publishes in flight on one connection. "The floor" is what the disk and
 loopback allow. Rounds alternate, the servers and the disk are idle before
@@ -55,6 +57,7 @@ OTHERS = {"postgres": POSTGRES, "etcd": ETCD, "nats": NATS, "floor": FLOOR}
 AIMS: dict[tuple[str, str], dict[int, float]] = {
     ("posts", POSTGRES): {1: 1, BUSY: 3},
     ("replies", POSTGRES): {1: 0.8, BUSY: 1.5},
+    ("mixed", POSTGRES): {1: 0.6, BUSY: 1},
     ("posts", ETCD): {1: 1.2, 8: 2, BUSY: 3.5},
 }
 """By the number of connections: the multiple of the other system's rate that we aim at."""
@@ -131,6 +134,8 @@ def plan_of(options: argparse.Namespace) -> Plan:
 def _comparable(work: str, count: int) -> Iterator[Load]:
     if count <= postgres.CONNECTIONS_MAX:
         yield Load(POSTGRES, "inserts", count)
+        if work in postgres.WORKS:
+            yield Load(POSTGRES, work, count)
     yield Load(ETCD, "spread" if work == "spread" else "puts", count)
     if (work, count) == ("posts", BUSY):
         yield Load(NATS, "publishes", count)
@@ -186,16 +191,17 @@ def pairs_of(plan: Plan, results: Results) -> list[Pair]:
     return [
         Pair(
             f"{ours.work}, {ours.connections}",
-            system,
+            f"{system}, same work" if is_same else system,
             _rates(results[ours]),
             _rates(results[other]),
             FLOORS.get((ours.work, system), 0),
-            AIMS.get((ours.work, system), {}).get(ours.connections, 0),
+            0 if is_same else AIMS.get((ours.work, system), {}).get(ours.connections, 0),
         )
         for system in OTHERS.values()
         for ours, others in plan.items()
         for other in others
         if other.system == system
+        for is_same in [(system, other.work) == (POSTGRES, ours.work)]
     ]
 
 

@@ -46,7 +46,7 @@ class Systems:
         """Start a system and warm it up. In raft-chat, the warm-up posts also join the accounts to the rooms."""
         starts = {OURS: self._ours, POSTGRES: self._postgres, ETCD: self._etcd, NATS: self._nats, FLOOR: self._floor}
         self._started[name] = starts[name]()
-        self.measure(Load(name, "posts", 16), 1)
+        self.measure(Load(name, "inserts" if name == POSTGRES else "posts", 16), 1)
 
     def measure(self, load: Load, seconds: int) -> rounds.Round:
         system, prepare = self._started[load.system]
@@ -84,7 +84,7 @@ class Systems:
         server = self._stack.enter_context(postgres.cluster())
         self.versions.append(f"{POSTGRES} {server.query('SHOW server_version').split()[0]}")
         system = rounds.System(POSTGRES, {"servers": server.pids}, server.reset)
-        return system, lambda _: partial(server.insert, message=self._text)
+        return system, lambda work: partial(server.insert, message=self._text, work=work)
 
     def _etcd(self) -> tuple[rounds.System, _Prepare]:
         urls, pids = self._stack.enter_context(servers.etcd(self._directory))

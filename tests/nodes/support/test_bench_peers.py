@@ -52,3 +52,13 @@ def test_postgres_stores_each_insert_with_two_standbys_in_quorum() -> None:
         assert server.query("SHOW fsync; SHOW synchronous_commit; SHOW listen_addresses") == "on\non\n127.0.0.1"
         server.reset()
         assert server.query("SELECT count(*) FROM messages") == "0"
+        rate = server.insert(message=text, seconds=2, connections=2, work="mixed")
+        counts = (
+            "count(*) FROM messages",
+            "count(*) FROM reactions",
+            "count(*) FROM replies",
+            "sum(replies) FROM roots",
+        )
+        messages, reactions, replies, in_threads = (int(server.query(f"SELECT {each}")) for each in counts)
+        assert messages + reactions == round(rate.per_s * rate.seconds)
+        assert 0 < int(server.query("SELECT count(*) FROM followers")) <= replies == in_threads

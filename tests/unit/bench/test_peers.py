@@ -12,7 +12,7 @@ from bench.peers.systems import ETCD, OURS, POSTGRES, Load
 
 def test_only_compares_with_postgres_alone_and_within_its_connection_limit() -> None:
     assert run.plan_of(run.parse(["--only", "replies", "--connections", "1,512"])) == {
-        Load(OURS, "replies", 1): [Load(POSTGRES, "inserts", 1)],
+        Load(OURS, "replies", 1): [Load(POSTGRES, "inserts", 1), Load(POSTGRES, "replies", 1)],
         Load(OURS, "replies", 512): [],
     }
 
@@ -38,7 +38,7 @@ def test_the_rate_of_postgres_leaves_out_the_start_of_its_backends() -> None:
 def test_the_plot_draws_a_loss_to_scale() -> None:
     rates = {Load(POSTGRES, "inserts", 1): 2000, Load(OURS, "replies", 1): 500, Load(ETCD, "spread", 64): 9000}
     drawing = ET.fromstring(plot.svg(rates))
-    _, ours, theirs = (bar.attrib["width"] for bar in drawing.findall("{*}rect"))
+    _, theirs, ours = (bar.attrib["width"] for bar in drawing.findall("{*}rect"))
     assert int(theirs) == 4 * int(ours)
     texts = [text.text for text in drawing.findall("{*}text")]
-    assert texts[1:-1] == ["1 connection", "500 raft-chat replies", "2,000 PostgreSQL inserts"]
+    assert texts[1:-1] == ["1 connection", "2,000 PostgreSQL inserts", "500 raft-chat replies"]
