@@ -22,7 +22,8 @@ async def react(
 ) -> bool:
     """Add the writer's reaction to a message, or take it back. False: it was so already. Raises Problem.
 
-    Without `is_exact`, a repetition through another node may return True, and most reactions need not catch up first.
+    `is_exact`: whether the caller needs that result. If not, most reactions skip the wait for current state, and may
+    return True although the same reaction has just been made through another node.
     """
     session = logged_in(writer)
     require_room(session, room)
@@ -47,9 +48,10 @@ async def react(
 
 
 def _passes_now(services: Services, session: Session, room: bytes, reaction: commands.React) -> bool:
-    """Whether this worker's state, which may lag, lets a reaction through that the log can judge by itself.
+    """Whether the reaction may be proposed on this worker's state, although that may lag.
 
-    Applying it checks the session, the room and the message again. It does not know polls, so those need current state.
+    Applying the entry checks the session, the room and the message again, but not a poll's rules. So votes need current
+    state, and so does every answer that is given without an entry: a refusal, or that it was so already.
     """
     state = services.replica.state
     if state.level < principals.LEVEL or not services.replica.caught_up or not services.visibility.sees(session, room):

@@ -126,7 +126,8 @@ class FastCycle:
             self._fail(error)
 
     def _fail(self, error: Exception) -> None:
-        self._refuse(self._services.faults.problem_of("answering a request", error))
+        method, _, path = self._call.partition(" ")
+        self._refuse(self._services.faults.problem_of("answering a request", error, method=method, path=path))
 
     def _run(self, session: Session | None) -> None:
         """`session`: None for a guest. Raises Problem."""
@@ -134,7 +135,7 @@ class FastCycle:
 
     @property
     def _call(self) -> str:
-        """Method and path, for the author of a bot."""
+        """Method and path, for the log and for the author of a bot."""
         return f"{'POST' if self.changes else 'GET'} /rooms/{self._segment.decode('latin-1')}"
 
     def _client(self, named: ForwardedClient | None) -> Any:

@@ -33,7 +33,8 @@ class RequestHeadCache:
     def store(self, request: bytes, make: Known) -> None:
         """Cache the head of `request`, a read in which the parser found one whole keep-alive head and no other.
 
-        It is not cached if its end is ambiguous: a line does not end in CR LF, or the parser skipped bytes.
+        It is not cached if its end is ambiguous: a line does not end in CR LF, or the parser skipped bytes. Nor is
+        it if its request line has extra spaces or no version: `split_command` would take the wrong bytes for the path.
         """
         head = request[: request.find(HEAD_END) + len(HEAD_END)]
         line_ends = head.count(b"\r\n")
@@ -42,6 +43,7 @@ class RequestHeadCache:
             or len(head) > self._size_max_bytes
             or head.count(b"\r") != line_ends
             or head.count(b"\n") != line_ends
+            or head.partition(b"\r\n")[0].split(b" ")[2:] != [b"HTTP/1.1"]
         ):
             return
         known_as = shape_of(head) if isinstance(make, PostHead) else head if head == request else None

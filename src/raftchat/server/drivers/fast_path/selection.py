@@ -15,6 +15,7 @@ from raftchat.server.drivers.fast_path.commands import CommandHead, ParsedComman
 from raftchat.server.drivers.fast_path.cycle import Connection, CycleSelector, MakeCycle
 from raftchat.server.drivers.fast_path.pages import page_head
 from raftchat.server.drivers.fast_path.posts import ParsedPost, body_max_bytes, post_head
+from raftchat.server.drivers.oauth.endpoints import has_access_token
 from raftchat.server.drivers.routing import Router
 
 _ROOM = b"/rooms/"
@@ -75,6 +76,8 @@ def cycle_selector(services: Services, proxies: TrustedProxies, router: Router) 
                     return None
             elif name in _UNUSUAL or (name == b"content-type" and value.lower().startswith(b"multipart/")):
                 return None
+        if has_credential and has_access_token({"headers": protocol.headers}):
+            return None  # Only ASGI explains why it is refused.
         credential = credential_in(protocol, near=False) if has_credential else None
         # Whether a proxy is trusted depends on more than the head.
         if has_credential and credential != credential_in(protocol, near=True):

@@ -171,10 +171,14 @@ async def assistant_credential(services: Services, scope: Scope) -> Credential |
     return None if session is None else Credential(session.digest)
 
 
+def has_access_token(scope: Scope) -> bool:
+    """Whether the request's token looks like an assistant's."""
+    return (header_of(scope, b"authorization") or b"").lower().startswith(b"bearer rca.")
+
+
 def refuse_access_token(services: Services, scope: Scope) -> None:
     """Raises Problem `token_invalid` with the true reason, if an assistant's token has come to another path."""
-    is_access_token = (header_of(scope, b"authorization") or b"").lower().startswith(b"bearer rca.")
-    if is_access_token and services.replica.state.assistants.is_on and scope["raw_path"] != b"/mcp":
+    if has_access_token(scope) and services.replica.state.assistants.is_on and scope["raw_path"] != b"/mcp":
         raise Problem("token_invalid", "A token from OAuth works only at /mcp. Create an API token for this.")
 
 

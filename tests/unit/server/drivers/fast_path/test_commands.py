@@ -5,11 +5,13 @@ from __future__ import annotations
 import pytest
 
 from raftchat.chat.accounts import account_commands as accounts
+from raftchat.chat.accounts.assistants import SetOAuth
 from raftchat.chat.commands import delete_message, remove_room
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.server.drivers.fast_path.commands import CommandCycle
+from raftchat.server.drivers.routes import conversation
 from tests.support.server.posting_team import COOKIE, TOKEN, Team, answer, request, with_team
 
 
@@ -90,3 +92,37 @@ async def test_an_edit_catches_up_by_the_batch_of_the_posts_beside_it(team: Team
     connections = await team.send(edit.replace(b"Key: ", b"Key: x"), *(request() for _ in range(4)))
     await team.worker.settle()
     assert (answer(connections[0])["ID"], team.raft.reads) == (message, 1)
+
+
+@with_team
+async def test_a_head_with_two_spaces_before_its_path_lets_no_malformed_request_through(team: Team) -> None:
+    message = await message_at_level_6(team)
+    assert await outcome(team, reaction(message).replace(b"PUT ", b"PUT  ")) == "204"
+    two_paths = reaction(message).replace(b"PUT ", f"PUT /rooms/a/messages/{message}/reactions/%E2%9D%A4 ".encode())
+    assert await outcome(team, two_paths) == "bad_request"
+
+
+@with_team
+async def test_a_cached_read_is_not_taken_for_the_shape_of_a_command(team: Team) -> None:
+    rest = f" /rooms/a HTTP/1.1\r\nHost: chat\r\n{TOKEN}\r\n\r\n".encode()
+    await team.send(b"GET " + rest)
+    await team.worker.settle()
+    assert await outcome(team, b"GET x" + rest + b"\r\n") == "bad_request"
+
+
+@with_team
+async def test_an_assistants_token_is_told_that_it_works_only_at_mcp(team: Team) -> None:
+    message, login = await message_at_level_6(team), "Authorization: Bearer rca.1.2.secret"
+    await team.worker.commit(SetOAuth(team.ann, is_on=True).command())
+    for refusal in await team.answers(reaction(message, login=login), request(login)):
+        assert "only at /mcp" in refusal["detail"]
+
+
+def test_a_fault_in_a_command_is_logged_with_its_method_and_path(tmp_path, monkeypatch, caplog) -> None:
+    async def react_once(team: Team) -> None:
+        assert await outcome(team, reaction(1, "x")) == "internal_error"
+
+    monkeypatch.setattr(conversation, "react", None)
+    with_team(react_once)(tmp_path)
+    (logged,) = (record for record in caplog.records if record.exc_info)
+    assert (logged.method, logged.path) == ("PUT", "/rooms/a/messages/1/reactions/x")

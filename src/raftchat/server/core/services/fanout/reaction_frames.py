@@ -2,7 +2,7 @@
 
 A write costs about the same whatever its size, so 200 reactions must not cause 200 writes to each socket. The held
 reactions go ahead of whatever else a socket is sent. So no frame that a client resumes from overtakes them, and they
-need no `Index` of their own. A socket that does not show the room mostly gets them with its heartbeat, at no write.
+need no `Index` of their own. A socket that does not show the room mostly gets them in its heartbeat's write.
 """
 
 from __future__ import annotations
