@@ -38,7 +38,7 @@ Exit codes: 0 done, 2 wrong usage, 3 the node runs, or this directory has to rec
 
 _ONLY_READS = (
     "It only reads the bucket, because its original may still run. If this copy replaces the original, run `raft-chat "
-    "bucket claim` once it has started."
+    "bucket claim` once every node that you trusted has started."
 )
 
 
