@@ -167,7 +167,7 @@ def _advance_posts(state: ChatState, source: Source, last_index: int) -> None:
 
 def _apply_posts(state: ChatState, source: Source, last_index: int, runs: Sequence[Run]) -> None:
     """Apply posts, refusing those whose principal lacks the right. Posts change no rights, so all are checked first."""
-    if apply_plain_posts(state, runs, last_index, True):
+    if _count_if_plain(state, runs, last_index):
         _apply_members_at(state, source, [index for run in runs for index in run.referring])
         return
     doubted = (run for run in runs if not are_rightful(state, run.principals, run.key, run.last_time_ms))
@@ -181,6 +181,15 @@ def _apply_posts(state: ChatState, source: Source, last_index: int, runs: Sequen
             _advance_rightful(state, source, index - 1)
             _refuse_post(state, source, post, refusal)
     _advance_rightful(state, source, last_index)
+
+
+def _count_if_plain(state: ChatState, runs: Sequence[Run], last_index: int) -> bool:
+    """`apply_plain_posts`, also for posts with members. If a run does not fit its room, that run is blamed."""
+    try:
+        return apply_plain_posts(state, runs, last_index, with_members=True)
+    except AssertionError as error:
+        failed = next((run for run in runs if state.rooms[run.key].last_id != run.indexes[-1]), runs[0])
+        blame_entry(KIND_POST, failed.indexes[0], error)
 
 
 def _refuse_post(state: ChatState, source: Source, post: Entry, refusal: str) -> None:

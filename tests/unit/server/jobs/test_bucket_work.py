@@ -15,10 +15,12 @@ from raftchat.chat.files.bucket import PERIODS_PER_KEEP, MoveOut
 from raftchat.chat.files.marker import ABSENT, ABSENT_BESIDE_FILES, Marker
 from raftchat.chat.files.objects import BucketObject
 from raftchat.config import Config
+from raftchat.datadir import trusted_copy
 from raftchat.ipc.file_requests import Holding
+from raftchat.ipc.outcome import Failure
 from raftchat.server.core.files.bucket import claim_of
 from raftchat.server.core.http.problems import Problem
-from raftchat.server.jobs.bucket import copying, sweeping
+from raftchat.server.jobs.bucket import copying, job, sweeping
 from raftchat.server.jobs.bucket.copying import Copying
 from raftchat.server.jobs.bucket.job import BucketWork
 from raftchat.server.jobs.bucket.ownership import Ownership
@@ -356,3 +358,18 @@ def test_an_error_of_a_step_reaches_the_worker_without_an_exception_group(leader
     monkeypatch.setattr(Copying, "step", step)
     with pytest.raises(LookupError):
         asyncio.run(BucketWork(leader).run())
+
+
+def test_a_trusted_copy_keeps_its_note_until_it_has_given_up_the_bucket(leader, monkeypatch, tmp_path):
+    def propose_after_an_election(command, resolve):
+        noted.append(trusted_copy.exists(str(tmp_path)))
+        resolve(leader.commit(command) if len(noted) > 1 else Failure.NO_LEADER)
+
+    noted, leader.propose_alone, leader.replica.wait_replayed = [], propose_after_an_election, leader.wait_current
+    monkeypatch.setattr(job, "_POLL_S", 0)
+    monkeypatch.setattr(job.WorkerFiles, "of", lambda _: SimpleNamespace(data_dir=str(tmp_path)))
+    assert leader.state.bucket.is_claimed_in(0)
+    trusted_copy.store(str(tmp_path))
+    asyncio.run(BucketWork(leader)._give_up_if_copied())
+    assert (noted, trusted_copy.exists(str(tmp_path))) == ([True, True], False)
+    assert not leader.state.bucket.is_claimed_in(0)
