@@ -60,8 +60,8 @@ def outgoing_options(function: F) -> F:
                 "--ca-file",
                 type=GivenPath(dir_okay=False),
                 callback=_absolute,
-                help="PEM file of further authorities for hooks, pushes, pings, previews, sign-on, ACME and "
-                "the bucket.",
+                help="PEM file of further authorities for hooks, pushes, mail, pings, previews, sign-on, ACME "
+                "and the bucket.",
             ),
             option(
                 "--outgoing-proxy",
