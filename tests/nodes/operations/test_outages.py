@@ -194,7 +194,7 @@ def test_survivors_that_start_without_a_majority_ring_once_between_them(site):
         with_limits(node, alarm_delay_ms=3000)
         node.start()
     for node in cluster.nodes[:2]:
-        wait_for("each has had its turn", lambda node=node: "has not reached every device" in node.said(), 60)
+        wait_for("each has had its turn", lambda node=node: "has not reached everybody" in node.said(), 60)
     site.service.status = 201
     wait_for("both phones", lambda: (note := outage_note.read(str(site.node.data_dir))) and len(note.told) == 2)
     site.wait_for_checks(cluster[2])
