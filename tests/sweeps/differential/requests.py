@@ -88,7 +88,7 @@ class _Story:
             if random.random() < 0.1:
                 await self._change()
             await self._exchange()
-            if random.random() < 0.5:
+            if level > 1 and random.random() < 0.5:  # They would wait for their level, on a clock that stands still.
                 await self._exchange(self._command())
             if self._replies and random.random() < 0.3:
                 await self._exchange(self._reply_again())
