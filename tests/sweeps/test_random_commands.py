@@ -58,7 +58,7 @@ def check_seed(seed):
             if random.random() < 0.04 or entry.index == ENTRIES:
                 batch = range(batched.applied_index + 1, entry.index + 1)
                 for name, other in (("batches", batched), ("snapshots", reloaded)):
-                    with patch.object(apply, "apply_plain_posts", lambda *_: False):
+                    with patch.object(apply, "apply_plain_posts", return_value=False):
                         advance(other, log, batch[0], batch[-1])
                     assert refusals(other, batch) == refusals(state, batch), f"{name} change a refusal in {batch}"
                     assert other.state_hash() == state.state_hash(), f"{name} change the hash in {batch}"

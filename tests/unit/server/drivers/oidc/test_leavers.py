@@ -25,6 +25,7 @@ class Company:
         self.office, self.provider = office, office.provider
         self.provider.metadata |= {"scopes_supported": ["openid", "offline_access"]}
         self.services = office.worker.server._services
+        office.worker.call(office.worker.raft.know_keys)  # `told` and the worker's own job may post an alert at once.
         self._leader = refreshing.Refreshing(self.services)
         self.ada, self.ann = self.sign_on("ada", "admins"), self.sign_on("ann")
         self.script = self.script_of(self.ann)
