@@ -6,11 +6,18 @@ const probe = (window.probe = { connections: [], tracks: [], players: new Set(),
 window.RTCPeerConnection = class extends window.RTCPeerConnection {
   states = [];
   samples = [];
+  #settle = () => {};
+  whenClosed = new Promise((resolve) => (this.#settle = resolve));
 
   constructor(configuration) {
     super(configuration);
     this.addEventListener("connectionstatechange", () => this.states.push(this.connectionState));
     probe.connections.push(this);
+  }
+
+  close() {
+    super.close();
+    this.#settle(null);
   }
 };
 
@@ -46,7 +53,8 @@ window.JSON.parse = (text, ...rest) => {
 
 probe.open = () => probe.connections.filter(({ signalingState }) => signalingState !== "closed");
 
-probe.stats = async (connection) => [...((await connection.getStats().catch(() => null))?.values() ?? [])];
+// Firefox never settles `getStats` if the connection is closed meanwhile.
+probe.stats = async (connection) => [...((await Promise.race([connection.getStats().catch(() => null), connection.whenClosed]))?.values() ?? [])];
 
 /** What has arrived over a connection so far. */
 probe.read = async (connection) => {

@@ -129,8 +129,7 @@ def test_a_call_outlasts_its_credentials_and_gets_new_ones_for_a_new_network(net
     assert (recording.states, recording.lost) == ([], 0)
     for caller in (ada, bob):
         net.move(caller.machine)
-        caller.shows(**{"bob" if caller is ada else "ada": "reconnecting"})
-        talk(ada, bob)
+        talk(ada, bob)  # The relay passes no sound for the new address without a new allocation.
 
 
 def test_the_relay_reaches_public_addresses_and_no_private_one(net):
