@@ -14,15 +14,14 @@ from random import Random
 import httpx2
 import pytest
 
-from tests.support.nodes import seaweedfs
 from tests.support.nodes.administrator import Admin
-from tests.support.nodes.bucket import BUCKET_FLAGS, own_report, store, wait_offloaded, with_bucket
+from tests.support.nodes.bucket import BUCKET_FLAGS, own_report, real_store, store, wait_offloaded, weed, with_bucket
 from tests.support.nodes.files import Person, code, lacks_nothing, path_of, stored
 from tests.support.nodes.small_disk import mounted
-from tests.support.stand_ins.object_store import FAULTS, KEY_ID, SECRET, ObjectStore
+from tests.support.stand_ins.object_store import FAULTS, KEY_ID, SECRET
 from tests.support.waiting import wait_for
 
-__all__ = ["store"]
+__all__ = ["real_store", "store", "weed"]
 
 MIB = 1 << 20
 SEED = int(os.environ.get("BUCKET_SEED", "1"))
@@ -30,18 +29,6 @@ STEPS = 40
 OFFLOADED = "whole read of a file that no node had"
 OUTAGE_S = 12
 """Several times as long as a fault is remembered, so a notice or a log line that repeats would show."""
-
-
-@pytest.fixture
-def weed(inside, tmp_path):
-    with seaweedfs.SeaweedFS(tmp_path) as weed:
-        yield weed
-
-
-@pytest.fixture
-def real_store(weed, tmp_path):
-    with ObjectStore(tmp_path, seaweedfs.PORT) as store:
-        yield store
 
 
 def overwrite(store, name, data):

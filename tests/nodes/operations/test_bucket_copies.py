@@ -7,15 +7,16 @@ from random import Random
 import pytest
 
 from tests.support.nodes.administrator import Admin, restart
-from tests.support.nodes.bucket import BUCKET_FLAGS, store, use_bucket, wait_offloaded, with_bucket
+from tests.support.nodes.bucket import BUCKET_FLAGS, real_store, store, use_bucket, wait_offloaded, weed, with_bucket
 from tests.support.nodes.cluster import command, with_limits
 from tests.support.nodes.disaster import lose_all_but
 from tests.support.nodes.files import Person, stored
 from tests.support.nodes.people import token_of
+from tests.support.nodes.seaweedfs import SECOND_KEY_ID
 from tests.support.stand_ins.object_store import KEY_ID, SECRET
 from tests.support.waiting import wait_for
 
-__all__ = ["store"]
+__all__ = ["real_store", "store", "weed"]
 
 pytestmark = [pytest.mark.deep, pytest.mark.timeout(300)]
 
@@ -32,7 +33,8 @@ def everything(store):
 
 
 @pytest.mark.parametrize("how", ["restore", "cp", "cp and trust"])
-def test_a_copy_beside_its_original_changes_nothing_until_it_claims_the_bucket(new_cluster, store, tmp_path, how):
+def test_a_copy_beside_its_original_changes_nothing_until_it_claims_the_bucket(real_store, new_cluster, tmp_path, how):
+    store = real_store
     original, copy = (with_bucket(new_cluster(1, *BUCKET_FLAGS), store, files_keep_ms=3000) for _ in range(2))
     admin = Admin(original)
     with Person(original[1], admin.token) as ada:
@@ -47,9 +49,7 @@ def test_a_copy_beside_its_original_changes_nothing_until_it_claims_the_bucket(n
             command("trust", copy[1].data_dir)
         ada.share("hall", NEW)
         wait_offloaded(original, NEW)
-    # With keys of its own, so that the store can tell its requests apart.
-    store.key_ids.add("AKIDOFTHECOPY")
-    (keys := tmp_path / "copy.keys").write_text(store.keys_file.read_text().replace(KEY_ID, "AKIDOFTHECOPY"))
+    (keys := tmp_path / "copy.keys").write_text(store.keys_file.read_text().replace(KEY_ID, SECOND_KEY_ID))
     copy[1].set_option("--files-bucket-keys", str(keys))
     with_limits(copy[1], health_interval_ms=100, health_delay_ms=300)
     before, other = everything(store), copy_of(admin)

@@ -6,6 +6,7 @@ from hashlib import sha256
 
 import pytest
 
+from tests.support.nodes import seaweedfs
 from tests.support.nodes.cluster import Cluster, Node, with_limits
 from tests.support.nodes.files import FLAGS, stored
 from tests.support.stand_ins.object_store import ObjectStore
@@ -24,6 +25,18 @@ BUCKET_FLAGS = (*FLAGS, "--request-timeout", "4s")
 @pytest.fixture
 def store(tmp_path):
     with ObjectStore(tmp_path) as store:
+        yield store
+
+
+@pytest.fixture
+def weed(inside, tmp_path):
+    with seaweedfs.SeaweedFS(tmp_path) as weed:
+        yield weed
+
+
+@pytest.fixture
+def real_store(weed, tmp_path):
+    with ObjectStore(tmp_path, seaweedfs.PORT) as store:
         yield store
 
 

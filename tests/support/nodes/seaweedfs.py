@@ -23,6 +23,8 @@ from tests.support.waiting import wait_for
 WEED = shutil.which("weed") or shutil.which(ROOT / "build/seaweedfs/bin/weed") or ""
 PORT = 2000 + os.getpid() % 1900 * 4
 """The first of four. Its Unix sockets in /tmp are named by its ports, so even two namespaces need different ones."""
+SECOND_KEY_ID = "AKIDOFANOTHERCLUSTER"
+"""It has the same secret and rights, and tells a second cluster's requests apart."""
 
 
 class SeaweedFS:
@@ -33,8 +35,8 @@ class SeaweedFS:
             pytest.skip("SeaweedFS is not installed")
         self._directory = directory / "seaweedfs"
         self._directory.mkdir()
-        keys = {"accessKey": KEY_ID, "secretKey": SECRET}
-        identity = {"name": "chat", "credentials": [keys], "actions": ["Admin", "Read", "Write", "List"]}
+        keys = [{"accessKey": each, "secretKey": SECRET} for each in (KEY_ID, SECOND_KEY_ID)]
+        identity = {"name": "chat", "credentials": keys, "actions": ["Admin", "Read", "Write", "List"]}
         (self._directory / "s3.json").write_text(json.dumps({"identities": [identity]}))
 
     def __enter__(self):
