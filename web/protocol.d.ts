@@ -753,7 +753,7 @@ export type DirectRoom = {
 };
 
 export type Dismissal = {
-  Code: "backups_on_same_disk" | "backups_outlive_files" | "bucket_versioned" | "calls_failing" | "clock_not_synchronized" | "history_ended" | "metrics_public" | "no_alarm" | "off_since_restore" | "offsite_ended" | "paused_since_recover" | "proxy_misconfigured";
+  Code: "backups_on_same_disk" | "backups_outlive_files" | "bucket_versioned" | "calls_failing" | "clock_not_synchronized" | "history_ended" | "metrics_public" | "no_alarm" | "off_since_restore" | "offsite_ended" | "offsite_lacks_files" | "paused_since_recover" | "proxy_misconfigured";
 };
 
 export type DnsRecord = {

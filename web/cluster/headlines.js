@@ -78,6 +78,7 @@ const HEADLINES = {
   room_is_person: t("A public room gets the messages for a person."),
   calls_failing: t("People in a call could not connect."),
   bucket_versioned: t("The bucket keeps deleted files."),
+  offsite_lacks_files: t("The copies of the backups lack the files in the bucket."),
   old_upgrade_backup: t("An old backup still holds deleted messages."),
   no_notices: t("Nobody is notified of problems."),
 };

@@ -35,6 +35,7 @@ _SinceLevel6 = Literal[
     "calls_failing",
     "backups_outlive_files",
     "bucket_versioned",
+    "offsite_lacks_files",
 ]
 Dismissible = Literal[_SinceLevel5, _SinceLevel6]
 DISMISSIBLE = get_args(Dismissible)

@@ -7,6 +7,7 @@ from itertools import combinations, pairwise
 from math import ceil
 from typing import Annotated
 
+from raftchat.common.units import format_duration
 from raftchat.datadir.last_backup import UPGRADE_BACKUP_OLD_DAYS
 from raftchat.server.core.access.proxy_check import advice_for
 from raftchat.server.core.http.shape import Rule, Shape
@@ -30,7 +31,8 @@ class HealthHint(Shape):
             " `/metrics`; `election_timeout_short`: the voters are too far apart for `--election-timeout`;"
             " `old_upgrade_backup`: a member keeps an old backup from before an upgrade; `room_is_person`: a public"
             " room is named `@` and an account; `calls_failing`: participants of a built-in call could not connect"
-            " within the last day; `bucket_versioned`: the bucket keeps deleted files as former versions."
+            " within the last day; `bucket_versioned`: the bucket keeps deleted files as former versions;"
+            " `offsite_lacks_files`: the copies of `--after-backup` lack the bucket's files."
             " Later versions may add more."
         ),
     ]
@@ -72,6 +74,7 @@ def hints(facts: Facts, auth: str) -> Iterator[HealthHint]:
     yield from _rooms_named_like_people(facts)
     yield from _failed_calls(facts)
     yield from _bucket_versions(facts)
+    yield from _offsite_without_files(facts)
     if outdated := [each for each in facts.status.members if each.replaced_code]:
         detail = " ".join(f"Node {each.id} still runs the old {each.replaced_code}." for each in outdated)
         yield HealthHint("restart_needed", detail, "Run `raft-chat restart` there, to load the system's update.", False)
@@ -180,6 +183,20 @@ def _bucket_versions(facts: Facts) -> Iterator[HealthHint]:
             "The bucket keeps former versions of objects, so deleted files stay in it.",
             "Turn its versioning off, or add a lifecycle rule that expires former versions. With such a rule, run "
             "`raft-chat dismiss bucket_versioned`.",
+            True,
+        )
+
+
+def _offsite_without_files(facts: Facts) -> Iterator[HealthHint]:
+    """Only a hint: no node can see how long `--after-backup` keeps its copies, or whether the bucket has a backup."""
+    state = facts.state
+    if state.files.objects and facts.offsite.copying and "offsite_lacks_files" not in state.dismissals.hints:
+        yield HealthHint(
+            "offsite_lacks_files",
+            "The copies of --after-backup lack the files that are in the bucket. The bucket keeps a deleted file for "
+            f"{format_duration(state.bucket.use.keep_ms)}, so an older copy may restore without it.",
+            "Back up the bucket too, or keep `--files-keep` longer than these copies. Then run "
+            "`raft-chat dismiss offsite_lacks_files`.",
             True,
         )
 

@@ -141,6 +141,21 @@ def test_a_store_with_versions_gives_a_hint_that_can_be_dismissed(team):
     assert not has_hint()
 
 
+def test_copies_off_the_machine_give_a_hint_with_the_keep_time_once_files_move_into_the_bucket(team):
+    def hint():
+        return "".join(each["Detail"] for each in team.health()["Hints"] if each["Code"] == "offsite_lacks_files")
+
+    team.reports[2] = copying = {"Offsite": {"ExpectedMs": 1}}
+    assert not hint()
+    team.move_in()
+    team.reports[2] = {}
+    assert not hint()
+    team.reports[2] = copying
+    assert "keeps a deleted file for 8d" in hint()
+    team.ask("POST", "/team/health/dismiss", team.ada, {"Code": "offsite_lacks_files"}).raise_for_status()
+    assert not hint()
+
+
 def test_members_that_name_different_prefixes_before_the_first_move_are_told(team):
     team.reports[2] = {"Bucket": {"URL": "https://s3.example.org/chat/taem"}}
     assert "node 2 has https://s3.example.org/chat/taem" in only(team, "bucket_missing")
