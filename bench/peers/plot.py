@@ -16,7 +16,7 @@ _BARS = {
     (OURS, "mixed"): "#4757c4",
     (POSTGRES, "mixed"): "#646a75",
 }
-"""Their colours, in the order of drawing."""
+"""The colour of each system's workload, in the order of drawing."""
 
 
 def svg(rates: Mapping[Load, float]) -> str:

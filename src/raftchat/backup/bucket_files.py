@@ -45,7 +45,7 @@ class Reliance:
 
     @classmethod
     def of(cls, state: ChatState, directory: str) -> Reliance | None:
-        """Return one with zero counts. None: the team has no bucket, or has moved out and dropped the option."""
+        """Return the bucket's details, with no file counted yet. None if the directory relies on no bucket."""
         use, is_in_use = state.bucket.use, bool(state.files.objects)
         if is_in_use or (state.bucket and (had_option(directory) or not saved_options.load(directory))):
             return cls(use.url, use.keep_ms, _kept_from_ms(state, directory) + use.keep_ms, is_in_use)

@@ -184,7 +184,7 @@ def _apply_posts(state: ChatState, source: Source, last_index: int, runs: Sequen
 
 
 def _count_if_plain(state: ChatState, runs: Sequence[Run], last_index: int) -> bool:
-    """`apply_plain_posts`, also for posts with members. If a run does not fit its room, that run is blamed."""
+    """Apply runs of posts in C, if all are plain. An assertion that fails is reported with its run's first entry."""
     try:
         return apply_plain_posts(state, runs, last_index, with_members=True)
     except AssertionError as error:

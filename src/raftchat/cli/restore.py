@@ -168,7 +168,7 @@ def _flags_for_others(made: Restored, ids_above: int, *, up_to_fault: bool, no_r
 
 
 def _start_service(service: InstalledRestore, made: Restored, target: str, flags_for_others: list[str]) -> None:
-    """Print what is left to do, and start the restored service. Without flags, no other server has to follow."""
+    """Print what is left to do, and start the restored service. `flags_for_others` is empty for a single server."""
     output.echo(_ACCOUNTS)
     for line in service.revived(made.last_index):
         output.echo(f"  since then, {line}", is_bad=True)

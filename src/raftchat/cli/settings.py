@@ -36,7 +36,7 @@ ENVIRONMENT = {
 SECRET_OPTION = re.compile(r"ping[-_ ]?url|after[-_ ]?backup(?![-_ ]?timeout)", re.IGNORECASE)
 """Matches the names of the options whose values may hold a secret, in any spelling."""
 _KEYS_OPTION = re.compile(r"files[-_ ]?bucket[-_ ]?keys", re.IGNORECASE)
-"""Its value is a path, but may be the keys themselves by mistake."""
+"""Matches the name of `--files-bucket-keys`, whose value may be the keys themselves by mistake."""
 F = TypeVar("F", bound=Callable[..., Any])
 _PLACES = "raftchat.places"
 """Key in a context's `meta`: option → its location in the TOML file."""

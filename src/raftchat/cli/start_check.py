@@ -51,7 +51,7 @@ def check(data_dir: str, own: Addresses, domain: str, *, authenticates: bool, jo
 
 
 def warn_of_bucket_keys(path: str) -> None:
-    """Say if the file has no keys. That is no refusal, because a node starts without its bucket."""
+    """Warn if the bucket's keys file is unusable. It is no error, because a node starts without its bucket."""
     from raftchat.bucket import faults, keys  # Imported late: a node without the option has none of that package.
 
     try:

@@ -68,7 +68,7 @@ class ExportedFiles:
         return None
 
     def copy(self, digest: str, target: IO[bytes]) -> bool:
-        """Write the file to `target`, verified: an import would notice damage too late. False if no copy is intact."""
+        """Write the file to `target` and verify its hash. Returns False if no copy is intact."""
         found = hashlib.sha256()
         with suppress(FileNotFoundError), open(self._store.path(digest), "rb") as original:
             while piece := original.read(STEP_BYTES):

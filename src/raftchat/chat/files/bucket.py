@@ -47,7 +47,7 @@ class Claim(BucketAct, tag="claim"):
     found_period: _Number
     keep_ms: Natural
     is_first: bool = False
-    """The leader claims by itself, since it has `--files-bucket`. Refused if the team has used a bucket before."""
+    """The claim is automatic, since the leader has `--files-bucket`. Refused if the team has used a bucket before."""
 
 
 class NoteMarked(BucketAct, tag="marked"):
@@ -85,7 +85,7 @@ class MoveOut(BucketAct, tag="out"):
 
 
 class GiveUp(BucketAct, tag="give_up"):
-    """The cluster may be a copy that has its original's epoch, so it only reads until the next `Claim`."""
+    """Makes the bucket read-only until the next `Claim`: the cluster may be a copy with its original's epoch."""
 
 
 class _Stored(msgspec.Struct, array_like=True):

@@ -11,7 +11,7 @@ def count_posts(rooms: Rooms, room: Room, run: Run) -> None:
     """Add a run of posts to its room's message count, size and ID range, and to the totals of all rooms."""
 
 def are_rightful(state: ChatState, principals: Sequence[int], key: bytes, time_ms: int) -> bool:
-    """Whether all these principals may write in the room up to this time. If not, judge each entry."""
+    """Whether all these principals may write in the room up to this time. If not, the caller checks each entry."""
 
 def apply_plain_posts(state: ChatState, runs: Sequence[Run], last_index: int, with_members: bool = False) -> bool:
     """Apply the next entries as `apply.advance` does, if all are posts that only need counting and cause no event.

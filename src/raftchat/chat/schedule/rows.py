@@ -56,7 +56,7 @@ class Item(NamedTuple):
 
 
 _FAILURE = Item._fields.index("failure")
-"""`is_told` follows it."""
+"""The position of `failure` in a stored row. The next field is `is_told`."""
 
 
 class Rows:

@@ -136,7 +136,7 @@ class AddParticipants(LineAct, tag="add"):
 
 
 class CloseLine(LineAct, tag="close"):
-    """The message has the call's outcome, or is deleted."""
+    """Stops tracking a call's line, once its message has the outcome or is deleted."""
 
 
 class OpenLine(NamedTuple):

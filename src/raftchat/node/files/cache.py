@@ -59,7 +59,7 @@ class Cache:
             self._added_bytes += size_bytes
 
     def step(self, now_ms: float, *, may_evict: bool) -> float:
-        """Do a slice of the walk, right after `Inventory.follow`. Returns when the next is due. Raises OSError."""
+        """Check a slice of the files for eviction, after `Inventory.follow`. Returns when the next is due."""
         self._may_evict, self.fetched_bytes = may_evict, 0
         if self._walk is None:
             inventory = self._inventory

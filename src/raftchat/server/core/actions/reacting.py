@@ -48,7 +48,7 @@ async def react(
 
 
 def _passes_now(services: Services, session: Session, room: bytes, reaction: commands.React) -> bool:
-    """Whether the reaction may be proposed on this worker's state, although that may lag.
+    """Whether the reaction can be proposed without a read round, although this worker's state may lag.
 
     Applying the entry checks the session, the room and the message again, but not a poll's rules. So votes need current
     state, and so does every answer that is given without an entry: a refusal, or that it was so already.

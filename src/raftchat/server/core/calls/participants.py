@@ -31,7 +31,7 @@ class Participant(msgspec.Struct, frozen=True, array_like=True):
     joined_ms: int
     epoch: int
     applied_index: int
-    """Of the worker that admitted the participant. A worker that has applied less must not refuse it."""
+    """The admitting worker's applied index. A worker that has applied less must not refuse the participant."""
     is_relay_only: bool = False
     """The team's setting at that entry."""
 

@@ -27,7 +27,7 @@ from raftchat.server.drivers.routing import Router
 
 
 class CommandHead(NamedTuple):
-    """What the requests have in common whose heads differ only in their path."""
+    """The parsed head of a small command, without its path, so that requests for other paths can reuse it."""
 
     services: Services
     router: Router
@@ -38,7 +38,7 @@ class CommandHead(NamedTuple):
     """Whether the head is the whole request, and has no idempotency key. Only such a head is worth caching."""
     credential: Credential
     named: ForwardedClient | None
-    """The client that the head names."""
+    """The client's address according to a proxy's headers. Used only if the connection is a trusted proxy's."""
     cors: Cors | None
 
     def for_path(self, path: bytes) -> MakeCycle | None:

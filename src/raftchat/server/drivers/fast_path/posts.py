@@ -50,7 +50,7 @@ class _Sender(NamedTuple):
     keep_alive: bool
     credential: Credential | None
     named: ForwardedClient | None
-    """The client that the head names."""
+    """The client's address according to a proxy's headers. Used only if the connection is a trusted proxy's."""
     cors: Cors | None
     created: tuple[bytes, bytes]
     """The constant header lines of a 201: until login is on, and from then."""

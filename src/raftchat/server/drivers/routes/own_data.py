@@ -48,7 +48,7 @@ _BUSY_S = 60
 _CONTENT = {
     f"application/{name}": {"schema": {"type": "string", "format": "binary"}} for name in ("octet-stream", "zip")
 }
-"""A client that openapi-python-client generates returns only the first of these types."""
+"""The archive's media types. Their order matters: openapi-python-client handles only the first."""
 _HEADERS = (
     (b"content-type", b"application/zip"),
     (b"content-disposition", b'attachment; filename="my-data.zip"'),

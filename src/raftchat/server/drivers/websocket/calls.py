@@ -119,7 +119,7 @@ class BuiltInCallsFeed(AccountFeed):
                         each.socket.write(data)
 
     def _needs(self, subscription: Subscription, session: Session, call: Call) -> bool:
-        """Without this, every page of a large team would get every change of the calls in all public rooms."""
+        """Whether the socket gets this call's changes. Sending all public calls to all pages would cost too much."""
         is_reader = self._services.focuses.gets(subscription.socket, call.key)
         return is_reader or session.account.id in call.accounts or is_external(session)
 

@@ -16,7 +16,7 @@ from raftchat.server.core.services.services import Services
 log = logging.getLogger(__name__)
 
 _CONFIRMED_HEARTBEATS = 0.1
-"""The result of reading the marker is reused for this long."""
+"""How long the marker is cached before a write reads it again, in heartbeats of the bucket."""
 
 
 class Ownership:
@@ -56,7 +56,7 @@ class Ownership:
             return owns and self.leads
 
     async def _all_have_same_prefix(self) -> bool:
-        """Keeps a team from moving into a prefix that is mistyped on one server. Health reports the mismatch."""
+        """Whether all members name the same prefix, so that none is mistyped. Health reports a mismatch."""
         reports, own = await member_reports(self._services), bucket_path(self._services.config.files_bucket)
         return all(bucket_path(each.get("Bucket", {}).get("URL", "")) == own for each in reports if "Version" in each)
 

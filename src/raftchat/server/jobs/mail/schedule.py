@@ -16,7 +16,7 @@ _DOUBLINGS_MAX = 5
 _PAUSES = (1 / 12, 1 / 4, 1, 2, 5)
 """While the server is unavailable, in units of `mail_retry_ms`. Servers ban a client whose logins fail in a row."""
 _RESET_SPREAD_MS = 2000
-"""A reset waits a random part of this. Otherwise the moment at which its outcome raises the public log index would tell
+"""The longest random delay of a password reset. Without it, the moment at which the public log index rises would tell
 whether the mail server was asked, and so whether the account exists."""
 _RANKS = {purpose: rank for rank, purpose in enumerate(Purpose)}
 

@@ -90,7 +90,7 @@ class Focuses:
         return sink in self.of and self.of[sink].account != 0
 
     def shows_any(self, sink: Sink, keys: set[bytes]) -> bool:
-        """Whether one of these rooms may be on the client's screen. Only a narrow socket tells which are not."""
+        """Whether one of these rooms may be on the client's screen. Always true for a socket without `focus`."""
         focus = self.of.get(sink)
         return focus is None or not focus.account or not keys.isdisjoint(focus.shown)
 

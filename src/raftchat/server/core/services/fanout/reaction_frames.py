@@ -25,7 +25,7 @@ from raftchat.server.core.services.visibility import Login, Visibility
 HOLD_MIN_S, HOLD_MAX_S = 0.25, 1
 """The time doubles while reactions keep coming. The first after a quiet time is not held, and nobody's own is."""
 UNSHOWN_MAX_S = 5
-"""The longest hold for a socket with `focus` that does not show the room."""
+"""How long reactions are delayed at most for a socket with `focus` that does not show their room."""
 
 _Subject = tuple[bytes, int, str]
 """What one frame is about: a room's key, a message's ID, and an emoji."""
@@ -45,7 +45,7 @@ class ReactionFrames:
         sockets_of: Callable[[int], Iterable[Sink]],
         focuses: Focuses,
     ) -> None:
-        """`sockets_of(account ID)`."""
+        """`sockets_of` returns the sockets of the account with that ID."""
         self._focuses = focuses
         self._replica = replica
         self._visibility = visibility

@@ -129,7 +129,7 @@ def _foreign(facts: Facts) -> Iterator[Finding]:
 
 
 def _needs_marker(facts: Facts, member: Member, found: Marker) -> bool:
-    """Whether it is a problem that this member finds no marker of the team."""
+    """Whether this member should have found the team's marker by now."""
     use = facts.state.bucket.use
     if not facts.state.files.objects:
         return bool(member.files.gone)  # After a move out, the prefix may be deleted.
