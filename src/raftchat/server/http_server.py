@@ -23,7 +23,7 @@ from raftchat.server.drivers.fast_path._fast_reads import resolve_reads
 from raftchat.server.drivers.fast_path.http_protocol import HttpProtocol
 from raftchat.server.drivers.fast_path.posts import fast_posts
 from raftchat.server.drivers.fast_path.request_head_cache import RequestHeadCache
-from raftchat.server.drivers.fast_path.selection import cycle_selector
+from raftchat.server.drivers.fast_path.selection import Selection
 from raftchat.server.drivers.websocket.protocol import SocketProtocol, socket_protocol
 
 _ACCEPTS_PER_ITERATION = 32
@@ -161,7 +161,7 @@ def _settings(services: Services, app: App) -> uvicorn.Config:
             (HttpProtocol,),
             {
                 "limits": config,
-                "select_cycle": staticmethod(cycle_selector(services, proxies, app.router)),
+                "select_cycle": staticmethod(Selection(services, proxies, app.router).select_cycle),
                 "head_cache": head_cache,
                 "fast_posts": fast,
                 "addresses": connections,
