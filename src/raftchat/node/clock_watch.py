@@ -45,6 +45,7 @@ class ClockWatch:
         self._published_ms: int | None = None
         self._restarts = 0
         self._round_trips = RoundTrips()
+        self._answered: set[int] = set()
 
     async def run(self) -> None:
         clock, asked_ms = self._clock, boot_ms()
@@ -68,7 +69,10 @@ class ClockWatch:
         if isinstance(message, ViewRequest):
             self._network.send(sender, ViewAnswer(message.request, {str(self._node_id): {"TimeMs": wall_ms()}}))
             self._network.flush()
+            if sender not in self._answered:  # It has dropped its answer if it was still dialling this node.
+                self.ask(sender)
             return True
+        self._answered.add(sender)
         time_ms, asked_ms = message.members.get(str(sender), {}).get("TimeMs"), message.request - _FIRST_REQUEST
         if type(time_ms) is int and 0 <= time_ms < TIME_MAX_MS and asked_ms <= boot_ms():
             self._round_trips.add(sender, boot_ms() - asked_ms, boot_ms())

@@ -122,6 +122,19 @@ def test_clocks_are_learned_from_view_answers_and_published_once():
     assert restarts == [1]
 
 
+def test_node_whose_question_was_lost_asks_again_when_the_peer_can_reach_it():
+    sent = []
+    network = SimpleNamespace(send=lambda node, message: sent.append(message), flush=lambda: None)
+    watch = ClockWatch(1, ClusterClock(Config(), 1, lambda: (1, 2, 3), lambda: 0), network, tuple, print, print)
+    watch.ask(2)
+    question = sent.pop()
+    watch.take(2, question)
+    assert [type(each) for each in sent] == [ViewAnswer, ViewRequest]
+    watch.take(2, ViewAnswer(sent.pop().request, {"2": {}}))
+    watch.take(2, question)
+    assert [type(each) for each in sent] == [ViewAnswer, ViewAnswer], "two nodes would ask each other without end"
+
+
 def test_cluster_time_is_not_moved_by_setting_the_wall_clock():
     error_ms = YEAR_MS
     time = ClusterTime(lambda: wall_ms() + error_ms)
