@@ -100,9 +100,9 @@ HARMLESS = {
 """The commands that must leave the cluster as it is, whatever they answer."""
 
 
-def _recover(day, node):
+def _recover(day, node, wait="0"):
     day.stop(node)
-    day.type(node, "recover", "--yes", "--wait", "0", "--data-dir", day.directory(node), *_key(day))
+    day.type(node, "recover", "--yes", "--wait", wait, "--data-dir", day.directory(node), *_key(day))
     day.start(node)
 
 
@@ -124,7 +124,8 @@ def _trust_old_copy(day, node):
     advised = re.search(r"Node (\d) at .* run `raft-chat recover` there", " ".join(day.transcript[-1].split()))
     day.start(node)
     if advised:
-        _recover(day, day.cluster[int(advised[1])])
+        # The others name it as their leader until an election timeout has passed, and until then it is refused.
+        _recover(day, day.cluster[int(advised[1])], wait="3s")
 
 
 def _install_again(day, node):
