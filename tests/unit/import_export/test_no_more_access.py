@@ -11,13 +11,13 @@ from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, Sessi
 from raftchat.chat.accounts.externals import AddToRoom
 from raftchat.chat.accounts.purges import begin_purge
 from raftchat.chat.attention.push import SetPolicy
-from raftchat.chat.attention.threads import mark_thread
+from raftchat.chat.attention.threads import BeginThread, mark_thread
 from raftchat.chat.bots.bots import Tokens, create_bot
 from raftchat.chat.commands import delete_message, remove_room, set_retention
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.hooks.commands import create_hook
 from raftchat.chat.retention.policy import Policy
-from raftchat.chat.rooms.access_commands import RoomRole, remove_member
+from raftchat.chat.rooms.access_commands import RoomRole, remove_member, set_member
 from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.topics import set_topic
@@ -254,6 +254,16 @@ def test_import_keeps_a_thread_follower_who_has_left_the_room(team):
     team.mark("bob", b"a", joined=False, starred=True)
     team.do(mark_thread(b"a", root, team.ids["bob"], True, None))
     assert "bob" in team.moved()[0].messages[0]["FollowedBy"]
+
+
+def test_import_makes_nobody_follow_a_thread_that_they_lost_with_its_room(team):
+    team.private(b"a", "ada", "bob")
+    root = team.post("ada")
+    team.do(BeginThread(root, [team.ids["ada"]]).command(b"a"))
+    team.post("bob", ReplyTo=root, Thread=root)
+    team.do(remove_member(b"a", team.ids["bob"], ADMIN))
+    team.do(set_member(b"a", team.ids["bob"], RoomRole.MEMBER, ADMIN))
+    assert team.moved()[0].messages[0]["FollowedBy"] == ["ada"]
 
 
 @pytest.mark.parametrize("move", [Team.moved, moved_by_0_4_0])

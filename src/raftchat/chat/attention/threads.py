@@ -265,6 +265,16 @@ class Threads(TablePart, ThreadRows):
             for field, accounts in (("FollowedBy", following), ("UnfollowedBy", left)):
                 if accounts:
                     exported.line[field] = sorted(state.accounts.by_id[each].name for each in accounts)
+        if exported.is_whole and "Thread" in exported.line:
+            self._export_former_followers(state, exported)
+
+    def _export_former_followers(self, state: ChatState, exported: MessageExported) -> None:
+        """List whom the imported reply would make follow, although they lost the thread with their access to the room."""
+        key, line = exported.key, exported.line
+        if (thread := self.get(key, root := line["Thread"])) is not None and thread.is_begun:
+            _, people = _people_of_reply(state, key, exported.id, line)
+            if names := {state.accounts.by_id[each].name for each in people if not self.place(each, key, root).since}:
+                line["UnfollowedBy"] = sorted(names.union(line.get("UnfollowedBy", ())))
 
     @on(MessageImported)
     def _import(self, state: ChatState, imported: MessageImported) -> None:
