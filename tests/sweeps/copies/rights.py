@@ -42,6 +42,10 @@ def rights_in(directory, room_names, files):
         found = {right for each in visitors for right in each.reading(rooms, files)}
         for item in state.schedule.rows.due(0):
             found.add(Right(state.accounts.by_id[item.account].name, "is told of a failure in", item.key.decode()))
+        for account in (each for each in state.accounts.by_id.values() if each.disabled):  # They cannot be asked.
+            for item in state.schedule.rows.of_account(account.id):
+                verb = "has a failed message for" if item.failure else "will post to"
+                found.add(Right(account.name, verb, item.key.decode()))
         return found | {right for each in visitors for right in each.writing(rooms)}
 
 
