@@ -18,7 +18,21 @@ from hypothesis import strategies as st
 
 from raftchat import _log
 from raftchat.ipc.frames import SIZE, BadFrame, Refusal
-from raftchat.peers.codec import Forward, ForwardAccepted, ForwardRefused, WireMessage, decode, encode
+from raftchat.peers.codec import (
+    Attempt,
+    AttemptAnswer,
+    ChangeAnswer,
+    ChangeRequest,
+    Forward,
+    ForwardAccepted,
+    ForwardRefused,
+    Signal,
+    ViewAnswer,
+    ViewRequest,
+    WireMessage,
+    decode,
+    encode,
+)
 from raftchat.raft.membership import Membership
 from raftchat.raft.messages import (
     AppendEntries,
@@ -293,6 +307,11 @@ def in_range(m: WireMessage) -> bool:
             return index(term - 1)
         case ReadIndexReply(_, term, _, at):
             return index(term - 1, at)
+    # A changed first byte can make any message.
+    if isinstance(m, (ChangeRequest, ChangeAnswer, ViewRequest, ViewAnswer, Attempt, AttemptAnswer)):
+        return 0 <= m.request < 2**64
+    if isinstance(m, Signal):
+        return type(m.ordered) is bool
     raise AssertionError(m)
 
 
