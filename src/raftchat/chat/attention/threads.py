@@ -269,7 +269,7 @@ class Threads(TablePart, ThreadRows):
             self._export_former_followers(state, exported)
 
     def _export_former_followers(self, state: ChatState, exported: MessageExported) -> None:
-        """List whom the imported reply would make follow, although they lost the thread with their access to the room."""
+        """List who lost the thread with their access to the room: the imported reply would make them follow."""
         key, line = exported.key, exported.line
         if (thread := self.get(key, root := line["Thread"])) is not None and thread.is_begun:
             _, people = _people_of_reply(state, key, exported.id, line)
