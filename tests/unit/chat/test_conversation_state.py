@@ -149,3 +149,13 @@ def test_a_search_for_the_changes_of_a_quiet_room_is_bounded_and_says_how_far_it
         rows.put(2 if number == 100 else 1, number, 16, 1, number)
     assert rows.changed(0, 0, 9, (2).__eq__, 60) == [(60, 60, 1)]
     assert rows.changed(60, 60, 9, (2).__eq__, 60) == [(100, 100, 2)]
+
+
+def test_replies_to_several_rooms_give_the_same_state_in_one_batch_as_one_by_one() -> None:
+    chat, batched = Chat(), ChatState()
+    in_a, in_b = chat.post(b"a"), chat.post(b"b")
+    advance(batched, chat.log, 1, in_b)
+    for key, root in ((b"a", 0), (b"b", in_b), (b"a", in_a)):
+        chat.post(key, root)
+    advance(batched, chat.log, in_b + 1, chat.log.last_index)
+    assert batched.state_hash() == chat.state.state_hash()

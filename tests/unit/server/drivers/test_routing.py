@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import sys
 from collections.abc import Callable, Iterator
 from dataclasses import replace
@@ -15,6 +16,7 @@ from raftchat.server.drivers import routes
 from raftchat.server.drivers.openapi import document
 from raftchat.server.drivers.routing import Resource, declared_routes
 from tests.support.rest import problem
+from tests.support.server import socketless_worker
 from tests.support.server.people import FAST, member
 from tests.support.server.worker import Worker, running
 
@@ -129,6 +131,22 @@ def test_a_command_waits_for_the_level_of_its_kind(add_module: Callable[[str], o
     with running(tmp_path, config=replace(FAST, leader_wait_max_ms=50)) as worker:
         assert worker.client.put("/zoo/topic").json()["code"] == "upgrade_pending"
         assert not worker.raft.proposals
+
+
+@pytest.mark.parametrize(
+    ("path", "more"),
+    [("/zoo/gate", "access=api.Access.GUESTS"), ("/{zoo}/gate/pins", "")],
+    ids=["it has its own access rule", "an earlier route matches its paths too"],
+)
+def test_a_route_that_the_fast_path_would_serve_differently_cannot_be_frequent(
+    add_module: Callable[[str], object], tmp_path: Path, path: str, more: str
+) -> None:
+    async def start() -> None:
+        socketless_worker.Worker(tmp_path / "log").close()
+
+    add_module(CHANGES.replace('"PUT /zoo/topic"', f'"PUT {path}", is_frequent=True, {more}'))
+    with pytest.raises(ValueError, match=f"PUT {path} needs the framework"):
+        asyncio.run(start())
 
 
 def test_the_methods_of_a_path_have_one_access_rule() -> None:

@@ -11,6 +11,7 @@ import pytest
 from websockets.exceptions import InvalidStatus
 from websockets.sync.client import connect
 
+from raftchat.chat.feature_level import KNOWN, raise_level
 from raftchat.config import Config
 from tests.support.rest import bearer, problem
 from tests.support.server.people import FAST, PASSWORD, member
@@ -175,6 +176,16 @@ def test_pages_that_are_allowed_post_and_read(worker: Worker, token: str) -> Non
             assert refused.status_code == 405
 
 
+@pytest.mark.parametrize("worker", ["required"], indirect=True)
+def test_the_answer_to_an_edit_is_shared_only_with_the_allowed_page_that_sent_it(worker: Worker, token: str) -> None:
+    worker.call(lambda: worker.raft.append(worker.server._services.pack(*raise_level(KNOWN))))
+    posted = worker.client.post("/rooms/a", json={"Message": "m"}, headers=bearer(token)).json()
+    for origin, shared_with in ((FRIEND, FRIEND), (own(worker), None)):
+        headers = {"Origin": origin, **bearer(token)}
+        edited = worker.client.patch(f"/rooms/a/messages/{posted['ID']}", json={"Message": "new"}, headers=headers)
+        assert (edited.status_code, edited.headers.get("access-control-allow-origin")) == (200, shared_with)
+
+
 def test_a_cookie_changes_something_only_as_json_from_an_own_page(worker: Worker, token: str) -> None:
     cookie = {"Cookie": f"raftchat={token}"}
     body = json.dumps({"Message": "m", "User": "alice"})
@@ -188,6 +199,8 @@ def test_a_cookie_changes_something_only_as_json_from_an_own_page(worker: Worker
     ):
         response = worker.client.post("/rooms/a", content=body, headers={**cookie, **headers})
         problem(response, status, code, retryable=False)
+    chunked = worker.client.post("/rooms/a", content=iter([body.encode()]), headers={**cookie, "Origin": own(worker)})
+    problem(chunked, 415, "json_required", retryable=False)
     assert worker.raft.log.last_index == before
     for headers in (
         {"Content-Type": "application/json; charset=utf-8", "Origin": own(worker)},

@@ -11,7 +11,9 @@ import pytest
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.factor_commands import Required, RequireFactor
 from raftchat.chat.accounts.logins import label_of
+from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.feature_level import KNOWN, raise_level
+from raftchat.chat.messages.message import encode_post
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.trash import TrashRoom
 from raftchat.common.units import rfc3339
@@ -128,6 +130,12 @@ def test_a_post_after_removal_from_the_room_is_refused_through_every_driver(team
     assert team.state.changes.is_void(team.state.applied_index)
 
 
+def test_a_rightful_post_in_a_public_room_lets_no_late_post_into_a_private_one(team):
+    team.unheard(access.remove_member(NAME.encode(), team.account("yan"), ADMIN))
+    answer = team.race(lambda: team.write(team.yan, "rightful", "hall"), lambda: team.post(team.yan, LATE))
+    problem(answer, 403, "room_private", retryable=False)
+
+
 def test_a_post_logged_before_its_right_was_revoked_is_kept(team):
     team.race(lambda: team.write(team.yan, "in time", NAME), lambda: team.ok("POST", "/logout", team.yan))
     assert team.texts(team.zoe) == [TEXT, "in time"]
@@ -151,6 +159,12 @@ def test_a_page_token_ends_with_its_login(team):
 def test_a_login_posts_no_more_once_it_needs_a_second_factor(team):
     team.unheard(RequireFactor(Required("everybody"), *ADMIN).command())
     problem(team.post(team.yan, LATE), 403, "factor_required", retryable=False)
+
+
+def test_a_login_reacts_no_more_once_it_needs_a_second_factor(team):
+    team.unheard(RequireFactor(Required("everybody"), *ADMIN).command())
+    answer = team.ask("PUT", f"/rooms/{NAME}/messages/{team.message}/reactions/👍", team.yan)
+    problem(answer, 403, "factor_required", retryable=False)
 
 
 def test_a_scheduled_message_of_an_account_that_was_just_disabled_is_not_posted(team):
@@ -208,6 +222,17 @@ def test_an_external_person_who_left_posts_no_more(team):
     team.write(team.yan, "in time", "hall")
     answer = team.race(lambda: team.set("hall", Joined=False), lambda: team.post(team.yan, LATE, "hall"))
     problem(answer, 403, "room_private", retryable=False)
+
+
+def test_a_late_reply_of_an_external_person_who_left_makes_them_no_follower(team):
+    """Below feature level 6 such a reply has no principal, so it is posted."""
+    team.make_external()
+    first, second = (team.write(team.zoe, "who knows?", "hall") for _ in range(2))
+    team.reply(team.yan, first, room="hall")
+    team.set("hall", Joined=False)
+    team.commit(Command(KIND_POST, b"hall", encode_post("yan", LATE, {"ReplyTo": second, "Thread": second})))
+    assert team.texts(team.zoe, "hall")[-1] == LATE
+    assert not team.state.threads.place(team.account("yan"), b"hall", second).following
 
 
 def test_a_post_stamped_after_an_external_persons_last_day_is_refused(team):

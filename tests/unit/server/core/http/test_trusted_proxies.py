@@ -181,6 +181,19 @@ def test_posts_count_for_each_client_of_one_connection(tmp_path: Path, more: str
             assert post(proxy, "192.0.2.1", more) == 201
 
 
+def test_a_command_counts_for_the_client_that_it_names_only_if_a_proxy_sends_it(tmp_path: Path) -> None:
+    with behind(tmp_path, post_rate_per_s=1000.0) as worker:
+        token, counted = member(worker, "ann"), []
+        worker.server._services.post_limit.check = lambda client, session: counted.append(client[0])
+        head = f"Host: x\r\nAuthorization: Bearer {token}\r\nX-Forwarded-For: {ANN}\r\n\r\n"
+        for address in (PROXY, OTHER):
+            with raw(address, worker) as connection:
+                for _ in range(2):  # The second has a cached head.
+                    connection.sendall(f"PUT /rooms/a/messages/1/reactions/x HTTP/1.1\r\n{head}".encode())
+                    read_answer(connection)
+        assert counted == [ANN, ANN, OTHER, OTHER]
+
+
 def raw(address: str, worker: Worker) -> socket.socket:
     return socket.create_connection(("127.0.0.1", worker.port), 10, (address, 0))
 

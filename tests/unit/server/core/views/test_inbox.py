@@ -121,6 +121,15 @@ def test_who_leaves_a_room_leaves_its_threads_until_called_by_name(office: Offic
     assert office.inbox(office.yan) == [(later, "reply", False), (called, "mention", False)]
 
 
+def test_a_reply_in_a_direct_room_makes_its_people_follow_no_thread_elsewhere(office: Office) -> None:
+    direct = office.ask("POST", "/direct", office.zoe, {"Users": ["bob"]}).json()["Name"]
+    roots = {room: office.write(office.zoe, "who knows?", room) for room in (direct, NAME)}
+    for room, root in roots.items():
+        office.reply(office.zoe, root, room=room)
+    bob, threads = office.account("bob"), office.state.threads
+    assert [threads.place(bob, room.encode(), root).following for room, root in roots.items()] == [True, False]
+
+
 def test_a_reply_is_marked_as_unread_also_after_everything_was_read(office: Office) -> None:
     root = office.write(office.zoe, "who knows?")
     first, second = office.reply(office.zoe, root), office.reply(office.zoe, root)

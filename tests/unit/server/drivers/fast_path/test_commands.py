@@ -1,6 +1,14 @@
-"""How reactions and edits wait. `tests/sweeps/differential/` compares their answers with those through ASGI."""
+"""Reactions, edits and marks on the fast path: how they wait, and that it skips no check.
+
+`tests/sweeps/differential/` compares their answers with those through ASGI.
+"""
 
 from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable
+from hashlib import sha256
+from typing import Any
 
 import pytest
 
@@ -9,14 +17,31 @@ from raftchat.chat.accounts.assistants import SetOAuth
 from raftchat.chat.commands import delete_message, remove_room
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
+from raftchat.chat.rooms.access_commands import make_private
 from raftchat.chat.rooms.settings import ChangeSettings
+from raftchat.config import Config
+from raftchat.server.core.access.caller import Caller
+from raftchat.server.core.actions import reacting
+from raftchat.server.core.actions.read_access import find_room
+from raftchat.server.core.actions.writing import Writer
 from raftchat.server.drivers.fast_path.commands import CommandCycle
 from raftchat.server.drivers.routes import conversation
-from tests.support.server.posting_team import COOKIE, TOKEN, Team, answer, request, with_team
+from tests.support.server.posting_team import COOKIE, ROOT, TOKEN, Team, answer, request, with_team
 
 
 def reaction(message: int, emoji: str = "%F0%9F%91%8D", login: str = TOKEN, method: str = "PUT") -> bytes:
     return f"{method} /rooms/a/messages/{message}/reactions/{emoji} HTTP/1.1\r\nHost: chat\r\n{login}\r\n\r\n".encode()
+
+
+def edit(message: int, text: str = "new") -> bytes:
+    return request(text=text, room=f"a/messages/{message}").replace(b"POST", b"PATCH", 1)
+
+
+async def log_in(team: Team, account: int, token: str, **limits: Any) -> str:
+    """Return the header line with a new token of the account."""
+    digest, kind = sha256(token.encode()).digest(), accounts.SessionKind.API
+    await team.worker.commit(accounts.begin_session(account, digest, kind, lifetime_ms=60_000, **limits))
+    return f"Authorization: Bearer {token}"
 
 
 async def message_at_level_6(team: Team) -> int:
@@ -25,6 +50,14 @@ async def message_at_level_6(team: Team) -> int:
     team.raft.reads = 0
     team.raft.proposals.clear()
     return posted["ID"]
+
+
+async def once_caught_up(team: Team, action: Awaitable[object]) -> object:
+    """Start an action on a lagging worker, and only then tell that worker of the commits."""
+    task = asyncio.ensure_future(action)
+    await team.worker.settle()
+    team.raft.commit()
+    return await task
 
 
 async def outcome(team: Team, data: bytes) -> str:
@@ -75,7 +108,7 @@ async def test_the_log_refuses_a_reaction_that_a_lagging_worker_lets_through(tea
 
 
 @with_team
-async def test_a_lagging_worker_catches_up_before_it_takes_a_reaction_for_done(team: Team) -> None:
+async def test_a_lagging_worker_removes_a_reaction_that_it_has_not_heard_of_yet(team: Team) -> None:
     message = await message_at_level_6(team)
     team.worker.append(react(b"a", message, team.ann, "👍"))
     assert await outcome(team, reaction(message, method="DELETE")) == "204"
@@ -83,15 +116,106 @@ async def test_a_lagging_worker_catches_up_before_it_takes_a_reaction_for_done(t
 
 
 @with_team
-async def test_an_edit_catches_up_by_the_batch_of_the_posts_beside_it(team: Team) -> None:
+async def test_an_exact_reaction_on_a_lagging_worker_reports_that_it_changed_nothing(team: Team) -> None:
+    """Slack's `reactions.add` needs that, to answer `already_reacted`."""
+    message, services = await message_at_level_6(team), team.worker.services
+    writer = Writer(services.replica.state.accounts.sessions_by_id[team.session], None)
+    team.worker.append(react(b"a", message, team.ann, "👍"))
+    assert await once_caught_up(team, reacting.react(services, writer, b"a", message, "👍", on=True)) is False
+
+
+@with_team
+async def test_a_lagging_worker_catches_up_before_it_finds_a_room_for_a_reader(team: Team) -> None:
+    team.worker.append(remove_room(b"a"))
+    assert await once_caught_up(team, find_room(team.worker.services, Caller(None, None), b"a")) is None
+
+
+@with_team
+async def test_a_repeated_or_refused_reaction_adds_no_entry_to_the_log(team: Team) -> None:
+    message, commit = await message_at_level_6(team), team.worker.commit
+    outsider = await log_in(team, await commit(accounts.register("bob", "hash", accounts.Role.MEMBER, ROOT)), "bob")
+    for change, data, code in (
+        (react(b"a", message, team.ann, "👍"), reaction(message), "204"),
+        (make_private(b"a", accounts.By(team.ann, "")), reaction(message, login=outsider), "message_not_found"),
+        (ChangeSettings(archived=True).command(b"a"), reaction(message, method="DELETE"), "room_archived"),
+    ):
+        last = await commit(change)
+        assert (await outcome(team, data), team.raft.log.last_index) == (code, last)
+
+
+@with_team
+async def test_an_edit_needs_a_read_round_only_if_nobody_posts_beside_it(team: Team) -> None:
     message = await message_at_level_6(team)
-    edit = request(text="new", room=f"a/messages/{message}").replace(b"POST", b"PATCH", 1)
-    connections = await team.send(edit)
+    (alone,) = await team.answers(edit(message))
+    assert (alone["ID"], team.raft.reads) == (message, 1)
+    beside_posts, *_ = await team.answers(edit(message), *(request() for _ in range(4)))
+    assert (beside_posts["ID"], team.raft.reads) == (message, 1)
+
+
+@with_team
+async def test_a_reaction_with_a_cookie_needs_an_own_origin(team: Team) -> None:
+    message = await message_at_level_6(team)
+    for origin, code in (
+        ("", "origin_forbidden"),
+        ("\r\nOrigin: http://stranger.example", "origin_forbidden"),
+        ("\r\nOrigin: http://chat", "204"),
+    ):
+        assert await outcome(team, reaction(message, login=f"Cookie: raftchat=ann{origin}")) == code
+
+
+@with_team
+async def test_a_read_only_token_is_refused_before_its_request_is_checked(team: Team) -> None:
+    login = await log_in(team, team.ann, "reader", read_only=True)
+    without_body = f"PUT /me/rooms/a HTTP/1.1\r\nHost: chat\r\n{login}\r\n\r\n".encode()
+    assert await outcome(team, without_body) == "token_read_only"
+
+
+@with_team
+async def test_a_token_for_other_rooms_is_refused_before_its_emoji_is_checked(team: Team) -> None:
+    message, login = await message_at_level_6(team), await log_in(team, team.ann, "limited", rooms=["b"])
+    assert await outcome(team, reaction(message, "x", login)) == "room_forbidden"
+
+
+@with_team
+async def test_a_command_with_a_query_or_a_longer_path_is_not_taken_for_the_plain_one(team: Team) -> None:
+    message = await message_at_level_6(team)
+    assert await outcome(team, reaction(message)) == "204"
+    for ending, code in (("?x=1", "invalid_query"), ("/more", "not_found"), ("\x01", "bad_request")):
+        assert await outcome(team, reaction(message, f"%F0%9F%91%8D{ending}")) == code
+
+
+@with_team
+async def test_a_known_head_with_a_very_long_path_is_refused_as_too_large(team: Team) -> None:
+    message = await message_at_level_6(team)
+    assert await outcome(team, reaction(message)) == "204"
+    assert await outcome(team, reaction(message, "x" * Config().request_head_max_bytes)) == "head_too_large"
+
+
+@with_team
+async def test_an_edit_whose_body_comes_after_its_known_head_waits_for_it(team: Team) -> None:
+    message = await message_at_level_6(team)
+    head, end, body = edit(message).partition(b"\r\n\r\n")
+    for _ in range(2):
+        (connection,) = await team.send(head + end)
+        await team.worker.settle()
+        assert not connection.take()
+        connection.send(body)
+        await team.worker.settle()
+        assert answer(connection)["ID"] == message
+
+
+@with_team
+async def test_an_edit_with_too_large_a_body_is_refused_before_that_arrives(team: Team) -> None:
+    oversized = edit(await message_at_level_6(team), "x" * Config().body_size_max_bytes)
+    assert await outcome(team, oversized[:1000]) == "body_too_large"
+
+
+@with_team
+async def test_the_answer_to_a_command_says_that_the_connection_closes(team: Team) -> None:
+    (connection,) = await team.send(reaction(await message_at_level_6(team), login=f"{TOKEN}\r\nConnection: close"))
     await team.worker.settle()
-    assert team.raft.reads == 1
-    connections = await team.send(edit.replace(b"Key: ", b"Key: x"), *(request() for _ in range(4)))
-    await team.worker.settle()
-    assert (answer(connections[0])["ID"], team.raft.reads) == (message, 1)
+    assert connection.take().endswith(b"\r\nconnection: close\r\n\r\n")
+    assert connection.transport.closing
 
 
 @with_team

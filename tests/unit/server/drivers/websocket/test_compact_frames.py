@@ -9,7 +9,7 @@ import pytest
 from websockets.sync.client import ClientConnection
 
 from raftchat.chat.accounts import account_commands
-from raftchat.chat.commands import Command, remove_room
+from raftchat.chat.commands import Command, delete_message, remove_room
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.rooms import my_rooms
 from raftchat.ipc.frames import Refusal
@@ -119,7 +119,17 @@ def test_reactions_in_a_room_that_is_not_shown_wait_until_it_is(team: People, he
         assert frame(elsewhere)["Reacted"]["Added"] == ["zoe", "yan"]
 
 
-def test_reactions_in_a_room_that_is_not_shown_come_at_last(team: People, held: int, monkeypatch) -> None:
+def test_a_guest_with_focus_gets_the_reactions_of_all_rooms_at_once(team: People, held: int, monkeypatch) -> None:
+    monkeypatch.setattr(reaction_frames, "UNSHOWN_MAX_S", 3600)
+    with team.socket(query=f"{CONVERSATION}&focus=true") as guest:
+        greeted(guest)
+        team.commit(reaction(team, "zoe", held))
+        assert frame(guest)["Reacted"]["Added"] == ["zoe"]
+
+
+def test_reactions_in_a_room_that_is_never_shown_come_after_the_longest_hold(
+    team: People, held: int, monkeypatch
+) -> None:
     monkeypatch.setattr(reaction_frames, "UNSHOWN_MAX_S", 0.05)
     with team.socket(team.bob, f"{CONVERSATION}&focus=true") as elsewhere:
         greeted(elsewhere)
@@ -167,6 +177,16 @@ def test_a_deleted_account_s_held_reaction_is_taken_back(team: People, held: int
         team.commit(reaction(team, "bob", held), account_commands.delete(team.account("bob"), ADMIN))
         assert [frame(guest)["Reacted"]["Added"] for _ in range(2)] == [["zoe"], ["bob"]]
         assert frame(guest)["Changed"]["Reactions"][0]["Users"] == ["zoe"]
+
+
+def test_a_held_reaction_is_dropped_with_its_message_even_if_another_socket_got_it(team: People, held: int) -> None:
+    with team.socket(team.yan, CONVERSATION) as yan, team.socket(query=CONVERSATION) as guest:
+        greeted(yan), greeted(guest)
+        for user in ("zoe", "yan"):
+            team.commit(reaction(team, user, held))
+        assert [frame(yan)["Reacted"]["Added"] for _ in range(2)] == [["zoe"], ["yan"]]
+        team.commit(delete_message(b"hall", held, 0))
+        assert team.told(guest, "Reacted") == [reacted(held, ["zoe"], [])]
 
 
 @pytest.mark.parametrize("ending", ["none", "taken out", "removed"])
