@@ -14,11 +14,14 @@ import click
 import pytest
 from click.testing import CliRunner
 
+from raftchat.chat.feature_level import raise_level
+from raftchat.chat.team.commands import CLOSED_LEVEL
 from raftchat.cli import main
 from raftchat.cli.secrets import check_out, write_token
 from raftchat.cli.token import token
 from raftchat.cli.user import user
 from tests.support.nodes.cluster import raft_chat
+from tests.support.rest import bearer
 from tests.support.server.operator import Operator, operator
 from tests.support.server.people import FAST, PASSWORD, login, member, register, who
 from tests.support.server.worker import running
@@ -303,3 +306,25 @@ def test_an_empty_token_is_named(operator: Operator) -> None:
     operator.environment["RAFTCHAT_TOKEN"] = "\r\n"
     result = operator.run("token", "list")
     assert (result.exit_code, "RAFTCHAT_TOKEN is empty" in result.stderr) == (1, True)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("auth", "is_closed", "warns"), [("optional", False, True), ("required", False, False), ("optional", True, False)]
+)
+def test_new_administrator_is_told_if_strangers_get_in(
+    operator: Operator, auth: str, is_closed: bool, warns: bool
+) -> None:
+    worker = operator.worker
+    usual = worker.raft.status
+    worker.raft.status = lambda: usual() | {"Members": [{"ID": 1, "Options": {"Auth": auth}}]}  # type: ignore[method-assign]
+    if is_closed:
+        operator.with_password("user", "add", "ada", "--admin")
+        operator.login("ada")
+        worker.call(lambda: worker.raft.append(worker.server._services.pack(*raise_level(CLOSED_LEVEL))))
+        worker.client.put(
+            "/team/profile", json={"Closed": True}, headers=bearer(login(worker, "ada"))
+        ).raise_for_status()
+    result = operator.run("user", "add", "root", "--admin", "--password-file", str(operator.password_file))
+    assert (result.exit_code, result.stdout) == (0, "root has an account and may administer.\n")
+    assert ("The team is open" in result.stderr) == warns
