@@ -228,6 +228,8 @@ class Message:
     """Members of raft-chat's own export that a part of the chat state reads (`MessageImported`)."""
     is_partial: bool = False
     """It comes from an edit or a quotation, which may lack reactions and files."""
+    doubtful_at: str = ""
+    """Its place in the export, if a newer export covers its room and time. If that lacks it, it was perhaps deleted."""
 
 
 @dataclass(slots=True)

@@ -256,10 +256,14 @@ class SlackReader:
         except ValueError as error:
             yield Loss(UNREADABLE_FILE, f"{self._where(export, name)}: {error}")
             return
+        newer = [each for each in self._exports[: self._exports.index(export)] if each.archive is not export.archive]
         for number, event in enumerate(events, 1):
             # Without the export's name, so that the report has what several exports share only once.
             where = f"{printable(name)}, message {number}"
-            yield from checked(self._event(room, event, where), f"{self._where(export, name)}, message {number}")
+            for item in checked(self._event(room, event, where), f"{self._where(export, name)}, message {number}"):
+                if newer and isinstance(item, Message) and any(each.covers(room, float(item.ref)) for each in newer):
+                    item.doubtful_at = printable(f"{name}, ts {item.ref}")
+                yield item
 
     def _event(self, room: str, event: dict[str, Any], where: str) -> Iterator[Item]:
         subtype = text(event.get("subtype"))

@@ -12,7 +12,7 @@ import contextlib
 import os
 import re
 from collections import Counter, defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from functools import cached_property
 from typing import Any
 
@@ -147,13 +147,31 @@ class SlackExport:
         for room, _ in self.rooms:
             about = (room.get(name) for name in ("topic", "purpose"))
             stamps += [room.get("created"), *(one.get("last_set") for one in about if type(one) is dict)]
-        last = max(filter(_DAY.fullmatch, map(os.path.basename, self.days)), default="")
-        days = [name for name in self.days if name.endswith(last)]
-        for name in days:
+        stamps += [stamp for times in self._times_of_day(max) for stamp in times]
+        return max(_seconds(stamps), default=0), sum(map(self.archive.size_of, self.days))
+
+    def covers(self, room: str, time_s: float) -> bool:
+        """Whether the export lists this conversation, and the time lies between its first and last message."""
+        return room in self._room_ids and self._span_s[0] <= time_s <= self._span_s[1]
+
+    @cached_property
+    def _room_ids(self) -> set[str]:
+        return {room["id"] for room, _ in self.rooms}
+
+    @cached_property
+    def _span_s(self) -> tuple[float, float]:
+        first, last = (_seconds([posted for posted, _ in self._times_of_day(pick)]) for pick in (min, max))
+        return min(first, default=0), max(last, default=0)
+
+    def _times_of_day(self, pick: Callable[..., str]) -> list[tuple[Any, Any]]:
+        """Return when each message of the first (`min`) or last (`max`) day was posted and edited. Unchecked."""
+        day = pick(filter(_DAY.fullmatch, map(os.path.basename, self.days)), default="")
+        times = []
+        for name in (name for name in self.days if name.endswith(day)):
             with contextlib.suppress(*MALFORMED):  # The reader reports it.
                 for event in self.archive.document(name):
-                    stamps += [event.get("ts"), (event.get("edited") or {}).get("ts")]
-        return max(_seconds(stamps), default=0), sum(map(self.archive.size_of, self.days))
+                    times.append((event.get("ts"), (event.get("edited") or {}).get("ts")))
+        return times
 
 
 def is_day(name: str) -> bool:

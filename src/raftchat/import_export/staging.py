@@ -42,7 +42,7 @@ from raftchat.import_export.model import (
     printable,
 )
 
-LAYOUT = 9
+LAYOUT = 10
 """Of the file. An import that another version began starts again."""
 UNREADABLE_MAX = 50_000
 """Records of one export. With more it is something else, and naming each would take long."""
@@ -59,6 +59,7 @@ CREATE TABLE IF NOT EXISTS messages (
 CREATE TABLE IF NOT EXISTS parents (source INTEGER, room TEXT, ref TEXT, PRIMARY KEY (source, room, ref));
 CREATE TABLE IF NOT EXISTS linked (source INTEGER, room TEXT, ref TEXT, PRIMARY KEY (source, room, ref));
 """
+_PERHAPS_DELETED = "message that a newer export lacks, so it was perhaps deleted: it is kept"
 _ONE_MESSAGE = "WHERE source = ? AND room = ? AND ref = ?"
 
 T = TypeVar("T", bound=Item)
@@ -136,6 +137,9 @@ class Staging:
         ref = source, message.room, message.ref
         row = *ref, message.time_ms, message.user, orjson.dumps(message)
         if self._db.execute("INSERT OR IGNORE INTO messages VALUES (?, ?, ?, ?, ?, ?)", row).rowcount:
+            # Readers begin with the newest export, so no newer one has this message.
+            if message.doubtful_at and not self._has(source, Deletion(message.room, message.ref)):
+                self._add(source, reader, Loss(_PERHAPS_DELETED, message.doubtful_at))
             return
         old = Message(**orjson.loads(self._db.execute(f"SELECT body FROM messages {_ONE_MESSAGE}", ref).fetchone()[0]))
         if old.time_ms != message.time_ms:
@@ -144,6 +148,10 @@ class Staging:
             self._db.execute(
                 f"UPDATE messages SET user = ?, body = ? {_ONE_MESSAGE}", (new.user, orjson.dumps(new), *ref)
             )
+
+    def _has(self, source: int, item: Item) -> bool:
+        query = "SELECT 1 FROM items WHERE kind = ? AND source = ? AND body = ?"
+        return self._db.execute(query, (type(item).__name__, source, orjson.dumps(item))).fetchone() is not None
 
     def _preview(self, source: int, reader: Reader, given: Any, where: str) -> dict[str, Any] | None:
         try:

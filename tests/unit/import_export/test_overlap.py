@@ -6,6 +6,7 @@ import pytest
 
 from tests.support.storage.exports import GENERAL, USERS, Outcome, lines, said, ts, write_zip
 from tests.unit.import_export.mattermost import EXPORT, line, post
+from tests.unit.import_export.outcomes import reported
 
 BOARD = {"id": "G1", "name": "board", "members": ["U1", "U2"]}
 BOTH_ORDERS = pytest.mark.parametrize("order", [-1, pytest.param(1, marks=pytest.mark.deep)])
@@ -128,3 +129,28 @@ def test_private_rooms_of_unrelated_exports_stay_apart_if_their_members_differ(t
 
     out = Outcome(tmp_path, team("a.jsonl", "zoe"), team("b.jsonl", "zoe", "yan"))
     assert out.access() == [("private", "yan", "zoe"), ("private", "zoe")]
+
+
+@pytest.mark.slow
+@BOTH_ORDERS
+def test_report_names_the_messages_that_a_newer_export_should_have_but_lacks(tmp_path, order):
+    spring = {
+        "groups.json": [BOARD],
+        "general/2020-02-01.json": [said(1, "too old"), said(3, "regretted"), said(4, "buried"), said(5, "shared")],
+        "board/2020-02-01.json": [said(6, "not exported again")],
+    }
+    summer = {
+        "general/2020-02-01.json": [said(2, "first"), said(4, "", subtype="tombstone"), said(5, "shared")],
+        "general/2020-03-01.json": [said(9, "last")],
+    }
+    out = Outcome(tmp_path, *[export(tmp_path, "spring", spring), export(tmp_path, "summer", summer)][::order])
+    assert reported(out, "perhaps deleted") == [f"general/2020-02-01.json, ts {ts(3)}"]
+    assert "regretted" in out.column("Message")
+
+
+@pytest.mark.slow
+def test_newer_export_of_an_earlier_time_casts_no_doubt_on_later_messages(tmp_path):
+    users = [user | {"updated": 1_700_000_000} for user in USERS]
+    newer = export(tmp_path, "spring", {"users.json": users, "general/2020-02-01.json": [said(1, "spring")]})
+    out = Outcome(tmp_path, newer, export(tmp_path, "summer", {"general/2020-07-01.json": [said(2, "summer")]}))
+    assert (out.column("Message"), reported(out, "perhaps deleted")) == (["spring", "summer"], [])
