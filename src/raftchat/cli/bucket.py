@@ -130,7 +130,8 @@ def _claim_warning(found: dict[str, Any]) -> str:
     return (
         f"From now on this cluster writes and deletes in {found['URL']}. If the original or another copy of it still "
         f"runs, that can only read there, and after {format_duration(found['KeepMs'])} it begins to lose the files "
-        "that this cluster does not need. A copy for a test should not claim the bucket."
+        "that this cluster does not need. So does a stopped one: export in time what only it holds. A copy for a "
+        "test should not claim the bucket."
     )
 
 

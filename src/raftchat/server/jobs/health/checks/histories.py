@@ -7,11 +7,12 @@ from collections.abc import Iterator, Sequence
 from itertools import groupby
 
 from raftchat.chat.state import ChatState
+from raftchat.common.units import format_duration
 from raftchat.config import Config
 from raftchat.datadir.histories import export_command
 from raftchat.server.jobs.domain.probes import OTHER_CLUSTER
 from raftchat.server.jobs.domain.survey import who_is
-from raftchat.server.jobs.health.facts import Facts, Finding
+from raftchat.server.jobs.health.facts import Facts, Finding, format_time
 from raftchat.server.jobs.health.members import ClusterStatus, OtherHistory
 from raftchat.server.jobs.reachability.routes import Route
 
@@ -121,8 +122,22 @@ def _ended(facts: Facts) -> Iterator[Finding]:
             details.append("What was posted or changed there after its last answer is not counted.")
         remedies.append(_how_to_get(fullest))
     if details:
+        remedies += _deadline_of_files(facts)
         remedies.append(f"Repeat here the changes that matter, and run `raft-chat dismiss {HISTORY_ENDED}`.")
         yield Finding(HISTORY_ENDED, 0, " ".join(details), " ".join(remedies))
+
+
+def _deadline_of_files(facts: Facts) -> Iterator[str]:
+    """Yield when the bucket loses the files that only another history needs. Nothing if the team has no bucket."""
+    if not (bucket := facts.state.bucket):
+        return
+    use, why = bucket.use, "because this chat then deletes that history's files in the bucket"
+    if not bucket.is_claimed_in(facts.status.epoch):
+        yield f"Export within {format_duration(use.keep_ms)} of `raft-chat bucket claim`, {why}."
+    elif claimed_ms := dict(use.starts_ms).get(use.spared):
+        yield f"Export before {format_time(claimed_ms + use.keep_ms)}, {why}."
+    else:
+        yield "This chat may have deleted that history's files in the bucket by now. The export names the missing ones."
 
 
 def _how_to_get(node: OtherHistory) -> str:
