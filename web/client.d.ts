@@ -133,6 +133,8 @@ export type OutgoingMessage = {
   files?: readonly (StoredFile | string)[];
   /** A bot's buttons and menus. */
   layout?: readonly object[];
+  /** A reply to a deleted message fails with `message_not_found`, instead of going to the room. */
+  requireThread?: boolean;
   /** A reply does not mark its thread as read. */
   keepUnread?: boolean;
   /** The token from `fetchLinkPreview`. Or, for `send`, a link of the text: its card then follows the message. */

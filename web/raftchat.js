@@ -39,8 +39,9 @@ async function roomPage(response) {
   return { rooms: await response.json(), more: response.headers.has("Link"), index: indexOf(response) };
 }
 
-function warnOfDroppedLayout(response) {
+function warnOfDroppedFields(response) {
   if (response.headers?.has("X-Layout")) console.warn("raft-chat-client: The message is shown without its layout: only a bot's token can post one.");
+  if (response.headers?.has("X-Reply")) console.warn("raft-chat-client: The reply went to the room, because the message that it answers is not there.");
   return response;
 }
 
@@ -783,7 +784,7 @@ export class RaftChat extends Calls {
 
   async #call(method, path, body, headers = {}) {
     const response = await this.request(path, {}, { method, headers, ...(body && { body: JSON.stringify(body) }) });
-    return response.status === 204 ? null : warnOfDroppedLayout(response).json();
+    return response.status === 204 ? null : warnOfDroppedFields(response).json();
   }
 
   // problem: why the login ended, unless the user logged out here.
@@ -846,6 +847,7 @@ export class RaftChat extends Calls {
   // Queues a post and retries it until a node accepts or refuses it; see the event "outbox". Returns the entry.
   // Before `start`, awaiting the entry tries to post it for up to a minute. It throws nothing: `state` tells the outcome.
   // message: { room, text, user: optional when logged in, replyTo: an ID, threadOnly, files, layout, linkPreview: a token or a link }.
+  // requireThread: a reply to a deleted message fails with `message_not_found`, instead of going to the room.
   // keepUnread: a reply does not mark its thread as read.
   // keepUnreadAfter: a reply that is posted this many ms later, or more, does not mark its thread as read.
   // create: false refuses a post that would create its room. The entry keeps other members too.
@@ -876,15 +878,15 @@ export class RaftChat extends Calls {
   }
 
   // { ID, PostedAt }
-  async #post({ key, room, user, text, replyTo, threadOnly, files, layout, linkPreview, keepUnread, keepUnreadAfter, create = true, at = this.#io.now() }) {
+  async #post({ key, room, user, text, replyTo, threadOnly, requireThread, files, layout, linkPreview, keepUnread, keepUnreadAfter, create = true, at = this.#io.now() }) {
     requireRoom(room);
     if (isAddress(room)) room = await this.resolveRoom(room);
     if (!create) await this.topic(room);
     const ThreadOnly = threadOnly || undefined;
     const KeepUnread = keepUnread || (replyTo && this.#io.now() - at >= keepUnreadAfter) || undefined;
-    const body = JSON.stringify({ Message: text, User: user, ReplyTo: replyTo, ThreadOnly, KeepUnread, Files: files, Layout: layout, LinkPreview: linkPreview });
+    const body = JSON.stringify({ Message: text, User: user, ReplyTo: replyTo, ThreadOnly, RequireThread: requireThread || undefined, KeepUnread, Files: files, Layout: layout, LinkPreview: linkPreview });
     const options = { method: "POST", body, headers: { "Idempotency-Key": key } };
-    return warnOfDroppedLayout(await this.#open(`rooms/${encodeURIComponent(room)}`, {}, options)).json();
+    return warnOfDroppedFields(await this.#open(`rooms/${encodeURIComponent(room)}`, {}, options)).json();
   }
 }
 

@@ -3,7 +3,7 @@
 
 // `post` and `send` copy all members of a message, so reading one does not show that it is known.
 const OF_A_MESSAGE = new Set(
-  "room text user key create replyTo threadOnly keepUnread keepUnreadAfter files layout linkPreview waiting at".split(" "),
+  "room text user key create replyTo threadOnly requireThread keepUnread keepUnreadAfter files layout linkPreview waiting at".split(" "),
 );
 const warned = new Set();
 

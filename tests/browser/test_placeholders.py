@@ -57,3 +57,42 @@ def test_thread_outlives_its_deleted_or_expired_first_message(new_context, node)
     thread.get_by_role("textbox", name="Reply in thread").fill("not for the room")
     page.keyboard.press("Enter")
     expect(thread).to_contain_text("Not sent: this thread no longer exists.")
+
+
+@pytest.mark.sampled(group="medium")
+def test_waiting_reply_never_goes_to_the_room_when_its_parent_is_deleted(new_context, node):
+    ben = Colleague(node, "Ben")
+    page = as_ada(new_context().pages[0], node)
+    root = ben.say("Lunch?")
+    first = ben.say("At noon", ReplyTo=root, ThreadOnly=True)
+    row(page, root).get_by_title("Open the thread").click()
+    thread = page.get_by_role("region", name="Thread")
+
+    def send_while_deleting(text, *ids):
+        def delete_first(route):
+            for id in ids:
+                ben.do("DELETE", f"/messages/{id}")
+            route.continue_()
+
+        page.route("**/rooms/general", delete_first, times=1)
+        thread.get_by_role("textbox", name="Reply in thread").fill(text)
+        page.keyboard.press("Enter")
+
+    parent = thread.locator(f'[data-id="{first}"]')
+    parent.hover()
+    parent.get_by_role("button", name="Reply to this message").click()
+    expect(thread.locator(".replying")).to_contain_text("At noon")
+    send_while_deleting("Fine", first)
+    expect(thread.locator(".message[data-id] .text")).to_have_text(["Lunch?", "Fine"])
+    reply = ben.do("GET", "").json()[-1]
+    assert (reply["Message"], reply.get("Thread"), reply.get("ThreadOnly")) == ("Fine", root, True)
+
+    page.click("#beside-close")
+    lone = ben.say("Coffee?")
+    row(page, lone).hover()
+    row(page, lone).get_by_role("button", name="Reply in thread").click()
+    send_while_deleting("not for the room", lone)
+    expect(thread).to_contain_text("Not sent: this thread no longer exists.")
+    assert [each["Message"] for each in ben.do("GET", "").json()] == ["Lunch?", "Fine"]
+    page.click("#beside-close")
+    expect(page.locator("#log")).to_contain_text("not for the room")

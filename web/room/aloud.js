@@ -5,7 +5,7 @@ import { slots } from "../slots.js";
 import { authorName } from "../state/people.js";
 import { sentences, t, tn } from "../text/i18n.js";
 import { plainText } from "../text/markdown.js";
-import { errorText } from "../text/words.js";
+import { notSentText } from "../text/words.js";
 import { element, soon } from "../ui/element.js";
 
 const EACH_MAX = 5; // more at once are only counted
@@ -60,7 +60,7 @@ export function mountAnnouncer(store, find, openThread = () => null) {
     const entries = [...store.outbox.values()].filter(({ state }) => state === "failed");
     for (const { key, room, problem } of entries) {
       if (failed.has(key) || room !== store.room) continue;
-      problems.push(sentences(t("Not sent."), problem && errorText(problem)));
+      problems.push(notSentText(problem));
       announce();
     }
     failed = new Set(entries.map(({ key }) => key));

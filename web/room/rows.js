@@ -9,7 +9,7 @@ import { hasKeyword } from "../state/preferences.js";
 import { teamLists } from "../state/team-lists.js";
 import { excerpt } from "../text/excerpt.js";
 import { linkCount } from "../text/room-names.js";
-import { errorText } from "../text/words.js";
+import { errorText, notSentText } from "../text/words.js";
 import { authorAvatar } from "../ui/avatar.js";
 import { clockText, fullText, permalink } from "../ui/element.js";
 import { guestTag } from "../ui/guest-tag.js";
@@ -136,7 +136,7 @@ function unsentRow({ entry, grouped, held, quotes }, context) {
   const failed = state === "failed";
   const why = problem ? errorText(problem) : "";
   const progress = entry.waiting ? t("Waiting for the upload…") : sentences(t("Sending…"), why, why && t("Trying again."));
-  const status = failed ? sentences(t("Not sent."), why) : progress;
+  const status = failed ? notSentText(problem) : progress;
   const button = (name, label) => html`
     <button type="button" data-act=${name} @click=${() => actions[name](entry)}>${label}</button>`;
   return html`

@@ -18,6 +18,14 @@ import { errorText } from "../text/words.js";
 const LATE_REPLY_MS = 5000;
 const NEWS_MS = 15 * 60_000; // older messages cause no notification
 
+// How to change a refused reply in a thread so that it can be sent, if there is a way.
+function fallbackOf({ problem, replyTo, thread }) {
+  // Until all nodes are upgraded, it goes as an ordinary reply.
+  if (problem?.code === "upgrade_pending") return { threadOnly: false };
+  // The reply that it answers was deleted meanwhile, so it answers the thread's first message.
+  return problem?.code === "message_not_found" && thread && replyTo !== thread && { replyTo: thread };
+}
+
 export class Session {
   #store;
   #chat;
@@ -385,7 +393,7 @@ export class Session {
 
   // more: any of replyTo, thread, threadOnly, files. `timeline` scrolls to the new message.
   send(text, room = this.#store.room, more = {}, timeline = this.#store.timeline) {
-    this.#chat.send({ room, user: this.#store.name, text, ...(more.replyTo && { keepUnreadAfter: LATE_REPLY_MS }), ...more });
+    this.#chat.send({ room, user: this.#store.name, text, ...(more.replyTo && { keepUnreadAfter: LATE_REPLY_MS, requireThread: more.threadOnly }), ...more });
     if (room === timeline.room) timeline.toEnd();
   }
 
@@ -413,9 +421,9 @@ export class Session {
   }
 
   outboxChanged(entry) {
-    // Until all nodes are upgraded, it goes as an ordinary reply.
-    if (entry.threadOnly && entry.problem?.code === "upgrade_pending" && entry.state !== "discarded") {
-      this.#chat.amend(entry.key, { threadOnly: false });
+    const change = entry.threadOnly && entry.state !== "discarded" && fallbackOf(entry);
+    if (change) {
+      this.#chat.amend(entry.key, change);
       this.#chat.retry(entry.key);
       return;
     }

@@ -80,6 +80,10 @@ const ERRORS = {
 
 export const errorText = (problem) => ERRORS[problem.code] ?? otherErrorText(problem);
 
+// Why an entry of the outbox has failed. The message that is not found is not the entry, but the one that it answers.
+export const notSentText = (problem) =>
+  problem?.code === "message_not_found" ? t("Not sent: this thread no longer exists.") : sentences(t("Not sent."), problem && errorText(problem));
+
 // Why a login is over. `node` is the current node's host, if the page came from another.
 export function endedText(problem, node) {
   if (problem.code === "login_required" && node) return t("You are now connected to {server}, and need to log in there.", { server: node });

@@ -35,9 +35,11 @@ def _user_may_come_first(post: _F) -> _F:
     return cast("_F", either)
 
 
-def _warn_of_dropped_layout(headers: Mapping[str, str]) -> None:
+def _warn_of_dropped_fields(headers: Mapping[str, str]) -> None:
     if "x-layout" in headers:
         log.warning("The message is shown without its layout: only a bot's token can post one.")
+    if "x-reply" in headers:
+        log.warning("The reply went to the room, because the message that it answers is not there.")
 
 
 _NO_EMOJI = "a reaction is an emoji, not its name, unless the team has an emoji of that name"
@@ -57,6 +59,7 @@ class MessageCalls(AddressCalls):
         files: Sequence[File] = (),
         layout: Layout = (),
         keep_unread: bool = False,
+        require_thread: bool = False,
         link_preview: str | None = None,
         create: bool = True,
     ) -> Posted: ...
@@ -74,6 +77,7 @@ class MessageCalls(AddressCalls):
         files: Sequence[File] = (),
         layout: Layout = (),
         keep_unread: bool = False,
+        require_thread: bool = False,
         link_preview: str | None = None,
         create: bool = True,
     ) -> Posted: ...
@@ -91,6 +95,7 @@ class MessageCalls(AddressCalls):
         files: Sequence[File] = (),
         layout: Layout = (),
         keep_unread: bool = False,
+        require_thread: bool = False,
         link_preview: str | None = None,
         create: bool = True,
     ) -> Posted:
@@ -99,6 +104,7 @@ class MessageCalls(AddressCalls):
         `room` may be `@bob` or `#general`: see `resolve_room`. A first post creates its room, unless `create` is False.
         With `thread_only`, a reply stays in its thread and does not make the room unread. `layout`: a bot's buttons.
         With `keep_unread`, a reply does not mark its thread as read for your account.
+        A reply to a deleted message goes to the room. With `require_thread`, it is refused with `message_not_found`.
         `link_preview`: a token from `fetch_link_preview`. If it is stale, the message goes without a preview.
         Or a link of the text: then the message gets its preview a moment later.
         After Unknown, post again with its `key`. Raises ValueError unless a key has 1 to 255 visible ASCII characters.
@@ -110,6 +116,7 @@ class MessageCalls(AddressCalls):
             "ReplyTo": reply_to,
             "ThreadOnly": thread_only or None,
             "KeepUnread": keep_unread or None,
+            "RequireThread": require_thread or None,
             "Files": [file.to_json() for file in files] or None,
             "Layout": list(layout) or None,
             "LinkPreview": link_preview,
@@ -118,7 +125,7 @@ class MessageCalls(AddressCalls):
         headers = {"Content-Type": "application/json"}
         path = await self._room_path(room, create=create)
         response = await self._request("POST", path, content=body, headers=headers, key=key)
-        _warn_of_dropped_layout(response.headers)
+        _warn_of_dropped_fields(response.headers)
         answer = response.json()
         before, dropped_preview = "idempotent-replayed" in response.headers, "x-link-preview" in response.headers
         return Posted(answer["ID"], datetime.fromisoformat(answer["PostedAt"]), key, before, dropped_preview)
@@ -157,7 +164,7 @@ class MessageCalls(AddressCalls):
         response = await self._request(
             "PATCH", await self._message_path(room, message_id), json=body, key=self._key(key)
         )
-        _warn_of_dropped_layout(response.headers)
+        _warn_of_dropped_fields(response.headers)
         return datetime.fromisoformat(response.json()["EditedAt"])
 
     async def delete(self, room: str, message_id: int) -> None:

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from raftchat.chat.feature_level import KNOWN, raise_level
-from raftchat.client import SyncClient
+from raftchat.client import Refused, SyncClient
 from tests.support.clients.linking import copy_npm_package
 from tests.support.nodejs import NODEJS
 from tests.support.server.fixtures import worker
@@ -65,7 +65,8 @@ def test_a_download_whose_bytes_do_not_match_the_hash_fails(program: Program) ->
     assert 'The bytes of "a.txt" do not match its hash.' in done.stderr
 
 
-def test_each_unknown_option_is_named_once_and_known_ones_are_not(program: Program) -> None:
+def test_each_unknown_option_is_named_once_and_known_ones_are_not(program: Program, worker: Worker) -> None:
+    Office(worker).commit(raise_level(KNOWN))
     code = """const { ID: id } = await chat.post({ room: "r", user: "u", text: "t", reply_to: 1 });
         await chat.send({ room: "r", user: "u", text: "t", replyTo: id });
         for (const room of ["r", "#r"]) await chat.message({ room, id, thread: 1 });
@@ -191,3 +192,21 @@ def test_both_clients_warn_of_a_layout_unless_a_bot_gives_it(
         done = program(code, token=token)
         assert [said.count("without its layout") for said in (caplog.text, done.stderr)] == [warnings] * 2
         assert done.returncode == 0
+
+
+@pytest.mark.slow
+def test_both_clients_warn_of_a_reply_without_its_parent_or_refuse_it(
+    program: Program, worker: Worker, caplog: pytest.LogCaptureFixture
+) -> None:
+    root = member(worker, "root", Role="admin")
+    Office(worker).commit(raise_level(KNOWN))
+    with SyncClient(f"http://127.0.0.1:{worker.port}", token=root) as chat:
+        chat.post("r", "t", reply_to=999)
+        with pytest.raises(Refused, match="no message 999"):
+            chat.post("r", "t", reply_to=999, require_thread=True)
+    code = """const message = { room: "r", text: "t", replyTo: 999 };
+        await chat.post(message);
+        await chat.post({ ...message, requireThread: true }).catch(({ code }) => console.log(code));"""
+    done = program(code, token=root)
+    assert [said.count("The reply went to the room") for said in (caplog.text, done.stderr)] == [1, 1]
+    assert (done.stdout, len(worker.texts("r"))) == ("message_not_found\n", 2)

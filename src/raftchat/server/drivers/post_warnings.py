@@ -15,6 +15,12 @@ def layout_warning(session: Session | None, body: dict[str, Any]) -> Headers:
     return [(b"x-layout", b"dropped")] if has_layout(body) and not (session and session.account.is_bot) else []
 
 
+def reply_warning(body: dict[str, Any], value: bytes) -> Headers:
+    """Return the header that tells that a reply became an ordinary post, because the room lacks its parent."""
+    return [(b"x-reply", b"dropped")] if type(body.get("ReplyTo")) is int and b'"ReplyTo":' not in value else []
+
+
 def post_warnings(session: Session | None, body: dict[str, Any], value: bytes) -> Headers:
     """Return the headers that tell what of a post's body its record's `value` lacks."""
-    return [*(DROPPED if has_lost_preview(body, value) else ()), *layout_warning(session, body)]
+    preview_warning = DROPPED if has_lost_preview(body, value) else ()
+    return [*preview_warning, *layout_warning(session, body), *reply_warning(body, value)]

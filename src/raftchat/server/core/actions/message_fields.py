@@ -22,7 +22,7 @@ from raftchat.chat.state import ChatState
 from raftchat.chat.team.groups import Group
 from raftchat.chat.text import check_text
 from raftchat.server.core.actions.link_previews import names_preview, preview_members
-from raftchat.server.core.actions.read_access import thread_of
+from raftchat.server.core.actions.read_access import message_not_found, thread_of
 from raftchat.server.core.actions.thread_followers import Following
 from raftchat.server.core.files.storing import named_files, names_files
 from raftchat.server.core.http.problems import Problem, refused_body, upgrade_pending
@@ -103,7 +103,7 @@ async def prepare_members(
 def conversation_members(
     services: Services, session: Session | None, room: bytes, body: dict[str, Any], mentioning: str | None = None
 ) -> dict[str, Any]:
-    """The members of a reply, and `Mentions`. Raises Problem `unreadable`, `upgrade_pending`.
+    """The members of a reply, and `Mentions`. Raises Problem `unreadable`, `upgrade_pending`, `message_not_found`.
 
     `mentioning`: of a Slack payload, its `Converted.mentions`. They count in place of the text.
     """
@@ -126,6 +126,8 @@ def conversation_members(
             members["KeepUnread"] = True
         with reading():
             Following.of(services).begin_to_reply(room, root)
+    elif type(parent) is int and body.get("RequireThread") is True:
+        raise message_not_found(room, parent)
     text = body.get("Message") if mentioning is None else mentioning
     # A longer text is about to be refused.
     if type(text) is str and "@" in text and len(text) <= services.config.message_size_max_bytes:

@@ -85,13 +85,17 @@ async def _form(
                 "schema": {"const": "dropped"},
                 "description": "Only if this request posted the message without its `Layout`, which is for bots.",
             },
+            "X-Reply": {
+                "schema": {"const": "dropped"},
+                "description": "Only if this request posted a JSON message without its `ReplyTo`, into the room.",
+            },
             "Idempotent-Replayed": {
                 "schema": {"const": "true"},
                 "description": "Only if it was posted before, under its Idempotency-Key.",
             },
         },
     ),
-    errors=(400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
+    errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
         "201: the message is on disk on a majority of the members. Any node takes it. A room begins with its first"
         " message. Unless a room has exactly that name, `#general` means an existing room `general`, and `@ada` gets"
@@ -138,9 +142,16 @@ async def _post_message(services: Services, scope: Scope, receive: Receive, send
 @api.schemas
 def _schemas(config: Config) -> Json:
     user = {"description": "Missing: the account's name. A guest has to give one."}
+    require_thread = {
+        "description": "`true`, with `ReplyTo`: answer `message_not_found` rather than leave `ReplyTo` out. If an"
+        " earlier attempt had an unknown outcome, it may still have posted the reply."
+    }
     return {
         "NewMessage": api.shape(
-            {"Message": text_shape(config)}, User=api.name_shape(config) | user, **posted_schemas()
+            {"Message": text_shape(config)},
+            User=api.name_shape(config) | user,
+            **posted_schemas(),
+            RequireThread=require_thread,
         ),
         "Posted": api.shape(
             {

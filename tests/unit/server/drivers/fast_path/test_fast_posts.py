@@ -181,6 +181,22 @@ async def test_a_lone_reply_to_a_message_that_was_just_deleted_becomes_a_plain_p
 
 
 @with_team
+async def test_a_reply_that_requires_its_thread_is_taken_in_c_until_its_parent_is_deleted(team: Team) -> None:
+    _, reply = await team.begin_thread()
+    await team.post_one_at_a_time()
+    strict = request(ReplyTo=reply, ThreadOnly=True, RequireThread=True)
+    (connection,) = await team.send(strict)
+    assert connection.is_in_c
+    await team.worker.settle()
+    assert ("ID" in answer(connection), len(team.values())) == (True, 1)
+    team.worker.append(delete_message(b"a", reply, 0))
+    refused, warned = await team.send(strict, request(ReplyTo=reply))
+    team.raft.commit()
+    await team.worker.settle()
+    assert (b"message_not_found" in refused.take(), b"x-reply: dropped" in warned.take()) == (True, True)
+
+
+@with_team
 async def test_a_lone_reply_that_a_new_leader_overwrites_is_not_confirmed(team: Team) -> None:
     root, _ = await team.begin_thread()
     await team.post_one_at_a_time()
