@@ -22,8 +22,8 @@ async def react(
 ) -> bool:
     """Add the writer's reaction to a message, or take it back. False: it was so already. Raises Problem.
 
-    `is_exact`: whether the caller needs that result. If not, most reactions skip the wait for current state, and may
-    return True although the same reaction has just been made through another node.
+    `is_exact`: whether the caller needs that result. If not, most reactions in a busy cluster skip the wait for current
+    state, and may return True although the same reaction has just been made through another node.
     """
     session = logged_in(writer)
     require_room(session, room)
@@ -31,7 +31,7 @@ async def react(
     if not (commands.is_emoji(emoji) or await _is_teams(services, emoji, may_be_removed=not on)):
         raise Problem("emoji_invalid", "A reaction is one emoji: the character, or :name: for one of the team's.")
     reaction = commands.React(message_id, session.account.id, on, emoji := usual_form(emoji))
-    if not is_exact and _passes_now(services, session, room, reaction):
+    if not is_exact and _has_just_committed(services) and _passes_now(services, session, room, reaction):
         return await _switch(services, session, room, reaction)
     found = await find_message(services, writer, room, message_id, level=commands.LEVEL)
     poll = polls.poll_in(found.members) if found else None
@@ -45,6 +45,16 @@ async def react(
         if services.replica.state.level >= polls.CLOSING_LEVEL:
             reaction.open_at = services.replica.applied_index
     return await _toggle(services, session, room, found, reaction)
+
+
+def _has_just_committed(services: Services) -> bool:
+    """Whether the leader has committed an entry within the last heartbeat interval.
+
+    If not, it may hang or be cut off, and a proposal would end as `outcome_unknown`. A read round waits for the next
+    leader instead, and a quiet cluster has the time for it.
+    """
+    replica = services.replica
+    return replica.log_time_ms - replica.state.applied_time_ms < services.config.heartbeat_interval_ms
 
 
 def _passes_now(services: Services, session: Session, room: bytes, reaction: commands.React) -> bool:
