@@ -3,6 +3,7 @@
 import re
 import shlex
 import shutil
+import time
 from itertools import count
 
 from tests.support.waiting import wait_for
@@ -100,9 +101,10 @@ HARMLESS = {
 """The commands that must leave the cluster as it is, whatever they answer."""
 
 
-def _recover(day, node, wait="0"):
+def _recover(day, node, pause_s=0):
     day.stop(node)
-    day.type(node, "recover", "--yes", "--wait", wait, "--data-dir", day.directory(node), *_key(day))
+    time.sleep(pause_s)  # Not by `--wait`: under libfaketime, Python's `time.sleep` fails.
+    day.type(node, "recover", "--yes", "--wait", "0", "--data-dir", day.directory(node), *_key(day))
     day.start(node)
 
 
@@ -125,7 +127,7 @@ def _trust_old_copy(day, node):
     day.start(node)
     if advised:
         # The others name it as their leader until an election timeout has passed, and until then it is refused.
-        _recover(day, day.cluster[int(advised[1])], wait="3s")
+        _recover(day, day.cluster[int(advised[1])], pause_s=3)
 
 
 def _install_again(day, node):

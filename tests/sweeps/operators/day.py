@@ -40,6 +40,8 @@ class Day:
         """By the id of a restored node: the last entry that it has kept, as the command printed that."""
         self.installed = set()
         """The ids of the nodes whose commands see an installation on their disk."""
+        self.remedies = []
+        """Those of health by which the administrator has stopped a chat. Their notices may never be posted."""
         for node in cluster:
             disk = stack.enter_context(small_disk.mounted(cluster.directory / f"disk-{node.id}", _DISK_BYTES))
             inside = cluster.inside(node.id)
@@ -120,14 +122,14 @@ class Day:
         return self._ask(node, "GET", "/team/health")
 
     def named_messages(self, node):
-        """Run each export that the notices at that node advise, and return the texts that these write.
+        """Run each export that `remedies` and the notices at that node advise, and return the texts that these write.
 
         Where a notice leaves the directory to the administrator, she names those of the nodes that are stopped.
         """
         notices = "\n".join(item["Post"]["Message"] for item in self._ask(node, "GET", INBOX) or ())
         texts = set()
         stopped = [str(self.directory(each)) for each in self.cluster if not each.running()]
-        advised = re.findall(r"`raft-chat (export .*?)`", notices)
+        advised = re.findall(r"`raft-chat (export .*?)`", "\n".join([notices, *self.remedies]))
         for advice in {each.replace("DIRECTORY", path) for each in advised for path in stopped}:
             _, name, *flags = shlex.split(advice)
             path = self.cluster.directory / f"{next(self._numbers)}-{name}"

@@ -60,9 +60,12 @@ def settled_chats(day):
             return chats
         healths = {node.id: health for node in day.cluster if (health := day.health(node))}
         # A mere `member_down` is no reason yet for the operator to stop the other chat.
-        codes = {each["Code"] for node in chats[0] for each in healths.get(node.id, {}).get("Problems", ())}
-        is_told = codes & {"two_histories", "second_chat"}
-        return chats if is_told and all(each["Verdict"] != "ok" for each in healths.values()) else None
+        problems = [each for node in chats[0] for each in healths.get(node.id, {}).get("Problems", ())]
+        remedies = [each["Remedy"] for each in problems if each["Code"] in ("two_histories", "second_chat")]
+        if not remedies or any(each["Verdict"] == "ok" for each in healths.values()):
+            return None
+        day.remedies += remedies
+        return chats
 
     return wait_for("one chat answers, or health tells of two", probe, 60, 0.5)
 
