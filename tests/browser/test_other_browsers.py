@@ -11,6 +11,7 @@ import pytest
 from playwright.sync_api import Browser as Chromium
 from playwright.sync_api import expect
 
+from tests.browser.device import STORED
 from tests.browser.looks import PICTURES
 from tests.browser.webdriver import ENTER, ESCAPE, Browser, firefox, webkit
 from tests.support.browser.fixtures import NewContext
@@ -178,15 +179,14 @@ def test_the_page_loads_without_its_server(start: Start, new_cluster: Callable[.
     with start(tmp_path) as browser:
         set_up_the_team(browser, node)
         browser.until("return caches.match('/', { ignoreVary: true }).then(Boolean)")
+        browser.until(f"return ({STORED})().then((text) => text?.includes('general'))")
         browser.type("#message", "from the train")
         node.stop()
         browser.visit(node.url)
         browser.see("#state-text", "Offline")
         browser.click("#send")
-        browser.see("#notice", "Your text is kept")
+        browser.see("#app", "Sending…")
         node.start()
-        browser.see("#notice", "still a draft")
-        browser.click("#send")
         browser.see(SENT, "from the train")
         assert browser.errors() == []
 
