@@ -115,6 +115,7 @@ def test_remind_takes_slacks_words_also_by_the_clock(new_context, node):
     (item,) = scheduled(device(node, "Ada"))
     assert (item["Kind"], item["Message"], item["At"][11:16]) == ("reminder", "call Bob", "09:00")
 
+    page.clock.set_system_time(f"{int(item['At'][:4]) + 1}-06-15T12:00Z")  # On January 4, that time may have passed.
     page.fill("#message", "/remind me to pay on 1/4 at 9am")
     page.click("#later")
     expect(page.locator("#when-dialog")).to_contain_text("The time below is a guess")
