@@ -43,6 +43,8 @@ export class StoredBlobs {
     try {
       const transaction = (await (this.#database ??= open(this.#name))).transaction(TABLE, mode);
       const request = ask(transaction.objectStore(TABLE));
+      // WebKit freezes a page that is left. Its uncommitted transaction would block those of all later pages.
+      transaction.commit?.();
       return await new Promise((resolve, reject) => {
         transaction.oncomplete = () => resolve(request.result);
         transaction.onabort = () => reject(transaction.error);
