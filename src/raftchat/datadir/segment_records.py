@@ -116,16 +116,16 @@ class Records:
         following = next(self.later(), None)
         if self.is_unreadable():
             return False
+        header = self._read(offset, RECORD_HEADER_BYTES)
+        if not any(header[:8]):  # The checksum is written last, and is read first.
+            return True
         if following is None:
-            header = self._read(offset, RECORD_HEADER_BYTES)
             whole_bytes = RECORD_HEADER_BYTES + int.from_bytes(header[16:20], "little")
-            return not any(header) or whole_bytes > self.used_bytes() + 8
+            return whole_bytes > self.used_bytes() + 8
         size = following[0].offset - offset
         data = self._read(offset, size)
         ends = range(PAGE_BYTES - offset % PAGE_BYTES, size + 1, PAGE_BYTES)
-        return not any(data[:RECORD_HEADER_BYTES]) or any(
-            end >= ZEROS_BYTES and not any(data[end - ZEROS_BYTES : end]) for end in ends
-        )
+        return any(end >= ZEROS_BYTES and not any(data[end - ZEROS_BYTES : end]) for end in ends)
 
     def used_bytes(self) -> int:
         """The distance from the cursor to the end of the non-zero bytes."""

@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 
 from raftchat.backup.verify import BY_ITSELF, DISPOSABLE, RECOVERS, Report, verify
-from raftchat.datadir import incarnation, removed, snapshot
+from raftchat.datadir import incarnation, removed, segment_files, segment_records, snapshot
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.incoming import install
 from raftchat.datadir.lock import DirectoryLock
@@ -263,6 +263,22 @@ def test_a_copy_of_which_a_page_was_read_before_it_was_written(tmp_path: Path) -
     assert "copied while it was written" in note.reason
     # In the directory itself nothing explains it.
     patch(directory.log_path(), 8192 + 700, bytes(4096 - 700))
+    assert len(verify(str(directory.path)).corrupt) == 1
+
+
+@pytest.mark.parametrize("is_last", [False, True])
+def test_a_record_that_was_copied_before_it_got_its_checksum_is_no_corruption(tmp_path: Path, is_last: bool) -> None:
+    directory = DataDir(tmp_path / "node", segment_size_bytes=65536)
+    directory.post("a", 30)
+    directory.close()
+    copy = as_copy(directory, tmp_path)
+    path, index = copy / "log" / directory.log_path().name, directory.log_last_index - (0 if is_last else 5)
+    with segment_records.Records(segment_files.read_header(str(path))) as records:
+        assert records.walk(index - 1) is None
+    patch(path, records.place.offset, bytes(16))
+    report = verify(str(copy))
+    assert (report.corrupt, report.last_index) == ([], index - 1)
+    patch(directory.log_path(), records.place.offset, bytes(16))
     assert len(verify(str(directory.path)).corrupt) == 1
 
 
