@@ -26,16 +26,18 @@ cdef inline void copy_records(Segment active, Source *source, Salt *salt, uint64
     cdef Record *record
     cdef Salt senders
     cdef size_t size
-    cdef uint64_t value = salt_of(salt, synced)
+    cdef uint64_t checksum, value = salt_of(salt, synced)
     if source.stamped:
         salt_start(&senders, salt.hash, source.segment_id)
     while data < end:
         size = record_size(<const Record *>data)
         record = <Record *>(active.data + active.end)
-        memcpy(record, data, size)
+        # The checksum stays zero until the rest is there, so a copy of the file shows that the record was incomplete.
+        memcpy(<char *>record + sizeof(uint64_t), data + sizeof(uint64_t), size - sizeof(uint64_t))
         if source.stamped:
-            record.checksum ^= salt_of(&senders, record.synced) ^ value
+            checksum = (<const Record *>data).checksum ^ salt_of(&senders, record.synced) ^ value
             record.synced = synced
+            record.checksum = checksum
             source.term = record.term
             source.time_ms = record.time_ms
         else:
