@@ -7,6 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Hashable
 
+_ROUNDING_S = 1e-6
+"""A shorter wait counts as none. It exceeds the rounding error of a monotonic clock after decades of uptime."""
+
 
 class RateLimit:
     """`rate_per_s` in the long run, up to `burst` at once."""
@@ -17,37 +20,43 @@ class RateLimit:
         self._rate_per_s = rate_per_s
         self._burst = burst
         self._keys_max = keys_max
-        self._full_at_s: dict[Hashable, float] = {}
-        """Key → when its bucket will be full again. The least recently used key comes first."""
+        self._buckets: dict[Hashable, tuple[float, float]] = {}
+        """Key → the tokens that its bucket lacked, and when. The least recently used key comes first.
+
+        The two are kept apart, because adding small costs to a large time would accumulate rounding errors.
+        """
 
     def __len__(self) -> int:
-        return len(self._full_at_s)
+        return len(self._buckets)
 
     def take(self, key: Hashable, now_s: float, cost: float = 1) -> float:
         """Take `cost` tokens (at most `burst`) and return 0, or return the seconds to wait. `now_s` never goes back."""
-        full_at_s = max(self._full_at_s.pop(key, now_s), now_s)
-        # Taking tokens delays the time at which the bucket is full.
-        after_s = full_at_s + cost / self._rate_per_s
-        wait_s = after_s - now_s - self._burst / self._rate_per_s
-        if wait_s <= 1e-9:
-            full_at_s, wait_s = after_s, 0.0
-        if full_at_s > now_s:
-            self._full_at_s[key] = full_at_s
+        lacking = self._lacking(key, now_s)
+        wait_s = (lacking + cost - self._burst) / self._rate_per_s
+        if wait_s <= _ROUNDING_S:
+            lacking, wait_s = lacking + cost, 0.0
+        self._store(key, lacking, now_s)
         self._forget(now_s)
         return wait_s
 
     def refund(self, key: Hashable, now_s: float, cost: float = 1) -> None:
         """Undo a `take`."""
-        full_at_s = self._full_at_s.get(key, now_s) - cost / self._rate_per_s
-        if full_at_s > now_s:
-            self._full_at_s[key] = full_at_s
-        else:
-            self._full_at_s.pop(key, None)
+        self._store(key, self._lacking(key, now_s) - cost, now_s)
+
+    def _lacking(self, key: Hashable, now_s: float) -> float:
+        """Return how many tokens the key's bucket lacks to be full."""
+        lacked, at_s = self._buckets.get(key, (0.0, now_s))
+        return max(0.0, lacked - (now_s - at_s) * self._rate_per_s)
+
+    def _store(self, key: Hashable, lacking: float, now_s: float) -> None:
+        self._buckets.pop(key, None)
+        if lacking > 0:
+            self._buckets[key] = lacking, now_s
 
     def _forget(self, now_s: float) -> None:
         """Evict up to two full or surplus buckets, so that each call takes constant time."""
         for _ in range(2):
-            oldest = next(iter(self._full_at_s), None)
-            if oldest is None or (self._full_at_s[oldest] > now_s and len(self._full_at_s) <= self._keys_max):
+            oldest = next(iter(self._buckets), None)
+            if oldest is None or (self._lacking(oldest, now_s) and len(self._buckets) <= self._keys_max):
                 return
-            del self._full_at_s[oldest]
+            del self._buckets[oldest]

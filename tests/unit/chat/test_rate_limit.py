@@ -20,6 +20,14 @@ def test_a_burst_at_once_then_the_rate() -> None:
     assert [limit.take("a", 1000.0) for _ in range(6)].count(0.0) == 5, "what is saved is a burst and no more"
 
 
+@pytest.mark.parametrize("uptime_s", [100.0, 4e4, 7e4 + 0.1, 1e6, 1e7, 3e8])
+@pytest.mark.parametrize(("rate", "burst"), [(20, 400), (0.2, 10), (1 / 60, 7), (3000, 900)])
+def test_the_burst_and_the_wait_do_not_depend_on_the_machines_uptime(uptime_s: float, rate: float, burst: int) -> None:
+    limit = RateLimit(rate, burst)
+    assert [limit.take("a", uptime_s) for _ in range(burst + 1)].count(0.0) == burst
+    assert limit.take("a", uptime_s + limit.take("a", uptime_s)) == 0.0
+
+
 @pytest.mark.parametrize("seed", range(10))
 def test_no_stretch_of_time_has_more_than_burst_and_rate_and_waiting_always_helps(seed: int) -> None:
     rng = random.Random(seed)
