@@ -229,7 +229,7 @@ class Message:
     is_partial: bool = False
     """It comes from an edit or a quotation, which may lack reactions and files."""
     doubtful_at: str = ""
-    """Its place in the export, if a newer export covers its room and time. If that lacks it, it was perhaps deleted."""
+    """The message's location, for the report of messages that a newer export lacks. Empty if none covers its time."""
 
 
 @dataclass(slots=True)

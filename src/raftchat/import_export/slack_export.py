@@ -164,7 +164,7 @@ class SlackExport:
         return min(first, default=0), max(last, default=0)
 
     def _times_of_day(self, pick: Callable[..., str]) -> list[tuple[Any, Any]]:
-        """Return when each message of the first (`min`) or last (`max`) day was posted and edited. Unchecked."""
+        """Return when each message of the first (`min`) or last (`max`) day was posted and edited, unvalidated."""
         day = pick(filter(_DAY.fullmatch, map(os.path.basename, self.days)), default="")
         times = []
         for name in (name for name in self.days if name.endswith(day)):

@@ -41,7 +41,7 @@ class Day:
         self.installed = set()
         """The ids of the nodes whose commands see an installation on their disk."""
         self.remedies = []
-        """Those of health by which the administrator has stopped a chat. Their notices may never be posted."""
+        """Health's remedies that made the administrator stop a chat, perhaps before they were posted as notices."""
         for node in cluster:
             disk = stack.enter_context(small_disk.mounted(cluster.directory / f"disk-{node.id}", _DISK_BYTES))
             inside = cluster.inside(node.id)

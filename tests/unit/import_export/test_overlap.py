@@ -149,7 +149,7 @@ def test_report_names_the_messages_that_a_newer_export_should_have_but_lacks(tmp
 
 
 @pytest.mark.slow
-def test_newer_export_of_an_earlier_time_casts_no_doubt_on_later_messages(tmp_path):
+def test_message_after_the_end_of_a_newer_export_is_not_reported_as_perhaps_deleted(tmp_path):
     users = [user | {"updated": 1_700_000_000} for user in USERS]
     newer = export(tmp_path, "spring", {"users.json": users, "general/2020-02-01.json": [said(1, "spring")]})
     out = Outcome(tmp_path, newer, export(tmp_path, "summer", {"general/2020-07-01.json": [said(2, "summer")]}))

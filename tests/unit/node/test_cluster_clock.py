@@ -122,7 +122,7 @@ def test_clocks_are_learned_from_view_answers_and_published_once():
     assert restarts == [1]
 
 
-def test_node_whose_question_was_lost_asks_again_when_the_peer_can_reach_it():
+def test_node_asks_again_for_a_peers_clock_if_the_first_answer_was_lost():
     sent = []
     network = SimpleNamespace(send=lambda node, message: sent.append(message), flush=lambda: None)
     watch = ClockWatch(1, ClusterClock(Config(), 1, lambda: (1, 2, 3), lambda: 0), network, tuple, print, print)

@@ -269,7 +269,7 @@ class Threads(TablePart, ThreadRows):
             self._export_former_followers(state, exported)
 
     def _export_former_followers(self, state: ChatState, exported: MessageExported) -> None:
-        """List who lost the thread with their access to the room: the imported reply would make them follow."""
+        """Put those who lost the room into a reply's `UnfollowedBy`, or its import would make them follow again."""
         key, line = exported.key, exported.line
         if (thread := self.get(key, root := line["Thread"])) is not None and thread.is_begun:
             _, people = _people_of_reply(state, key, exported.id, line)

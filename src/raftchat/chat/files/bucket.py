@@ -47,7 +47,7 @@ class Claim(BucketAct, tag="claim"):
     found_period: _Number
     keep_ms: Natural
     is_first: bool = False
-    """The claim is automatic, since the leader has `--files-bucket`. Refused if the team has used a bucket before."""
+    """Whether the leader claims unasked, for `--files-bucket`. That is refused if the team has used a bucket."""
 
 
 class NoteMarked(BucketAct, tag="marked"):

@@ -84,7 +84,7 @@ class NodeBucket:
         self._local.wake()
 
     def round(self, state: ChatState, now_ms: float) -> float:
-        """Evict a slice of the cache, in the maintenance thread. Returns when the next is due. Raises OSError."""
+        """Evict some cached files, in the maintenance thread. Returns the time of the next round. Raises OSError."""
         self._team, self._is_in_use = state.bucket.use.team, bool(state.files.objects)
         self._is_behind = state.applied_index < self._commit_index()
         if self._team and not self._has_team_marker:

@@ -59,7 +59,10 @@ class Cache:
             self._added_bytes += size_bytes
 
     def step(self, now_ms: float, *, may_evict: bool) -> float:
-        """Check a slice of the files for eviction, after `Inventory.follow`. Returns when the next is due."""
+        """Evict surplus files from the next slice of the cache, and return the time of the next step.
+
+        Call it right after `Inventory.follow`. Raises OSError.
+        """
         self._may_evict, self.fetched_bytes = may_evict, 0
         if self._walk is None:
             inventory = self._inventory

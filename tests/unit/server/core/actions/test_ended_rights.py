@@ -130,7 +130,7 @@ def test_a_post_after_removal_from_the_room_is_refused_through_every_driver(team
     assert team.state.changes.is_void(team.state.applied_index)
 
 
-def test_a_rightful_post_in_a_public_room_lets_no_late_post_into_a_private_one(team):
+def test_a_removed_members_post_is_refused_even_in_one_batch_with_their_post_to_a_public_room(team):
     team.unheard(access.remove_member(NAME.encode(), team.account("yan"), ADMIN))
     answer = team.race(lambda: team.write(team.yan, "rightful", "hall"), lambda: team.post(team.yan, LATE))
     problem(answer, 403, "room_private", retryable=False)

@@ -181,7 +181,7 @@ def test_posts_count_for_each_client_of_one_connection(tmp_path: Path, more: str
             assert post(proxy, "192.0.2.1", more) == 201
 
 
-def test_a_command_counts_for_the_client_that_it_names_only_if_a_proxy_sends_it(tmp_path: Path) -> None:
+def test_a_reaction_is_rate_limited_by_x_forwarded_for_only_if_a_trusted_proxy_sends_it(tmp_path: Path) -> None:
     with behind(tmp_path, post_rate_per_s=1000.0) as worker:
         token, counted = member(worker, "ann"), []
         worker.server._services.post_limit.check = lambda client, session: counted.append(client[0])

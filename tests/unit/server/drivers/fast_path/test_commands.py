@@ -153,7 +153,7 @@ async def test_an_edit_needs_a_read_round_only_if_nobody_posts_beside_it(team: T
 
 
 @with_team
-async def test_a_reaction_with_a_cookie_needs_an_own_origin(team: Team) -> None:
+async def test_a_reaction_with_a_cookie_is_refused_unless_its_origin_header_names_this_server(team: Team) -> None:
     message = await message_at_level_6(team)
     for origin, code in (
         ("", "origin_forbidden"),
@@ -177,7 +177,7 @@ async def test_a_token_for_other_rooms_is_refused_before_its_emoji_is_checked(te
 
 
 @with_team
-async def test_a_command_with_a_query_or_a_longer_path_is_not_taken_for_the_plain_one(team: Team) -> None:
+async def test_a_reaction_with_a_query_or_a_longer_path_is_refused_even_if_its_headers_are_cached(team: Team) -> None:
     message = await message_at_level_6(team)
     assert await outcome(team, reaction(message)) == "204"
     for ending, code in (("?x=1", "invalid_query"), ("/more", "not_found"), ("\x01", "bad_request")):
@@ -185,14 +185,14 @@ async def test_a_command_with_a_query_or_a_longer_path_is_not_taken_for_the_plai
 
 
 @with_team
-async def test_a_known_head_with_a_very_long_path_is_refused_as_too_large(team: Team) -> None:
+async def test_a_very_long_path_is_refused_even_if_the_other_headers_are_cached(team: Team) -> None:
     message = await message_at_level_6(team)
     assert await outcome(team, reaction(message)) == "204"
     assert await outcome(team, reaction(message, "x" * Config().request_head_max_bytes)) == "head_too_large"
 
 
 @with_team
-async def test_an_edit_whose_body_comes_after_its_known_head_waits_for_it(team: Team) -> None:
+async def test_an_edit_waits_for_a_late_body_even_if_its_headers_are_cached(team: Team) -> None:
     message = await message_at_level_6(team)
     head, end, body = edit(message).partition(b"\r\n\r\n")
     for _ in range(2):
@@ -211,7 +211,7 @@ async def test_an_edit_with_too_large_a_body_is_refused_before_that_arrives(team
 
 
 @with_team
-async def test_the_answer_to_a_command_says_that_the_connection_closes(team: Team) -> None:
+async def test_a_reaction_with_connection_close_gets_that_header_and_a_closed_connection(team: Team) -> None:
     (connection,) = await team.send(reaction(await message_at_level_6(team), login=f"{TOKEN}\r\nConnection: close"))
     await team.worker.settle()
     assert connection.take().endswith(b"\r\nconnection: close\r\n\r\n")

@@ -181,7 +181,9 @@ async def test_a_lone_reply_to_a_message_that_was_just_deleted_becomes_a_plain_p
 
 
 @with_team
-async def test_a_reply_that_requires_its_thread_is_taken_in_c_until_its_parent_is_deleted(team: Team) -> None:
+async def test_require_thread_keeps_the_fast_path_and_refuses_a_reply_whose_parent_is_gone(
+    team: Team,
+) -> None:
     _, reply = await team.begin_thread()
     await team.post_one_at_a_time()
     strict = request(ReplyTo=reply, ThreadOnly=True, RequireThread=True)
