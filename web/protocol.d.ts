@@ -424,6 +424,7 @@ export type AckFrame = {
   Ack: string | null;
   ID: number;
   PostedAt: string;
+  ReplyDropped?: boolean;
 };
 
 export type Act = {

@@ -2,7 +2,7 @@
 // They are named as in the Python client, resolve to the API's JSON, and throw Problem.
 // tsc finds the type of each answer by the call's method and path, in `Answers` of protocol.d.ts.
 
-import { Problem, randomKey } from "./raftchat-request.js";
+import { Problem, randomKey, warnOfDroppedFields } from "./raftchat-request.js";
 import { pageQuery, resultPage } from "./raftchat-search.js";
 
 /** @typedef {import("./protocol.js").Answers} Answers */
@@ -87,7 +87,7 @@ export class Calls {
    */
   async #postOnce(path, key, body) {
     const options = { method: "POST", body: JSON.stringify(body), headers: { "Idempotency-Key": key } };
-    return (await /** @type {any} */ (this).request(path, {}, options)).json();
+    return warnOfDroppedFields(await /** @type {any} */ (this).request(path, {}, options)).json();
   }
 
   // ---- scheduled messages and reminders
@@ -265,10 +265,10 @@ export class Calls {
 
   // ---- polls; `react` with an option's emoji votes
 
-  /** @param {{ room: string, question: string, options: string[], multiple?: boolean, replyTo?: number, threadOnly?: boolean, create?: boolean, key?: string }} poll */
-  async postPoll({ room, question, options, multiple, replyTo, threadOnly, create = true, key = randomKey() }) {
+  /** @param {{ room: string, question: string, options: string[], multiple?: boolean, replyTo?: number, threadOnly?: boolean, requireThread?: boolean, create?: boolean, key?: string }} poll */
+  async postPoll({ room, question, options, multiple, replyTo, threadOnly, requireThread, create = true, key = randomKey() }) {
     if (!create) await this.topic(room);
-    return this.#postOnce(`${roomPath(room)}/polls`, key, { Question: question, Options: options, Multiple: multiple, ReplyTo: replyTo, ThreadOnly: threadOnly });
+    return this.#postOnce(`${roomPath(room)}/polls`, key, { Question: question, Options: options, Multiple: multiple, ReplyTo: replyTo, ThreadOnly: threadOnly, RequireThread: requireThread });
   }
 
   /** Ends the voting, or reopens it. @param {{ room: string, id: number, closed?: boolean }} poll */
@@ -354,9 +354,9 @@ export class Calls {
 
   // ---- for bots: answers that grow
 
-  /** @param {{ room: string, text?: string, replyTo?: number, threadOnly?: boolean, key?: string }} answer */
-  startAnswer({ room, text, replyTo, threadOnly, key = randomKey() }) {
-    return this.#postOnce(`${roomPath(room)}/answers`, key, { Text: text, ReplyTo: replyTo, ThreadOnly: threadOnly });
+  /** @param {{ room: string, text?: string, replyTo?: number, threadOnly?: boolean, requireThread?: boolean, key?: string }} answer */
+  startAnswer({ room, text, replyTo, threadOnly, requireThread, key = randomKey() }) {
+    return this.#postOnce(`${roomPath(room)}/answers`, key, { Text: text, ReplyTo: replyTo, ThreadOnly: threadOnly, RequireThread: requireThread });
   }
 
   /** One piece at a time. @param {MessageKey & { text?: string, end?: boolean, layout?: object[], key?: string }} piece */

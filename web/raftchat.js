@@ -20,7 +20,7 @@ import { Hooks } from "./raftchat-hooks.js";
 import { NodeNames } from "./raftchat-names.js";
 import { PageToken } from "./raftchat-page-token.js";
 import { MemoryOutbox, Posts } from "./raftchat-posts.js";
-import { ask, backoffMs, Problem, randomKey, requestURL } from "./raftchat-request.js";
+import { ask, backoffMs, Problem, randomKey, requestURL, warnOfDroppedFields } from "./raftchat-request.js";
 import { markedParts, pageQuery, resultPage, searchQuery } from "./raftchat-search.js";
 import { Nodes, Stream } from "./raftchat-stream.js";
 import { TeamCalls } from "./raftchat-team.js";
@@ -37,12 +37,6 @@ const indexOf = (response) => Number(response.headers.get("X-Raft-Index") ?? 0);
 
 async function roomPage(response) {
   return { rooms: await response.json(), more: response.headers.has("Link"), index: indexOf(response) };
-}
-
-function warnOfDroppedFields(response) {
-  if (response.headers?.has("X-Layout")) console.warn("raft-chat-client: The message is shown without its layout: only a bot's token can post one.");
-  if (response.headers?.has("X-Reply")) console.warn("raft-chat-client: The reply went to the room, because the message that it answers is not there.");
-  return response;
 }
 
 const messagePath = (room, id) => `rooms/${encodeURIComponent(room)}/messages/${id}`;

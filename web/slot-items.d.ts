@@ -56,7 +56,7 @@ export type Placed = {
 };
 
 /** Where a draft would be posted. */
-export type Destination = { room: string; replyTo?: number; threadOnly?: boolean };
+export type Destination = { room: string; replyTo?: number; thread?: number; threadOnly?: boolean };
 
 export type HandedPost = {
   post: Destination & { text: string; linkPreview?: string };

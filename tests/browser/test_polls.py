@@ -58,6 +58,32 @@ def test_slash_command_posts_its_poll_in_the_thread(page, node):
     expect(page.locator("#thread-message")).to_have_value("")
 
 
+@pytest.mark.sampled(group="short")
+def test_poll_for_a_thread_never_goes_to_the_room_when_its_parent_is_deleted(page, node):
+    bob = Colleague(node, "Bob")
+    root, lone = bob.say("Lunch?"), bob.say("Coffee?")
+    reply = bob.say("At noon", ReplyTo=root, ThreadOnly=True)
+
+    def post_after_deleting(parent):
+        page.fill("#thread-message", '/poll "Where?" "Here" "There"')
+        page.keyboard.press("Enter")
+        expect(page.get_by_label("Question")).to_have_value("Where?")
+        bob.do("DELETE", f"/messages/{parent}")
+        page.get_by_role("button", name="Post poll").click()
+
+    row(as_ada(page, node), root).get_by_title("Open the thread").click()
+    shown = page.locator(f'#thread-scroll [data-id="{reply}"]')
+    shown.hover()
+    shown.get_by_role("button", name="Reply to this message").click()
+    post_after_deleting(reply)
+    expect(page.locator("#thread-scroll .poll")).to_have_count(1)
+    page.click("#beside-close")
+    choose(row(page, lone), "Reply in thread")
+    post_after_deleting(lone)
+    expect(page.locator("#poll-dialog").get_by_role("status")).to_have_text("Not sent: this thread no longer exists.")
+    assert [each.get("Thread") for each in bob.do("GET", "").json()] == [None, root]
+
+
 @pytest.mark.sampled(group="medium")
 def test_phone_offers_polls_in_the_rooms_menu_and_a_guest_is_asked_to_log_in(new_context, page, node):
     node.must_post("general", "hello")

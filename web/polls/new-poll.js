@@ -4,7 +4,7 @@ import { FormDialog } from "../dialogs/form-dialog.js";
 import { titleOf } from "../frame/rooms.js";
 import { randomKey } from "../raftchat-request.js";
 import { sentences, t } from "../text/i18n.js";
-import { errorText } from "../text/words.js";
+import { errorText, notSentText } from "../text/words.js";
 import { html } from "../ui/render.js";
 
 /** @typedef {import("../slot-items.js").Destination} Place */
@@ -18,6 +18,17 @@ const linesOf = (/** @type {string} */ text) => text.split("\n").map((line) => l
 
 /** Splits what follows /poll into the question and the options: each is a line, or all are in quotation marks. @param {string} typed */
 const partsOf = (typed) => (typed.replace(QUOTED, "").trim() ? linesOf(typed) : [...typed.matchAll(QUOTED)].map(([, part]) => part));
+
+/**
+ * Posts the poll. If the reply that it answers was deleted meanwhile, it answers the thread's first message.
+ * @param {import("../app.js").App["chat"]} chat @param {Place & { question: string, options: string[] }} poll
+ */
+function postInThread(chat, poll) {
+  return chat.postPoll(poll).catch((problem) => {
+    if (problem.code !== "message_not_found" || !poll.thread || poll.replyTo === poll.thread) throw problem;
+    return chat.postPoll({ ...poll, replyTo: poll.thread });
+  });
+}
 
 export class NewPoll {
   #app;
@@ -78,8 +89,10 @@ export class NewPoll {
   /** @param {Record<string, string>} values */
   async #send({ question, options, multiple }) {
     const { place, key, done } = this.#asked;
-    await this.#app.chat.postPoll({ ...place, question, options: linesOf(options), multiple: Boolean(multiple), key }).catch((problem) => {
+    const poll = { ...place, requireThread: place.threadOnly, question, options: linesOf(options), multiple: Boolean(multiple), key };
+    await postInThread(this.#app.chat, poll).catch((problem) => {
       if (problem.code === "key_reused") throw new Error(t("An earlier attempt got through. Delete that poll if you want another."));
+      if (problem.code === "message_not_found") throw new Error(notSentText(problem));
       // Older nodes do not have the route.
       throw problem.code === "not_found" ? new Error(errorText({ code: "upgrade_pending" })) : problem;
     });

@@ -296,7 +296,8 @@ export class Composer {
 
   get #destination() {
     const threadOnly = this.#timeline.thread ? !this.#isShared : this.#reply?.threadOnly;
-    return { room: this.#room, replyTo: this.#replyMembers()?.replyTo, threadOnly };
+    const { replyTo, thread } = this.#replyMembers() ?? {};
+    return { room: this.#room, replyTo, thread, threadOnly };
   }
 
   get #markdown() {

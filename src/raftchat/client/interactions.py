@@ -9,6 +9,7 @@ import httpx2
 
 from raftchat.client.addresses import AddressCalls
 from raftchat.client.connection import names, only_given
+from raftchat.client.messages import warn_of_dropped_fields
 from raftchat.client.paths import segment
 from raftchat.client.types import Layout
 
@@ -23,11 +24,14 @@ class InteractionCalls(AddressCalls):
         *,
         reply_to: int | None = None,
         thread_only: bool = False,
+        require_thread: bool = False,
         key: str | None = None,
     ) -> int:
-        """As a bot, post a message that grows by `add_to_answer`. Returns its ID. `key` is as in `post`."""
-        body = only_given({"Text": text, "ReplyTo": reply_to, "ThreadOnly": thread_only})
-        return int((await self._post_once(f"{await self._room_path(room)}/answers", body, key)).json()["ID"])
+        """As a bot, post a message that grows by `add_to_answer`. Returns its ID. The options are as in `post`."""
+        body = {"Text": text, "ReplyTo": reply_to, "ThreadOnly": thread_only, "RequireThread": require_thread}
+        response = await self._post_once(f"{await self._room_path(room)}/answers", only_given(body), key)
+        warn_of_dropped_fields(response.headers)
+        return int(response.json()["ID"])
 
     async def add_to_answer(
         self,

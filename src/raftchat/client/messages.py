@@ -35,7 +35,7 @@ def _user_may_come_first(post: _F) -> _F:
     return cast("_F", either)
 
 
-def _warn_of_dropped_fields(headers: Mapping[str, str]) -> None:
+def warn_of_dropped_fields(headers: Mapping[str, str]) -> None:
     if "x-layout" in headers:
         log.warning("The message is shown without its layout: only a bot's token can post one.")
     if "x-reply" in headers:
@@ -125,7 +125,7 @@ class MessageCalls(AddressCalls):
         headers = {"Content-Type": "application/json"}
         path = await self._room_path(room, create=create)
         response = await self._request("POST", path, content=body, headers=headers, key=key)
-        _warn_of_dropped_fields(response.headers)
+        warn_of_dropped_fields(response.headers)
         answer = response.json()
         before, dropped_preview = "idempotent-replayed" in response.headers, "x-link-preview" in response.headers
         return Posted(answer["ID"], datetime.fromisoformat(answer["PostedAt"]), key, before, dropped_preview)
@@ -139,6 +139,7 @@ class MessageCalls(AddressCalls):
         multiple: bool = False,
         reply_to: int | None = None,
         thread_only: bool = False,
+        require_thread: bool = False,
         key: str | None = None,
         create: bool = True,
     ) -> int:
@@ -147,9 +148,10 @@ class MessageCalls(AddressCalls):
         With `multiple`, a person may vote for several options. The other arguments are as in `post`.
         """
         poll = {"Question": question, "Options": options, "Multiple": multiple}
-        body = {**poll, "ReplyTo": reply_to, "ThreadOnly": thread_only}
+        body = {**poll, "ReplyTo": reply_to, "ThreadOnly": thread_only, "RequireThread": require_thread}
         path = await self._room_path(room, create=create)
         response = await self._request("POST", f"{path}/polls", json=body, key=self._key(key))
+        warn_of_dropped_fields(response.headers)
         return int(response.json()["ID"])
 
     async def close_poll(self, room: str, message_id: int, *, closed: bool = True) -> None:
@@ -164,7 +166,7 @@ class MessageCalls(AddressCalls):
         response = await self._request(
             "PATCH", await self._message_path(room, message_id), json=body, key=self._key(key)
         )
-        _warn_of_dropped_fields(response.headers)
+        warn_of_dropped_fields(response.headers)
         return datetime.fromisoformat(response.json()["EditedAt"])
 
     async def delete(self, room: str, message_id: int) -> None:

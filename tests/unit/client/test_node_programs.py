@@ -202,11 +202,17 @@ def test_both_clients_warn_of_a_reply_without_its_parent_or_refuse_it(
     Office(worker).commit(raise_level(KNOWN))
     with SyncClient(f"http://127.0.0.1:{worker.port}", token=root) as chat:
         chat.post("r", "t", reply_to=999)
+        chat.post_poll("r", "?", ["a", "b"], reply_to=999)
         with pytest.raises(Refused, match="no message 999"):
             chat.post("r", "t", reply_to=999, require_thread=True)
+        with pytest.raises(Refused, match="no message 999"):
+            chat.post_poll("r", "?", ["a", "b"], reply_to=999, require_thread=True)
     code = """const message = { room: "r", text: "t", replyTo: 999 };
         await chat.post(message);
-        await chat.post({ ...message, requireThread: true }).catch(({ code }) => console.log(code));"""
+        await chat.post({ ...message, requireThread: true }).catch(({ code }) => console.log(code));
+        const poll = { room: "r", question: "?", options: ["a", "b"], replyTo: 999 };
+        await chat.postPoll(poll);
+        await chat.postPoll({ ...poll, requireThread: true }).catch(({ code }) => console.log(code));"""
     done = program(code, token=root)
-    assert [said.count("The reply went to the room") for said in (caplog.text, done.stderr)] == [1, 1]
-    assert (done.stdout, len(worker.texts("r"))) == ("message_not_found\n", 2)
+    assert [said.count("The reply went to the room") for said in (caplog.text, done.stderr)] == [2, 2]
+    assert (done.stdout, len(worker.texts("r"))) == ("message_not_found\n" * 2, 4)

@@ -42,7 +42,13 @@ GIVEN_FILES: Json = {
 }
 FORM: Json = {
     "type": "object",
-    "properties": {"file": BYTES, "Message": {"type": "string"}, "User": {"type": "string"}, "ReplyTo": {}},
+    "properties": {
+        "file": BYTES,
+        "Message": {"type": "string"},
+        "User": {"type": "string"},
+        "ReplyTo": {},
+        "RequireThread": {},
+    },
     "description": (
         f"At most {ATTACHMENTS_MAX} files, together within `--max-upload`. A part is a file if it has `filename` or"
         " `filename*`, is called `file` or `attachment`, has no name, or has another type than plain text or JSON."

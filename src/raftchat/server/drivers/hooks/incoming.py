@@ -38,6 +38,7 @@ from raftchat.server.drivers.hooks.formats.discord import message_object
 from raftchat.server.drivers.hooks.formats.gitlab import is_tag_event
 from raftchat.server.drivers.hooks.payload import payload_of
 from raftchat.server.drivers.hooks.request_log import RequestLogs
+from raftchat.server.drivers.post_warnings import REPLY_HEADERS, posted_reply_warning
 from raftchat.server.drivers.slack.conversion import to_message
 from raftchat.server.jobs.outgoing.hook_status import hook_status, session_for
 from raftchat.slack_text.emoji_names import emoji_of
@@ -59,9 +60,14 @@ _REASONS = {
 }
 """The log's texts for those error codes whose general meaning would tell a hook's owner too little."""
 _ANSWERS = {
-    **api.answer({"const": "ok"}, "Committed, unless `wait` asks for Discord's JSON", media_type="text/plain"),
+    **api.answer(
+        {"const": "ok"},
+        "Committed, unless `wait` asks for Discord's JSON",
+        headers=REPLY_HEADERS,
+        media_type="text/plain",
+    ),
     **api.answer({"type": "string"}, "A forge's event that is not shown", status=202, media_type="text/plain"),
-    "204": api.COMMITTED["204"] | {"description": "Committed, with Discord's format"},
+    "204": api.COMMITTED["204"] | {"description": "Committed, with Discord's format", "headers": REPLY_HEADERS},
 }
 
 
@@ -140,7 +146,8 @@ async def _post(services: Services, request: Request) -> Response:
     is_for_person = format is None and is_misdirected(state, hook, string_of(payload.get("channel")))
     if is_for_person and not state.hooks.is_legacy(state, hook):
         raise Problem("channel_is_person")
-    body = _body(services, request, hook, format, payload) | {"Message": message.markdown}
+    body = _body(services, request, hook, format, payload)
+    body["Message"] = message.markdown
     if key is None and format and (delivery := delivery_of(request.headers)):
         # One event goes to several hooks under one ID, and GitLab gives it to the events that it causes too.
         key = digest_of(orjson.dumps([hook.secret, delivery, body])).hex().encode()
@@ -148,12 +155,17 @@ async def _post(services: Services, request: Request) -> Response:
     if is_for_person:
         what += ". Its `channel` names a person, but the message went to this room."
         await warn_owner(services, hook)
+    if warning := posted_reply_warning(services, hook.key, body["ReplyTo"], posted):
+        what = f"{what.removesuffix('.')}. It answers a message that is not there, so it went to the room."
     logs.note(hook.id, "repeated" if posted.before else "posted", what)
     if format is not DISCORD:
-        return _text(services, "ok")  # Senders compare the body with exactly these two bytes.
-    if request.query_params.get("wait", "").lower() in ("true", "1"):
-        return json_response(services, message_object(posted, hook.id, body["User"], message.markdown))
-    return no_content(services)
+        response = _text(services, "ok")  # Senders compare the body with exactly these two bytes.
+    elif request.query_params.get("wait", "").lower() in ("true", "1"):
+        response = json_response(services, message_object(posted, hook.id, body["User"], message.markdown))
+    else:
+        response = no_content(services)
+    response.raw_headers += warning
+    return response
 
 
 async def _read(

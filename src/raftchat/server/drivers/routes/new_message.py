@@ -26,11 +26,10 @@ from raftchat.server.core.http.body import read_body
 from raftchat.server.core.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.query import whole_number
-from raftchat.server.core.http.security import Headers
 from raftchat.server.core.services.room_addresses import find_room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.posted import CREATED, REPLAYED, created
-from raftchat.server.drivers.post_warnings import post_warnings
+from raftchat.server.drivers.post_warnings import REPLY_HEADERS, post_warnings, reply_warning
 from raftchat.server.drivers.routes.message_fields import (
     posted_schemas,
 )
@@ -55,12 +54,13 @@ def text_shape(config: Config) -> Json:
 
 @asynccontextmanager
 async def _form(
-    services: Services, scope: Scope, receive: Receive, boundary: bytes
+    services: Services, scope: Scope, receive: Receive, boundary: bytes, body: dict[str, Any]
 ) -> AsyncIterator[tuple[dict[str, Any], Sequence[IncomingFile]]]:
-    """A form as a `posting.Upload`. Raises Problem, ClientGone."""
+    """A form as a `posting.Upload`. It puts the form's fields into `body`. Raises Problem, ClientGone."""
     async with receiving(services, scope, receive, services.config.upload_max_bytes) as upload:
         fields = await read_form(upload, boundary, ATTACHMENTS_MAX, services.config.body_size_max_bytes)
-        body = {**fields, "ReplyTo": whole_number(fields.get("ReplyTo", ""))}
+        body.update(fields, ReplyTo=whole_number(fields.get("ReplyTo", "")))
+        body["RequireThread"] = fields.get("RequireThread") == "true"
         if session_of(scope) is None:
             body.setdefault("User", _NAMELESS)
         yield body, upload.files
@@ -75,7 +75,7 @@ async def _form(
         "Committed",
         status=201,
         headers={
-            **api.INDEX_HEADER,
+            **REPLY_HEADERS,
             "Location": {"schema": {"type": "string"}, "description": "Leads to the message."},
             "X-Link-Preview": {
                 "schema": {"const": "dropped"},
@@ -84,10 +84,6 @@ async def _form(
             "X-Layout": {
                 "schema": {"const": "dropped"},
                 "description": "Only if this request posted the message without its `Layout`, which is for bots.",
-            },
-            "X-Reply": {
-                "schema": {"const": "dropped"},
-                "description": "Only if this request posted a JSON message without its `ReplyTo`, into the room.",
             },
             "Idempotent-Replayed": {
                 "schema": {"const": "true"},
@@ -114,10 +110,11 @@ async def _post_message(services: Services, scope: Scope, receive: Receive, send
     # Not `caller_of`: a post has no use for the caller's place, which takes time to find.
     writer = admit(services, Caller(session_of(scope), scope.get("client")))
     key = idempotency_key(scope["headers"], services.config.key_size_max_bytes)
-    warnings: Headers = []
     if (boundary := form_boundary(scope)) is not None:
         room = await find_room_meant(services, writer.session, services.room_of_segment(segment))
-        value = await posting.prepare_upload(services, writer, room, _form(services, scope, receive, boundary))
+        fields: dict[str, Any] = {}
+        value = await posting.prepare_upload(services, writer, room, _form(services, scope, receive, boundary, fields))
+        warnings = reply_warning(fields, value)
         began_s = services.clock_s()  # The time of an upload says nothing about the node.
     else:
         body = await read_body(scope, receive, services.config.body_size_max_bytes)

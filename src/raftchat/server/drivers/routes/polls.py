@@ -24,6 +24,7 @@ from raftchat.server.core.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.core.http.problems import refused_body
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
+from raftchat.server.drivers.post_warnings import REPLY_HEADERS, posted_reply_warning
 from raftchat.server.drivers.routes.message_by_id import MESSAGE_ID, message_in_path
 from raftchat.server.drivers.routes.request import destination_of, own_session
 
@@ -45,6 +46,7 @@ class NewPoll(Shape):
     multiple: Annotated[bool, Rule("Whether a person may vote for several options.")] = False
     reply_to: Annotated[api.Id | None, Rule("The message that the poll answers, as in a post.")] = None
     thread_only: Annotated[bool, Rule("With `ReplyTo`: the poll stays in its thread.")] = False
+    require_thread: Annotated[bool, Rule("As in a post.")] = False
 
 
 class PollChange(Shape):
@@ -59,8 +61,8 @@ class PostedPoll(Shape):
     "POST /rooms/{room}/polls",
     "postPoll",
     "Post a poll",
-    answers=api.answer(PostedPoll, "Committed", status=201),
-    errors=(400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
+    answers=api.answer(PostedPoll, "Committed", status=201, headers=REPLY_HEADERS),
+    errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description="For accounts. It posts a message with `Poll`, which cannot be edited. To vote, react with an option's"
     " `Emoji`. Unless the poll is `Multiple`, that takes back the account's vote for another option.",
     parameters=lambda config: [key_parameter(config)],
@@ -78,9 +80,10 @@ async def _post_poll(services: Services, request: Request) -> Response:
     await services.wait_current()
     await services.require_level(polls.LEVEL)
     draft = Draft(polls.poll_text(poll), mentioning="", members={"Poll": poll.to_member()})
-    reply = {"ReplyTo": new.reply_to, "ThreadOnly": new.thread_only}
+    reply = {"ReplyTo": new.reply_to, "ThreadOnly": new.thread_only, "RequireThread": new.require_thread}
     posted = await post_draft(services, writer, room, draft, reply, key)
-    return json_response(services, PostedPoll(posted.id), status=201)
+    warning = posted_reply_warning(services, room, new.reply_to, posted)
+    return json_response(services, PostedPoll(posted.id), 201, warning)
 
 
 @api.Route(

@@ -16,6 +16,8 @@ from raftchat.ipc.outcome import Posted
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.fanout.hub import Sink, text_frame
 
+_ACK = b'{"Ack":%b,"ID":%d,"PostedAt":"%b"%b}'
+
 
 class Applied(Protocol):
     """The part of `Replica` that is needed."""
@@ -40,9 +42,10 @@ class SocketAnswers:
         """The index up to which a resuming socket has its history. None once it gets live messages."""
         self._scheduled = False
 
-    def acknowledge(self, key: str | None, posted: Posted) -> None:
+    def acknowledge(self, key: str | None, posted: Posted, *, is_reply_dropped: bool = False) -> None:
         """Queue the `Ack` of a post that is committed and applied on this worker."""
-        frame = text_frame(b'{"Ack":%b,"ID":%d,"PostedAt":"%b"}' % (orjson.dumps(key), posted.id, posted.posted_at))
+        warning = b',"ReplyDropped":true' if is_reply_dropped else b""
+        frame = text_frame(_ACK % (orjson.dumps(key), posted.id, posted.posted_at, warning))
         heappush(self._held, (posted.id, frame))
         self.held_bytes += len(frame)
         if not self._scheduled:

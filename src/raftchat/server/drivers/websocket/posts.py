@@ -27,6 +27,7 @@ from raftchat.server.core.http.problems import Problem, refused_name
 from raftchat.server.core.services.fanout.hub import Sink
 from raftchat.server.core.services.room_addresses import room_meant
 from raftchat.server.core.services.services import Services
+from raftchat.server.drivers.post_warnings import reply_warning
 from raftchat.server.drivers.websocket.answers import SocketAnswers
 from raftchat.server.drivers.websocket.socket_login import SocketLogin
 
@@ -149,8 +150,9 @@ class SocketPosts:
             return
         try:
             room = room_meant(self._services.replica.state, post.writer.session, post.room)
-            value = await prepare_caught_up(self._services, post.writer, room, parsed(post.frame))
-            self._propose(post.writer, post.key, room, value)
+            body = parsed(post.frame)
+            value = await prepare_caught_up(self._services, post.writer, room, body)
+            self._propose(post.writer, post.key, room, value, is_reply_dropped=bool(reply_warning(body, value)))
         except Exception as error:
             self._end(post.key, self._services.faults.problem_of("checking a post", error))
 
@@ -172,10 +174,12 @@ class SocketPosts:
         self._waiting_bytes += size_bytes
         self._on_all_sockets.total += size_bytes
 
-    def _propose(self, writer: Writer, key: str | None, room: bytes, value: bytes) -> None:
+    def _propose(
+        self, writer: Writer, key: str | None, room: bytes, value: bytes, *, is_reply_dropped: bool = False
+    ) -> None:
         """Raises Problem `invalid_key`."""
         services = self._services
-        decided = partial(self._decided, key, services.clock_s())
+        decided = partial(self._decided, key, services.clock_s(), is_reply_dropped)
         principal = principal_of(services, writer.session)
         if key is None:
             services.link.propose(services.pack(KIND_POST, room, value, principal), decided)
@@ -246,14 +250,14 @@ class SocketPosts:
             outcome = Failure.UNKNOWN
         decided(outcome)
 
-    def _decided(self, key: str | None, began_s: float, outcome: Outcome) -> None:
+    def _decided(self, key: str | None, began_s: float, is_reply_dropped: bool, outcome: Outcome) -> None:
         self._pending -= 1
         self._has_capacity.set()
         if isinstance(outcome, Failure):
             self.answers.refuse(key, failed(self._services, outcome, keyed=key is not None))
             return
         self._services.counters.observe_post(self._services.clock_s() - began_s)
-        self.answers.acknowledge(key, outcome)
+        self.answers.acknowledge(key, outcome, is_reply_dropped=is_reply_dropped and not outcome.before)
 
 
 def _checked(key: str, size_max_bytes: int) -> bytes:

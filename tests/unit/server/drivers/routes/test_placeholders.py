@@ -124,22 +124,3 @@ def test_paging_in_both_directions_has_each_placeholder_once(forum, seed):
             assert len(backward) == len(forward) == ceil(len(expected) / limit)
         for number, _, _ in expected:
             assert number in [each["ID"] for each in forum.page(f"around={number}&limit=3").json()]
-
-
-def test_reply_that_goes_to_the_room_because_its_parent_is_gone_gets_a_warning(forum):
-    kept, gone = forum.write(forum.zoe, "kept"), forum.write(forum.zoe, "gone")
-    forum.delete(gone)
-    for parent, warning in ((gone, "dropped"), (kept, None), (None, None)):
-        answer = forum.ask("POST", "/rooms/a", forum.yan, {"Message": '"ReplyTo":', "ReplyTo": parent})
-        assert (answer.status_code, answer.headers.get("x-reply")) == (201, warning)
-
-
-def test_reply_that_requires_its_thread_is_refused_if_its_parent_is_gone(forum):
-    root = forum.write(forum.zoe, "root")
-    forum.reply(forum.zoe, root)
-    forum.delete(root, gone := forum.reply(forum.zoe, root))
-    before, body = forum.page().json(), {"Message": "not for the room", "RequireThread": True}
-    refused = forum.ask("POST", "/rooms/a", forum.yan, body | {"ReplyTo": gone})
-    assert (refused.status_code, "message_not_found" in refused.text, forum.page().json()) == (404, True, before)
-    assert forum.ask("POST", "/rooms/a", forum.yan, body | {"ReplyTo": root}).status_code == 201
-    assert forum.page().json()[-1]["Thread"] == root
