@@ -1,8 +1,9 @@
 """What several folders of tests share. `docs/testing.md` says what is where."""
 
-import pkgutil
 import sys
+from pathlib import Path
 
 # A failed assertion in a helper then shows its values, as one in a test does. Benchmarks also run without pytest.
 if pytest := sys.modules.get("pytest"):
-    pytest.register_assert_rewrite(*(each.name for each in pkgutil.iter_modules(__path__, f"{__name__}.")))
+    # Not by `pkgutil`, which skips the folders without an `__init__.py`.
+    pytest.register_assert_rewrite(*(f"{__name__}.{each.stem}" for each in Path(__file__).parent.glob("[a-z]*")))

@@ -87,7 +87,7 @@ def new_context(launch: Callable[..., Browser]) -> Iterator[NewContext]:
         options.setdefault("reduced_motion", "reduce")
         context = launch(*arguments).new_context(**options)  # type: ignore[arg-type]
         contexts.append(context)
-        context.on("weberror", lambda error: complaints.append(str(error.error)))
+        context.on("weberror", lambda error: complaints.append(error.error.stack or str(error.error)))
         context.on("console", lambda line: complaints.append(line.text) if "Content Security" in line.text else None)
         context.on("dialog", lambda dialog: answer(dialog, confirms_leaving))
         context.set_default_timeout(20_000)
@@ -97,7 +97,7 @@ def new_context(launch: Callable[..., Browser]) -> Iterator[NewContext]:
     yield make
     for context in contexts:
         context.close()
-    assert not complaints
+    assert not complaints, "\n".join(complaints)
 
 
 @pytest.fixture
