@@ -264,6 +264,8 @@ class Walk:
         acts = self.hear, self.jump, self.jump, self.scroll, self.leave, self.read_on, self.write, self.write
         self.random.choice(acts)(page)
         page.wait_for_selector('#state[data-state="live"]', state="attached")
+        if page.evaluate("location.hash") == "#//inbox":  # The room's composer stays until that page is loaded.
+            expect(page.locator("#inbox-page")).to_be_visible()
         page.evaluate(AT_REST)
 
     def check(self):
