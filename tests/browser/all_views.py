@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 import httpx2
-from playwright.sync_api import expect
+from playwright.sync_api import Page, expect
 
 from tests.browser.callers import on_the_list
 from tests.browser.walker import Walker
@@ -99,9 +99,9 @@ def arrive(walker: Walker, team: Team, user: str) -> None:
     walker.look("#inbox-read")
 
 
-def page_names(walker: Walker) -> list[str]:
+def page_names(page: Page) -> list[str]:
     """Return all pages but those that need a link with a code."""
-    names = walker.page.locator(".page.sheet").evaluate_all("all => all.map((page) => page.id.replace(/-page$/, ''))")
+    names = page.locator(".page.sheet").evaluate_all("all => all.map((page) => page.id.replace(/-page$/, ''))")
     return [name for name in names if name not in ("setup", "invite", "reset", "connect", "sign-on", "confirm-mail")]
 
 
@@ -129,7 +129,7 @@ def as_guest(walker: Walker, team: Team) -> None:
 
 def empty_pages(walker: Walker, team: Team) -> None:
     arrive(walker, team, ADMIN)
-    for name in page_names(walker):
+    for name in page_names(walker.page):
         walker.show(name)
     lists_for_later(walker, team)
     in_room(walker)
@@ -266,7 +266,7 @@ def search(walker: Walker, team: Team) -> None:
 
 
 def filled_pages(walker: Walker, team: Team) -> None:
-    for name in page_names(walker):
+    for name in page_names(walker.page):
         walker.show(name)
         if name != "inbox":  # Its controls are those of a room.
             walker.peek_at_all(f"#{name}-page")

@@ -7,8 +7,9 @@ from random import Random
 import pytest
 from playwright.sync_api import expect
 
+from tests.browser.all_views import page_names
 from tests.browser.device import expect_live, stored_text, wait_until_kept, wait_until_stored
-from tests.support.browser.page import enter, log_in, open_main_menu, open_room, room_link, visit, visit_as
+from tests.support.browser.page import enter, log_in, open_main_menu, open_page, open_room, room_link, visit, visit_as
 from tests.support.nodes.cluster import command, with_limits
 from tests.support.nodes.disaster import recover
 from tests.support.nodes.people import PASSWORD, device, register
@@ -118,6 +119,23 @@ def test_second_visit_shows_messages_before_any_answer_and_reads_no_missed_one(n
     assert last.bounding_box()["y"] == pytest.approx(top, abs=1)
     expect(room_link(page, "general")).to_have_attribute("data-unread", "90")
     assert ada("GET", "/me/rooms").json()[0]["Unread"] == 90
+
+
+@pytest.mark.sampled(group="medium")
+def test_each_page_is_drawn_without_an_error_while_the_account_is_known_only_from_the_copy(new_context, node):
+    page = new_context().pages[0]
+    register(node, "ada", Role="admin")
+    visit_as(page, node, "ada")
+    wait_for("the copy", lambda: '"ada"' in stored_text(page), 40, 0.3)
+    page.route("**/*", lambda route: route.abort() if route.request.resource_type == "fetch" else route.continue_())
+    page.reload()
+    expect(page.locator("#to-account")).to_have_text("ada")
+    for name in page_names(page) * 2:  # By the second visit, the page's module is loaded.
+        open_page(page, name)
+    for name in ("account", "profile"):
+        open_page(page, name)
+        expect(page.locator(f"#{name}-facts")).to_contain_text("joined")
+    expect(page.locator("#welcome"), "the copy does not say whether she has a picture").to_have_count(0)
 
 
 @pytest.mark.sampled(group="medium")

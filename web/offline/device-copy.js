@@ -131,11 +131,11 @@ export class DeviceCopy {
     const named = rooms.flatMap(({ messages }) => messages.flatMap(({ User, Mentions = [] }) => [User, ...Mentions]));
     const users = new Set([account.User, ...named, ...listed.flatMap((name) => store.rooms.get(name)?.direct ?? [])]);
     // A login with the field `Token` must never be stored, so the fields are named.
-    const { ID, User, Role, Session } = account;
+    const { ID, User, Role, CreatedAt, Until, Session } = account;
     return {
       format: FORMAT,
       expiresAt: Math.min(Date.parse(Session?.ExpiresAt ?? "") || Infinity, Date.now() + AGE_MAX_MS),
-      account: /** @type {import("../client.js").OwnAccount} */ ({ ID, User, Role, Session }),
+      account: /** @type {import("../client.js").OwnAccount} */ ({ ID, User, Role, CreatedAt, Until, Session }),
       listed: listed.flatMap((name) => session.recordOf(name) ?? []),
       people: [...users].flatMap((user) => people.get(user) ?? []),
       rooms,

@@ -22,7 +22,8 @@ export function mountWelcome({ store, files, find }) {
   const draw = () => ["sidebar", "header"].forEach((topic) => store.changed(topic));
   const answered = () => `welcome.answered.${store.account?.ID}`;
   const look = () => {
-    const { account } = store;
+    // An account from the device's copy comes without its picture.
+    const account = !store.isUnidentified && store.account;
     const person = account && Date.now() - Date.parse(account.CreatedAt) < NEW_MS && !read(answered(), false) && people.get(account.User);
     const before = missing;
     missing = person ? requestText(Boolean(person.DisplayName), files.avatars.has(account.User)) : "";
@@ -33,7 +34,7 @@ export function mountWelcome({ store, files, find }) {
     find(narrow.matches ? "menu" : "to-account").focus();
     look();
   };
-  for (const topic of ["people", "account", "team"]) store.on(topic, look);
+  for (const topic of ["people", "account", "identified", "team"]) store.on(topic, look);
   narrow.addEventListener("change", draw);
 
   const view = () => missing && html`
