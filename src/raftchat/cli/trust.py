@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import select
 from contextlib import ExitStack, closing, suppress
 
 import click
@@ -12,7 +13,9 @@ from raftchat.backup.copies import Copy
 from raftchat.cli import output
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.peer_access import NotAsked, fellow_views
-from raftchat.datadir import identity, incarnation, lock, removed, trusted_copy
+from raftchat.common.units import format_duration, parse_duration_ms
+from raftchat.config import Config
+from raftchat.datadir import identity, incarnation, lock, removed, saved_options, trusted_copy
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.lock import DirectoryLock
 from raftchat.node.takeover import survivor
@@ -36,6 +39,8 @@ they are stopped, it cannot know: for such a copy, create a new cluster with raf
 Exit codes: 0 done, 2 wrong usage, 3 the node runs, or this directory has to recover or is outdated, 4 corrupt data.
 """
 
+_WAIT_ELECTION_TIMEOUTS = 3
+"""A follower or a leader notices within two that it is alone."""
 _ONLY_READS = (
     "It only reads the bucket, because its original may still run. If this copy replaces the original, run `raft-chat "
     "bucket claim` once every node that you trusted has started."
@@ -72,7 +77,7 @@ def trust(directory: str) -> None:
         output.say(_ONLY_READS, err=True)
 
 
-def _serving_member(directory: str) -> Place | None:
+def _serving_member(directory: str, *, has_waited: bool = False) -> Place | None:
     """Return a serving member from which this node can recover, or None.
 
     Raises StorageError if recovery is impossible, and another member has entries that this copy lacks.
@@ -86,8 +91,14 @@ def _serving_member(directory: str) -> Place | None:
     standings = {place: view.standing for place, view in views.items() if view.standing and place.node in voters}
     complete = {place: each for place, each in standings.items() if not each.is_recovering}
     serving = next((place for place, view in views.items() if has_leader(view)), None)
-    if serving is not None and (len(complete) == len(standings) or 2 * len(complete) > len(voters)):
+    if serving is not None and 2 * len(complete) > len(voters):
         return serving
+    if serving is not None and len(complete) == len(standings):
+        if has_waited:
+            return serving
+        # Only a minority answers, and its leader may depend on this node, which may have stopped a moment ago.
+        _wait_for_election(directory, serving)
+        return _serving_member(directory, has_waited=True)
     best = next(Copy(directory).candidates(), None)
     newer = [place for place, each in standings.items() if best and each.log_end > (best.last_term, best.last_index)]
     newest = max(newer, key=lambda place: (place in complete, standings[place].log_end), default=None)
@@ -103,6 +114,19 @@ def _serving_member(directory: str) -> Place | None:
             "and repeat this command"
         )
     return None
+
+
+def _wait_for_election(directory: str, serving: Place) -> None:
+    """Wait until a member has noticed that its leader is gone, or lacks a majority."""
+    try:
+        timeout_ms = parse_duration_ms(str(saved_options.load(directory).get("election-timeout")), "ms")
+    except ValueError:
+        timeout_ms = Config().election_timeout_ms
+    wait_ms = _WAIT_ELECTION_TIMEOUTS * timeout_ms
+    output.say(
+        f"Too few members answer. Waiting {format_duration(wait_ms)} to see if {serving} keeps its leader.", err=True
+    )
+    select.select([], [], [], wait_ms / 1000)  # `time.sleep` fails under libfaketime, which the tests of clocks use.
 
 
 def _chown_to_owner(directory: str) -> None:

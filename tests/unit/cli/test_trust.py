@@ -7,7 +7,7 @@ import pytest
 
 from raftchat.chat.files.bucket import MoveOut
 from raftchat.cli import peer_access
-from raftchat.datadir import incarnation, trusted_copy
+from raftchat.datadir import incarnation, saved_options, trusted_copy
 from raftchat.datadir.cluster_view import ClusterView, Standing
 from tests.support.command_line import invoke
 from tests.support.storage.bucket_directory import BucketTeam
@@ -32,14 +32,35 @@ RECOVERS = Standing(9, 99, True, False)
 def test_copied_directory_is_trusted_only_if_no_intact_member_has_a_newer_log(
     tmp_path, monkeypatch, standings, code, said, is_trusted
 ):
+    check_trust(tmp_path, monkeypatch, [standings], code, said, is_trusted)
+
+
+@pytest.mark.parametrize(
+    ("later", "code", "said"),
+    [
+        pytest.param([AHEAD, RECOVERS], 3, "`raft-chat recover` there", id="the third was starting from a copy"),
+        pytest.param([AHEAD], 3, "`raft-chat recover` there", id="the third is down"),
+        pytest.param([SERVES], 0, "it recovers", id="the third leads, but this machine does not reach it"),
+    ],
+)
+def test_a_single_member_that_names_a_leader_is_asked_again_after_an_election(tmp_path, monkeypatch, later, code, said):
+    """Its leader may be the node that was just stopped for this command."""
+    check_trust(tmp_path, monkeypatch, [[SERVES], later], code, said, is_trusted=False)
+
+
+def check_trust(tmp_path, monkeypatch, rounds, code, said, is_trusted):
+    """`rounds`: the standings of the members that answer, for each time that they are asked."""
     (original := DataDir(tmp_path / "original", URLS)).post("a", 3)
     original.close()
     incarnation.begin(str(original.path), incarnation.NOT_RECOVERING)
+    saved_options.store(str(original.path), {"election-timeout": "1ms"})
     copy, own = shutil.copytree(original.path, tmp_path / "copy"), original.identity
     for path in (copy, *copy.iterdir()) if os.geteuid() == 0 else ():
         os.chown(path, 65534, 65534)
-    views = [ClusterView(own.cluster_id, own.epoch, 1, own.members, "", standing=each) for each in standings]
-    monkeypatch.setattr(peer_access, "survey", lambda places, *_: dict(zip(places, views, strict=False)))
+    views = (
+        [ClusterView(own.cluster_id, own.epoch, 1, own.members, "", standing=one) for one in each] for each in rounds
+    )
+    monkeypatch.setattr(peer_access, "survey", lambda places, *_: dict(zip(places, next(views), strict=False)))
     result = invoke("trust", str(copy))
     assert (result.exit_code, said in " ".join(result.output.split())) == (code, True), result.output
     assert bool(incarnation.why_recovering(str(copy))) != is_trusted
