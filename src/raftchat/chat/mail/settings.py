@@ -91,7 +91,7 @@ class MailSettings(Part):
         """Who last changed these two settings, as `By.account`."""
 
     def __bool__(self) -> bool:
-        return bool(self.salt or self.current.url)
+        return bool(self.salt or self.current.url or self.on_index or self.url_by or self.chat_url_by)
 
     @property
     def is_on(self) -> bool:
