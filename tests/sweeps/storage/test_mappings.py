@@ -163,7 +163,7 @@ def test_eight_threads_read_views_while_tails_are_cut(fast_directory: Path) -> N
         random_ = random.Random(threading.get_ident())
         try:
             while not stop.is_set():
-                expected, view = views[random_.randrange(len(views))]
+                expected, view = random_.choice(views.copy())  # Another thread shortens the list.
                 assert bytes(view) == expected
         except BaseException as error:
             failures.append(error)
@@ -171,7 +171,7 @@ def test_eight_threads_read_views_while_tails_are_cut(fast_directory: Path) -> N
     def tell(message: Any) -> None:
         batch = log.slice(max(log.first_index, log.last_index - 20), 4000)
         views.append((bytes(batch.data), batch.data))
-        del views[: len(views) - 200]
+        del views[:-200]
 
     tell(None)
     threads = [threading.Thread(target=look) for _ in range(READERS)]
