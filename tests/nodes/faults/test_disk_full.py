@@ -188,12 +188,18 @@ def test_what_was_removed_between_messages_that_stay_is_won_too(
     node.command = [*node.command, "--data-dir", str(small_disk / "node")]
     node.start()
     node.wait_ready()
+    ballast = small_disk / "node" / "ballast"
+
+    def has_ballast() -> bool:
+        return ballast.exists() and ballast.stat().st_size >= 3 * 260 * 1024
 
     def post_while_there_is_room() -> int:
         with httpx2.Client(timeout=30, verify=NO_TLS) as client:
             for number in range(DISK_BYTES // len(TEXT)):
                 told = {"Message": f"{number} {TEXT}", "User": "tester"}
                 room = "gone" if number % 4 == 0 else "stays"
+                if number == 30:  # Segments are sealed by now. The rest may fill the disk before maintenance has run.
+                    wait_for("the ballast is made", has_ballast)
                 if client.post(f"{node.url}/rooms/{room}", json=told).status_code == 507:
                     return number
         raise AssertionError("the disk was never full")
