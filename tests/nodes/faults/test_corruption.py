@@ -17,7 +17,8 @@ def test_a_node_heals_refuses_by_name_or_serves_what_is_whole(new_cluster: Calla
     node = new_cluster(1, "--segment-size", "260KiB").start()[1]
     for number in range(90):
         node.must_post("general", f"{number} ".ljust(12_000, "m"))
-    # Segments that are sealed within a moment share one.
+        if number == 44:  # Segments that are sealed within a moment share one snapshot.
+            wait_for("a first snapshot", lambda: any((node.data_dir / "snapshots").glob("*.snapshot")), 60)
     # The newest is to rot, and the one before it to be what the node begins from.
     wait_for("snapshots", lambda: len(list((node.data_dir / "snapshots").glob("*.snapshot"))) >= 2, 60)
     wait_for("indexes", lambda: len(list((node.data_dir / "log").glob("*[0-9].idx"))) > 2, 60)
