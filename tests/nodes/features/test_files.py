@@ -210,7 +210,10 @@ def test_copies_of_a_running_node_restore_with_their_files(new_cluster: Callable
     node.kill()
 
     missing, damaged = (copy / "files" / sha256(data).hexdigest() for data in files[:2])
+    copied = missing.parent.stat()
     missing.unlink()
+    # A directory that was changed in the second of the post would make the file look late, and not missing.
+    os.utime(missing.parent, ns=(copied.st_atime_ns, copied.st_mtime_ns))
     assert [finding.path for finding in verify(str(copy)).warnings] == [str(missing)]
     damaged.write_bytes(b"rot")
     assert [finding.path for finding in verify(str(copy)).corrupt] == [str(damaged)]
