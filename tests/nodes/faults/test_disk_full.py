@@ -17,7 +17,7 @@ from raftchat.datadir import identity, incarnation
 from raftchat.node.membership.removal import RemovalDetector
 from raftchat.raft import Membership
 from tests.support.nodes.cluster import Cluster, Node, tell_the_same
-from tests.support.nodes.small_disk import DISK_BYTES, TEXT, fill_all, mounted
+from tests.support.nodes.small_disk import DISK_BYTES, TEXT, fill_all, mounted, wait_for_ballast
 from tests.support.plain import NO_TLS
 from tests.support.waiting import wait_for
 
@@ -160,7 +160,7 @@ def test_what_is_removed_on_full_disks_makes_room_and_posts_go_on(
         node.command = [*node.command, "--data-dir", str(disk / "node")]
     cluster.start()
     cluster.leader().must_post("stays", "first")
-    fill_all(cluster)
+    fill_all(cluster, [disk / "node" for disk in small_disks[:size]])
     leader = cluster.leader()
     assert len(leader.texts("general", limit=1000)) * len(TEXT) > DISK_BYTES
     method, path, body = {
@@ -188,18 +188,13 @@ def test_what_was_removed_between_messages_that_stay_is_won_too(
     node.command = [*node.command, "--data-dir", str(small_disk / "node")]
     node.start()
     node.wait_ready()
-    ballast = small_disk / "node" / "ballast"
-
-    def has_ballast() -> bool:
-        return ballast.exists() and ballast.stat().st_size >= 3 * 260 * 1024
 
     def post_while_there_is_room() -> int:
         with httpx2.Client(timeout=30, verify=NO_TLS) as client:
             for number in range(DISK_BYTES // len(TEXT)):
                 told = {"Message": f"{number} {TEXT}", "User": "tester"}
                 room = "gone" if number % 4 == 0 else "stays"
-                if number == 30:  # Segments are sealed by now. The rest may fill the disk before maintenance has run.
-                    wait_for("the ballast is made", has_ballast)
+                wait_for_ballast(small_disk / "node")
                 if client.post(f"{node.url}/rooms/{room}", json=told).status_code == 507:
                     return number
         raise AssertionError("the disk was never full")

@@ -239,7 +239,7 @@ def test_a_full_disk_is_emptied(new_cluster: Callable[..., Cluster]) -> None:
             talker = Talker(node)
             for _ in range(300):
                 talker.step()
-            fill_all(cluster)
+            fill_all(cluster, [node.data_dir])
             assert named(node)
             assert shown(node) == talker.history[-1]
             assert asked(node, "DELETE", "/rooms/general", talker.token).is_success
@@ -272,7 +272,7 @@ def test_a_disk_that_the_table_has_filled_is_emptied(new_cluster: Callable[..., 
             gc.collect()  # Otherwise this process keeps the table mapped, and its space on the disk.
             cluster.start()
             assert named(node)[0].stat().st_size > 3 << 19
-            fill_all(cluster)
+            fill_all(cluster, [node.data_dir])
             kept = len(node.history("general"))
             assert asked(node, "DELETE", "/rooms/liked").is_success
             for _ in range(15):

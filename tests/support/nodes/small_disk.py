@@ -8,12 +8,14 @@ import os
 import shutil
 import subprocess
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 import pytest
 
+from raftchat.datadir import ballast
 from tests.support.nodes.cluster import Cluster
+from tests.support.waiting import wait_for
 
 DISK_BYTES = 8 << 20
 TEXT = "m" * 30_000
@@ -32,10 +34,18 @@ def mounted(directory: Path, size_bytes: int = DISK_BYTES) -> Iterator[Path]:
         subprocess.run(["umount", "-l", str(directory)], check=True)
 
 
-def fill_all(cluster: Cluster) -> None:
-    """Until nobody takes posts, whoever leads."""
+def wait_for_ballast(data_dir: Path) -> None:
+    """Wait for the ballast if a segment is sealed. Fast posts would fill a small disk before it is made."""
+    if len(list((data_dir / "log").glob("*.log"))) > 1:
+        wait_for("the ballast", lambda: ballast.size_bytes(str(data_dir)) > 0)
+
+
+def fill_all(cluster: Cluster, with_ballast: Sequence[Path] = ()) -> None:
+    """Post until no node takes posts, whoever leads. `with_ballast`: data directories that need their ballast later."""
     refused = 0
     for number in range(3000):
+        for data_dir in with_ballast:
+            wait_for_ballast(data_dir)
         answers = [node.post("general", f"{number} {TEXT}").status_code for node in cluster]
         assert set(answers) <= {201, 503, 507}
         refused = refused + 1 if set(answers) == {507} else 0
