@@ -129,6 +129,18 @@ def test_a_damaged_object_is_reported_once_and_not_sought_again_and_again(node, 
     assert (node.bucket.fetch_missing(DIGEST), store.requests) == (Holding.NOWHERE, {})
 
 
+@pytest.mark.parametrize(
+    ("cluster", "fault"), [("owner", "wrong_bytes"), ("old backup", None), ("old backup that has claimed", None)]
+)
+def test_the_store_is_blamed_for_a_missing_object_unless_the_original_may_have_deleted_it(node, store, cluster, fault):
+    node.s3.delete(store.name_of(DATA))
+    if cluster == "old backup":
+        node.objects.mark(Marker("team", "later", 3, 0))
+    elif cluster == "old backup that has claimed":
+        node.claim(claim="second")
+    assert (node.round().read()[0], node.fault, node.ask("lost")) == (Holding.NOWHERE, fault, [list(node.known)])
+
+
 def test_an_emptied_prefix_proves_no_loss(node, store):
     for name in (MARKER, store.name_of(DATA)):
         node.s3.delete(name)

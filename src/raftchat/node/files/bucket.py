@@ -67,6 +67,7 @@ class NodeBucket:
         self._absent: set[str] = set()
         self._absent_until_s = 0.0
         self._team, self._is_in_use, self._is_behind = "", False, True
+        self._period, self._is_in_doubt = 0, False
         self._fetched_bytes = self._copied_bytes = 0
         self._watch.start()
 
@@ -86,11 +87,12 @@ class NodeBucket:
     def round(self, state: ChatState, now_ms: float) -> float:
         """Evict some cached files, in the maintenance thread. Returns the time of the next round. Raises OSError."""
         self._team, self._is_in_use = state.bucket.use.team, bool(state.files.objects)
+        self._period, self._is_in_doubt = state.bucket.period, state.bucket.use.is_in_doubt
         self._is_behind = state.applied_index < self._commit_index()
         if self._team and not self._has_team_marker:
             self._watch.look_soon()
         # With a wrong URL or an emptied bucket, the cache may have the last copies.
-        return self._cache.step(now_ms, may_evict=self._has_team_marker and not state.bucket.use.is_in_doubt)
+        return self._cache.step(now_ms, may_evict=self._has_team_marker and not self._is_in_doubt)
 
     @property
     def _has_team_marker(self) -> bool:
@@ -211,10 +213,13 @@ class NodeBucket:
         try:
             return self._objects.read(known)
         except (NoSuchObject, DamagedObject) as error:
-            if self._watch.read_marker().team != self._team:
+            if (marker := self._watch.read_marker()).team != self._team:
                 raise _OtherBucket from None
             how = "missing" if isinstance(error, NoSuchObject) else "damaged"
             log.error("A file is %s in the bucket: putting it back if a node has it", how, extra={"file": known.digest})
+            # An owner deletes only what is two periods old. A restored backup may be older, and may just have claimed.
+            if how == "missing" and (self._is_in_doubt or marker.period >= self._period + 2):
+                return None
             span = format_duration(_LOSS_HEARTBEATS * self._config.bucket_heartbeat_ms)
             failure = BucketFailed("wrong_bytes", f"the store has lost or damaged a file within the last {span}")
             self._watch.note("loss", failure, _LOSS_HEARTBEATS)

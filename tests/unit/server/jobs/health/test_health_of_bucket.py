@@ -66,6 +66,12 @@ def test_a_member_without_the_option_is_a_problem_until_the_team_moves_out(team)
     assert "give the nodes `--files-bucket` again" in only(team, "files_gone")
 
 
+def test_the_remedy_for_files_that_are_gone_names_an_old_backup_as_a_cause(team):
+    team.move_in()
+    team.reports[3] = GONE
+    assert "backup older than `--files-keep`" in only(team, "files_gone")
+
+
 def test_health_says_that_the_bucket_is_unused_until_all_nodes_are_upgraded(tmp_path):
     with team_with_bucket(tmp_path, level=5) as team:
         assert "until all nodes are upgraded" in only(team, "bucket_missing")
