@@ -5,8 +5,12 @@ import json
 import pytest
 
 from raftchat.backup.restore_effects import ended_by_restore
-from raftchat.chat.team.built_in_calls import CallSettings
+from raftchat.chat.accounts.account_commands import register
+from raftchat.chat.commands import KIND_POST, Command
+from raftchat.chat.messages.message import encode_post
+from raftchat.chat.team.built_in_calls import AddParticipants, CallSettings, CallSummary
 from raftchat.import_export.left_out import left_out_of
+from tests.support.storage.bucket_directory import BucketTeam
 from tests.support.storage.exports import Outcome, exported, lines
 from tests.unit.import_export.outcomes import reported, state_of
 
@@ -57,6 +61,17 @@ def test_lines_are_kept_but_never_open_and_a_malformed_one_becomes_text(tmp_path
     assert out.column("BuiltInCall") == [ended, {"State": "missed"}, {"State": "ended"}, *[None] * len(malformed)]
     assert len(reported(out, "malformed line of a call")) == len(malformed)
     assert not state_of(tmp_path).built_in_calls
+
+
+def test_a_running_call_is_exported_as_ended_with_its_participants_also_in_its_text(tmp_path):
+    directory, summary = BucketTeam(tmp_path / "data"), CallSummary("open")
+    cyd = directory.say(register("cyd", "x"))
+    line = directory.say(Command(KIND_POST, b"hall", encode_post("ann", summary.text(), summary.to_members())))
+    directory.say(AddParticipants(line, [cyd]).command())
+    directory.close()
+    found = map(json.loads, exported(directory.path, after=cyd).read_bytes().splitlines())
+    (message,) = (each for each in found if "RoomName" in each)
+    assert (message["BuiltInCall"], message["Message"]) == ({"State": "ended", "People": ["cyd"]}, "📞 Call: cyd")
 
 
 def test_people_follow_a_renamed_account_and_a_deleted_one_does_not_become_another_teams(tmp_path):

@@ -215,7 +215,8 @@ class BuiltInCalls(Part):
     @on(MessageExported)
     def _export_as_ended(self, state: ChatState, exported: MessageExported) -> None:
         if (line := self.lines.get(exported.id)) and call_state(exported.line) == "open":
-            exported.line.update(CallSummary("ended", line.names(state)).to_members())
+            summary = CallSummary("ended", line.names(state))
+            exported.line.update(summary.to_members(), Message=summary.text())
 
     def to_json(self) -> Any:
         return [list(self.settings), self.key, [(id, key.decode(), ids) for id, (key, ids) in self.lines.items()]]
