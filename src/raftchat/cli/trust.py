@@ -40,7 +40,7 @@ Exit codes: 0 done, 2 wrong usage, 3 the node runs, or this directory has to rec
 """
 
 _WAIT_ELECTION_TIMEOUTS = 3
-"""A follower or a leader notices within two that it is alone."""
+"""How long to wait for a member to notice that its leader is gone. That takes up to two election timeouts."""
 _ONLY_READS = (
     "It only reads the bucket, because its original may still run. If this copy replaces the original, run `raft-chat "
     "bucket claim` once every node that you trusted has started."

@@ -229,7 +229,10 @@ class Message:
     is_partial: bool = False
     """It comes from an edit or a quotation, which may lack reactions and files."""
     doubtful_at: str = ""
-    """The message's location, for the report of messages that a newer export lacks. Empty if none covers its time."""
+    """The message's file and `ts`, if a newer export covers its room and time.
+
+    If that export lacks the message, the report names this location and says that it was perhaps deleted.
+    """
 
 
 @dataclass(slots=True)

@@ -59,7 +59,7 @@ class Cache:
             self._added_bytes += size_bytes
 
     def step(self, now_ms: float, *, may_evict: bool) -> float:
-        """Evict surplus files from the next slice of the cache, and return the time of the next step.
+        """Do one short step of measuring the cache and evicting its oldest files. Returns when the next is due.
 
         Call it right after `Inventory.follow`. Raises OSError.
         """
