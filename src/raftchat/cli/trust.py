@@ -16,6 +16,7 @@ from raftchat.cli.peer_access import NotAsked, fellow_views
 from raftchat.common.units import format_duration, parse_duration_ms
 from raftchat.config import Config
 from raftchat.datadir import identity, incarnation, lock, removed, saved_options, trusted_copy
+from raftchat.datadir.cluster_view import Standing
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.lock import DirectoryLock
 from raftchat.node.takeover import survivor
@@ -77,16 +78,19 @@ def trust(directory: str) -> None:
         output.say(_ONLY_READS, err=True)
 
 
-def _serving_member(directory: str, *, has_waited: bool = False) -> Place | None:
+def _serving_member(directory: str, before_wait: dict[Place, Standing] | None = None) -> Place | None:
     """Return a serving member from which this node can recover, or None.
 
     Raises StorageError if recovery is impossible, and another member has entries that this copy lacks.
+    `before_wait`: the standings of an earlier round. They still count for a member that has fallen silent.
     """
     try:
         views = fellow_views(directory)
     except NotAsked as error:
         output.say(f"Could not ask the other members whether they have newer data: {error}", err=True)
-        return None
+        if before_wait is None:
+            return None
+        views = {}
     voters = survivor.read(directory).membership.voters
     standings = {place: view.standing for place, view in views.items() if view.standing and place.node in voters}
     complete = {place: each for place, each in standings.items() if not each.is_recovering}
@@ -94,15 +98,16 @@ def _serving_member(directory: str, *, has_waited: bool = False) -> Place | None
     if serving is not None and 2 * len(complete) > len(voters):
         return serving
     if serving is not None and len(complete) == len(standings):
-        if has_waited:
+        if before_wait is not None:
             return serving
         # Only a minority answers, and its leader may depend on this node, which may have stopped a moment ago.
-        _wait_for_election(directory, serving)
-        return _serving_member(directory, has_waited=True)
+        _sleep_until_noticed(directory, serving)
+        return _serving_member(directory, standings)
+    standings = (before_wait or {}) | standings
     best = next(Copy(directory).candidates(), None)
     newer = [place for place, each in standings.items() if best and each.log_end > (best.last_term, best.last_index)]
-    newest = max(newer, key=lambda place: (place in complete, standings[place].log_end), default=None)
-    if newest is not None and newest not in complete:  # Even copies made together may end at different entries.
+    newest = max(newer, key=lambda place: (not standings[place].is_recovering, standings[place].log_end), default=None)
+    if newest is not None and standings[newest].is_recovering:  # Copies made together may end at different entries.
         output.say(
             f"Warning: {newest} has a more recent copy. Run `raft-chat trust` there too, before you start this node.",
             err=True,
@@ -116,8 +121,8 @@ def _serving_member(directory: str, *, has_waited: bool = False) -> Place | None
     return None
 
 
-def _wait_for_election(directory: str, serving: Place) -> None:
-    """Wait until a member has noticed that its leader is gone, or lacks a majority."""
+def _sleep_until_noticed(directory: str, serving: Place) -> None:
+    """Sleep long enough for a member to notice that its leader is gone, or that it leads without a majority."""
     try:
         timeout_ms = parse_duration_ms(str(saved_options.load(directory).get("election-timeout")), "ms")
     except ValueError:

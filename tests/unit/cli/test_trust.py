@@ -2,11 +2,12 @@
 
 import os
 import shutil
+from types import SimpleNamespace
 
 import pytest
 
 from raftchat.chat.files.bucket import MoveOut
-from raftchat.cli import peer_access
+from raftchat.cli import peer_access, trust
 from raftchat.datadir import incarnation, saved_options, trusted_copy
 from raftchat.datadir.cluster_view import ClusterView, Standing
 from tests.support.command_line import invoke
@@ -40,12 +41,16 @@ def test_copied_directory_is_trusted_only_if_no_intact_member_has_a_newer_log(
     [
         pytest.param([AHEAD, RECOVERS], 3, "`raft-chat recover` there", id="the third was starting from a copy"),
         pytest.param([AHEAD], 3, "`raft-chat recover` there", id="the third is down"),
+        pytest.param([], 3, "`raft-chat recover` there", id="the member that answered falls silent"),
         pytest.param([SERVES], 0, "it recovers", id="the third leads, but this machine does not reach it"),
     ],
 )
-def test_a_single_member_that_names_a_leader_is_asked_again_after_an_election(tmp_path, monkeypatch, later, code, said):
+def test_a_single_member_that_names_a_leader_is_asked_again_after_a_wait(tmp_path, monkeypatch, later, code, said):
     """Its leader may be the node that was just stopped for this command."""
+    waits_s = []
+    monkeypatch.setattr(trust, "select", SimpleNamespace(select=lambda *arguments: waits_s.append(arguments[-1])))
     check_trust(tmp_path, monkeypatch, [[SERVES], later], code, said, is_trusted=False)
+    assert waits_s == [0.003], "three election timeouts"
 
 
 def check_trust(tmp_path, monkeypatch, rounds, code, said, is_trusted):
