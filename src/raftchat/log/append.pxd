@@ -6,6 +6,10 @@ from libc.string cimport memcpy
 from raftchat.log.record cimport Record, Salt, record_hash, record_size, salt_of, salt_start
 from raftchat.log.segment cimport Segment
 
+cdef extern from *:
+    void release_fence "__atomic_thread_fence"(int order) noexcept nogil
+    int RELEASE "__ATOMIC_RELEASE"
+
 # A run of whole records to append.
 cdef struct Source:
     const char *data
@@ -37,7 +41,6 @@ cdef inline void copy_records(Segment active, Source *source, Salt *salt, uint64
         if source.stamped:
             checksum = (<const Record *>data).checksum ^ salt_of(&senders, record.synced) ^ value
             record.synced = synced
-            record.checksum = checksum
             source.term = record.term
             source.time_ms = record.time_ms
         else:
@@ -45,7 +48,9 @@ cdef inline void copy_records(Segment active, Source *source, Salt *salt, uint64
             record.index = active.walked
             record.term = source.term
             record.time_ms = source.time_ms
-            record.checksum = record_hash(record, salt.hash) ^ value
+            checksum = record_hash(record, salt.hash) ^ value
+        release_fence(RELEASE)
+        record.checksum = checksum
         active.set_offset(active.walked - active.base_index, active.end)
         active.walked += 1
         active.end += size

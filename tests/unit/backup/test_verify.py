@@ -275,10 +275,10 @@ def test_a_record_that_was_copied_before_it_got_its_checksum_is_no_corruption(tm
     path, index = copy / "log" / directory.log_path().name, directory.log_last_index - (0 if is_last else 5)
     with segment_records.Records(segment_files.read_header(str(path))) as records:
         assert records.walk(index - 1) is None
-    patch(path, records.place.offset, bytes(16))
+    patch(path, records.place.offset, bytes(8))
     report = verify(str(copy))
     assert (report.corrupt, report.last_index) == ([], index - 1)
-    patch(directory.log_path(), records.place.offset, bytes(16))
+    patch(directory.log_path(), records.place.offset, bytes(8))
     assert len(verify(str(directory.path)).corrupt) == 1
 
 
