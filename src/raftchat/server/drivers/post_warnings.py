@@ -23,6 +23,7 @@ REPLY_HEADERS: api.Json = {
     },
 }
 """The documented headers of a route that may post a reply."""
+REQUIRE_THREAD = "`true`, with `ReplyTo`: answer `message_not_found` if that message is gone, and do not post."
 _REPLY_DROPPED = b"x-reply", b"dropped"
 
 
@@ -33,12 +34,12 @@ def layout_warning(session: Session | None, body: dict[str, Any]) -> Headers:
 
 def reply_warning(body: dict[str, Any], value: bytes) -> Headers:
     """Return the header that tells that a reply became an ordinary post, because the room lacks its parent."""
-    return [_REPLY_DROPPED] if type(body.get("ReplyTo")) is int and b'"ReplyTo":' not in value else []
+    return [_REPLY_DROPPED] if body.get("ReplyTo") is not None and b'"ReplyTo":' not in value else []
 
 
-def posted_reply_warning(services: Services, room: bytes, reply_to: int | None, posted: Posted) -> Headers:
+def posted_reply_warning(services: Services, room: bytes, posted: Posted, *, is_reply: bool) -> Headers:
     """Return the header of `reply_warning` for a committed post, by reading the stored message."""
-    if reply_to and not posted.before:
+    if is_reply and not posted.before:
         with suppress(Problem):  # The post is committed, so its answer must not be an error.
             if (found := stored_message(services, room, posted.id)) and "ReplyTo" not in found.members:
                 return [_REPLY_DROPPED]

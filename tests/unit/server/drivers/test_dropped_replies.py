@@ -1,6 +1,7 @@
 """A reply whose parent is gone goes to the room with a warning, or is refused if it has `RequireThread`."""
 
 import json
+from itertools import product
 
 import pytest
 
@@ -74,3 +75,27 @@ def test_reply_with_require_thread_is_refused_if_its_parent_is_gone(forum, post)
     assert forum.page().json() == before
     assert post(forum, {"ReplyTo": root, "RequireThread": True}) == "posted"
     assert forum.page().json()[-1]["Thread"] == root
+
+
+@pytest.mark.parametrize("post", [as_json, as_form, as_frame])
+def test_reply_to_that_is_no_id_gets_a_warning_or_is_refused_with_require_thread(forum, post):
+    reply = {"ReplyTo": str(forum.write(forum.zoe, "kept"))}
+    assert [post(forum, reply), post(forum, reply | {"RequireThread": True})] == ["dropped", "reply_to_wrong_type"]
+
+
+@pytest.mark.parametrize(
+    ("given", "outcome"),
+    [*product(("True", "1", "on"), ["message_not_found"]), *product(("False", "0", ""), ["dropped"])],
+)
+def test_a_form_requires_the_thread_unless_its_field_is_empty_false_or_zero(forum, given, outcome):
+    parts = {"Message": (None, "m"), "ReplyTo": (None, "999"), "RequireThread": (None, given)}
+    assert outcome_of(forum.worker.client.post("/rooms/a", files=parts, headers=bearer(forum.yan))) == outcome
+
+
+@pytest.mark.parametrize(("path", "body"), [("", {"Message": "m"}), ("/answers", {"Text": "m"})])
+def test_a_repeated_request_gets_no_warning_because_it_posts_nothing(forum, path, body):
+    forum.worker.call(forum.worker.raft.know_keys)
+    forum.write(forum.zoe, "first")
+    headers, reply = bearer(forum.bot) | {"Idempotency-Key": "k"}, body | {"ReplyTo": 999}
+    answers = [forum.worker.client.post(f"/rooms/a{path}", json=reply, headers=headers) for _ in range(2)]
+    assert [*map(outcome_of, answers)] == ["dropped", "posted"]

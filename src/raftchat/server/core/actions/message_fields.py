@@ -103,7 +103,7 @@ async def prepare_members(
 def conversation_members(
     services: Services, session: Session | None, room: bytes, body: dict[str, Any], mentioning: str | None = None
 ) -> dict[str, Any]:
-    """The members of a reply, and `Mentions`. Raises Problem `unreadable`, `upgrade_pending`, `message_not_found`.
+    """Return the members of a reply, and `Mentions`. Raises Problem.
 
     `mentioning`: of a Slack payload, its `Converted.mentions`. They count in place of the text.
     """
@@ -126,7 +126,9 @@ def conversation_members(
             members["KeepUnread"] = True
         with reading():
             Following.of(services).begin_to_reply(room, root)
-    elif type(parent) is int and body.get("RequireThread") is True:
+    elif parent is not None and body.get("RequireThread") is True:
+        if type(parent) is not int:
+            raise Problem("reply_to_wrong_type", "`ReplyTo` must be a message's ID, as a number.", kind="invalid_body")
         raise message_not_found(room, parent)
     text = body.get("Message") if mentioning is None else mentioning
     # A longer text is about to be refused.

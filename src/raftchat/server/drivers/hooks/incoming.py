@@ -146,8 +146,9 @@ async def _post(services: Services, request: Request) -> Response:
     is_for_person = format is None and is_misdirected(state, hook, string_of(payload.get("channel")))
     if is_for_person and not state.hooks.is_legacy(state, hook):
         raise Problem("channel_is_person")
-    body = _body(services, request, hook, format, payload)
-    body["Message"] = message.markdown
+    thread = request.query_params.get("thread_id", "") if format else string_of(payload.get("thread_ts"))
+    author = _author_of(services, request, hook, format, payload)
+    body = {"User": author, "ReplyTo": _parent(services, hook, thread), "Message": message.markdown}
     if key is None and format and (delivery := delivery_of(request.headers)):
         # One event goes to several hooks under one ID, and GitLab gives it to the events that it causes too.
         key = digest_of(orjson.dumps([hook.secret, delivery, body])).hex().encode()
@@ -155,13 +156,13 @@ async def _post(services: Services, request: Request) -> Response:
     if is_for_person:
         what += ". Its `channel` names a person, but the message went to this room."
         await warn_owner(services, hook)
-    if warning := posted_reply_warning(services, hook.key, body["ReplyTo"], posted):
+    if warning := posted_reply_warning(services, hook.key, posted, is_reply=bool(thread)):
         what = f"{what.removesuffix('.')}. It answers a message that is not there, so it went to the room."
     logs.note(hook.id, "repeated" if posted.before else "posted", what)
     if format is not DISCORD:
         response = _text(services, "ok")  # Senders compare the body with exactly these two bytes.
     elif request.query_params.get("wait", "").lower() in ("true", "1"):
-        response = json_response(services, message_object(posted, hook.id, body["User"], message.markdown))
+        response = json_response(services, message_object(posted, hook.id, author, message.markdown))
     else:
         response = no_content(services)
     response.raw_headers += warning
@@ -188,16 +189,10 @@ async def _read(
     return format, message._replace(markdown=shortened(message.markdown, services.config.message_size_max_bytes))
 
 
-def _body(
-    services: Services, request: Request, hook: Hook, format: Format | None, payload: dict[str, Any]
-) -> dict[str, Any]:
-    """The post's author, and the message that it replies to."""
+def _author_of(services: Services, request: Request, hook: Hook, format: Format | None, payload: dict[str, Any]) -> str:
     if format in (None, DISCORD):
-        author = _author(services, string_of(payload.get("username")), hook.label)
-    else:
-        author = _author(services, hook.label, sender_of(request.headers, format))
-    thread = request.query_params.get("thread_id", "") if format else string_of(payload.get("thread_ts"))
-    return {"User": author, "ReplyTo": _parent(services, hook, thread)}
+        return _author(services, string_of(payload.get("username")), hook.label)
+    return _author(services, hook.label, sender_of(request.headers, format))
 
 
 def _text(services: Services, text: str, status: int = 200) -> Response:

@@ -15,7 +15,7 @@ from raftchat.chat.messages.message import AUTHOR_MARKS_LEVEL
 from raftchat.server.core.actions.message_fields import Draft
 from raftchat.server.core.actions.posting import post_draft
 from raftchat.server.core.actions.reacting import react
-from raftchat.server.core.actions.read_access import message_not_found, reach_room, thread_of
+from raftchat.server.core.actions.read_access import reach_room
 from raftchat.server.core.actions.writing import Writer
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
@@ -61,9 +61,8 @@ async def _post(context: Context, wish: _Post, writer: Writer) -> Json:
         await reach_room(services, writer, room := await room_to_post_in(context, writer, wish.room, wish.message))
     else:
         await reach_room(services, writer, room := await room_named(context, wish.room))
-        if not thread_of(services, room, wish.reply_to):
-            raise message_not_found(room, wish.reply_to)
-        body |= {"ReplyTo": wish.reply_to, "ThreadOnly": wish.thread_only, "KeepUnread": wish.keep_unread}
+        body = {"ReplyTo": wish.reply_to, "ThreadOnly": wish.thread_only, "KeepUnread": wish.keep_unread}
+        body["RequireThread"] = True
     key = None if wish.key is UNSET else _own_key(context.session.account.id, wish.key)
     draft = Draft(wish.message, members={"ByAssistant": services.replica.state.level >= AUTHOR_MARKS_LEVEL})
     posted = await post_draft(services, writer, room, draft, body, key)

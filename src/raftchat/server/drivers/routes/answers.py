@@ -19,7 +19,7 @@ from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
-from raftchat.server.drivers.post_warnings import REPLY_HEADERS, posted_reply_warning
+from raftchat.server.drivers.post_warnings import REPLY_HEADERS, REQUIRE_THREAD, posted_reply_warning
 from raftchat.server.drivers.routes.message_by_id import MESSAGE_ID, message_in_path
 from raftchat.server.drivers.routes.request import addressed_room_of, destination_of
 
@@ -31,7 +31,7 @@ class NewAnswer(Shape):
     text: _Piece = ""
     reply_to: api.Id | None = None
     thread_only: bool = False
-    require_thread: Annotated[bool, Rule("As in a post.")] = False
+    require_thread: Annotated[bool, Rule(REQUIRE_THREAD)] = False
 
 
 class AnswerPiece(Shape):
@@ -61,7 +61,7 @@ async def _start(services: Services, request: Request) -> Response:
     new = await read_shape(request, services.config, NewAnswer)
     reply = {"ReplyTo": new.reply_to, "ThreadOnly": new.thread_only, "RequireThread": new.require_thread}
     posted = await start_answer(services, writer, room, reply, new.text, key)
-    warning = posted_reply_warning(services, room, new.reply_to, posted)
+    warning = posted_reply_warning(services, room, posted, is_reply=new.reply_to is not None)
     return json_response(services, {"ID": posted.id, "PostedAt": posted.posted_at.decode()}, 201, warning)
 
 

@@ -29,7 +29,7 @@ from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.services.room_addresses import find_room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.posted import CREATED, REPLAYED, created
-from raftchat.server.drivers.post_warnings import REPLY_HEADERS, post_warnings, reply_warning
+from raftchat.server.drivers.post_warnings import REPLY_HEADERS, REQUIRE_THREAD, post_warnings, reply_warning
 from raftchat.server.drivers.routes.message_fields import (
     posted_schemas,
 )
@@ -59,8 +59,10 @@ async def _form(
     """A form as a `posting.Upload`. It puts the form's fields into `body`. Raises Problem, ClientGone."""
     async with receiving(services, scope, receive, services.config.upload_max_bytes) as upload:
         fields = await read_form(upload, boundary, ATTACHMENTS_MAX, services.config.body_size_max_bytes)
-        body.update(fields, ReplyTo=whole_number(fields.get("ReplyTo", "")))
-        body["RequireThread"] = fields.get("RequireThread") == "true"
+        parent = fields.get("ReplyTo", "")
+        # Text that is no ID stays, so that it causes a warning or a refusal. A form spells null as text.
+        body.update(fields, ReplyTo=None if parent in ("", "null") else whole_number(parent) or parent)
+        body["RequireThread"] = fields.get("RequireThread", "").lower() not in ("", "false", "0")
         if session_of(scope) is None:
             body.setdefault("User", _NAMELESS)
         yield body, upload.files
@@ -140,8 +142,8 @@ async def _post_message(services: Services, scope: Scope, receive: Receive, send
 def _schemas(config: Config) -> Json:
     user = {"description": "Missing: the account's name. A guest has to give one."}
     require_thread = {
-        "description": "`true`, with `ReplyTo`: answer `message_not_found` rather than leave `ReplyTo` out. If an"
-        " earlier attempt had an unknown outcome, it may still have posted the reply."
+        "description": f"{REQUIRE_THREAD} If an earlier attempt had an unknown outcome, it may still have posted the"
+        " reply."
     }
     return {
         "NewMessage": api.shape(

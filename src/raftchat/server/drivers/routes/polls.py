@@ -24,7 +24,7 @@ from raftchat.server.core.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.core.http.problems import refused_body
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
-from raftchat.server.drivers.post_warnings import REPLY_HEADERS, posted_reply_warning
+from raftchat.server.drivers.post_warnings import REPLY_HEADERS, REQUIRE_THREAD, posted_reply_warning
 from raftchat.server.drivers.routes.message_by_id import MESSAGE_ID, message_in_path
 from raftchat.server.drivers.routes.request import destination_of, own_session
 
@@ -46,7 +46,7 @@ class NewPoll(Shape):
     multiple: Annotated[bool, Rule("Whether a person may vote for several options.")] = False
     reply_to: Annotated[api.Id | None, Rule("The message that the poll answers, as in a post.")] = None
     thread_only: Annotated[bool, Rule("With `ReplyTo`: the poll stays in its thread.")] = False
-    require_thread: Annotated[bool, Rule("As in a post.")] = False
+    require_thread: Annotated[bool, Rule(REQUIRE_THREAD)] = False
 
 
 class PollChange(Shape):
@@ -82,7 +82,7 @@ async def _post_poll(services: Services, request: Request) -> Response:
     draft = Draft(polls.poll_text(poll), mentioning="", members={"Poll": poll.to_member()})
     reply = {"ReplyTo": new.reply_to, "ThreadOnly": new.thread_only, "RequireThread": new.require_thread}
     posted = await post_draft(services, writer, room, draft, reply, key)
-    warning = posted_reply_warning(services, room, new.reply_to, posted)
+    warning = posted_reply_warning(services, room, posted, is_reply=new.reply_to is not None)
     return json_response(services, PostedPoll(posted.id), 201, warning)
 
 

@@ -77,7 +77,7 @@ def test_thread_ts_may_be_the_ts_that_slacks_api_gives_a_message(office: Office)
 
 def test_a_reply_that_goes_to_the_room_is_noted_in_the_answer_and_the_hooks_log(office: Office) -> None:
     hook = office.hook()
-    for parent, warning in ((office.send(hook, text="alert")["ID"], None), (999, "dropped")):
+    for parent, warning in ((office.send(hook, text="alert")["ID"], None), (999, "dropped"), ("abc", "dropped")):
         answer = office.worker.client.post(hook["URL"], json={"text": "more", "thread_ts": str(parent)})
         assert (answer.text, answer.headers.get("x-reply")) == ("ok", warning)
         assert ("so it went to the room" in str(office.hooks()[0]["Requests"])) == bool(warning)
