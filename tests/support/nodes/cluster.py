@@ -274,6 +274,9 @@ class Node:
         return int(response.json()["ID"])
 
     def texts(self, room: str, **params: Any) -> list[str]:
+        """Return the texts of the page that `params` select, or without them those of the whole room."""
+        if not params:
+            return [message["Message"] for message in self.history(room)]
         response = self.get(f"/rooms/{room}", **params)
         assert response.status_code == 200, f"node {self.id}: {response.status_code} {response.text}"
         return [message["Message"] for message in response.json()]
