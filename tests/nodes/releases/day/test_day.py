@@ -28,6 +28,7 @@ DIFFERENCES = {
     "* KeepUnread: was true, is (nothing)": _MCP_REPLY,
     "*clerk: * → *: was *or was revoked*, is *bot new-tokens*": "Corrected: a bot cannot log in.",
     '* permissions-policy: was "camera=(), *", is "camera=(self), *"': "The page may ask for the camera, for calls.",
+    '* access-control-expose-headers: was "Link, *-Index", is "Link, *-Index, X-*"': "Scripts may read the warnings.",
     "* FeatureLevel: was 5, is 6": _LEVEL,
     'ada: raft-chat * → stdout line[0]: was "node 1 leads*level 5", is "node 1 leads*level 6"': _LEVEL,
     "ada: GET /audit?format=csv → *create bot,pager,*Subscriptions*": "A manifest sets its bot's subscriptions.",
