@@ -2,6 +2,7 @@
 
 import io
 import os
+from concurrent.futures import Future
 
 import pytest
 
@@ -15,6 +16,11 @@ from raftchat.node.files.inventory import Inventory
 from tests.support.chat.bucket_story import KEEP_MS, SIZE_BYTES, BucketStory, file_of
 
 MINUTE_MS = 60_000
+
+
+def answered(result):
+    (future := Future()).set_result(result)
+    return future
 
 
 class Disk(FileStore):
@@ -36,7 +42,13 @@ class Node(BucketStory):
         config = Config(files_cache_bytes=cached_files * SIZE_BYTES, upload_max_bytes=SIZE_BYTES)
         self.disk, self.digests = Disk(directory), []
         self.inventory = Inventory(config, self.disk, self.now_ms)
-        self.cache = Cache(config, self.disk, self.inventory)
+        self.cache = Cache(config, self.disk, self.inventory, self.is_stored)
+        self.answers, self.asked = {}, []
+
+    def is_stored(self, digest):
+        """The store has every object at once, unless `answers` holds another future for it."""
+        self.asked.append(digest)
+        return self.answers.get(digest) or answered(True)
 
     def add(self, count=1, *, is_copied=True):
         """Post files, each used later than the one before."""
@@ -93,6 +105,25 @@ def test_only_what_the_bucket_has_and_only_messages_need_is_evicted(tmp_path):
     node.add()
     assert node.rounds(may_evict=False) == [0, 1, 2, 3], "the bucket lacks the team's marker"
     assert node.rounds() == [0, 1, 2]
+
+
+def test_eviction_waits_for_the_store_without_blocking_and_keeps_a_file_that_it_lacks(tmp_path):
+    node = Node(tmp_path, 0)
+    node.add(3)
+    node.answers[node.digests[1]] = answer = Future()
+    assert node.rounds() == [0, 1, 2]
+    answer.set_result(False)
+    assert node.rounds() == [1]
+
+
+def test_a_failing_store_gets_few_requests_from_a_large_cache(tmp_path):
+    node = Node(tmp_path, 0)
+    node.add(100)
+    node.answers = dict.fromkeys(node.digests, answered(False))
+    assert len(node.rounds(5, step_ms=1000)) == 100
+    assert len(node.asked) == 64
+    node.answers = {}
+    assert node.rounds() == []
 
 
 def test_a_promise_and_a_missing_confirmation_hold_an_evicted_file(tmp_path):

@@ -10,7 +10,7 @@ import pytest
 
 from raftchat.bucket import s3
 from raftchat.bucket.objects import MARKER, BucketObjects
-from raftchat.chat.files.bucket import MoveOut
+from raftchat.chat.files.bucket import MoveOut, NoteObjects
 from raftchat.chat.files.marker import Marker
 from raftchat.ipc.file_requests import Holding
 from raftchat.node.files.bucket import NodeBucket
@@ -18,6 +18,7 @@ from raftchat.node.files.bucket_watch import BucketWatch
 from raftchat.node.files.local import LocalFiles
 from tests.support.chat.bucket_story import BucketStory
 from tests.support.stand_ins.object_store import ObjectStore
+from tests.support.waiting import wait_for
 
 DATA = b"0123456789"
 DIGEST = sha256(DATA).hexdigest()
@@ -44,6 +45,12 @@ class Node(BucketStory):
         self.local.inventory.follow(state or self.state, 0, 0, scarce=False)
         self.bucket.round(state or self.state, 0)
         return self
+
+    def evicted(self):
+        """Run rounds until the cache has finished its walk. Returns the digests that it has evicted."""
+        self.round()
+        wait_for("the end of the walk", lambda: self.bucket.round(self.state, 0) >= 500)
+        return [*self.local.inventory.evicted]
 
     def ask(self, act, **members):
         holding, data = asyncio.run(self.bucket.answer({"Act": act, **members}))
@@ -157,7 +164,30 @@ def test_a_node_evicts_nothing_while_the_bucket_may_lack_the_recorded_objects(tm
         node.objects.mark(Marker("other", "first", 1, 0))
     elif doubt == "a new claim":
         node.claim(claim="second")
-    assert [*node.round().local.inventory.evicted] == ([] if doubt else [DIGEST])
+    assert node.evicted() == ([] if doubt else [DIGEST])
+
+
+@pytest.mark.parametrize("fate", ["deleted", "overwritten", "unreachable", "new ETag"])
+def test_a_cached_file_is_evicted_only_if_the_store_still_has_its_object(tmp_path, store, fate):
+    node = Node(tmp_path, store, files_cache_bytes=0)
+    node.ask("marker")
+    node.local.store.add(io.BytesIO(DATA))
+    if fate == "deleted":
+        node.s3.delete(store.name_of(DATA))
+    elif fate == "overwritten":
+        node.overwrite(store.name_of(DATA), DATA[::-1])
+    elif fate == "unreachable":
+        store.fault = "down"
+    assert node.evicted() == ([DIGEST] if fate == "new ETag" else [])
+    assert node.ask("lost") == ([list(node.known)] if fate in ("deleted", "overwritten") else [])
+
+
+def test_eviction_does_not_download_an_object_that_is_listed_as_it_was_stored(tmp_path, store):
+    node = Node(tmp_path, store, files_cache_bytes=0)
+    node.commit(NoteObjects([node.objects.read(node.known)]))
+    node.local.store.add(io.BytesIO(DATA))
+    store.fault = "wrong"
+    assert (node.evicted(), node.fault) == ([DIGEST], None)
 
 
 def test_nobody_waits_for_a_store_that_is_down(node, store):

@@ -55,7 +55,9 @@ class NodeBucket:
         self._commit_index = commit_index
         self._objects = BucketObjects(config)
         self._watch = BucketWatch(config, self._objects, self._on_marker_change)
-        self._cache = Cache(config, local.store, local.inventory)
+        self._cache = Cache(config, local.store, local.inventory, self._look_up)
+        self._recorded: Callable[[str], BucketObject | None] = lambda digest: None
+        """Returns a file's object as the state records it. For the maintenance thread."""
         self._readers = ThreadPoolExecutor(_READERS, "bucket reader")
         self._writers = ThreadPoolExecutor(_WRITERS, "bucket writer")
         self._marking = ThreadPoolExecutor(2, "bucket marker")
@@ -87,12 +89,37 @@ class NodeBucket:
     def round(self, state: ChatState, now_ms: float) -> float:
         """Evict some cached files, in the maintenance thread. Returns the time of the next round. Raises OSError."""
         self._team, self._is_in_use = state.bucket.use.team, bool(state.files.objects)
+        self._recorded = state.files.objects.get
         self._period, self._is_in_doubt = state.bucket.period, state.bucket.use.is_in_doubt
         self._is_behind = state.applied_index < self._commit_index()
         if self._team and not self._has_team_marker:
             self._watch.look_soon()
         # With a wrong URL or an emptied bucket, the cache may have the last copies.
         return self._cache.step(now_ms, may_evict=self._has_team_marker and not self._is_in_doubt)
+
+    def _look_up(self, digest: str) -> Future[bool]:
+        return self._writers.submit(self._is_stored, self._recorded(digest))
+
+    def _is_stored(self, known: BucketObject | None) -> bool:
+        """Whether the store answers that it has this object. If it has lost it, the cluster is told."""
+        if known is None or self._watch.is_down:
+            return False
+        with suppress(BucketFailed, _OtherBucket):
+            with self._watch.trying("list"):
+                if known in self._objects.copies(known.digest, None):
+                    return True
+            with self._watch.trying("get"):
+                return not self._note_if_lost(known)
+        return False
+
+    def _note_if_lost(self, known: BucketObject) -> bool:
+        """Read an object, and return whether it is missing or damaged. Raises as `_verified`."""
+        if self._verified(known) is not None:
+            return False
+        self.suspects.append(known.digest)
+        if len(self._lost) < _REMEMBERED_MAX:
+            self._lost.add(known)
+        return True
 
     @property
     def _has_team_marker(self) -> bool:
@@ -198,10 +225,7 @@ class NodeBucket:
 
     def _confirm_loss(self, copy: BucketObject, *, is_known: bool) -> None:
         """Read an object again, since one bad answer must not make a file count as gone. Raises as `_verified`."""
-        if is_known and self._verified(copy) is None:
-            self.suspects.append(copy.digest)
-            if len(self._lost) < _REMEMBERED_MAX:
-                self._lost.add(copy)
+        if is_known and self._note_if_lost(copy):
             return
         with suppress(NoSuchObject, DamagedObject):
             if not is_known:  # Its loss was reported before, if the cluster ever knew it.

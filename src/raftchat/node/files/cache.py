@@ -1,14 +1,16 @@
 """Keeps this node's copies of the files that the bucket has within `--files-cache`. For the maintenance thread.
 
 It holds no list of them. When they take too much space, a walk through the directory picks those that were not read for
-longest, as far as the file system notes that. The inventory then deletes them by its usual rules.
+longest, as far as the file system notes that. Each is looked up in the bucket, and the inventory then deletes it by its
+usual rules.
 """
 
 from __future__ import annotations
 
 import heapq
 import os
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from concurrent.futures import Future
 from contextlib import suppress
 from math import inf
 
@@ -20,15 +22,25 @@ _EVICTED_MAX = 10_000
 _SHRUNK_SHARE = 0.9
 """Eviction shrinks the cache to this share of its limit, so that not every new file causes a walk."""
 _PAUSE_MIN_MS = 500
+_LOOKUPS_AT_ONCE = 64
+"""Each batch takes at least one round of maintenance."""
+_LOOKUP_POLL_MS = 20
+_PAUSE_AFTER_FAILURE_MS = 5000
 _SPARE_UPLOADS = 2
 """On a small disk the cache shrinks, so that this many of the largest uploads fit."""
 
 
 class Cache:
-    def __init__(self, config: Config, store: FileStore, inventory: Inventory) -> None:
+    def __init__(
+        self, config: Config, store: FileStore, inventory: Inventory, is_stored: Callable[[str], Future[bool]]
+    ) -> None:
+        """`is_stored` asks the store whether it still has a file. A failed request gives False."""
         self._config = config
         self._store = store
         self._inventory = inventory
+        self._is_stored = is_stored
+        self._has_failed = False
+        """Whether the store did not confirm a file during the present or last walk."""
         self._staying_bytes = 0
         """The size of the cached files that are not being evicted. It may be too high until the next walk."""
         self._added_bytes = 0
@@ -72,11 +84,13 @@ class Cache:
             if now_ms < (due_ms := self._idle_ms if is_urgent else self._recount_ms):
                 return due_ms
             self._began_ms, self._added_bytes, self._relistings = now_ms, 0, inventory.relistings
+            self._has_failed = False
         walk, self._walk = self._walk or self._shrink(), None
-        self._walk, _ = advanced(walk)
+        self._walk, goes_on = advanced(walk)
         if self._walk is not None:
-            return now_ms
-        self._idle_ms = now_ms + max(_PAUSE_MIN_MS, now_ms - self._began_ms)
+            return now_ms if goes_on else now_ms + _LOOKUP_POLL_MS
+        pause_ms = _PAUSE_AFTER_FAILURE_MS if self._has_failed else _PAUSE_MIN_MS
+        self._idle_ms = now_ms + max(pause_ms, now_ms - self._began_ms)
         self._recount_ms = now_ms + self._config.file_scan_interval_ms
         return self._idle_ms
 
@@ -97,14 +111,26 @@ class Cache:
                     push(oldest, (-max(status.st_atime, status.st_mtime), digest, status.st_size))
             yield True
         # The walk may have seen what was added meanwhile, so only its own count decides what goes.
-        self._staying_bytes = total_bytes
+        self._staying_bytes = total_bytes + self._added_bytes
         if self._may_evict and total_bytes > (limit_bytes := self._limit_bytes()):
-            surplus_bytes = total_bytes - _SHRUNK_SHARE * limit_bytes
-            for _, digest, size_bytes in sorted(oldest, reverse=True):
-                if surplus_bytes <= 0 or len(inventory.evicted) >= _EVICTED_MAX:
-                    break
-                inventory.evict(digest, size_bytes)
-                surplus_bytes -= size_bytes
+            surplus_bytes, chosen = total_bytes - _SHRUNK_SHARE * limit_bytes, []
+            for _, digest, size_bytes in sorted(oldest, reverse=True)[: _EVICTED_MAX - len(inventory.evicted)]:
+                if surplus_bytes > 0:
+                    chosen.append((digest, size_bytes))
+                    surplus_bytes -= size_bytes
+            for start in range(0, len(chosen), _LOOKUPS_AT_ONCE):
+                if self._may_evict and not self._has_failed:
+                    yield from self._evict(chosen[start : start + _LOOKUPS_AT_ONCE])
+
+    def _evict(self, files: list[tuple[str, int]]) -> Iterator[bool]:
+        """Evict those of these files that the store still has. If it has lost one, this may be the last copy."""
+        lookups = [self._is_stored(digest) for digest, _ in files]
+        while not all(each.done() for each in lookups):
+            yield False
+        for (digest, size_bytes), lookup in zip(files, lookups, strict=True):
+            if not lookup.result():
+                self._has_failed = True
+            elif self._may_evict:
+                self._inventory.evict(digest, size_bytes)
                 self._staying_bytes -= size_bytes
-                yield True
-        self._staying_bytes += self._added_bytes
+            yield True
