@@ -28,7 +28,7 @@ def load(path: str) -> Keys:
     """Read the keys from this file, or from the environment if `path` is empty. Raises BucketFailed."""
     if not path:
         if not {KEY_ID, SECRET} & os.environ.keys():
-            raise BucketFailed("no_keys", f"there are no keys: neither --files-bucket-keys nor {KEY_ID} is set")
+            raise BucketFailed("no_keys", f"neither --files-bucket-keys nor {KEY_ID} is set")
         return _of_variables(os.environ, "the environment")
     return parse(read(path), path)
 

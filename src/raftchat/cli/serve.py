@@ -345,7 +345,7 @@ def _check_start(options: _CheckedOptions) -> None:
     from raftchat.cli import start_check  # Imported late: it would delay every start.
 
     domain, authenticates = options.config.domain, options.security.authenticates
-    if options.config.files_bucket and options.config.files_bucket_keys:
+    if options.config.files_bucket:
         start_check.warn_of_bucket_keys(options.config.files_bucket_keys)
     start_check.check(options.data_dir, options.own, domain, authenticates=authenticates, joins=options.join)
 

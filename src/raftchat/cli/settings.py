@@ -35,8 +35,8 @@ ENVIRONMENT = {
 """Variables that belong to no option."""
 SECRET_OPTION = re.compile(r"ping[-_ ]?url|after[-_ ]?backup(?![-_ ]?timeout)", re.IGNORECASE)
 """Matches the names of the options whose values may hold a secret, in any spelling."""
-_KEYS_OPTION = re.compile(r"files[-_ ]?bucket[-_ ]?keys", re.IGNORECASE)
-"""Matches the name of `--files-bucket-keys`, whose value may be the keys themselves by mistake."""
+_KEYS_OPTION = re.compile(r"files[-_ ]?bucket[-_ ]?keys|aws_[a-z_]+", re.IGNORECASE)
+"""Matches the names whose values may be a bucket's keys by mistake: `--files-bucket-keys`, and those in its file."""
 F = TypeVar("F", bound=Callable[..., Any])
 _PLACES = "raftchat.places"
 """Key in a context's `meta`: option → its location in the TOML file."""

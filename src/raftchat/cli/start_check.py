@@ -51,7 +51,7 @@ def check(data_dir: str, own: Addresses, domain: str, *, authenticates: bool, jo
 
 
 def warn_of_bucket_keys(path: str) -> None:
-    """Warn if the bucket's keys file is unusable. It is no error, because a node starts without its bucket."""
+    """Warn if the bucket's keys are missing or unusable. It is no error: a node starts without its bucket."""
     from raftchat.bucket import faults, keys  # Imported late: a node without the option has none of that package.
 
     try:

@@ -90,6 +90,23 @@ def test_member_at_a_network_address_is_refused_without_its_key(directory: Path,
     assert not refusal(tmp_path / "member", "--cluster", ",".join(cluster))
 
 
+def test_a_bucket_without_any_keys_brings_a_warning(directory: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    for name in ("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"):
+        monkeypatch.delenv(name, raising=False)
+    flags = "--cluster", URL, "--port", "12380", "--files-bucket", "http://127.0.0.1:1/chat"
+    result = invoke("serve", "--check", "--data-dir", str(directory), *flags)
+    assert (result.exit_code, "neither --files-bucket-keys" in " ".join(result.stderr.split())) == (0, True)
+
+
+@pytest.mark.parametrize(
+    "line", ["AWS_SECRET_ACCESS_KEY=hush", "export AWS_ACCESS_KEY_ID=hush", "aws_session_token = hush"]
+)
+def test_a_file_of_keys_that_is_given_as_the_configuration_is_not_quoted(tmp_path: Path, line: str) -> None:
+    (path := tmp_path / "bucket.keys").write_text(f"{line}\n")
+    result = invoke("serve", "--check", "--config", str(path))
+    assert (result.exit_code, "hush" in result.output) == (2, False), result.output
+
+
 @pytest.mark.parametrize(
     ("text", "warning"),
     [(None, "No such file"), ("id:hush", "NAME=value"), ("AWS_ACCESS_KEY_ID=id\nAWS_SECRET_ACCESS_KEY=hush", "")],
