@@ -44,6 +44,7 @@ ENGLISH_STARTS = (
     *("This passkey is", "The passkey", "This is not the JSON", "Another account has just taken this endpoint"),
     *("An administrator has just changed", "The chat's address cannot have a query"),
     *("A mailed invite is for one", "A password needs a user", "Port 465 expects TLS", "You have no address here"),
+    "ReplyTo must be",
 )
 """How the details begin that may stay English although their code is not above. Only a bug or a race causes them."""
 FILLED = {

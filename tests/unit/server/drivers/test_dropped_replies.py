@@ -80,7 +80,7 @@ def test_reply_with_require_thread_is_refused_if_its_parent_is_gone(forum, post)
 @pytest.mark.parametrize("post", [as_json, as_form, as_frame])
 def test_reply_to_that_is_no_id_gets_a_warning_or_is_refused_with_require_thread(forum, post):
     reply = {"ReplyTo": str(forum.write(forum.zoe, "kept"))}
-    assert [post(forum, reply), post(forum, reply | {"RequireThread": True})] == ["dropped", "reply_to_wrong_type"]
+    assert [post(forum, reply), post(forum, reply | {"RequireThread": True})] == ["dropped", "message_not_found"]
 
 
 @pytest.mark.parametrize(

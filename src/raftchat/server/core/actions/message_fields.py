@@ -128,7 +128,7 @@ def conversation_members(
             Following.of(services).begin_to_reply(room, root)
     elif parent is not None and body.get("RequireThread") is True:
         if type(parent) is not int:
-            raise Problem("reply_to_wrong_type", "`ReplyTo` must be a message's ID, as a number.", kind="invalid_body")
+            raise Problem("message_not_found", "ReplyTo must be a message's ID, as a number.")
         raise message_not_found(room, parent)
     text = body.get("Message") if mentioning is None else mentioning
     # A longer text is about to be refused.

@@ -242,7 +242,7 @@ KINDS = {
         "`code` names the field and its fault. Most fields have codes that end in `_missing`, `_wrong_type` and"
         " `_invalid`, such as `archived_wrong_type`. These are the codes with further checks or other names:\n\n"
         "- a post: `message_…` or `room_…` with `missing`, `wrong_type`, `empty`, `too_long`, `nul` or"
-        " `invalid_utf8`; with `RequireThread`, `reply_to_wrong_type`;\n"
+        " `invalid_utf8`;\n"
         "- its files: `files_invalid`, `files_too_many`, `file_name_invalid`;\n"
         "- a poll: `question_…` and `options_…` with `missing`, `wrong_type` or `invalid`; `multiple_wrong_type`;\n"
         "- a room: `users_invalid`; `topic_…` and `title_…` with `too_long` or `control_character`;"
