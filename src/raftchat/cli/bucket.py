@@ -128,10 +128,10 @@ def _claim_warning(found: dict[str, Any]) -> str:
     if found["State"] in ("moving_in", "in_use"):
         return ""
     return (
-        f"From now on this cluster writes and deletes in {found['URL']}. If the original or another copy of it still "
-        f"runs, that can only read there, and after {format_duration(found['KeepMs'])} it begins to lose the files "
-        "that this cluster does not need. So does a stopped one: export in time what only it holds. A copy for a "
-        "test should not claim the bucket."
+        f"After the claim, this cluster writes and deletes in {found['URL']}. If the original or another copy of it "
+        f"still runs, that can only read there, and after {format_duration(found['KeepMs'])} it begins to lose the "
+        "files that this cluster does not need. So does a stopped one: export in time what only it holds. A copy "
+        "for a test should not claim the bucket."
     )
 
 
@@ -217,9 +217,10 @@ def _show(found: dict[str, Any]) -> None:
         output.say("Some files have not come back. Keep --files-bucket and the prefix: the nodes keep trying.")
     elif state == "moved_out":
         click.echo()
+        removal = "You can remove --files-bucket. " if any(each["Bucket"] for each in found["Members"]) else ""
         output.say(
-            "All nodes have all files. You can remove --files-bucket. Delete the prefix once the backups from before "
-            "the move are gone, unless another copy of this chat uses it."
+            f"All nodes have all files. {removal}Delete the prefix once the backups from before the move are gone, "
+            "unless another copy of this chat uses it."
         )
 
 

@@ -44,7 +44,7 @@ The new server takes the place of node {node}, unless that is up again by then.
 The old one is removed at that moment. The new one copies all messages and
 files, and then votes."""
 BUCKET = """
-The files in the bucket are not copied, and the token does not bring its keys.
+It leaves out the files in the bucket. The token lacks the bucket's keys.
 Put them into a file there, and add --files-bucket-keys FILE to the command."""
 NEW_ADDRESS = "If it has another address, correct your DNS records or your proxy afterwards."
 DOWN = """

@@ -74,6 +74,8 @@ def test_the_prefix_may_go_only_if_the_move_out_has_brought_all_files(team, ada,
     team.reports = {node: {"Files": files} for node in team.reports}
     code, text = said(ada.run("bucket", "--wait"))
     assert (code, "Keep --files-bucket" in text, "Delete the prefix" in text) == (bool(gone), bool(gone), not gone)
+    team.reports = {node: {"Files": files, "Bucket": None} for node in team.reports}
+    assert "You can remove" not in said(ada.run("bucket"))[1]
 
 
 def test_a_member_with_a_mistyped_prefix_stands_out(team, ada):

@@ -170,7 +170,8 @@ class Puller:
             self.catch_up()
             if self._throttle.seen(Holding.NOWHERE, time.monotonic()) is not None:
                 log.error(
-                    "A file is gone: no member has an intact copy. Copy it from a backup to any member",
+                    "A file is gone: no member has an intact copy. Copy it from a backup to any member, or from the "
+                    "store's own backup into the bucket if there is one",
                     extra={"path": self._store.path(digest)},
                 )
 

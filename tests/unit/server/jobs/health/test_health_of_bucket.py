@@ -125,13 +125,18 @@ def test_a_copy_is_told_to_claim_or_to_move_out(team):
     assert team.problems() == []
 
 
-def test_the_remedy_for_a_low_disk_names_the_cache_and_its_size(team):
+@pytest.mark.parametrize(
+    ("max_bytes", "advice"),
+    [(5 << 20, "lower `--files-cache`: the cache takes 5.0 MiB"), (1 << 20, "The cache is 4.0 MiB over its limit")],
+)
+def test_the_remedy_for_a_low_disk_says_to_lower_the_caches_limit_only_if_that_helps(team, max_bytes, advice):
     team.move_in()
     team.reports[2] = {
         "Disk": {"FreeBytes": 1, "SizeBytes": 1 << 30, "BytesPerDay": 0},
-        "Bucket": {"CacheBytes": 5 << 20},
+        "Bucket": {"CacheBytes": 5 << 20, "CacheMaxBytes": max_bytes},
     }
-    assert "lower `--files-cache`: the cache takes 5.0 MiB" in team.health()["Problems"][0]["Remedy"]
+    remedy = team.health()["Problems"][0]["Remedy"]
+    assert (advice in remedy, remedy.count("he cache ")) == (True, 1)
 
 
 def test_a_store_with_versions_gives_a_hint_that_can_be_dismissed(team):

@@ -78,8 +78,8 @@ def _failing_disk(facts: Facts, member: Member) -> Iterator[Finding]:
 def _files(facts: Facts) -> Iterator[Finding]:
     if gone := max(member.files.gone for member in facts.status.members):
         remedy = (
-            "`raft-chat verify` names them. Copy each from a backup's folder `files` into a node's under a temporary "
-            "name, give it to the node's user, and rename it. Or delete their messages."
+            "Copy each from a backup's folder `files` into a node's under a temporary name, give it to the node's "
+            "user, and rename it. Or delete their messages."
         )
         if facts.state.bucket and any(member.bucket for member in facts.status.members):
             remedy = (
@@ -88,6 +88,7 @@ def _files(facts: Facts) -> Iterator[Finding]:
             )
         elif facts.state.bucket:
             remedy = f"If they were in the bucket, give the nodes `--files-bucket` again. Else: {remedy}"
+        remedy = f"`raft-chat verify` names them. {remedy}"
         yield Finding("files_gone", 0, f"No node has an intact copy of {counted(gone, 'uploaded file')}.", remedy)
 
 

@@ -22,7 +22,11 @@ def _disk(facts: Facts, member: Member) -> Iterator[Finding]:
     elif disk is not None and disk.size_bytes and not disk.free_bytes:
         remedy += " Go on until `df` shows space as available: ext4 first refills its reserve for root, usually 5 %."
     if member.bucket and facts.state.files.objects and member.bucket.cache_bytes >= MIB:
-        remedy += f" Or lower `--files-cache`: the cache takes {format_size(member.bucket.cache_bytes)}."
+        if (over_bytes := member.bucket.cache_bytes - member.bucket.cache_max_bytes) >= MIB:
+            remedy += f" The cache is {format_size(over_bytes)} over its limit, and shrinks once the bucket works and"
+            remedy += " uploads pause."
+        else:
+            remedy += f" Or lower `--files-cache`: the cache takes {format_size(member.bucket.cache_bytes)}."
     if member.bucket and (waiting_bytes := facts.state.files.waiting_for_bucket[1]) >= MIB:
         remedy += f" Files of {format_size(waiting_bytes)} wait for the bucket: see `raft-chat bucket`."
     if member.disk_full:
