@@ -6,7 +6,7 @@ import json
 from contextlib import ExitStack, suppress
 
 import pytest
-from websockets.exceptions import InvalidMessage
+from websockets.exceptions import ConnectionClosed, InvalidMessage
 from websockets.sync.client import connect
 
 from tests.support.nodes.people import account, asked, register, token_of
@@ -20,7 +20,8 @@ class Caller:
 
     def at(self, node):
         def connected():
-            with suppress(OSError, InvalidMessage):  # A killed worker may hold the port a moment longer.
+            # A killed worker may hold the port a moment longer.
+            with suppress(OSError, InvalidMessage, ConnectionClosed):
                 url = f"{node.url.replace('http', 'ws')}/ws?built_in_calls=true"
                 return connect(url, additional_headers=bearer(self.token))
 
