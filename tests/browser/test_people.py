@@ -45,6 +45,7 @@ def test_two_people_talk_by_keyboard_and_by_touch(new_context: NewContext, node:
     check(grace)
     grace.get_by_role("button", name="Save", exact=True).tap()
     expect(ada.locator("#topic")).to_have_text("Where <b>to</b> eat")
+    expect(grace.locator("#topic-form-text")).to_be_hidden()
     grace.fill("#message", "yes")
     expect(ada.locator("#typing")).to_have_text(re.compile("Grace. is typing"))
     check(ada)

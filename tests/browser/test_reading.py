@@ -207,6 +207,7 @@ def test_a_room_opens_at_the_first_unread_message(page: Page, node: Node) -> Non
         node.must_post("ops", f"read {n}")
     visit(page, node, "/#/ops")
     expect(page.get_by_text("read 2", exact=True)).to_be_in_viewport()
+    expect(room_link(page, "ops")).to_have_accessible_name("ops")  # The list of rooms may come after the messages.
     page.goto(f"{node.url}/#/general")
     expect(page.locator("#title")).to_have_text("general")
     for n in range(50):
