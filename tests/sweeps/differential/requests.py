@@ -27,6 +27,7 @@ from raftchat.ipc.frames import Refusal
 from raftchat.server.drivers.fast_path.commands import CommandCycle
 from tests.support.fuzz import Mutator
 from tests.support.server.socketless_worker import Connection, Way, Worker
+from tests.support.steady_loop import run_steadily
 from tests.sweeps.differential import bodies
 
 _STEPS = 150
@@ -324,7 +325,7 @@ def _fuzz(seed: int, other: Way) -> Counter[str]:
         return story.cases
 
     with tempfile.TemporaryDirectory(prefix="raft-chat-fuzz-") as name:
-        cases = asyncio.run(run(Path(name)))
+        cases = run_steadily(run(Path(name)))
     assert not errors
     return cases
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import itertools
+import time
 from collections import Counter
 
 import pytest
@@ -34,3 +36,11 @@ def test_c_and_python_agree(name: str, first: int) -> None:
     print(f'To repeat it: make fuzz MINUTES=1 FUZZ_ARGS="--seed {first}"')
     cases = sum((FUZZERS[name](seed) for seed in range(first, first + 4)), Counter[str]())
     assert first not in FIRST_SEEDS or all(cases[outcome] >= 20 for outcome in OUTCOMES[name]), cases
+
+
+def test_a_stalled_process_is_no_difference_between_the_workers(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A request that timed out in only one of the two would be reported as one."""
+    usual = FUZZERS["requests"](0)
+    with monkeypatch.context() as patch:
+        patch.setattr(time, "monotonic", itertools.count(time.monotonic(), 60).__next__)
+        assert FUZZERS["requests"](0) == usual
