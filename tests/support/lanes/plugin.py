@@ -2,7 +2,7 @@
 
     python -m pytest -p tests.support.lanes.plugin --lane test-output/unit
 
-`unit.times.tsv` gets what each test cost, and `unit.figures.txt` what tests measured.
+`unit.times.tsv` gets what each test cost, `unit.figures.txt` what tests measured, and `unit.failures.txt` what failed.
 """
 
 import fcntl
@@ -109,11 +109,15 @@ class Files:
 
     def __init__(self, lane):
         lane.parent.mkdir(parents=True, exist_ok=True)
-        self._times, self._figures = (Path(f"{lane}.{kind}").resolve() for kind in ("times.tsv", "figures.txt"))
+        kinds = "times.tsv", "figures.txt", "failures.txt"
+        self._times, self._figures, self._failures = (Path(f"{lane}.{kind}").resolve() for kind in kinds)
         self._times.write_text("\t".join(COLUMNS) + "\n")
         self._figures.unlink(missing_ok=True)
+        self._failures.unlink(missing_ok=True)
 
     def pytest_runtest_logreport(self, report):
+        if report.failed:
+            _append(self._failures, f"{report.nodeid} ({report.when})\n{report.longreprtext}\n")
         if not hasattr(report, "cost"):
             return
         *seconds, nodes = report.cost

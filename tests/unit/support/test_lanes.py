@@ -75,6 +75,14 @@ def test_lane_writes_the_measurements_of_tests_to_a_file(lane):
 
 
 @pytest.mark.slow
+def test_lane_writes_each_failure_to_a_file(lane):
+    folder, _ = lane
+    failures = (folder / "test-output/sample.failures.txt").read_text()
+    assert failures.startswith("test_sample.py::test_fails (call)\n")
+    assert '>       assert "left" == "right"' in failures
+
+
+@pytest.mark.slow
 def test_each_test_is_recorded_with_the_nodes_that_it_started(lane):
     folder, _ = lane
     assert [row["nodes"] for row in read(folder / "test-output/sample.times.tsv")] == ["1"] + ["0"] * 202
