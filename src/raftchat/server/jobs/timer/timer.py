@@ -98,7 +98,9 @@ class Timer:
         services = self._services
         while self._leads and self._has_work() and await services.keeps_up():
             state, time = services.replica.state, await trusted_time(services)
-            if time.doubts(min(state.schedule.rows.next_time_ms, state.status_ends.next_ms)):
+            first_ms = min(state.schedule.rows.next_time_ms, state.status_ends.next_ms)
+            # What fell due during the election, or before this leader first read its clock, is no sign of a wrong one.
+            if time.doubts(first_ms + services.config.clock_leap_max_ms):
                 return
             now_ms = time.now_ms if time.is_log_ahead else int(self._now_ms())
             limit_ms = now_ms if time.is_log_ahead and state.level >= LIMIT_LEVEL else 0

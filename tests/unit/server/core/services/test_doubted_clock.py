@@ -184,6 +184,13 @@ def test_doubted_clock_delays_no_scheduled_message_if_none_was_overdue_at_the_st
     assert desk.posted() == ["soon"]
 
 
+@pytest.mark.parametrize(("overdue_s", "posted"), [(2, ["due"]), (59, ["due"]), (61, [])])
+def test_doubted_clock_delays_no_scheduled_message_that_fell_due_during_a_failover(desk, overdue_s, posted):
+    desk.schedule("due", 1 - overdue_s * 1000 / DAY_MS)
+    desk.on_day(1, NowMs=day(0), DoubtedFromMs=day(1))
+    assert desk.posted() == posted
+
+
 @pytest.mark.parametrize("desk", [4], indirect=True)
 def test_time_limit_in_a_tick_entry_is_ignored_below_level_5(desk):
     desk.commit(Tick(day(0)).command())
