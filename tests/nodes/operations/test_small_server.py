@@ -29,6 +29,7 @@ from tests.support import released
 from tests.support.nodes.cluster import Cluster, Node, change_version, raft_chat
 from tests.support.nodes.memory_cap import MemoryCap, memory_cap
 from tests.support.plain import NO_TLS
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.deep, pytest.mark.no_fork, pytest.mark.timeout(1800)]
 
@@ -103,9 +104,12 @@ class Day:
         self.node.start(*self.cap.inside)
         await asyncio.to_thread(self.node.wait_ready, 300)
 
+    def is_indexing(self) -> bool:
+        """Whether the search index lacks much of the history. It never has the newest segment, so some lag remains."""
+        return self.node.metrics()["raftchat_store_search_lag_entries"] > HISTORY / 10
+
     async def until_indexed(self) -> None:
-        """Wait until the history is in the search index. The newest segment never is, so some lag remains."""
-        while (await asyncio.to_thread(self.node.metrics))["raftchat_store_search_lag_entries"] > HISTORY / 10:  # noqa: ASYNC110
+        while await asyncio.to_thread(self.is_indexing):  # noqa: ASYNC110
             await asyncio.sleep(1)
 
     def browser(self, **headers: str) -> httpx2.AsyncClient:
@@ -197,7 +201,8 @@ class Day:
             change_version(self.node, raft_chat())
             await self.start()
         async with self.phase("the afternoon, while the index is rebuilt"):
-            assert self.node.metrics()["raftchat_store_search_lag_entries"] > HISTORY / 10
+            # The gauge is 0 until the indexer has made its first step.
+            await asyncio.to_thread(wait_for, "the rebuild of the index", self.is_indexing)
             await asyncio.gather(self.half(raft_chat()), each(LANGUAGES, self.load_page))
         async with self.phase("the evening"):
             await self.check_nothing_is_lost()
