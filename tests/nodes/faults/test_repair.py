@@ -274,6 +274,8 @@ def test_a_node_that_still_serves_is_not_restarted_while_the_cluster_needs_it(ne
     node, away = cluster.followers()
     assert away.stop() == 0
     wait_for("it knows", lambda: not node.get("/raft").json()["Members"][away.id - 1]["Connected"])
+    # A node that needs a damaged page to apply an entry cannot go on, and restarts at once.
+    wait_for("all is applied", lambda: node.get("/raft").json()["Store"]["Lag"] == 0)
     processes = node.processes()
     spoil_table(node)
     wait_for("it waits", lambda: "the other voters are no majority" in node.said())
