@@ -117,7 +117,8 @@ class Files:
 
     def pytest_runtest_logreport(self, report):
         if report.failed:
-            _append(self._failures, f"{report.nodeid} ({report.when})\n{report.longreprtext}\n")
+            sections = "".join(f"\n--- {name}\n{text}" for name, text in report.sections)
+            _append(self._failures, f"{report.nodeid} ({report.when})\n{report.longreprtext}{sections}\n")
         if not hasattr(report, "cost"):
             return
         *seconds, nodes = report.cost

@@ -38,6 +38,7 @@ def test_measures(record_property):
     record_property("figure", "7 posts")
 
 def test_fails():
+    print("a clue")
     assert "left" == "right"
 """
 
@@ -80,6 +81,7 @@ def test_lane_writes_each_failure_to_a_file(lane):
     failures = (folder / "test-output/sample.failures.txt").read_text()
     assert failures.startswith("test_sample.py::test_fails (call)\n")
     assert '>       assert "left" == "right"' in failures
+    assert "--- Captured stdout call\na clue" in failures
 
 
 @pytest.mark.slow
