@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 import orjson
 
 from raftchat import _log
-from raftchat.backup.backup import OnProgress
+from raftchat.backup.backup import ATTEMPTS, OnProgress
 from raftchat.backup.bucket_files import absent_files
 from raftchat.backup.copies import CLEAN_END, NO_CANDIDATE, Copy, RecoveryCandidate
 from raftchat.backup.failed_entries import LeftOut, replayed
@@ -27,6 +27,7 @@ from raftchat.chat.messages.rendering import render_messages
 from raftchat.chat.rooms.visibility import people_seen_by
 from raftchat.chat.state import ChatState
 from raftchat.common.units import TIME_MAX_MS, rfc3339
+from raftchat.datadir import segment_files, snapshot
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.files import sync_directory
 from raftchat.import_export.exported_files import NO_ACCESS, BucketAccess, ExportedFiles
@@ -85,7 +86,23 @@ def export(
 
 
 def read_directory(data_dir: str, write: _Write) -> Written:
-    """Call `write` with the directory's state and log. If it meets damage, call it with an older snapshot's."""
+    """Call `write` with the directory's state and log. Starts again if a running node has deleted files meanwhile."""
+    for _ in range(ATTEMPTS):
+        before = _stored_paths(data_dir)
+        try:
+            return _read_once(data_dir, write)
+        except (FileNotFoundError, CorruptFile, _log.LogError):
+            if before <= _stored_paths(data_dir):
+                raise
+    raise StorageError(f"{data_dir}: the node kept replacing its files; make a backup, and export that")
+
+
+def _stored_paths(data_dir: str) -> set[str]:
+    return {*segment_files.paths(os.path.join(data_dir, "log")), *snapshot.paths(os.path.join(data_dir, "snapshots"))}
+
+
+def _read_once(data_dir: str, write: _Write) -> Written:
+    """Call `write` with the newest state. If it meets damage, call it with an older snapshot's."""
     copy = Copy(data_dir)
     failure: Exception | None = None
     for candidate in _candidates(copy):

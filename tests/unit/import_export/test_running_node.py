@@ -1,0 +1,60 @@
+"""An export outlasts a node that deletes replaced files at once, as on a full disk or with `--delete-grace 0s`."""
+
+import os
+
+import orjson
+import pytest
+
+from raftchat.backup.backup import ATTEMPTS
+from raftchat.datadir import snapshot
+from raftchat.import_export import exporting
+from tests.support.storage.data_dir import DataDir
+
+
+@pytest.fixture
+def node(tmp_path):
+    node = DataDir(tmp_path / "node")
+    node.post("hall", 3)
+    node.seal()
+    yield node
+    node.close()
+
+
+def compact(node):
+    """Post and seal, then compact all sealed segments and delete what they replace."""
+    node.post("hall")
+    node.seal()
+    for path in node.compact(0, len(node.log.segments()) - 2):
+        os.unlink(path)
+    snapshot.prune(str(node.path / "snapshots"))
+
+
+def exported(node, monkeypatch, disturb, times):
+    """Export while `disturb` follows each of the first `times` listings of the files. Returns the messages' texts."""
+    disturbances, copy_of = [disturb] * times, exporting.Copy
+
+    def disturbed_copy(directory):
+        copy = copy_of(directory)
+        if disturbances:
+            disturbances.pop()(node)
+        return copy
+
+    monkeypatch.setattr(exporting, "Copy", disturbed_copy)
+    exporting.export(str(node.path), str(path := node.path.with_name("team.jsonl")), lambda done, total: None)
+    return [line["Message"] for line in map(orjson.loads, path.read_bytes().splitlines()) if "Message" in line]
+
+
+@pytest.mark.parametrize("times", [1, ATTEMPTS - 1])
+def test_export_starts_again_if_the_node_deletes_files_that_it_has_listed(node, monkeypatch, times):
+    assert exported(node, monkeypatch, compact, times) == list(node.posts["hall"].values())
+
+
+def test_export_gives_up_and_leaves_no_file_if_the_node_disturbs_every_attempt(node, monkeypatch):
+    with pytest.raises(exporting.StorageError, match="the node kept replacing its files"):
+        exported(node, monkeypatch, compact, ATTEMPTS)
+    assert os.listdir(node.path.parent) == ["node"]
+
+
+def test_export_names_the_fault_if_a_segment_stays_missing(node, monkeypatch):
+    with pytest.raises(exporting.CorruptFile):
+        exported(node, monkeypatch, lambda node: os.unlink(node.log.segments()[0].path), 1)
