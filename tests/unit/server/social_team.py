@@ -73,4 +73,4 @@ def team(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[People]:
         team.commit(raise_level(2))
         team.say("hall", "hello")
         yield team
-        assert ChatState.decode(team.state.encode()).encode() == team.state.encode()
+        assert ChatState.decode(encoded := team.worker.call(team.state.encode)).encode() == encoded

@@ -33,7 +33,7 @@ def office(tmp_path: Path) -> Iterator[Office]:
         office = Office(worker)
         office.commit(raise_level(3))
         yield office
-        assert ChatState.decode(office.state.encode()).encode() == office.state.encode()
+        assert ChatState.decode(encoded := office.worker.call(office.state.encode)).encode() == encoded
 
 
 def test_an_answer_reaches_who_asked_and_leaves_the_room_quiet(office: Office) -> None:

@@ -57,7 +57,7 @@ def shop(tmp_path: Path) -> Iterator[Workshop]:
         shop.commit(raise_level(3))
         shop.bot = make_bot(worker.client, "robot", "/deploy", token=admin)
         yield shop
-        assert ChatState.decode(shop.state.encode()).encode() == shop.state.encode()
+        assert ChatState.decode(encoded := shop.worker.call(shop.state.encode)).encode() == encoded
 
 
 def test_a_bot_posts_with_its_token_and_enters_private_rooms_like_anybody(shop: Workshop) -> None:

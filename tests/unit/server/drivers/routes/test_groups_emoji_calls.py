@@ -30,7 +30,7 @@ def team(tmp_path):
     with running_archive(tmp_path) as team:
         team.commit(raise_level(4), accounts.set_role(team.account("bob"), accounts.Role.ADMIN, ADMIN))
         yield team
-        assert ChatState.decode(team.state.encode()).encode() == team.state.encode()
+        assert ChatState.decode(encoded := team.worker.call(team.state.encode)).encode() == encoded
 
 
 def refused(answer, status, code):

@@ -31,7 +31,7 @@ def team(tmp_path: Path) -> Iterator[Team]:
         team = Team(worker)
         team.commit(raise_level(2))
         yield team
-        assert ChatState.decode(team.state.encode()).encode() == team.state.encode()
+        assert ChatState.decode(encoded := team.worker.call(team.state.encode)).encode() == encoded
 
 
 def test_counts_follow_from_the_mark_and_the_log(team: Team) -> None:

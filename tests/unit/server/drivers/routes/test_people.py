@@ -46,7 +46,7 @@ def office(tmp_path: Path) -> Iterator[Office]:
         office = Office(worker)
         office.commit(raise_level(3), account_commands.set_role(office.account("bob"), Role.ADMIN, By(LOCAL_ADMIN, "")))
         yield office
-        assert ChatState.decode(office.state.encode()).encode() == office.state.encode()
+        assert ChatState.decode(encoded := office.worker.call(office.state.encode)).encode() == encoded
 
 
 def test_people_are_shown_and_found_by_their_profile_and_the_address_stays_private(office: Office) -> None:

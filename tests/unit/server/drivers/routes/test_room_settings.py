@@ -62,7 +62,7 @@ def office(tmp_path: Path) -> Iterator[Office]:
         office.commit(raise_level(3), set_role(office.account("bob"), Role.ADMIN, ADMIN))
         office.first = office.post(office.yan, "first", "hall").json()["ID"]
         yield office
-        assert ChatState.decode(office.state.encode()).encode() == office.state.encode()
+        assert ChatState.decode(encoded := office.worker.call(office.state.encode)).encode() == encoded
 
 
 def refused(answer: httpx2.Response, code: str, status: int = 403) -> None:

@@ -31,7 +31,7 @@ def shelf(tmp_path: Path) -> Iterator[Shelf]:
         shelf = Shelf(worker)
         shelf.commit(raise_level(3))
         yield shelf
-        assert ChatState.decode(shelf.state.encode()).encode() == shelf.state.encode()
+        assert ChatState.decode(encoded := shelf.worker.call(shelf.state.encode)).encode() == encoded
 
 
 def test_saved_messages_are_listed_like_search_results_for_their_account_alone(shelf: Shelf) -> None:

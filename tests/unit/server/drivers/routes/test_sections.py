@@ -22,7 +22,7 @@ def team(worker):
     for room in "ab":
         team.say(room, "hello")
     yield team
-    assert ChatState.decode(team.state.encode()).encode() == team.state.encode()
+    assert ChatState.decode(encoded := team.worker.call(team.state.encode)).encode() == encoded
 
 
 def listed(team, field="Rooms", token=""):
