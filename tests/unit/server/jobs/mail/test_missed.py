@@ -45,6 +45,7 @@ def test_unread_mentions_keywords_and_direct_messages_come_in_one_mail_after_the
     )
     assert mail.links[0] == f"https://chat.example.org/#/a%20b/{first}"
     mailed.wait(DELAY_S)
+    mailed.settle()  # A mail that is sent but still in the queue would be sent again.
     with mailed.following():
         pass
     mailed.settle()
