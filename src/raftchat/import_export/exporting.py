@@ -86,7 +86,10 @@ def export(
 
 
 def read_directory(data_dir: str, write: _Write) -> Written:
-    """Call `write` with the directory's state and log. Starts again if a running node has deleted files meanwhile."""
+    """Read a data directory, and pass its state and log to `write`.
+
+    If a running node deletes a segment or snapshot during the read, this starts again, so `write` may run repeatedly.
+    """
     for _ in range(ATTEMPTS):
         before = _stored_paths(data_dir)
         try:
@@ -102,7 +105,7 @@ def _stored_paths(data_dir: str) -> set[str]:
 
 
 def _read_once(data_dir: str, write: _Write) -> Written:
-    """Call `write` with the newest state. If it meets damage, call it with an older snapshot's."""
+    """Pass a data directory's newest state and log to `write`. Falls back to an older snapshot if they are damaged."""
     copy = Copy(data_dir)
     failure: Exception | None = None
     for candidate in _candidates(copy):

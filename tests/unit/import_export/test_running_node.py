@@ -21,7 +21,7 @@ def node(tmp_path):
 
 
 def compact(node):
-    """Post and seal, then compact all sealed segments and delete what they replace."""
+    """Compact the node's log and delete the replaced files at once. Adds a segment first, so there is always work."""
     node.post("hall")
     node.seal()
     for path in node.compact(0, len(node.log.segments()) - 2):
@@ -30,7 +30,10 @@ def compact(node):
 
 
 def exported(node, monkeypatch, disturb, times):
-    """Export while `disturb` follows each of the first `times` listings of the files. Returns the messages' texts."""
+    """Export the node's directory and return the texts of the exported messages.
+
+    In the first `times` attempts, `disturb(node)` runs after the export has listed the files and before it reads them.
+    """
     disturbances, copy_of = [disturb] * times, exporting.Copy
 
     def disturbed_copy(directory):
@@ -56,5 +59,5 @@ def test_export_gives_up_and_leaves_no_file_if_the_node_disturbs_every_attempt(n
 
 
 def test_export_names_the_fault_if_a_segment_stays_missing(node, monkeypatch):
-    with pytest.raises(exporting.CorruptFile):
+    with pytest.raises(exporting.CorruptFile, match="log: it holds 0 of 3 messages; `raft-chat verify` tells more"):
         exported(node, monkeypatch, lambda node: os.unlink(node.log.segments()[0].path), 1)
