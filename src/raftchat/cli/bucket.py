@@ -24,7 +24,6 @@ _STATES = {
     "claimed_by_another": "read-only: another cluster has claimed it",
     "unclaimed": "read-only: this cluster has not claimed it",
 }
-_MARKERS = {None: "not asked yet", "": "has no marker"}
 
 EPILOG = f"""
 \b
@@ -205,7 +204,7 @@ def _show(found: dict[str, Any]) -> None:
         output.say(f"{'Progress':<15}{progress}")
     click.echo(f"\n{'NODE':>4}  {'CACHE':<22}  {'MISSING FILES':>13}  BUCKET")
     for member in found["Members"]:
-        output.echo(_member_row(member))
+        output.echo(_member_row(member, found["Team"]))
     for member in found["Members"]:
         if member["Bucket"] and member["Bucket"]["URL"] != found["URL"]:
             output.echo(f"Node {member['ID']} uses {member['Bucket']['URL']}")
@@ -224,10 +223,11 @@ def _show(found: dict[str, Any]) -> None:
         )
 
 
-def _member_row(member: dict[str, Any]) -> str:
+def _member_row(member: dict[str, Any], team: str) -> str:
     cache, access = "-", "no --files-bucket" if member["Answers"] else "(the node does not answer)"
     if own := member["Bucket"]:
         cache = f"{format_size(own['CacheBytes'])} of {format_size(own['CacheMaxBytes'])}"
-        access = f"fails: {own['Fault']}" if own["Fault"] else _MARKERS.get(own["Team"], "answers")
+        markers = {team: "answers", None: "not asked yet", "": "has no marker"}
+        access = f"fails: {own['Fault']}" if own["Fault"] else markers.get(own["Team"], "belongs to another team")
     missing = "-" if member["MissingFiles"] is None else member["MissingFiles"]
     return f"{member['ID']:>4}  {cache:<22}  {missing:>13}  {access}"

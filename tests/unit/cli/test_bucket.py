@@ -85,6 +85,23 @@ def test_a_member_with_a_mistyped_prefix_stands_out(team, ada):
     assert (code, "0 has no marker 3" in text, f"Node 2 uses {URL}m" in text) == (1, True, True)
 
 
+def test_a_member_with_the_prefix_of_another_team_stands_out(team, ada):
+    team.move_in()
+    team.reports[2] = {"Bucket": {"Team": "other"}}
+    code, text = said(ada.run("bucket"))
+    assert (code, "0 answers 2" in text, "0 belongs to another team 3" in text) == (1, True, True)
+
+
+@pytest.mark.parametrize(("gone", "state"), [(1, "moving in"), (2, "in use")])
+def test_files_that_no_node_has_do_not_keep_a_move_in_from_ending(team, ada, gone, state):
+    team.move_in()
+    team.share(b"abc")
+    team.share(b"defgh")
+    team.reports[1] = {"Files": {"Missing": gone, "Gone": gone}}
+    code, text = said(ada.run("bucket"))
+    assert (code, f"State {state}" in text, "No node has an intact copy" in text) == (1, True, True)
+
+
 def test_just_after_a_claim_a_missing_marker_is_awaited(team, ada):
     team.move_in()
     team.use.starts_ms = [(team.use.spared, now_ms())]

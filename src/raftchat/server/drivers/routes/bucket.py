@@ -38,7 +38,7 @@ _CHANGE_ERRORS = (400, 401, 403, 408, 409, 413, 415, 422, 503, 507)
 _STAGE = Rule(
     "`moving_in`: files wait to be copied. `unclaimed`: the cluster only reads, because it was restored, recovered or"
     " copied, or the marker is lost. `claimed_by_another`: it only reads, because another cluster writes. `moved_out`:"
-    " all members have all files again, except those of the problem `files_gone`."
+    " all members have all files again. The files of the problem `files_gone` hold up neither move."
 )
 
 
@@ -52,6 +52,7 @@ class BucketMember(Shape):
 
 class BucketStatus(Shape):
     url: Annotated[str, Rule("The `--files-bucket` of this node, or else the one that was last used.")]
+    team: Annotated[str, Rule("What this team writes as `Team` into the marker. Empty before its first claim.")]
     state: Annotated[Stage, _STAGE]
     files: Annotated[int, Rule("Files of messages that are verified in the bucket.")]
     bytes: int
@@ -95,6 +96,7 @@ async def _get(services: Services, request: Request) -> Response:
     codes = ("bucket_", "files_gone") if state.bucket else ("bucket_",)
     status = BucketStatus(
         services.config.files_bucket or state.bucket.use.url,
+        state.bucket.use.team,
         stage_of(facts),
         state.files.objects.count,
         state.files.objects.size_bytes,

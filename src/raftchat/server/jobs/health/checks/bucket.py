@@ -37,7 +37,8 @@ def stage_of(facts: Facts) -> Stage:
             return "claimed_by_another"
         if _needs_marker(facts, leader, marker):
             return "unclaimed"
-    return "moving_in" if facts.state.files.waiting_for_bucket[0] or bucket.use.is_in_doubt else "in_use"
+    gone = max(each.files.gone for each in facts.status.members)  # These would wait for ever.
+    return "moving_in" if facts.state.files.waiting_for_bucket[0] > gone or bucket.use.is_in_doubt else "in_use"
 
 
 def has_moved_out(facts: Facts, member: Member) -> bool:
