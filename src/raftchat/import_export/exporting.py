@@ -90,14 +90,19 @@ def read_directory(data_dir: str, write: _Write) -> Written:
 
     If a running node deletes a segment or snapshot during the read, this starts again, so `write` may run repeatedly.
     """
+    failure = ""
     for _ in range(ATTEMPTS):
+        if failure:
+            log.info("The node has replaced some of its files, so the export starts again")
         before = _stored_paths(data_dir)
         try:
             return _read_once(data_dir, write)
-        except (FileNotFoundError, CorruptFile, _log.LogError):
-            if before <= _stored_paths(data_dir):
+        except (FileNotFoundError, CorruptFile, _log.LogError) as error:
+            # A busy node always deletes something, so only a different error each time points to that cause.
+            if before <= _stored_paths(data_dir) or str(error) == failure:
                 raise
-    raise StorageError(f"{data_dir}: the node kept replacing its files; make a backup, and export that")
+            failure = str(error)
+    raise StorageError(f"{data_dir}: the node kept replacing its files ({failure}); make a backup, and export that")
 
 
 def _stored_paths(data_dir: str) -> set[str]:
@@ -114,6 +119,8 @@ def _read_once(data_dir: str, write: _Write) -> Written:
         except (CorruptFile, _log.LogError) as error:
             failure = failure or error  # In a copy of a running node, a snapshot may be ahead of the log.
             continue
+        except FileNotFoundError as error:
+            raise failure or error from None  # That an older snapshot was pruned must not hide the damage.
         if candidate.ends_because != CLEAN_END and copy.is_copy:
             log.warning("The export ends at entry %d: %s", candidate.last_index, candidate.ends_because)
         return written

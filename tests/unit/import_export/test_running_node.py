@@ -1,14 +1,16 @@
 """An export outlasts a node that deletes replaced files at once, as on a full disk or with `--delete-grace 0s`."""
 
 import os
+from pathlib import Path
 
 import orjson
 import pytest
 
+from raftchat._log import CorruptLog
 from raftchat.backup.backup import ATTEMPTS
 from raftchat.datadir import snapshot
 from raftchat.import_export import exporting
-from tests.support.storage.data_dir import DataDir
+from tests.support.storage.data_dir import DataDir, flip
 
 
 @pytest.fixture
@@ -48,12 +50,40 @@ def exported(node, monkeypatch, disturb, times):
 
 
 @pytest.mark.parametrize("times", [1, ATTEMPTS - 1])
-def test_export_starts_again_if_the_node_deletes_files_that_it_has_listed(node, monkeypatch, times):
+def test_export_starts_again_if_the_node_deletes_files_that_it_has_listed(node, monkeypatch, caplog, times):
+    caplog.set_level("INFO")
     assert exported(node, monkeypatch, compact, times) == list(node.posts["hall"].values())
+    assert caplog.text.count("the export starts again") == times
+
+
+def test_export_starts_again_if_the_node_deletes_files_while_it_lists_them(node, monkeypatch):
+    def fail(node):
+        compact(node)
+        raise exporting.CorruptFile("log", "a listed file is gone")
+
+    assert exported(node, monkeypatch, fail, 1) == list(node.posts["hall"].values())
+
+
+@pytest.mark.parametrize(("prunes", "retries"), [(False, 0), (True, 1)])
+def test_export_reports_lasting_damage_also_beside_a_busy_node(node, monkeypatch, caplog, prunes, retries):
+    def go_on(node):
+        node.post("hall")
+        node.seal()
+        if prunes:
+            snapshot.prune(str(node.path / "snapshots"))
+
+    caplog.set_level("INFO")
+    for _ in range(3):
+        go_on(node)
+    segment = Path(node.log.segments()[0].path)
+    flip(segment, segment.read_bytes().index(next(iter(node.posts["hall"].values())).encode()))
+    with pytest.raises(CorruptLog, match="the checksum does not match"):
+        exported(node, monkeypatch, go_on, ATTEMPTS)
+    assert caplog.text.count("the export starts again") == retries
 
 
 def test_export_gives_up_and_leaves_no_file_if_the_node_disturbs_every_attempt(node, monkeypatch):
-    with pytest.raises(exporting.StorageError, match="the node kept replacing its files"):
+    with pytest.raises(exporting.StorageError, match=r"the node kept replacing its files \(.*No such file"):
         exported(node, monkeypatch, compact, ATTEMPTS)
     assert os.listdir(node.path.parent) == ["node"]
 
