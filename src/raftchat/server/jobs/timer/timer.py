@@ -99,7 +99,7 @@ class Timer:
         while self._leads and self._has_work() and await services.keeps_up():
             state, time = services.replica.state, await trusted_time(services)
             first_ms = min(state.schedule.rows.next_time_ms, state.status_ends.next_ms)
-            # What fell due during the election, or before this leader first read its clock, is no sign of a wrong one.
+            # An item that is only slightly overdue, as after an election, is no sign of a wrong clock.
             if time.doubts(first_ms + services.config.clock_leap_max_ms):
                 return
             now_ms = time.now_ms if time.is_log_ahead else int(self._now_ms())

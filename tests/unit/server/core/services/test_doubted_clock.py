@@ -185,10 +185,20 @@ def test_doubted_clock_delays_no_scheduled_message_if_none_was_overdue_at_the_st
 
 
 @pytest.mark.parametrize(("overdue_s", "posted"), [(2, ["due"]), (59, ["due"]), (61, [])])
-def test_doubted_clock_delays_no_scheduled_message_that_fell_due_during_a_failover(desk, overdue_s, posted):
+def test_doubted_clock_delays_a_scheduled_message_only_if_it_was_over_a_minute_overdue(desk, overdue_s, posted):
     desk.schedule("due", 1 - overdue_s * 1000 / DAY_MS)
     desk.on_day(1, NowMs=day(0), DoubtedFromMs=day(1))
     assert desk.posted() == posted
+
+
+def test_doubted_clock_ends_no_status_that_was_long_overdue(desk):
+    assert desk.ask("PUT", "/me/profile", desk.yan, {"Status": "away", "StatusUntil": text_of(0.5)}).is_success
+    desk.on_day(0, DoubtedFromMs=day(1))
+    last_index = desk.state.applied_index
+    time_passes(desk.worker, 86_400)
+    desk.on_day(0, DoubtedFromMs=day(1))
+    status = desk.state.profiles.of(desk.state.accounts.named("yan").id).status
+    assert (status, desk.state.applied_index) == ("away", last_index + 1)
 
 
 @pytest.mark.parametrize("desk", [4], indirect=True)
