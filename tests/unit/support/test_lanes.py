@@ -55,6 +55,8 @@ def lane(request, tmp_path_factory):
     """The folder in which a lane ran the sample, and how that ended."""
     folder = tmp_path_factory.mktemp("lane")
     (folder / "test_sample.py").write_text(SAMPLE)
+    (folder / "test-output").mkdir()
+    (folder / "test-output/sample.failures.txt").write_text("a failure of an earlier run")
     plugins = "-p", "xdist.plugin", "-p", "tests.support.lanes.plugin", "-p", "tests.support.lanes.forks"
     options = "-q", "--no-header", "-o", "console_output_style=classic", *plugins
     return folder, python("pytest", *options, "--lane=test-output/sample", request.param, cwd=folder)
