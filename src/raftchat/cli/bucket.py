@@ -227,7 +227,7 @@ def _member_row(member: dict[str, Any], team: str) -> str:
     cache, access = "-", "no --files-bucket" if member["Answers"] else "(the node does not answer)"
     if own := member["Bucket"]:
         cache = f"{format_size(own['CacheBytes'])} of {format_size(own['CacheMaxBytes'])}"
-        markers = {team: "answers", None: "not asked yet", "": "has no marker"}
+        markers = {team: "answers", None: "not asked yet", "": "has no marker"}  # `team` may be empty too.
         access = f"fails: {own['Fault']}" if own["Fault"] else markers.get(own["Team"], "belongs to another team")
     missing = "-" if member["MissingFiles"] is None else member["MissingFiles"]
     return f"{member['ID']:>4}  {cache:<22}  {missing:>13}  {access}"

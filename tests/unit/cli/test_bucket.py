@@ -92,12 +92,18 @@ def test_a_member_with_the_prefix_of_another_team_stands_out(team, ada):
     assert (code, "0 answers 2" in text, "0 belongs to another team 3" in text) == (1, True, True)
 
 
-@pytest.mark.parametrize(("gone", "state"), [(1, "moving in"), (2, "in use")])
-def test_files_that_no_node_has_do_not_keep_a_move_in_from_ending(team, ada, gone, state):
+@pytest.mark.parametrize(("marker_team", "shown"), [(None, "not asked yet"), ("", "has no marker")])
+def test_before_the_first_claim_a_prefix_without_a_marker_is_shown_as_nobodys(team, ada, marker_team, shown):
+    team.reports[2] = {"Bucket": {"Team": marker_team}}
+    assert f"0 {shown} 3" in said(ada.run("bucket"))[1]
+
+
+@pytest.mark.parametrize(("gone", "state"), [(1, "moving in"), (2, "in use"), (3, "in use")])
+def test_move_in_ends_when_only_lost_files_are_left(team, ada, gone, state):
     team.move_in()
     team.share(b"abc")
     team.share(b"defgh")
-    team.reports[1] = {"Files": {"Missing": gone, "Gone": gone}}
+    team.reports = {node: {"Files": {"Missing": 3, "Gone": gone}} for node in team.reports}
     code, text = said(ada.run("bucket"))
     assert (code, f"State {state}" in text, "No node has an intact copy" in text) == (1, True, True)
 

@@ -188,7 +188,7 @@ class _NodeCollector(Collector):
         count, size_bytes = files.waiting_for_bucket
         yield _gauge("bucket_files", "With `--files-bucket`: files that the bucket has.", files.objects.count)
         yield _gauge("bucket_bytes", "Size of the files that the bucket has.", files.objects.size_bytes)
-        yield _gauge("bucket_waiting_files", "Files that are yet to be copied into the bucket.", count)
+        yield _gauge("bucket_waiting_files", "Files yet to be copied into the bucket, including lost ones.", count)
         yield _gauge("bucket_waiting_bytes", "Size of the files that are yet to be copied.", size_bytes)
         yield _gauge("bucket_cache_bytes", "Size of the bucket's files on this node's disk.", own.get("CacheBytes", 0))
         for key, (name, text) in _BUCKET_COUNTERS.items():

@@ -38,7 +38,8 @@ _CHANGE_ERRORS = (400, 401, 403, 408, 409, 413, 415, 422, 503, 507)
 _STAGE = Rule(
     "`moving_in`: files wait to be copied. `unclaimed`: the cluster only reads, because it was restored, recovered or"
     " copied, or the marker is lost. `claimed_by_another`: it only reads, because another cluster writes. `moved_out`:"
-    " all members have all files again. The files of the problem `files_gone` hold up neither move."
+    " all members have all files again. Files that no node has (problem `files_gone`) do not keep a move in or out"
+    " from ending."
 )
 
 
@@ -52,11 +53,11 @@ class BucketMember(Shape):
 
 class BucketStatus(Shape):
     url: Annotated[str, Rule("The `--files-bucket` of this node, or else the one that was last used.")]
-    team: Annotated[str, Rule("What this team writes as `Team` into the marker. Empty before its first claim.")]
+    team: Annotated[str, Rule("This team's ID in the bucket's marker, `owner.json`. Empty before the first claim.")]
     state: Annotated[Stage, _STAGE]
     files: Annotated[int, Rule("Files of messages that are verified in the bucket.")]
     bytes: int
-    waiting_files: Annotated[int, Rule("Files of messages that are yet to be copied into it.")]
+    waiting_files: Annotated[int, Rule("Files of messages that are yet to be copied into it, including lost ones.")]
     waiting_bytes: int
     keep_ms: Annotated[int, Rule("How long a deleted file stays in it: the longest `--files-keep` of the members.")]
     node: Annotated[int, Rule("The member that answers.")]

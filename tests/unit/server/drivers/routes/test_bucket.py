@@ -88,6 +88,14 @@ def test_a_bucket_that_has_lost_its_marker_is_claimed_again(team, marker):
     assert (team.bucket()["State"], team.bucket()["Problems"]) == ("in_use", [])
 
 
+def test_a_move_in_lasts_until_the_objects_are_checked_after_a_claim(team):
+    team.move_in()
+    team.commit(team.share(b"abc"))
+    team.marker = ABSENT
+    assert team.change("claim") == 204
+    assert (team.bucket()["State"], team.bucket()["WaitingFiles"]) == ("moving_in", 0)
+
+
 def test_a_move_out_needs_a_readable_bucket_and_room_on_each_disk(team):
     assert team.change("move-out") == "bucket_unused"
     team.move_in(is_copy=True)

@@ -37,7 +37,8 @@ def stage_of(facts: Facts) -> Stage:
             return "claimed_by_another"
         if _needs_marker(facts, leader, marker):
             return "unclaimed"
-    gone = max(each.files.gone for each in facts.status.members)  # These would wait for ever.
+    # A file that no node has can never be copied. Lost pictures count too, so a move may seem to end a little early.
+    gone = max(each.files.gone for each in facts.status.members)
     return "moving_in" if facts.state.files.waiting_for_bucket[0] > gone or bucket.use.is_in_doubt else "in_use"
 
 
