@@ -582,12 +582,14 @@ export type BucketMember = {
 
 export type BucketStatus = {
   URL: string;
+  ClaimedURL: string;
   Team: string;
   State: "claimed_by_another" | "in_use" | "moved_out" | "moving_in" | "moving_out" | "unclaimed" | "unused";
   Files: number;
   Bytes: number;
   WaitingFiles: number;
   WaitingBytes: number;
+  LostFiles: number;
   KeepMs: number;
   Node: number;
   Members: BucketMember[];
@@ -1228,6 +1230,7 @@ export type Member = {
     Bytes?: number;
     Missing?: number | null;
     Gone?: number;
+    GoneOfMessages?: number;
     CompleteIndex?: number;
     Unused?: number;
     CheckedIndex?: number;
@@ -2075,6 +2078,7 @@ export type Status = {
     Bytes?: number;
     Missing?: number | null;
     Gone?: number;
+    GoneOfMessages?: number;
     CompleteIndex?: number;
     Unused?: number;
     CheckedIndex?: number;

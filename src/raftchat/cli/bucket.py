@@ -116,7 +116,7 @@ def _change(url: str, act: str, force: bool) -> None:
 def _claim_warning(found: dict[str, Any]) -> str:
     """Return what the user must confirm before a claim. Empty if the claim is harmless, or will be refused."""
     own = next((each["Bucket"] for each in found["Members"] if each["ID"] == found["Node"]), None)
-    if not own or found["State"] == "unused":
+    if not own or found["State"] == "unused" or own["Team"] not in (None, "", found["Team"]):
         return ""
     if own["Team"] == "" and found["Files"]:
         return (
@@ -159,11 +159,11 @@ def _wait(url: str) -> dict[str, Any]:
 def _progress(found: dict[str, Any]) -> str:
     """Describe the progress of a move into or out of the bucket. Empty if no move is under way."""
     if found["State"] == "moving_in":
-        if not found["WaitingFiles"]:
+        if not (files_left := found["WaitingFiles"] - found["LostFiles"]):
             return "checking which files the bucket has"
         total_bytes = found["Bytes"] + found["WaitingBytes"]
         share = 100 * found["Bytes"] // max(1, total_bytes)
-        return f"{share} % of {format_size(total_bytes)} copied, {_files(found['WaitingFiles'])} to go"
+        return f"{share} % of {format_size(total_bytes)} copied, {_files(files_left)} to go"
     if found["State"] == "moving_out":
         pending = (each for each in found["Members"] if not each["HasMovedOut"])
         return "; ".join(f"node {each['ID']} {_move_out_progress(each)}" for each in pending)
@@ -193,10 +193,12 @@ def _show(found: dict[str, Any]) -> None:
     state = found["State"]
     rows = {"Bucket": found["URL"] or "none on this node", "State": _STATES.get(state, state.replace("_", " "))}
     if state == "unclaimed" and all(each["Code"] != "bucket_unclaimed" for each in found["Problems"]):
-        rows["State"] = "read-only: the prefix lacks its marker"
+        rows["State"] = "read-only: the prefix lacks this team's marker"
     if state not in ("unused", "moving_out", "moved_out"):
         rows["In the bucket"] = _files(found["Files"], found["Bytes"])
         rows["Waiting"] = _files(found["WaitingFiles"], found["WaitingBytes"])
+        if found["LostFiles"]:
+            rows["Waiting"] += f", {found['LostFiles']} of them lost"
         rows["Deleted files"] = f"stay for {format_duration(found['KeepMs'])}"
     for name, value in rows.items():
         output.echo(f"{name:<15}{value}")
@@ -218,8 +220,8 @@ def _show(found: dict[str, Any]) -> None:
         click.echo()
         removal = "You can remove --files-bucket. " if any(each["Bucket"] for each in found["Members"]) else ""
         output.say(
-            f"All nodes have all files. {removal}Delete the prefix once the backups from before the move are gone, "
-            "unless another copy of this chat uses it."
+            f"All nodes have all files. {removal}Delete {found['ClaimedURL']} once the backups from before the move "
+            "are gone, unless another copy of this chat uses it."
         )
 
 

@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from raftchat.chat.files.marker import ABSENT
+from raftchat.chat.files.marker import ABSENT, Marker
 from raftchat.cli import api, bucket
 from tests.support.server.bucket import URL, team
 from tests.support.server.health import now_ms
@@ -73,7 +73,7 @@ def test_the_prefix_may_go_only_if_the_move_out_has_brought_all_files(team, ada,
     files = {"CompleteIndex": team.use.left_index, "Missing": gone, "Gone": gone}
     team.reports = {node: {"Files": files} for node in team.reports}
     code, text = said(ada.run("bucket", "--wait"))
-    assert (code, "Keep --files-bucket" in text, "Delete the prefix" in text) == (bool(gone), bool(gone), not gone)
+    assert (code, "Keep --files-bucket" in text, f"Delete {URL}" in text) == (bool(gone), bool(gone), not gone)
     team.reports = {node: {"Files": files, "Bucket": None} for node in team.reports}
     assert "You can remove" not in said(ada.run("bucket"))[1]
 
@@ -98,14 +98,39 @@ def test_before_the_first_claim_a_prefix_without_a_marker_is_shown_as_nobodys(te
     assert f"0 {shown} 3" in said(ada.run("bucket"))[1]
 
 
-@pytest.mark.parametrize(("gone", "state"), [(1, "moving in"), (2, "in use"), (3, "in use")])
-def test_move_in_ends_when_only_lost_files_are_left(team, ada, gone, state):
+@pytest.mark.parametrize(
+    ("gone", "shown"),
+    [
+        (0, ("State moving in", "Waiting 2 files (8 B) Deleted", "2 files to go")),
+        (1, ("State moving in", "Waiting 2 files (8 B), 1 of them lost", "1 file to go")),
+        (2, ("State in use", "Waiting 2 files (8 B), 2 of them lost")),
+        (3, ("State in use", "Waiting 2 files (8 B), 2 of them lost")),
+    ],
+)
+def test_move_in_ends_when_only_lost_files_are_left(team, ada, gone, shown):
     team.move_in()
     team.share(b"abc")
     team.share(b"defgh")
-    team.reports = {node: {"Files": {"Missing": 3, "Gone": gone}} for node in team.reports}
+    team.reports = {node: {"Files": {"Missing": 5, "Gone": 4, "GoneOfMessages": gone}} for node in team.reports}
     code, text = said(ada.run("bucket"))
-    assert (code, f"State {state}" in text, "No node has an intact copy" in text) == (1, True, True)
+    assert (code, [each for each in (*shown, "No node has an intact copy") if each not in text]) == (1, [])
+
+
+def test_the_prefix_of_another_team_is_not_taken_for_a_copy_of_this_one(team, ada):
+    team.move_in()
+    team.marker = Marker("other", "claim9", 1, 0)
+    assert [each["Code"] for each in team.bucket()["Problems"]] == ["bucket_foreign"]
+    assert "read-only: the prefix lacks this team's marker" in ada.run("bucket").stdout
+    code, text = said(ada.run("bucket", "claim"))
+    assert (code, "belongs to another team" in text, "writes and deletes" in text) == (1, True, False)
+
+
+def test_after_a_move_out_the_advice_to_delete_names_the_prefix_that_the_team_used(team, ada):
+    team.move_in()
+    team.use.url = f"{URL}-before"
+    ada.done("bucket", "move-out")
+    team.reports = {node: {"Files": {"CompleteIndex": team.use.left_index}} for node in team.reports}
+    assert f"Delete {URL}-before once" in said(ada.run("bucket"))[1]
 
 
 def test_just_after_a_claim_a_missing_marker_is_awaited(team, ada):
@@ -119,7 +144,7 @@ def test_just_after_a_claim_a_missing_marker_is_awaited(team, ada):
 def test_a_lost_marker_is_not_shown_as_a_missing_claim(team, ada):
     team.move_in()
     team.marker = ABSENT
-    assert "read-only: the prefix lacks its marker" in ada.run("bucket").stdout
+    assert "read-only: the prefix lacks this team's marker" in ada.run("bucket").stdout
 
 
 @pytest.mark.parametrize("has_bucket", [False, True])

@@ -336,6 +336,21 @@ def test_a_file_is_gone_only_if_the_members_that_were_asked_are_todays(node: Nod
     assert holding is (Holding.NOWHERE if is_current else Holding.FAILED)
 
 
+def test_a_lost_picture_counts_as_a_file_of_messages_only_while_one_shows_it(node: Node, tmp_path: Path) -> None:
+    def counts():
+        local.round(node.state)
+        local.puller.fetch(digest).result()
+        return local.status()["Gone"], local.status()["GoneOfMessages"]
+
+    local, digest, files = alone(tmp_path), 64 * "0", node.state.files
+    files.keep(digest)
+    assert counts() == (1, 0)
+    files.references.add(b"a", 1, digest, 5)
+    assert counts() == (1, 1)
+    files.references.forget_message(b"a", 1)
+    assert counts() == (1, 0)
+
+
 @pytest.mark.parametrize("post", ["missing", "here", "shown before", "deleted at once"])
 def test_each_post_with_a_file_makes_the_directory_newer(node: Node, tmp_path: Path, post: str) -> None:
     """Else a restore would take an absent file for one that came while the copy was made, and end there."""

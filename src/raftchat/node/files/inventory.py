@@ -72,6 +72,7 @@ class Inventory:
         self._all_promised_ms = now_ms + self._promise_ms
         self._promised: dict[str, float] = {}
         self._unchecked: set[str] = set()
+        self._missing_outside_messages: set[str] = set()
         self._confirmed: tuple[float, int] | None = None
         self._is_scarce = False
         self._rows: _Walk | None = None
@@ -83,6 +84,11 @@ class Inventory:
     def complete_index(self) -> int:
         """This node has the files of all entries up to here, except those that are gone."""
         return self.missing.complete_index(self.checked_index or 0)
+
+    def count_gone_of_messages(self) -> int:
+        """Count the files that no member has, except those that are only pictures, scheduled or not yet posted."""
+        gone = self.missing.gone
+        return max(0, len(gone) - sum(digest in gone for digest in self._missing_outside_messages.copy()))
 
     def has(self, digest: str) -> bool:
         return digest not in self.damaged and self._store.has(digest)
@@ -213,15 +219,17 @@ class Inventory:
             self.evicted.pop(digest, None)
             self.missing.is_whole &= self.has(digest)
             raise
+        self._missing_outside_messages.discard(digest)
         if is_offloaded:
             self._check_cached(digest)
             return
         self.evicted.pop(digest, None)
         if needed_for_ms <= 0 or self.has(digest):
             self.missing.discard(digest)
-        elif (
-            digest in self.missing or len(self.missing.wanted) < 2 * WANTED_MAX or digest not in self._files.references
-        ):
+        elif digest not in self._files.references:
+            self._missing_outside_messages.add(digest)
+            self.missing.add(digest, after_index)
+        elif digest in self.missing or len(self.missing.wanted) < 2 * WANTED_MAX:
             self.missing.add(digest, after_index)
         else:
             self._relist_missing()

@@ -82,6 +82,7 @@ class LocalFiles:
             "Bytes": self._size_bytes,
             "Missing": count if index is not None and (count or is_whole) else None,
             "Gone": len(missing.gone),
+            "GoneOfMessages": inventory.count_gone_of_messages(),
             "Unused": max(0, len(inventory.surplus) - len(inventory.evicted)),
             "CheckedIndex": index or 0,
             "CompleteIndex": inventory.complete_index,

@@ -23,7 +23,7 @@ from raftchat.server.core.http.shape import Rule, Shape, parse
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.cluster import raft_status
 from raftchat.server.drivers.routes.request import query_of
-from raftchat.server.jobs.health.checks.bucket import Stage, has_moved_out, stage_of
+from raftchat.server.jobs.health.checks.bucket import Stage, has_moved_out, lost_files, stage_of
 from raftchat.server.jobs.health.members import ClusterStatus, MemberBucket
 from raftchat.server.jobs.health.report import HealthProblem, assess, health_of
 
@@ -37,9 +37,9 @@ _ALIVE_HEARTBEATS = 3
 _CHANGE_ERRORS = (400, 401, 403, 408, 409, 413, 415, 422, 503, 507)
 _STAGE = Rule(
     "`moving_in`: files wait to be copied. `unclaimed`: the cluster only reads, because it was restored, recovered or"
-    " copied, or the marker is lost. `claimed_by_another`: it only reads, because another cluster writes. `moved_out`:"
-    " all members have all files again. Files that no node has (problem `files_gone`) do not keep a move in or out"
-    " from ending."
+    " copied, or the prefix lacks this team's marker. `claimed_by_another`: it only reads, because another cluster of"
+    " this team writes. `moved_out`: all members have all files again. Files that no node has (problem `files_gone`) do"
+    " not keep a move in or out from ending."
 )
 
 
@@ -53,12 +53,14 @@ class BucketMember(Shape):
 
 class BucketStatus(Shape):
     url: Annotated[str, Rule("The `--files-bucket` of this node, or else the one that was last used.")]
+    claimed_url: Annotated[str, Rule("The prefix that this team last wrote to. Empty before the first claim.")]
     team: Annotated[str, Rule("This team's ID in the bucket's marker, `owner.json`. Empty before the first claim.")]
     state: Annotated[Stage, _STAGE]
     files: Annotated[int, Rule("Files of messages that are verified in the bucket.")]
     bytes: int
     waiting_files: Annotated[int, Rule("Files of messages that are yet to be copied into it, including lost ones.")]
     waiting_bytes: int
+    lost_files: Annotated[int, Rule("Those of `WaitingFiles` that no member has.")]
     keep_ms: Annotated[int, Rule("How long a deleted file stays in it: the longest `--files-keep` of the members.")]
     node: Annotated[int, Rule("The member that answers.")]
     members: list[BucketMember]
@@ -97,11 +99,13 @@ async def _get(services: Services, request: Request) -> Response:
     codes = ("bucket_", "files_gone") if state.bucket else ("bucket_",)
     status = BucketStatus(
         services.config.files_bucket or state.bucket.use.url,
+        state.bucket.use.url,
         state.bucket.use.team,
         stage_of(facts),
         state.files.objects.count,
         state.files.objects.size_bytes,
         *state.files.waiting_for_bucket,
+        lost_files(facts),
         max(keeps_ms, default=0),
         facts.status.id,
         members,

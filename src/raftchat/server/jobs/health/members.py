@@ -135,6 +135,7 @@ class DnsCommand(Shape):
 class Files(Shape):
     missing: int | None = None
     gone: int = 0
+    gone_of_messages: int = 0
     complete_index: int = 0
     error: str = ""
 

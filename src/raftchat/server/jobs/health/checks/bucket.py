@@ -34,12 +34,17 @@ def stage_of(facts: Facts) -> Stage:
     leader = next((each for each in facts.status.members if each.id == facts.status.leader), None)
     if leader and (marker := _marker(leader)) and not bucket.owns(epoch, marker):
         if marker.team:
-            return "claimed_by_another"
+            return "claimed_by_another" if marker.team == bucket.use.team else "unclaimed"
         if _needs_marker(facts, leader, marker):
             return "unclaimed"
-    # A file that no node has can never be copied. Lost pictures count too, so a move may seem to end a little early.
-    gone = max(each.files.gone for each in facts.status.members)
-    return "moving_in" if facts.state.files.waiting_for_bucket[0] > gone or bucket.use.is_in_doubt else "in_use"
+    has_work = facts.state.files.waiting_for_bucket[0] > lost_files(facts) or bucket.use.is_in_doubt
+    return "moving_in" if has_work else "in_use"
+
+
+def lost_files(facts: Facts) -> int:
+    """Count the files that wait for the bucket but cannot be copied, because no member has them."""
+    gone = max(each.files.gone_of_messages for each in facts.status.members)
+    return min(gone, facts.state.files.waiting_for_bucket[0])
 
 
 def has_moved_out(facts: Facts, member: Member) -> bool:
