@@ -74,6 +74,7 @@ def export(
     for path in (destination, files_folder(destination)):
         if os.path.lexists(path):
             raise StorageError(f"{path} exists; remove it, or choose another name")
+    os.stat(os.path.dirname(destination) or ".")  # A mistyped folder must not look like a file that the node deleted.
 
     def write(state: ChatState, reader: _log.LogReader) -> Written:
         files = ExportedFiles(state, data_dir, bucket, on_progress)
@@ -98,8 +99,9 @@ def read_directory(data_dir: str, write: _Write) -> Written:
         try:
             return _read_once(data_dir, write)
         except (FileNotFoundError, CorruptFile, _log.LogError) as error:
-            # A busy node always deletes something, so only a different error each time points to that cause.
-            if before <= _stored_paths(data_dir) or str(error) == failure:
+            # A busy node always deletes something. The same error twice, in a file that stays, is lasting damage.
+            after = _stored_paths(data_dir)
+            if before <= after or (str(error) == failure and getattr(error, "path", None) in after):
                 raise
             failure = str(error)
     raise StorageError(f"{data_dir}: the node kept replacing its files ({failure}); make a backup, and export that")
@@ -120,7 +122,8 @@ def _read_once(data_dir: str, write: _Write) -> Written:
             failure = failure or error  # In a copy of a running node, a snapshot may be ahead of the log.
             continue
         except FileNotFoundError as error:
-            raise failure or error from None  # That an older snapshot was pruned must not hide the damage.
+            # If the fallback snapshot was pruned meanwhile, report the damage that caused the fallback.
+            raise failure or error from None
         if candidate.ends_because != CLEAN_END and copy.is_copy:
             log.warning("The export ends at entry %d: %s", candidate.last_index, candidate.ends_because)
         return written

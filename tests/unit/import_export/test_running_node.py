@@ -61,7 +61,13 @@ def test_export_starts_again_if_the_node_deletes_files_while_it_lists_them(node,
         compact(node)
         raise exporting.CorruptFile("log", "a listed file is gone")
 
-    assert exported(node, monkeypatch, fail, 1) == list(node.posts["hall"].values())
+    assert exported(node, monkeypatch, fail, 3) == list(node.posts["hall"].values())
+
+
+def test_export_names_a_missing_folder_of_its_destination(node, tmp_path):
+    with pytest.raises(FileNotFoundError) as refusal:
+        exporting.export(str(node.path), str(tmp_path / "typo/team.jsonl"), lambda done, total: None)
+    assert refusal.value.filename == str(tmp_path / "typo")
 
 
 @pytest.mark.parametrize(("prunes", "retries"), [(False, 0), (True, 1)])
