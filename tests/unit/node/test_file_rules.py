@@ -336,7 +336,7 @@ def test_a_file_is_gone_only_if_the_members_that_were_asked_are_todays(node: Nod
     assert holding is (Holding.NOWHERE if is_current else Holding.FAILED)
 
 
-def test_a_lost_picture_counts_as_a_file_of_messages_only_while_one_shows_it(node: Node, tmp_path: Path) -> None:
+def test_a_lost_picture_counts_as_a_file_of_messages_only_while_a_message_shows_it(node, tmp_path):
     def counts():
         local.round(node.state)
         local.puller.fetch(digest).result()
@@ -344,6 +344,7 @@ def test_a_lost_picture_counts_as_a_file_of_messages_only_while_one_shows_it(nod
 
     local, digest, files = alone(tmp_path), 64 * "0", node.state.files
     files.keep(digest)
+    files.keep(64 * "1")  # This picture is missing too, but the other members have not been asked for it.
     assert counts() == (1, 0)
     files.references.add(b"a", 1, digest, 5)
     assert counts() == (1, 1)

@@ -86,8 +86,9 @@ class Inventory:
         return self.missing.complete_index(self.checked_index or 0)
 
     def count_gone_of_messages(self) -> int:
-        """Count the files that no member has, except those that are only pictures, scheduled or not yet posted."""
-        gone = self.missing.gone
+        """Count the files of posted messages that no member has."""
+        if not (gone := self.missing.gone):
+            return 0
         return max(0, len(gone) - sum(digest in gone for digest in self._missing_outside_messages.copy()))
 
     def has(self, digest: str) -> bool:
@@ -219,20 +220,14 @@ class Inventory:
             self.evicted.pop(digest, None)
             self.missing.is_whole &= self.has(digest)
             raise
-        self._missing_outside_messages.discard(digest)
         if is_offloaded:
             self._check_cached(digest)
             return
         self.evicted.pop(digest, None)
         if needed_for_ms <= 0 or self.has(digest):
-            self.missing.discard(digest)
-        elif digest not in self._files.references:
-            self._missing_outside_messages.add(digest)
-            self.missing.add(digest, after_index)
-        elif digest in self.missing or len(self.missing.wanted) < 2 * WANTED_MAX:
-            self.missing.add(digest, after_index)
+            self._unlist_missing(digest)
         else:
-            self._relist_missing()
+            self._list_missing(digest, after_index)
         if needed_for_ms == inf or not self._store.has(digest):
             self.surplus.pop(digest, None)
         elif digest in self.surplus or len(self.surplus) < 2 * SURPLUS_MAX:
@@ -240,8 +235,22 @@ class Inventory:
         else:
             self._relist_surplus()
 
-    def _check_cached(self, digest: str) -> None:
+    def _list_missing(self, digest: str, after_index: int) -> None:
+        if is_of_message := digest in self._files.references:
+            self._missing_outside_messages.discard(digest)
+        else:
+            self._missing_outside_messages.add(digest)
+        if digest in self.missing or len(self.missing.wanted) < 2 * WANTED_MAX or not is_of_message:
+            self.missing.add(digest, after_index)
+        else:
+            self._relist_missing()
+
+    def _unlist_missing(self, digest: str) -> None:
         self.missing.discard(digest)
+        self._missing_outside_messages.discard(digest)
+
+    def _check_cached(self, digest: str) -> None:
+        self._unlist_missing(digest)
         if not self._store.has(digest):
             self.surplus.pop(digest, None)
             self.evicted.pop(digest, None)
