@@ -582,7 +582,7 @@ export type BucketMember = {
 
 export type BucketStatus = {
   URL: string;
-  ClaimedURL: string;
+  OwnURL: string;
   Team: string;
   State: "claimed_by_another" | "in_use" | "moved_out" | "moving_in" | "moving_out" | "unclaimed" | "unused";
   Files: number;

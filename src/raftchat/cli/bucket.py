@@ -114,10 +114,15 @@ def _change(url: str, act: str, force: bool) -> None:
 
 
 def _claim_warning(found: dict[str, Any]) -> str:
-    """Return what the user must confirm before a claim. Empty if the claim is harmless, or will be refused."""
+    """Return what the user must confirm before a claim. Empty if the claim is harmless, or will be refused.
+
+    Raises RequestFailed if the node has found another team's marker.
+    """
     own = next((each["Bucket"] for each in found["Members"] if each["ID"] == found["Node"]), None)
-    if not own or found["State"] == "unused" or own["Team"] not in (None, "", found["Team"]):
+    if not own or found["State"] == "unused":
         return ""
+    if own["Team"] and own["Team"] != found["Team"]:
+        raise api.RequestFailed(f"{found['URL']} belongs to another team. Correct --files-bucket.")
     if own["Team"] == "" and found["Files"]:
         return (
             f"{found['URL']} has no marker, although {_files(found['Files'], found['Bytes'])} should be there. A "
@@ -219,17 +224,20 @@ def _show(found: dict[str, Any]) -> None:
     elif state == "moved_out":
         click.echo()
         removal = "You can remove --files-bucket. " if any(each["Bucket"] for each in found["Members"]) else ""
-        output.say(
-            f"All nodes have all files. {removal}Delete {found['ClaimedURL']} once the backups from before the move "
-            "are gone, unless another copy of this chat uses it."
-        )
+        deletion = "Do not delete the prefix: another team, or another cluster of this one, may use it."
+        if url := found["OwnURL"]:
+            deletion = (
+                f"Delete {url} once the backups from before the move are gone, unless a copy of this chat uses it."
+            )
+        output.say(f"All nodes have all files. {removal}{deletion}")
 
 
 def _member_row(member: dict[str, Any], team: str) -> str:
     cache, access = "-", "no --files-bucket" if member["Answers"] else "(the node does not answer)"
     if own := member["Bucket"]:
         cache = f"{format_size(own['CacheBytes'])} of {format_size(own['CacheMaxBytes'])}"
-        markers = {team: "answers", None: "not asked yet", "": "has no marker"}  # `team` may be empty too.
+        # Before the first claim `team` is empty, so the key "" must come after it.
+        markers = {team: "answers", None: "not asked yet", "": "has no marker"}
         access = f"fails: {own['Fault']}" if own["Fault"] else markers.get(own["Team"], "belongs to another team")
     missing = "-" if member["MissingFiles"] is None else member["MissingFiles"]
     return f"{member['ID']:>4}  {cache:<22}  {missing:>13}  {access}"

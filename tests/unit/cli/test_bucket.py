@@ -7,7 +7,7 @@ import pytest
 
 from raftchat.chat.files.marker import ABSENT, Marker
 from raftchat.cli import api, bucket
-from tests.support.server.bucket import URL, team
+from tests.support.server.bucket import TEAM, URL, team
 from tests.support.server.health import now_ms
 from tests.support.server.operator import Operator
 
@@ -93,7 +93,7 @@ def test_a_member_with_the_prefix_of_another_team_stands_out(team, ada):
 
 
 @pytest.mark.parametrize(("marker_team", "shown"), [(None, "not asked yet"), ("", "has no marker")])
-def test_before_the_first_claim_a_prefix_without_a_marker_is_shown_as_nobodys(team, ada, marker_team, shown):
+def test_before_the_first_claim_a_prefix_without_a_marker_is_not_shown_as_this_teams(team, ada, marker_team, shown):
     team.reports[2] = {"Bucket": {"Team": marker_team}}
     assert f"0 {shown} 3" in said(ada.run("bucket"))[1]
 
@@ -111,18 +111,41 @@ def test_move_in_ends_when_only_lost_files_are_left(team, ada, gone, shown):
     team.move_in()
     team.share(b"abc")
     team.share(b"defgh")
-    team.reports = {node: {"Files": {"Missing": 5, "Gone": 4, "GoneOfMessages": gone}} for node in team.reports}
+    team.reports[1] = team.reports[2] = {"Files": {"Missing": 5, "Gone": 4, "GoneOfMessages": gone}}
     code, text = said(ada.run("bucket"))
     assert (code, [each for each in (*shown, "No node has an intact copy") if each not in text]) == (1, [])
 
 
-def test_the_prefix_of_another_team_is_not_taken_for_a_copy_of_this_one(team, ada):
-    team.move_in()
+@pytest.mark.parametrize("is_copy", [False, True])
+def test_the_prefix_of_another_team_is_not_taken_for_a_copy_of_this_one(team, ada, is_copy):
+    team.move_in(is_copy=is_copy)
     team.marker = Marker("other", "claim9", 1, 0)
     assert [each["Code"] for each in team.bucket()["Problems"]] == ["bucket_foreign"]
     assert "read-only: the prefix lacks this team's marker" in ada.run("bucket").stdout
     code, text = said(ada.run("bucket", "claim"))
     assert (code, "belongs to another team" in text, "writes and deletes" in text) == (1, True, False)
+    refusal = team.ask("POST", "/team/bucket/claim", team.ada).json()["detail"]
+    assert refusal == "The prefix belongs to another team. Correct --files-bucket."
+
+
+@pytest.mark.parametrize("reported_team", [None, "other"])
+def test_an_outdated_report_of_the_marker_does_not_let_a_claim_pass_unconfirmed(team, ada, reported_team):
+    team.move_in(is_copy=True)
+    team.marker, team.reports[1] = ABSENT, {"Bucket": {"Team": reported_team}}
+    assert (ada.run("bucket", "claim").exit_code, team.use.claim) == (1, "claim1")
+
+
+@pytest.mark.parametrize(
+    ("is_copy", "marker"),
+    [(True, ABSENT), (False, Marker("other", "claim9", 1, 0)), (False, Marker(TEAM, "ofthecopy", 7, 0))],
+)
+def test_after_a_move_out_nobody_is_advised_to_delete_a_prefix_that_others_may_use(team, ada, is_copy, marker):
+    team.move_in(is_copy=is_copy)
+    ada.done("bucket", "move-out")
+    team.marker = marker
+    team.reports = {node: {"Files": {"CompleteIndex": team.use.left_index}} for node in team.reports}
+    text = said(ada.run("bucket"))[1]
+    assert ("Do not delete the prefix" in text, "Delete " in text) == (True, False)
 
 
 def test_after_a_move_out_the_advice_to_delete_names_the_prefix_that_the_team_used(team, ada):

@@ -23,7 +23,7 @@ from raftchat.server.core.http.shape import Rule, Shape, parse
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.cluster import raft_status
 from raftchat.server.drivers.routes.request import query_of
-from raftchat.server.jobs.health.checks.bucket import Stage, has_moved_out, lost_files, stage_of
+from raftchat.server.jobs.health.checks.bucket import Stage, has_moved_out, lost_files, own_url, stage_of
 from raftchat.server.jobs.health.members import ClusterStatus, MemberBucket
 from raftchat.server.jobs.health.report import HealthProblem, assess, health_of
 
@@ -53,14 +53,14 @@ class BucketMember(Shape):
 
 class BucketStatus(Shape):
     url: Annotated[str, Rule("The `--files-bucket` of this node, or else the one that was last used.")]
-    claimed_url: Annotated[str, Rule("The prefix that this team last wrote to. Empty before the first claim.")]
+    own_url: Annotated[str, Rule("The prefix that this cluster has claimed. Empty if others may use it.")]
     team: Annotated[str, Rule("This team's ID in the bucket's marker, `owner.json`. Empty before the first claim.")]
     state: Annotated[Stage, _STAGE]
     files: Annotated[int, Rule("Files of messages that are verified in the bucket.")]
     bytes: int
     waiting_files: Annotated[int, Rule("Files of messages that are yet to be copied into it, including lost ones.")]
     waiting_bytes: int
-    lost_files: Annotated[int, Rule("Those of `WaitingFiles` that no member has.")]
+    lost_files: Annotated[int, Rule("How many of `WaitingFiles` no member has, so that they cannot be copied.")]
     keep_ms: Annotated[int, Rule("How long a deleted file stays in it: the longest `--files-keep` of the members.")]
     node: Annotated[int, Rule("The member that answers.")]
     members: list[BucketMember]
@@ -99,7 +99,7 @@ async def _get(services: Services, request: Request) -> Response:
     codes = ("bucket_", "files_gone") if state.bucket else ("bucket_",)
     status = BucketStatus(
         services.config.files_bucket or state.bucket.use.url,
-        state.bucket.use.url,
+        own_url(facts),
         state.bucket.use.team,
         stage_of(facts),
         state.files.objects.count,
@@ -137,7 +137,8 @@ async def _claim(services: Services, request: Request) -> Response:
         return no_content(services)
     if found.team not in ("", state.bucket.use.team) or not state.bucket:
         whose = "belongs to another team" if found.team else "has files of unknown origin"
-        raise Problem("bucket_foreign", f"The prefix {whose}. Correct --files-bucket, or give it an empty prefix.")
+        alternative = "" if state.bucket else ", or give it an empty prefix"
+        raise Problem("bucket_foreign", f"The prefix {whose}. Correct --files-bucket{alternative}.")
     alive_ms = _ALIVE_HEARTBEATS * services.config.bucket_heartbeat_ms
     if found.team and not owns and services.time_ms() - found.time_ms < alive_ms and not is_forced:
         raise Problem(

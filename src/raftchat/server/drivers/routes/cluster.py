@@ -62,7 +62,7 @@ _FILES: Json = {
         "Bytes": {"type": "integer", "description": "Their size."},
         "Missing": {"type": ["integer", "null"], "description": "Files that this node lacks; null: not known yet."},
         "Gone": {"type": "integer", "description": "Missing files that no member has."},
-        "GoneOfMessages": {"type": "integer", "description": "Those of `Gone` that messages show."},
+        "GoneOfMessages": {"type": "integer", "description": "How many of the `Gone` files belong to posted messages."},
         "CompleteIndex": {
             "type": "integer",
             "description": "The node has the files of all entries up to this one, except those that no member has.",

@@ -47,6 +47,13 @@ def lost_files(facts: Facts) -> int:
     return min(gone, facts.state.files.waiting_for_bucket[0])
 
 
+def own_url(facts: Facts) -> str:
+    """Return the URL of the prefix that this cluster has claimed. Empty if another team or cluster may use it."""
+    bucket, epoch = facts.state.bucket, facts.status.epoch
+    markers = (marker for each in facts.status.members if (marker := _marker(each)) and marker.team)
+    return bucket.use.url if bucket.is_claimed_in(epoch) and all(bucket.owns(epoch, each) for each in markers) else ""
+
+
 def has_moved_out(facts: Facts, member: Member) -> bool:
     """Whether the member has all files again. One that counts as gone must have been looked for in the bucket."""
     use, marker = facts.state.bucket.use, _marker(member)
@@ -111,10 +118,15 @@ def _missing(facts: Facts) -> Iterator[Finding]:
         yield Finding("bucket_missing", 0, detail, "Correct `--files-bucket` where it is wrong, and restart that node.")
 
 
+def _on_another_teams_prefix(facts: Facts) -> list[Member]:
+    team = facts.state.bucket.use.team
+    return [each for each in facts.status.members if (marker := _marker(each)) and marker.team not in ("", team)]
+
+
 def _foreign(facts: Facts) -> Iterator[Finding]:
     use = facts.state.bucket.use
     seen = [(each, marker) for each in facts.status.members if (marker := _marker(each)) and marker.team != use.team]
-    if strangers := [each for each, marker in seen if marker.team]:
+    if strangers := _on_another_teams_prefix(facts):
         detail = f"The prefix of --files-bucket on {_nodes(strangers)} belongs to another team, so it is not used."
         remedy = f"Correct `--files-bucket`. This team's files were last in {use.url}."
         if not use.team:
@@ -147,7 +159,7 @@ def _needs_marker(facts: Facts, member: Member, found: Marker) -> bool:
 
 
 def _unclaimed(facts: Facts) -> Iterator[Finding]:
-    if not facts.state.files.objects:
+    if not facts.state.files.objects or _on_another_teams_prefix(facts):
         return
     if not facts.state.bucket.is_claimed_in(facts.status.epoch):
         why = "it was restored, recovered or copied"
