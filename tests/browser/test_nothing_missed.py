@@ -105,6 +105,21 @@ def test_a_second_tab_erases_no_draft(new_context, node, opens_later):
 
 
 @pytest.mark.sampled(group="short")
+def test_a_draft_is_stored_as_soon_as_its_tab_loses_the_focus(page, node):
+    stored = (
+        as_ada(page, node)
+        .locator("#message")
+        .evaluate("""(field) => {
+      field.value = "a long thought";
+      field.dispatchEvent(new InputEvent("input", { bubbles: true }));
+      dispatchEvent(new Event("blur"));
+      return JSON.stringify(localStorage);
+    }""")
+    )
+    assert "a long thought" in stored
+
+
+@pytest.mark.sampled(group="short")
 @pytest.mark.parametrize("sent", ["a long thought", "a long thought, ended", "A long thought"])
 def test_a_draft_that_a_second_tab_has_sent_does_not_return(new_context, node, sent):
     context = new_context()
@@ -261,6 +276,8 @@ class Walk:
 
     def step(self):
         page = self.random.choice(self.tabs)
+        # Playwright keeps all tabs focused, but a person leaves one to use the other.
+        self.tabs[page is self.tabs[0]].evaluate("dispatchEvent(new Event('blur'))")
         acts = self.hear, self.jump, self.jump, self.scroll, self.leave, self.read_on, self.write, self.write
         self.random.choice(acts)(page)
         page.wait_for_selector('#state[data-state="live"]', state="attached")

@@ -234,6 +234,8 @@ export class Composer {
     ];
     this.#touch.addEventListener("change", draw, { signal });
     addEventListener("pagehide", () => this.#persist(), { signal });
+    // A hidden tab's timer is late, and its write could cross that of the tab which the user has turned to.
+    addEventListener("blur", () => this.#persistTimer && this.#persist(), { signal });
     addEventListener("storage", ({ key }) => key?.endsWith(this.#place) && this.#storageChanged(), { signal });
     this.#form.addEventListener("submit", (event) => {
       event.preventDefault();
