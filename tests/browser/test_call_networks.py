@@ -2,6 +2,7 @@
 
 import re
 import socket
+import subprocess
 import time
 
 import pytest
@@ -31,6 +32,11 @@ def net(tmp_path, playwright):
     with Network(tmp_path) as net:
         net.start_nodes(1, "bob", "cy")
         yield net
+
+
+def test_machines_get_no_link_local_address_whose_arrival_would_abort_requests(net):
+    for place in (net.hub, net.machine(), net.machine("strict")):
+        assert not subprocess.check_output([*place.inside, "ip", "-6", "addr", "show", "scope", "link"])
 
 
 def pair(net, playwright, nat):

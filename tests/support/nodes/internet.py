@@ -51,6 +51,9 @@ class Place:
         self.inside = ["ip", "netns", "exec", self.space]
         _ip("netns", "add", self.space)
         self.ip("link", "set", "lo", "up")
+        # A link-local address would appear seconds after its link, and Chromium would then abort its requests.
+        with self.entered(), contextlib.suppress(FileNotFoundError):  # The kernel may lack IPv6.
+            Path("/proc/sys/net/ipv6/conf/default/addr_gen_mode").write_text("1")
         (HOSTS_FILES / self.space).mkdir(parents=True)
         (HOSTS_FILES / self.space / "resolv.conf").write_text(f"nameserver {HUB}\n")
 
