@@ -21,6 +21,10 @@ class Marker(msgspec.Struct, frozen=True, rename="pascal"):
     epoch: Annotated[int, msgspec.Meta(ge=0)] = 0
     """The epoch of the cluster that may write."""
 
+    def is_foreign_to(self, team: str) -> bool:
+        """Whether it is another team's. A stand-in for a missing marker is not."""
+        return self.team not in ("", team)
+
 
 ABSENT = Marker("", "", 0, 0)
 """Stands for a prefix with neither a marker nor files."""

@@ -135,7 +135,7 @@ async def _claim(services: Services, request: Request) -> Response:
     # The leader claims an empty prefix for a new team by itself.
     if (owns and state.files.objects) or (found == ABSENT and not was_used):
         return no_content(services)
-    if found.team not in ("", state.bucket.use.team) or not state.bucket:
+    if found.is_foreign_to(state.bucket.use.team) or not state.bucket:
         whose = "belongs to another team" if found.team else "has files of unknown origin"
         alternative = "" if state.bucket else ", or give it an empty prefix"
         raise Problem("bucket_foreign", f"The prefix {whose}. Correct --files-bucket{alternative}.")

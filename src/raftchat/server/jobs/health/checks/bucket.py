@@ -120,7 +120,7 @@ def _missing(facts: Facts) -> Iterator[Finding]:
 
 def _on_another_teams_prefix(facts: Facts) -> list[Member]:
     team = facts.state.bucket.use.team
-    return [each for each in facts.status.members if (marker := _marker(each)) and marker.team not in ("", team)]
+    return [each for each in facts.status.members if (marker := _marker(each)) and marker.is_foreign_to(team)]
 
 
 def _foreign(facts: Facts) -> Iterator[Finding]:
