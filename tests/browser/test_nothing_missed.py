@@ -106,16 +106,13 @@ def test_a_second_tab_erases_no_draft(new_context, node, opens_later):
 
 @pytest.mark.sampled(group="short")
 def test_a_draft_is_stored_as_soon_as_its_tab_loses_the_focus(page, node):
-    stored = (
-        as_ada(page, node)
-        .locator("#message")
-        .evaluate("""(field) => {
+    field = as_ada(page, node).locator("#message")
+    stored = field.evaluate("""(field) => {
       field.value = "a long thought";
       field.dispatchEvent(new InputEvent("input", { bubbles: true }));
       dispatchEvent(new Event("blur"));
       return JSON.stringify(localStorage);
     }""")
-    )
     assert "a long thought" in stored
 
 

@@ -336,7 +336,7 @@ def test_a_file_is_gone_only_if_the_members_that_were_asked_are_todays(node: Nod
     assert holding is (Holding.NOWHERE if is_current else Holding.FAILED)
 
 
-def test_a_lost_picture_counts_as_a_file_of_messages_only_while_a_message_shows_it(node, tmp_path):
+def test_status_counts_a_lost_file_in_gone_of_messages_only_while_a_message_has_it(node, tmp_path):
     def counts():
         local.round(node.state)
         local.puller.fetch(digest).result()
