@@ -17,7 +17,7 @@ _PATH = "/team/bucket"
 _ASK_INTERVAL_S = 0.5
 _PROGRESS_INTERVAL_S = 10.0
 _PROBLEM_GRACE_S = 10.0
-"""--wait gives up once a problem has lasted this long: after a start or a claim, the members' reports lag."""
+"""--wait gives up once a move has been blocked this long: after a start or a claim, the members' reports lag."""
 _TRANSIENT_ERRORS = ("no_leader", "raft_process_silent", "shutting_down")
 _FORCIBLE_ERRORS = ("bucket_owner_alive", "bucket_too_large")
 _STATES = {
@@ -90,7 +90,7 @@ def move_out(url: str, force: bool) -> None:
     with api.exit_on_error():
         _get_status(url)
         _change(url, "move-out", force)
-    output.say("The nodes fetch all files. Keep --files-bucket until `raft-chat bucket --wait` has returned.")
+    output.say("The nodes fetch all files. Keep --files-bucket until `raft-chat bucket --wait` says that it can go.")
 
 
 def _get_status(url: str) -> dict[str, Any]:
@@ -140,7 +140,7 @@ def _claim_warning(found: dict[str, Any]) -> str:
 
 
 def _wait(url: str) -> dict[str, Any]:
-    """Return the status at the end of the move, or once a problem has lasted. Raises RequestFailed."""
+    """Return the status at the end of the move, or once a problem has blocked it. Raises RequestFailed."""
     shown, show_at_s, healthy_at_s = "", 0.0, time.monotonic()
     while True:
         try:
@@ -151,14 +151,23 @@ def _wait(url: str) -> dict[str, Any]:
                 raise
             progress, healthy_at_s = str(error), time.monotonic()
         else:
-            if not found["Problems"]:
+            if not (progress := _progress(found)):
+                return found
+            if not _is_blocked(found):
                 healthy_at_s = time.monotonic()
-            if not (progress := _progress(found)) or time.monotonic() - healthy_at_s >= _PROBLEM_GRACE_S:
+            elif time.monotonic() - healthy_at_s >= _PROBLEM_GRACE_S:
+                output.say("The move has not ended: a problem blocks it.", err=True)
                 return found
         if progress != shown and time.monotonic() >= show_at_s:
             shown, show_at_s = progress, time.monotonic() + _PROGRESS_INTERVAL_S
             output.say(f"waiting: {progress}", err=True)
         time.sleep(_ASK_INTERVAL_S)
+
+
+def _is_blocked(found: dict[str, Any]) -> bool:
+    """Whether a problem may keep the move from ending. Lost files do so only if a node cannot ask the bucket."""
+    lacks_option = any(each["Answers"] and not each["Bucket"] for each in found["Members"])
+    return any(each["Code"] != "files_gone" or lacks_option for each in found["Problems"])
 
 
 def _progress(found: dict[str, Any]) -> str:

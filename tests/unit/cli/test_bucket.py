@@ -33,7 +33,8 @@ def test_waiting_ends_with_the_remedy_if_the_bucket_keeps_failing(team, ada):
     team.share(b"abc")
     team.marker, team.reports[3] = None, None
     result = ada.run("bucket", "--wait")
-    assert (result.exit_code, result.stderr) == (1, "waiting: 0 % of 3 B copied, 1 file to go\n")
+    told = ["waiting: 0 % of 3 B copied, 1 file to go", "The move has not ended: a problem blocks it."]
+    assert (result.exit_code, result.stderr.splitlines()) == (1, told)
     assert all(each in result.stdout for each in ("fails: unreachable", "does not answer", "Start the store"))
     assert max(map(len, result.stdout.splitlines())) < 80
 
@@ -78,6 +79,30 @@ def test_the_prefix_may_go_only_if_the_move_out_has_brought_all_files(team, ada,
     assert "You can remove" not in said(ada.run("bucket"))[1]
 
 
+def test_waiting_follows_a_move_to_its_end_although_a_file_is_lost(team, ada, monkeypatch):
+    def sleep(seconds, sleep=bucket.time.sleep):
+        sleep(seconds)
+        if bucket.time.monotonic() > bucket._PROBLEM_GRACE_S:
+            files.update(CompleteIndex=team.use.left_index, Missing=1)
+
+    team.move_in()
+    ada.done("bucket", "move-out")
+    files = {"Missing": 7, "Gone": 1}
+    team.reports = {node: {"Files": files} for node in team.reports}
+    monkeypatch.setattr(bucket.time, "sleep", sleep)
+    code, text = said(ada.run("bucket", "--wait"))
+    assert (code, "State moved out" in text, "No node has an intact copy" in text) == (1, True, True)
+
+
+def test_waiting_ends_with_the_remedy_if_a_node_without_the_option_misses_files(team, ada):
+    team.move_in()
+    ada.done("bucket", "move-out")
+    files = {"CompleteIndex": team.use.left_index, "Missing": 2, "Gone": 2}
+    team.reports = {node: {"Files": files, "Bucket": None} for node in team.reports}
+    code, text = said(ada.run("bucket", "--wait"))
+    assert (code, "State moving out" in text, "give the nodes `--files-bucket` again" in text) == (1, True, True)
+
+
 def test_a_member_with_a_mistyped_prefix_stands_out(team, ada):
     team.move_in()
     team.reports[2] = {"Bucket": {"URL": f"{URL}m", "Team": "", "Claim": ""}}
@@ -117,7 +142,7 @@ def test_move_in_ends_when_only_lost_files_are_left(team, ada, gone, shown):
 
 
 @pytest.mark.parametrize("is_copy", [False, True])
-def test_the_prefix_of_another_team_is_not_taken_for_a_copy_of_this_one(team, ada, is_copy):
+def test_another_teams_prefix_is_reported_as_foreign_and_cannot_be_claimed(team, ada, is_copy):
     team.move_in(is_copy=is_copy)
     team.marker = Marker("other", "claim9", 1, 0)
     assert [each["Code"] for each in team.bucket()["Problems"]] == ["bucket_foreign"]
@@ -129,7 +154,7 @@ def test_the_prefix_of_another_team_is_not_taken_for_a_copy_of_this_one(team, ad
 
 
 @pytest.mark.parametrize("reported_team", [None, "other"])
-def test_an_outdated_report_of_the_marker_does_not_let_a_claim_pass_unconfirmed(team, ada, reported_team):
+def test_a_copy_cannot_claim_without_a_yes_even_if_its_node_reports_an_outdated_marker(team, ada, reported_team):
     team.move_in(is_copy=True)
     team.marker, team.reports[1] = ABSENT, {"Bucket": {"Team": reported_team}}
     assert (ada.run("bucket", "claim").exit_code, team.use.claim) == (1, "claim1")
