@@ -336,7 +336,7 @@ def test_a_file_is_gone_only_if_the_members_that_were_asked_are_todays(node: Nod
     assert holding is (Holding.NOWHERE if is_current else Holding.FAILED)
 
 
-def test_status_counts_a_lost_file_in_gone_of_messages_only_while_a_message_has_it(node, tmp_path):
+def test_status_tells_lost_files_of_messages_from_lost_pictures(node, tmp_path):
     def counts():
         local.round(node.state)
         local.puller.fetch(digest).result()
@@ -350,6 +350,17 @@ def test_status_counts_a_lost_file_in_gone_of_messages_only_while_a_message_has_
     assert counts() == (1, 1)
     files.references.forget_message(b"a", 1)
     assert counts() == (1, 0)
+
+
+def test_a_status_read_during_a_recheck_does_not_count_a_lost_picture_as_a_messages_file(node, tmp_path):
+    local, digest, counts = alone(tmp_path), 64 * "0", []
+    node.state.files.keep(digest)
+    local.round(node.state)
+    local.puller.fetch(digest).result()
+    local.store.has = lambda _: counts.append(local.status()["GoneOfMessages"])
+    local.inventory.recheck(digest)
+    local.round(node.state)
+    assert set(counts) == {0}
 
 
 @pytest.mark.parametrize("post", ["missing", "here", "shown before", "deleted at once"])
