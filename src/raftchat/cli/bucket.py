@@ -35,7 +35,7 @@ Examples:
 
 {api.WHO_ADMINISTERS}
 
-Exit codes: 0 done, 1 the bucket cannot be used, refused, or no node answered, 2 wrong usage.
+Exit codes: 0 done, 1 the bucket or a file has a problem, refused, or no node answered, 2 wrong usage.
 """
 
 
@@ -90,7 +90,7 @@ def move_out(url: str, force: bool) -> None:
     with api.exit_on_error():
         _get_status(url)
         _change(url, "move-out", force)
-    output.say("The nodes fetch all files. Keep --files-bucket until `raft-chat bucket --wait` says that it can go.")
+    output.say("The nodes fetch all files. Keep --files-bucket until `raft-chat bucket --wait` says you can remove it.")
 
 
 def _get_status(url: str) -> dict[str, Any]:
@@ -156,7 +156,7 @@ def _wait(url: str) -> dict[str, Any]:
             if not _is_blocked(found):
                 healthy_at_s = time.monotonic()
             elif time.monotonic() - healthy_at_s >= _PROBLEM_GRACE_S:
-                output.say("The move has not ended: a problem blocks it.", err=True)
+                output.say("The move has not ended. Stopped waiting because of a problem.", err=True)
                 return found
         if progress != shown and time.monotonic() >= show_at_s:
             shown, show_at_s = progress, time.monotonic() + _PROGRESS_INTERVAL_S
@@ -166,7 +166,7 @@ def _wait(url: str) -> dict[str, Any]:
 
 def _is_blocked(found: dict[str, Any]) -> bool:
     """Whether a problem may keep the move from ending. Lost files do so only if a node cannot ask the bucket."""
-    lacks_option = any(each["Answers"] and not each["Bucket"] for each in found["Members"])
+    lacks_option = any(each["Answers"] and not (each["Bucket"] or each["HasMovedOut"]) for each in found["Members"])
     return any(each["Code"] != "files_gone" or lacks_option for each in found["Problems"])
 
 
@@ -183,7 +183,7 @@ def _progress(found: dict[str, Any]) -> str:
         return "; ".join(f"node {each['ID']} {_move_out_progress(each)}" for each in pending)
     if found["State"] == "unused" and any(each["Bucket"] for each in found["Members"]):
         return "the leader has not begun to move files in"
-    if found["State"] == "in_use" and not found["Problems"]:
+    if found["State"] == "in_use" and not _is_blocked(found):
         # For a while after a claim, health cannot tell a mistyped prefix from a marker that is being written.
         unmarked = (each for each in found["Members"] if each["Bucket"] and each["Bucket"]["Team"] == "")
         return "; ".join(f"node {each['ID']} has not found the marker" for each in unmarked)

@@ -16,8 +16,12 @@ __all__ = ["team"]
 
 @pytest.fixture
 def ada(team, tmp_path, monkeypatch):
+    def sleep(seconds):
+        slept_s.append(seconds)
+        assert sum(slept_s) < 5, "--wait does not end"
+
     slept_s = []
-    monkeypatch.setattr(bucket, "time", SimpleNamespace(monotonic=lambda: sum(slept_s), sleep=slept_s.append))
+    monkeypatch.setattr(bucket, "time", SimpleNamespace(monotonic=lambda: sum(slept_s), sleep=sleep))
     monkeypatch.setattr(bucket, "_PROBLEM_GRACE_S", 1)
     operator = Operator(team.worker, tmp_path)
     operator.environment["RAFTCHAT_TOKEN"] = team.ada
@@ -33,7 +37,7 @@ def test_waiting_ends_with_the_remedy_if_the_bucket_keeps_failing(team, ada):
     team.share(b"abc")
     team.marker, team.reports[3] = None, None
     result = ada.run("bucket", "--wait")
-    told = ["waiting: 0 % of 3 B copied, 1 file to go", "The move has not ended: a problem blocks it."]
+    told = ["waiting: 0 % of 3 B copied, 1 file to go", "The move has not ended. Stopped waiting because of a problem."]
     assert (result.exit_code, result.stderr.splitlines()) == (1, told)
     assert all(each in result.stdout for each in ("fails: unreachable", "does not answer", "Start the store"))
     assert max(map(len, result.stdout.splitlines())) < 80
@@ -79,28 +83,48 @@ def test_the_prefix_may_go_only_if_the_move_out_has_brought_all_files(team, ada,
     assert "You can remove" not in said(ada.run("bucket"))[1]
 
 
-def test_waiting_follows_a_move_to_its_end_although_a_file_is_lost(team, ada, monkeypatch):
+def after_the_grace(monkeypatch, change):
+    """Call `change` once --wait would have given up for a problem."""
+
     def sleep(seconds, sleep=bucket.time.sleep):
         sleep(seconds)
         if bucket.time.monotonic() > bucket._PROBLEM_GRACE_S:
-            files.update(CompleteIndex=team.use.left_index, Missing=1)
+            change()
 
+    monkeypatch.setattr(bucket.time, "sleep", sleep)
+
+
+def move_out_but_for_a_lost_file(team, ada):
+    """Returns the report that all members give."""
     team.move_in()
     ada.done("bucket", "move-out")
-    files = {"Missing": 7, "Gone": 1}
-    team.reports = {node: {"Files": files} for node in team.reports}
-    monkeypatch.setattr(bucket.time, "sleep", sleep)
+    done = {"Files": {"CompleteIndex": team.use.left_index, "Missing": 1, "Gone": 1}}
+    team.reports = dict.fromkeys(team.reports, done)
+    return done
+
+
+@pytest.mark.parametrize("pending", [{"Files": {"Missing": 7}}, None], ids=["fetching", "down"])
+def test_waiting_follows_a_move_out_to_its_end_although_a_file_is_lost(team, ada, monkeypatch, pending):
+    done = move_out_but_for_a_lost_file(team, ada)
+    team.reports[2] = {"Bucket": None, "Files": {"CompleteIndex": team.use.left_index}}
+    team.reports[3] = pending
+    after_the_grace(monkeypatch, lambda: team.reports.update({3: done}))
     code, text = said(ada.run("bucket", "--wait"))
     assert (code, "State moved out" in text, "No node has an intact copy" in text) == (1, True, True)
 
 
-def test_waiting_ends_with_the_remedy_if_a_node_without_the_option_misses_files(team, ada):
-    team.move_in()
-    ada.done("bucket", "move-out")
-    files = {"CompleteIndex": team.use.left_index, "Missing": 2, "Gone": 2}
-    team.reports = {node: {"Files": files, "Bucket": None} for node in team.reports}
+@pytest.mark.parametrize(
+    ("blocked", "told"),
+    [
+        ({"Bucket": None}, "give all nodes `--files-bucket` again"),
+        ({"Files": {"Missing": 7, "Error": "the disk is full"}}, "up to date: the disk is full. Check its disk"),
+    ],
+    ids=["without the option", "full disk"],
+)
+def test_waiting_ends_with_the_remedy_if_one_node_cannot_finish_its_move_out(team, ada, blocked, told):
+    team.reports[3] = move_out_but_for_a_lost_file(team, ada) | blocked
     code, text = said(ada.run("bucket", "--wait"))
-    assert (code, "State moving out" in text, "give the nodes `--files-bucket` again" in text) == (1, True, True)
+    assert (code, "The move has not ended" in text, told in text) == (1, True, True)
 
 
 def test_a_member_with_a_mistyped_prefix_stands_out(team, ada):
@@ -181,12 +205,14 @@ def test_after_a_move_out_the_advice_to_delete_names_the_prefix_that_the_team_us
     assert f"Delete {URL}-before once" in said(ada.run("bucket"))[1]
 
 
-def test_just_after_a_claim_a_missing_marker_is_awaited(team, ada):
+@pytest.mark.parametrize("gone", [0, 1])
+def test_just_after_a_claim_a_missing_marker_is_awaited(team, ada, gone):
     team.move_in()
+    team.reports[2] = {"Files": {"Missing": gone, "Gone": gone}}
     team.use.starts_ms = [(team.use.spared, now_ms())]
     team.reports[1] = {"Bucket": {"Team": "", "Claim": ""}}  # The leader's report is from before it wrote the marker.
     code, text = said(ada.run("bucket"))
-    assert (code, "State in use" in text, "Progress node 1 has not found the marker" in text) == (0, True, True)
+    assert (code, "State in use" in text, "Progress node 1 has not found the marker" in text) == (gone, True, True)
 
 
 def test_a_lost_marker_is_not_shown_as_a_missing_claim(team, ada):

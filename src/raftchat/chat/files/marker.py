@@ -22,7 +22,7 @@ class Marker(msgspec.Struct, frozen=True, rename="pascal"):
     """The epoch of the cluster that may write."""
 
     def is_foreign_to(self, team: str) -> bool:
-        """Whether it is another team's. A stand-in for a missing marker is not."""
+        """Whether the marker belongs to a team other than `team`. A missing marker belongs to none."""
         return self.team not in ("", team)
 
 

@@ -53,7 +53,7 @@ class BucketMember(Shape):
 
 class BucketStatus(Shape):
     url: Annotated[str, Rule("The `--files-bucket` of this node, or else the one that was last used.")]
-    own_url: Annotated[str, Rule("The prefix that this cluster has claimed. Empty if others may use it.")]
+    own_url: Annotated[str, Rule("The prefix that this cluster has claimed. Empty: none, or others may use it.")]
     team: Annotated[str, Rule("This team's ID in the bucket's marker, `owner.json`. Empty before the first claim.")]
     state: Annotated[Stage, _STAGE]
     files: Annotated[int, Rule("Files of messages that are verified in the bucket.")]
@@ -96,12 +96,15 @@ async def _get(services: Services, request: Request) -> Response:
         for each in facts.status.members
     ]
     keeps_ms = [each.bucket.keep_ms if each.bucket else state.bucket.use.keep_ms for each in members]
-    codes = ("bucket_", "files_gone") if state.bucket else ("bucket_",)
+    stage = stage_of(facts)
+    codes: tuple[str, ...] = ("bucket_", "files_gone") if state.bucket else ("bucket_",)
+    if stage == "moving_out":
+        codes += ("uploads_failing",)  # A full disk, for one, keeps a member from fetching its files.
     status = BucketStatus(
         services.config.files_bucket or state.bucket.use.url,
         own_url(facts),
         state.bucket.use.team,
-        stage_of(facts),
+        stage,
         state.files.objects.count,
         state.files.objects.size_bytes,
         *state.files.waiting_for_bucket,

@@ -63,7 +63,7 @@ def test_a_member_without_the_option_is_a_problem_until_the_team_moves_out(team)
     team.reports = dict.fromkeys(team.reports, LACKING)
     assert team.problems() == []
     team.reports[3] = LACKING | GONE
-    assert "give the nodes `--files-bucket` again" in only(team, "files_gone")
+    assert "give all nodes `--files-bucket` again" in only(team, "files_gone")
 
 
 def test_the_remedy_for_files_that_are_gone_names_an_old_backup_as_a_cause(team):

@@ -81,13 +81,13 @@ def _files(facts: Facts) -> Iterator[Finding]:
             "Copy each from a backup's folder `files` into a node's under a temporary name, give it to the node's "
             "user, and rename it. Or delete their messages."
         )
-        if facts.state.bucket and any(member.bucket for member in facts.status.members):
+        if facts.state.bucket and all(member.bucket for member in facts.status.members if member.files.gone):
             remedy = (
                 "If you restored a backup older than `--files-keep`, they may have been deleted since. If the bucket "
                 f"has lost them, put its objects back from the store's own backup. Else: {remedy}"
             )
         elif facts.state.bucket:
-            remedy = f"If they were in the bucket, give the nodes `--files-bucket` again. Else: {remedy}"
+            remedy = f"If they were in the bucket, give all nodes `--files-bucket` again. Else: {remedy}"
         remedy = f"`raft-chat verify` names them. {remedy}"
         yield Finding("files_gone", 0, f"No node has an intact copy of {counted(gone, 'uploaded file')}.", remedy)
 
