@@ -84,7 +84,7 @@ def test_the_prefix_may_go_only_if_the_move_out_has_brought_all_files(team, ada,
 
 
 def after_the_grace(monkeypatch, change):
-    """Call `change` once --wait would have given up for a problem."""
+    """Call `change` once `bucket --wait` has waited longer than it does for a blocked move."""
 
     def sleep(seconds, sleep=bucket.time.sleep):
         sleep(seconds)
@@ -95,7 +95,7 @@ def after_the_grace(monkeypatch, change):
 
 
 def move_out_but_for_a_lost_file(team, ada):
-    """Returns the report that all members give."""
+    """Let every member report a finished move out with one lost file. Returns that report."""
     team.move_in()
     ada.done("bucket", "move-out")
     done = {"Files": {"CompleteIndex": team.use.left_index, "Missing": 1, "Gone": 1}}
@@ -206,7 +206,7 @@ def test_after_a_move_out_the_advice_to_delete_names_the_prefix_that_the_team_us
 
 
 @pytest.mark.parametrize("gone", [0, 1])
-def test_just_after_a_claim_a_missing_marker_is_awaited(team, ada, gone):
+def test_just_after_a_claim_a_missing_marker_is_shown_as_progress(team, ada, gone):
     team.move_in()
     team.reports[2] = {"Files": {"Missing": gone, "Gone": gone}}
     team.use.starts_ms = [(team.use.spared, now_ms())]

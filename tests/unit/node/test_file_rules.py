@@ -336,7 +336,7 @@ def test_a_file_is_gone_only_if_the_members_that_were_asked_are_todays(node: Nod
     assert holding is (Holding.NOWHERE if is_current else Holding.FAILED)
 
 
-def test_status_tells_lost_files_of_messages_from_lost_pictures(node, tmp_path):
+def test_a_lost_file_counts_as_a_lost_attachment_only_while_a_message_refers_to_it(node, tmp_path):
     def counts():
         local.round(node.state)
         local.puller.fetch(digest).result()
@@ -352,7 +352,7 @@ def test_status_tells_lost_files_of_messages_from_lost_pictures(node, tmp_path):
     assert counts() == (1, 0)
 
 
-def test_a_status_read_during_a_recheck_does_not_count_a_lost_picture_as_a_messages_file(node, tmp_path):
+def test_a_lost_file_without_a_message_is_not_counted_as_an_attachment_while_it_is_rechecked(node, tmp_path):
     local, digest, counts = alone(tmp_path), 64 * "0", []
     node.state.files.keep(digest)
     local.round(node.state)
