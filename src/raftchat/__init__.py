@@ -1,3 +1,3 @@
 """raft-chat: a highly-available chat server that needs no database."""
 
-__version__ = "0.6.0"
+__version__ = "0.7.0"

@@ -30,7 +30,7 @@ time is for finding a leader."""
 FEATURE_LEVEL_FIRST = 1
 CRASH_LOOP_MIN = 3
 """The number of crashes within `crash_window_ms` that count as a crash loop."""
-FEATURE_LEVEL = 6
+FEATURE_LEVEL = 7
 """The highest feature level that this program understands.
 
 Level 1 is the first release. Each kind of command declares its level (`chat/part.py`).

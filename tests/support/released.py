@@ -86,6 +86,7 @@ RELEASES = (
     Release("0.3.0", "6a5be12", feature_level=3),
     Release("0.4.0", "75fe09e", feature_level=4),
     Release("0.5.0", "8aab677c", feature_level=5),
+    Release("0.6.0", "94cd0c53", feature_level=6),
 )
 FIRST = RELEASES[0]
 """Only for tests that need a node without search, or one at feature level 1."""
