@@ -1,4 +1,4 @@
-"""The .deb in dist/, other versions made from it by repacking, the package of 0.5.0, and a wheel of 0.4.0."""
+"""The .deb in dist/, other versions made from it by repacking, the last release's package, and a wheel of 0.4.0."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ import pytest
 
 from raftchat import __version__
 from tests.packaging.installing import run
-from tests.support.released import FIFTH, FOURTH
+from tests.support.released import FOURTH, LATEST
 from tests.support.repository import ROOT
 
 CANNOT_START = {"supervisor/supervisor.py": "Supervisor.__init__ = lambda *arguments, **named: 1 / 0"}
@@ -32,15 +32,16 @@ def built(architecture: str = "") -> Path:
 
 
 def released() -> Path:
-    """Return the package of 0.5.0, built by its own script for this machine's Debian. It is kept until `make clean`."""
-    home = ROOT / "build/released" / f"{FIFTH.commit}-deb"
+    """Return the last release's package, built by its own script for this Python. It is kept until `make clean`."""
+    home = ROOT / "build/released" / f"{LATEST.commit}-deb"
     home.mkdir(parents=True, exist_ok=True)
     with (home / "lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not list(home.glob("dist/*.deb")):
-            run("sh", "-c", f'git archive {FIFTH.commit} | tar -x -C "$0"', home, cwd=ROOT)
+            run("sh", "-c", f'git archive {LATEST.commit} | tar -x -C "$0"', home, cwd=ROOT)
             run("sh", "scripts/prerequisites", "deb", cwd=home)
-            run(sys.executable, "scripts/deb.py", "--quick", cwd=home)
+            build = "-m", "scripts.release", "deb", "--quick", "--pythons", sys.executable
+            run("env", f"PYTHONPATH={home / 'src'}", sys.executable, *build, cwd=home)
     (package,) = home.glob("dist/*.deb")
     return package
 

@@ -12,7 +12,7 @@ import pytest
 from tests.packaging.containers import Engine
 from tests.packaging.installing import ENVIRONMENT, run
 from tests.packaging.roots import debian
-from tests.support.released import FIFTH
+from tests.support.released import LATEST
 from tests.support.repository import ROOT
 
 BASE = "docker.io/library/debian:12-slim"
@@ -47,16 +47,15 @@ def build(engine: Engine, tag: str, directory: Path) -> None:
     )
 
 
-def build_fifth_release(engine: Engine, built: str, tag: str, directory: Path) -> None:
-    """Put 0.5.0 and its entry point into the image `built`, which has the system and the user that 0.5.0's had."""
+def build_last_release(engine: Engine, built: str, tag: str, directory: Path) -> None:
+    """Put the last release into the image `built`, which has the same system, user and entry point as its own had."""
     packages = "/opt/raft-chat/lib/python3.11/site-packages"
-    shutil.copytree(FIFTH.build() / "raftchat", directory / "fifth/raftchat")
-    shutil.copytree(FIFTH.build().with_name("web"), directory / "fifth/raftchat/web", dirs_exist_ok=True)
-    (directory / "fifth/Containerfile").write_text(
-        f"FROM {built}\nUSER 0\nRUN rm -r {packages}/raftchat\nCOPY raftchat {packages}/raftchat\n"
-        'USER 12380:12380\nHEALTHCHECK NONE\nENTRYPOINT ["raft-chat"]\nCMD ["serve"]\n'
+    shutil.copytree(LATEST.build() / "raftchat", directory / "released/raftchat")
+    shutil.copytree(LATEST.build().with_name("web"), directory / "released/raftchat/web", dirs_exist_ok=True)
+    (directory / "released/Containerfile").write_text(
+        f"FROM {built}\nUSER 0\nRUN rm -r {packages}/raftchat\nCOPY raftchat {packages}/raftchat\nUSER 12380:12380\n"
     )
-    engine.build("--tag", tag, directory / "fifth")
+    engine.build("--tag", tag, directory / "released")
 
 
 def _pip_settings(directory: Path) -> Path:

@@ -14,6 +14,7 @@ from tests.packaging import image
 from tests.packaging.containers import Engine, podman
 from tests.packaging.installing import run
 from tests.packaging.roots import Network, Visitor, network, require_root
+from tests.support.released import LATEST
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.timeout(2400)
@@ -61,7 +62,7 @@ def set_up(engine: Engine, container: str, visitor: Visitor, url: str) -> None:
 
 
 @pytest.mark.deep
-def test_a_build_from_the_sources_takes_over_the_volumes_of_0_5_0(
+def test_a_build_from_the_sources_takes_over_the_volumes_of_the_last_release(
     engine: Engine, visitor: Visitor, tmp_path: Path
 ) -> None:
     image.build(engine, "built", tmp_path)
@@ -72,10 +73,10 @@ def test_a_build_from_the_sources_takes_over_the_volumes_of_0_5_0(
     assert all(pair.startswith(("PATH=", "RAFTCHAT_")) for pair in engine.inspect("built")["Config"]["Env"])
 
     url = f"http://{engine.address}:12380"
-    image.build_fifth_release(engine, "built", "raft-chat", tmp_path)
+    image.build_last_release(engine, "built", "raft-chat", tmp_path)
     engine.compose("compose.yaml", "up", "--detach")
     set_up(engine, NODE, visitor, url)
-    assert "0.5.0" in engine.podman("exec", NODE, "raft-chat", "--version")
+    assert LATEST.version in engine.podman("exec", NODE, "raft-chat", "--version")
     visitor.post(url, "old")
     engine.podman("tag", "built", "raft-chat")
     engine.compose("compose.yaml", "up", "--detach")

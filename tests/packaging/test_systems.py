@@ -18,6 +18,7 @@ from tests.packaging.roots import connect, debian, inside
 from tests.packaging.servers import Server
 from tests.packaging.upgrading import DONE, PATIENT, Team, process, program, reboot, upgrade
 from tests.support.nodes.cluster import Cluster
+from tests.support.released import LATEST
 from tests.support.repository import ROOT
 from tests.support.waiting import wait_for
 
@@ -47,7 +48,7 @@ def test_two_commands_give_a_chat_with_https(tmp_path: Path, suite: str, python:
         assert not server.type("systemctl start raft-chat-backup\ncommand -v cc gcc pip pip3 || true")
 
 
-def test_three_servers_of_0_5_are_upgraded_at_once_and_one_moves_to_debian_13(
+def test_three_servers_of_the_last_release_are_upgraded_at_once_and_one_moves_to_debian_13(
     tmp_path: Path, figure: Callable[[str], None]
 ) -> None:
     with on_the_internet(tmp_path, package=debs.released()) as (net, servers):
@@ -57,7 +58,7 @@ def test_three_servers_of_0_5_are_upgraded_at_once_and_one_moves_to_debian_13(
         with team.posting() as waits_s:
             assert all(DONE in said for said in upgrade(debs.built(), *servers))
             wait_for("the level", lambda: team.ask("GET", "/raft").json()["FeatureLevel"] == FEATURE_LEVEL, 60, 0.5)
-        figure(f"longest wait of {len(waits_s)} posts in the upgrade from 0.5.0: {max(waits_s):.2f} s")
+        figure(f"longest wait of {len(waits_s)} posts in the upgrade from {LATEST.version}: {max(waits_s):.2f} s")
         assert all(f"/versions/{__version__}-" in program(server) for server in servers)
         assert python_of(first) == "/usr/bin/python3.11"
 

@@ -97,5 +97,5 @@ THIRD = RELEASES[2]
 FOURTH = RELEASES[3]
 """Only for tests that need a node at feature level 4."""
 FIFTH = RELEASES[4]
-"""The fifth release. Only for tests that need a node at feature level 5."""
+"""Only for tests that need a node at feature level 5."""
 LATEST = RELEASES[-1]

@@ -85,7 +85,7 @@ def test_port_of_a_stopped_or_older_node_is_not_reported_as_blocked():
     with Internet() as net:
         first, second, third = net.machines
         net.dns.records[DOMAIN] = [first.address]
-        first.serve(*net.first_options(), program=released.LATEST.command())
+        first.serve(*net.first_options(), program=released.FIFTH.command())
         wait_for("HTTPS", lambda: net.is_served(first), 60)
         net.set_up()
         net.put_first(first)

@@ -1,6 +1,7 @@
-"""A team of 50 works for a day on a server with 512 MB, which is backed up and upgraded from the last release at noon.
+"""A team of 50 works for a day on a server with 512 MB, which is backed up and upgraded at noon.
 
-The node has its default options. The day has no pauses, so what would be spread over hours happens at once.
+It begins on 0.5.0, whose search index must be rebuilt after the upgrade. The node has its default options. The day has
+no pauses, so what would be spread over hours happens at once.
 """
 
 from __future__ import annotations
@@ -190,7 +191,7 @@ class Day:
     async def play(self, old: list[str]) -> None:
         async with self.phase("the import of a year"):
             await self.run(old, "import", "jsonl", "team.jsonl", "--cluster", self.team.cluster.peers[0])
-        async with self.phase("the morning, on the last release"):
+        async with self.phase("the morning, on the old release"):
             await self.start()
             await self.team.log_in()
             await self.team.gather(PEOPLE, compact=True)
@@ -209,7 +210,7 @@ class Day:
 
 
 def test_a_team_of_50_works_through_a_backup_and_an_upgrade_in_512_mb(figure: Callable[[str], None]) -> None:
-    old = released.LATEST.command()
+    old = released.FIFTH.command()
     with memory_cap(CAP_BYTES) as cap, Cluster(1, command=old) as cluster:
         day = Day(cluster, cap)
         day.write_history(cluster.directory / "team.jsonl")

@@ -17,8 +17,8 @@ if __name__ == "__main__":
     hash_every, *seeds = map(int, sys.argv[1:])
     for seed in seeds:
         story, rows = FullStory(seed), []
-        for index, time_ms, kind, key, value in story.entries(ENTRIES):
+        for index, time_ms, kind, key, value, meta in story.entries(ENTRIES):
             advance(story.state, story.log, index, index)
             state_hash = None if (len(rows) + 1) % hash_every else story.state.state_hash()
-            rows.append((kind, key.hex(), value.hex(), time_ms, story.state.refusal(index), state_hash))
+            rows.append((kind, key.hex(), value.hex(), meta.hex(), time_ms, story.state.refusal(index), state_hash))
         print(json.dumps(rows))

@@ -17,20 +17,20 @@ from tests.support.chat.memory_log import MemoryLog
 from tests.support.chat.random_story import stories
 from tests.support.released import LATEST, ROOT
 
-RENAMED = {"orphans": "leftovers", "tests.support.chat.full_story": "tests.chat.full_story"}
+RENAMED = {}
 """What the stories import by another name than in the release."""
 
 
 def printed_by_the_release(file, arguments, directory):
     """The output of a file below `tests/`, with the release's source and the release's other test helpers."""
-    archive = subprocess.check_output(["git", "archive", LATEST.commit, "tests/chat", "tests/support"], cwd=ROOT)
+    archive = subprocess.check_output(["git", "archive", LATEST.commit, "tests/support"], cwd=ROOT)
     subprocess.run(["tar", "-x", "-C", directory], input=archive, check=True)
     (directory / "tests/__init__.py").touch()
     source = (ROOT / "tests" / file).read_text()
     for name, released_name in RENAMED.items():
         source = source.replace(name, released_name)
-    (directory / "tests/chat" / Path(file).name).write_text(source)
-    command = [sys.executable, "-m", f"tests.chat.{Path(file).stem}", *map(str, arguments)]
+    (directory / "tests" / Path(file).name).write_text(source)
+    command = [sys.executable, "-m", f"tests.{Path(file).stem}", *map(str, arguments)]
     environment = os.environ | {"PYTHONPATH": str(LATEST.build())}
     return subprocess.check_output(command, cwd=directory, env=environment, text=True).rstrip("\n").split("\n")
 
@@ -56,8 +56,8 @@ def test_replaying_the_last_releases_log_gives_the_same_refusals_and_state_hashe
     applied, lines = set(), printed_by_the_release("nodes/releases/print_story.py", [hash_every, *seeds], tmp_path)
     for seed, line in zip(seeds, lines, strict=True):
         log, state = MemoryLog(), ChatState()
-        for kind, key, value, time_ms, refusal, state_hash in json.loads(line):
-            index = log.append(kind, bytes.fromhex(key), bytes.fromhex(value), time_ms)
+        for kind, key, value, meta, time_ms, refusal, state_hash in json.loads(line):
+            index = log.append(kind, bytes.fromhex(key), bytes.fromhex(value), time_ms, bytes.fromhex(meta))
             advance(state, log, index, index)
             assert state.refusal(index) == refusal, f"seed {seed}: {log.all[-1]}"
             assert state_hash is None or state.state_hash() == state_hash, f"seed {seed}: {log.all[-1]}"

@@ -20,7 +20,7 @@
     with: {room: $direct}
     gives: [{Message: another secret, Reactions: [{Emoji: 👍}]}, {Poll: {Question: "When?"}}, {Message: live}]
 
-"a poll in a direct room can be closed (unreleased)":
+"a poll in a direct room can be closed":
   - {who: bob, call: post_poll, with: {room: "@bob", question: "When?", options: [now, later]}, keep: poll}
   - {who: bob, call: close_poll, with: {room: "@bob", id: $poll}}
   - {who: bob, call: messages, with: {room: "@bob"}, gives: [{Poll: {Question: "When?", Closed: true}}]}
