@@ -7,6 +7,7 @@ import httpx2
 import pytest
 
 from raftchat.chat.feature_level import raise_level
+from raftchat.config import FEATURE_LEVEL
 from tests.support.nodes.clocks import needs_faketime, set_clock, with_settable_clock
 from tests.support.nodes.cluster import with_limits
 from tests.support.nodes.people import ask, register, token_of
@@ -42,7 +43,12 @@ def logged_in(language, url, login, folder):
 def test_processes_that_share_a_login_keep_it_until_the_access_ends(tmp_path, language, hours):
     with running(tmp_path, config=FAST) as worker, contextlib.ExitStack() as stack:
         login, url = administrator(worker, "ada"), f"http://127.0.0.1:{worker.port}"
-        worker.call(lambda: (worker.raft.append(worker.server._services.pack(*raise_level(6))), worker.raft.commit()))
+        worker.call(
+            lambda: (
+                worker.raft.append(worker.server._services.pack(*raise_level(FEATURE_LEVEL))),
+                worker.raft.commit(),
+            )
+        )
         worker.client.headers.update(bearer(login))
         worker.client.put("/team/assistants", json={"OAuth": True}).raise_for_status()
         programs = [stack.enter_context(logged_in(language, url, login, tmp_path / "login"))]

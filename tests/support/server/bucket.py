@@ -13,6 +13,7 @@ from raftchat.chat.commands import Command
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.bucket import Claim, NoteMarked, NoteObjects
 from raftchat.chat.files.marker import ABSENT, Marker
+from raftchat.config import FEATURE_LEVEL
 from raftchat.datadir.file_store import FileStore
 from raftchat.ipc.file_requests import Holding
 from raftchat.server.core.services.link.raft_link import RaftLink
@@ -26,7 +27,7 @@ URL, TEAM = "https://s3.example.org/chat/team", "team1"
 
 
 class WithBucket(Watched):
-    def __init__(self, worker, level=6):
+    def __init__(self, worker, level=FEATURE_LEVEL):
         super().__init__(worker)
         self.commit(raise_level(level))
         self.marker: Marker | None = ABSENT
@@ -82,7 +83,7 @@ class WithBucket(Watched):
 
 
 @contextmanager
-def team_with_bucket(directory, url=URL, level=6):
+def team_with_bucket(directory, url=URL, level=FEATURE_LEVEL):
     async def idle(_):
         pass
 

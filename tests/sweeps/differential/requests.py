@@ -23,6 +23,7 @@ from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.team.commands import set_closed
+from raftchat.config import FEATURE_LEVEL
 from raftchat.ipc.frames import Refusal
 from raftchat.server.drivers.fast_path.commands import CommandCycle
 from tests.support.fuzz import Mutator
@@ -76,7 +77,7 @@ class _Story:
 
     async def run(self) -> None:
         random = self._random
-        if (level := random.choice((1, 2, 3, 4, 5, 6, 6, 6))) > 1:
+        if (level := random.choice((*range(1, FEATURE_LEVEL), *[FEATURE_LEVEL] * 3))) > 1:
             await self._commit(raise_level(level))
         for name in _NAMES if random.random() < 0.9 else ():
             role = Role.ADMIN if name == "ann" and random.random() < 0.7 else Role.MEMBER

@@ -15,6 +15,7 @@ from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import Role
 from raftchat.chat.feature_level import raise_level
 from raftchat.cli import installed, peer_access, restore_installed, systemd
+from raftchat.config import FEATURE_LEVEL
 from raftchat.datadir import hard_state, identity, saved_options
 from raftchat.datadir.cluster_view import ClusterView, Standing
 from raftchat.datadir.id_gap import SKIPPED_IDS
@@ -103,7 +104,7 @@ def become_server(node: int) -> None:
 def new_backup() -> None:
     """Replace `best` by a backup whose restore skips IDs."""
     shutil.rmtree("best")
-    Node(Path.cwd() / "best", lambda node: node.say(raise_level(6)))
+    Node(Path.cwd() / "best", lambda node: node.say(raise_level(FEATURE_LEVEL)))
 
 
 @pytest.mark.slow

@@ -9,7 +9,7 @@ import pytest
 from raftchat._log import pack
 from raftchat.backup.emptiness import is_empty
 from raftchat.chat.feature_level import raise_level
-from raftchat.config import Config
+from raftchat.config import FEATURE_LEVEL, Config
 from raftchat.datadir import identity
 from raftchat.datadir.id_gap import SKIPPED_IDS, gap_after
 from raftchat.node.open_directory import open_directory
@@ -47,7 +47,7 @@ def test_each_restore_skips_ids_from_feature_level_6_on(tmp_path, level, skipped
 @pytest.mark.parametrize("gaps", [1, 3])
 def test_skipped_ids_count_neither_as_use_of_the_chat_nor_as_missing_entries(tmp_path, gaps):
     with closing(node := DataDir(tmp_path / "original")):
-        node.log.append(pack(*raise_level(6)), node.term, 1)
+        node.log.append(pack(*raise_level(FEATURE_LEVEL)), node.term, 1)
         node.sync()
     assert restored(node.path, tmp_path / "new", "--ids-above", gaps * SKIPPED_IDS - 1)[0] // SKIPPED_IDS == gaps
     assert is_empty(str(tmp_path / "new"))
@@ -79,7 +79,7 @@ def test_gap_passes_the_whole_range_of_a_used_id(last_index, used_id, gaps):
 
 @pytest.mark.slow
 def test_flag_that_a_restore_prints_keeps_the_next_restore_off_its_ids(tmp_path):
-    node = Node(tmp_path / "original", lambda node: node.say(raise_level(6)))
+    node = Node(tmp_path / "original", lambda node: node.say(raise_level(FEATURE_LEVEL)))
     said = invoke("restore", str(node.path), "--data-dir", str(tmp_path / "first")).output
     (flag,) = re.findall(r"--ids-above \d+", said)
     once, rooms = restored(node.path, tmp_path / "once", "--epoch", 7)
@@ -94,7 +94,7 @@ def test_restore_of_an_older_backup_says_that_it_cannot_skip_the_used_ids(tmp_pa
     assert "IDs up to 5000 may be given again" in said
 
 
-@pytest.mark.parametrize("level", [5, 6])
+@pytest.mark.parametrize("level", [5, FEATURE_LEVEL])
 def test_each_restore_records_where_the_epoch_of_its_backup_ended(tmp_path, level):
     ends = []
     node = Node(tmp_path / "original", lambda node: ends.append(node.say(raise_level(level))))
@@ -102,4 +102,4 @@ def test_each_restore_records_where_the_epoch_of_its_backup_ended(tmp_path, leve
     restored(tmp_path / "once", tmp_path / "twice")
     opened = open_directory(Config(), str(tmp_path / "twice"))
     with closing(opened.log):
-        assert opened.start.state.restores.kept == ({1: ends[0], 7: once} if level == 6 else {})
+        assert opened.start.state.restores.kept == ({1: ends[0], 7: once} if level >= 6 else {})

@@ -14,6 +14,7 @@ from raftchat.chat.dismissals import Dismiss
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.takeovers import TakeOver
+from raftchat.config import FEATURE_LEVEL
 from tests.support.storage.store import DAY_MS, Store, open_store, post, small_config
 
 
@@ -83,7 +84,7 @@ def test_nothing_is_removed_after_a_takeover_until_an_administrator_decides(tmp_
     store = open_store(tmp_path, small_config())
     store.post("a", 3)
     policy, takeover = set_retention(b"", Policy(max_messages=1)), TakeOver(1, 1, 2, 3, 0).command()
-    store.owner.append(b"".join(_log.pack(*each) for each in (raise_level(6), policy, takeover)))
+    store.owner.append(b"".join(_log.pack(*each) for each in (raise_level(FEATURE_LEVEL), policy, takeover)))
     store.rounds(5, ms=60_000)
     assert len(store.page("a")) == 3
     store.owner.append(_log.pack(*Dismiss(LOCAL_ADMIN, "paused_since_recover").command()))

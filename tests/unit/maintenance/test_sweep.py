@@ -24,7 +24,7 @@ from raftchat.chat.rooms.access_commands import make_private
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM
 from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.team.commands import CreateInvite
-from raftchat.config import KIB
+from raftchat.config import FEATURE_LEVEL, KIB
 from raftchat.maintenance.reclaim import EMPTY_TRIM
 from raftchat.maintenance.sweep import period_ms
 from tests.support.storage.store import DAY_MS, Store, again, open_store, set_policy, small_config
@@ -136,7 +136,7 @@ def upload_that_was_never_posted(store: Store) -> Removal:
 
 def address_of_an_audit_record(store: Store) -> Removal:
     """The entry about the private room is the only command of its segment."""
-    do(store, raise_level(6))
+    do(store, raise_level(FEATURE_LEVEL))
     account = do(store, register("zoe", "hash"))
     do(store, SetAuditLimit(LOCAL_ADMIN, 7).command())
     store.fill("stays")
@@ -147,7 +147,7 @@ def address_of_an_audit_record(store: Store) -> Removal:
 
 def recipient_of_an_expired_invite(store: Store) -> Removal:
     who, age_ms = {"by": LOCAL_ADMIN, "address": ""}, 2 * DEADLINE_MS
-    do(store, raise_level(6))
+    do(store, raise_level(FEATURE_LEVEL))
     server = "smtp://localhost", "a" * 64, "chat@example.org", "https://chat.example.org"
     do(store, SetMail("salt", *server, is_on=True, **who).command())
     do(store, QueueInvite(CreateInvite("digest", age_ms, 1, [], **who), MARKER, "key", "").command())

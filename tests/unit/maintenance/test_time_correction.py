@@ -10,7 +10,7 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.messages.keys import Keys, meta_of
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.time_corrections import SetTimeBack
-from raftchat.config import Config
+from raftchat.config import FEATURE_LEVEL, Config
 from raftchat.maintenance.time_correction import EARLIEST_MS
 from tests.support.storage.store import DAY_MS, Clock, again, open_store, post, set_policy
 
@@ -18,7 +18,7 @@ YEAR_MS = 366 * DAY_MS
 SETTLE_MS = Config().clock_settle_ms
 
 
-def new_store(path, level=6):
+def new_store(path, level=FEATURE_LEVEL):
     clock = Clock()
     clock.wall_offset_ms = EARLIEST_MS + 2 * YEAR_MS
     store = open_store(path, clock=clock)
@@ -39,7 +39,7 @@ def post_for_days(store, days):
     return ids
 
 
-@pytest.mark.parametrize("level", [5, 6])
+@pytest.mark.parametrize("level", [5, FEATURE_LEVEL])
 def test_log_that_has_leapt_ahead_is_set_back_at_once_from_level_6_on(tmp_path, level):
     store = new_store(tmp_path, level)
     store = restarted(store, YEAR_MS)
@@ -48,7 +48,7 @@ def test_log_that_has_leapt_ahead_is_set_back_at_once_from_level_6_on(tmp_path, 
         store.rounds()
         store.post("a")
         assert store.opened.log.last_time_ms == store.clock.wall_ms() + (YEAR_MS if level == 5 else 0)
-        assert [each.is_certain for each in store.state.time_corrections.all] == [True] * (level - 5)
+        assert [each.is_certain for each in store.state.time_corrections.all] == [True] * (level >= 6)
 
 
 def test_log_that_began_in_the_future_is_set_back_at_once(tmp_path):

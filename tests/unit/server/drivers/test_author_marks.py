@@ -7,6 +7,7 @@ import pytest
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.messages.message import encode_post, repeatable
 from raftchat.client.types import Message
+from raftchat.config import FEATURE_LEVEL
 from raftchat.server.drivers.fast_path import permits
 from tests.support.bots import make_bot
 from tests.unit.server.drivers.assistants import office_in
@@ -29,7 +30,7 @@ def marks(office):
 
 
 def test_posts_through_mcp_and_by_bots_are_marked_and_no_body_or_edit_changes_that(office):
-    office.commit(raise_level(6))
+    office.commit(raise_level(FEATURE_LEVEL))
     ids = [
         (office.zoe, office.call(office.token(office.zoe), "post", RoomName="hall", Message="by token")["ID"]),
         (office.bot, office.post(office.bot, room="hall").json()["ID"]),
@@ -47,7 +48,7 @@ def test_posts_through_mcp_and_by_bots_are_marked_and_no_body_or_edit_changes_th
 
 
 def test_a_bots_post_is_marked_in_frames_and_on_the_fast_path(office, monkeypatch):
-    office.commit(raise_level(6))
+    office.commit(raise_level(FEATURE_LEVEL))
     given, permit = [], permits.Permit
     monkeypatch.setattr(permits, "Permit", lambda *args, **more: given.append(more) or permit(*args, **more))
     with office.socket(office.yan) as socket:

@@ -13,7 +13,7 @@ from raftchat.chat.commands import KIND_POST
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.messages.keys import meta_of
 from raftchat.chat.messages.message import encode_post
-from raftchat.config import Config
+from raftchat.config import FEATURE_LEVEL, Config
 from raftchat.ipc.frames import Accepted, Refusal
 from raftchat.ipc.outcome import Outcome, Posted
 from tests.support.rest import problem
@@ -81,7 +81,7 @@ def test_lagging_node_answers_a_retry_with_201_only_if_another_node_confirms_the
 ) -> None:
     with running(tmp_path_factory.mktemp("behind")) as behind, running(tmp_path_factory.mktemp("current")) as current:
         for worker in (behind, current):
-            worker.call(lambda raft=worker.raft: (raft.append(pack(*raise_level(6))), raft.commit()))
+            worker.call(lambda raft=worker.raft: (raft.append(pack(*raise_level(FEATURE_LEVEL))), raft.commit()))
         ended_session = principals.encode(current.server._replica.state, principals.Kind.SESSION, 999)
         post = pack(KIND_POST, b"keyed", encode_post("ada", "m"), ended_session if is_refused else b"")
         number, _ = behind.call(lambda: behind.raft.append(post))

@@ -8,7 +8,7 @@ from raftchat.chat.commands import edit_message
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.links import requests
 from raftchat.chat.links.state import SetLinkPreviews
-from raftchat.config import Config
+from raftchat.config import FEATURE_LEVEL, Config
 from raftchat.ipc.file_requests import Holding
 from raftchat.server.core.links.fetches import OWN_AT_ONCE_MAX, Fetches
 from raftchat.server.jobs import link_previews
@@ -34,7 +34,7 @@ SLOW_PREVIEW = PREVIEW | {"URL": SLOW}
 
 @pytest.fixture
 def team(old_team):
-    old_team.commit(raise_level(6))
+    old_team.commit(raise_level(FEATURE_LEVEL))
     put_settings(old_team, On=True)
     return old_team
 

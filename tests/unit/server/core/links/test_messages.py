@@ -8,6 +8,7 @@ import pytest
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.client import SyncClient
+from raftchat.config import FEATURE_LEVEL
 from raftchat.ipc.file_requests import Holding
 from raftchat.server.core.links.fetches import OWN_AT_ONCE_MAX, PER_MINUTE_MAX
 from raftchat.server.core.services.sealing import seal
@@ -101,7 +102,7 @@ def test_answer_tells_a_program_that_its_preview_was_dropped(team):
             assert ["x-link-preview" in each.headers for each in (scheduled, posted)] == [is_dropped] * 2
 
 
-@pytest.mark.parametrize("level", [5, 6])
+@pytest.mark.parametrize("level", [5, FEATURE_LEVEL])
 def test_scheduled_message_loses_its_preview_with_the_link(team, level):
     team.commit(raise_level(level))
     later = {"RoomName": NAME, "Message": NEWS, "At": "2030-01-01T00:00Z", "LinkPreview": fetch(team)["Token"]}

@@ -12,6 +12,7 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState
 from raftchat.chat.takeovers import TakeOver
+from raftchat.config import FEATURE_LEVEL
 from raftchat.languages.catalog import ENGLISH
 from raftchat.server.core.services.translation import Markdown
 from raftchat.server.jobs.health import templates
@@ -83,7 +84,7 @@ class Survivor(Office):
 @pytest.fixture
 def desk(tmp_path, request):
     with running(tmp_path, config=replace(FAST, retention_interval_ms=3_600_000)) as worker:
-        yield (desk := Survivor(worker, getattr(request, "param", 6)))
+        yield (desk := Survivor(worker, getattr(request, "param", FEATURE_LEVEL)))
         assert ChatState.decode(encoded := worker.call(desk.state.encode)).encode() == encoded
 
 
@@ -100,15 +101,15 @@ def test_takeover_holds_back_scheduled_messages_until_their_writer_confirms_them
     assert any("water the plants" in text for text in desk.told(desk.yan))
 
 
-@pytest.mark.parametrize("desk", [5, 6], indirect=True)
+@pytest.mark.parametrize("desk", [5, FEATURE_LEVEL], indirect=True)
 @pytest.mark.parametrize("is_import", [False, True])
 def test_restore_holds_back_scheduled_messages_even_from_an_older_backup(desk, is_import):
     desk.schedule("next week", 7)
     schedule, level = desk.state.schedule, desk.state.level
     desk.worker.call(lambda: schedule.handlers[Restored](schedule, desk.state, Restored(True, is_import)))
     desk.on_day(0.001)
-    desk.commit(raise_level(6))
-    assert desk.waiting() == {"next week": None if is_import and level == 6 else "restored"}
+    desk.commit(raise_level(FEATURE_LEVEL))
+    assert desk.waiting() == {"next week": None if is_import and level >= 6 else "restored"}
 
 
 def test_takeover_pauses_the_trash_until_seven_days_after_an_administrator_decides(desk):

@@ -9,6 +9,7 @@ import pytest
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.takeovers import TakeOver
 from raftchat.chat.time_corrections import SetTimeBack
+from raftchat.config import FEATURE_LEVEL
 from raftchat.ipc import frames
 from raftchat.ipc.cluster_time import boot_ms
 from raftchat.server.core.views import slack_ts
@@ -34,12 +35,12 @@ class Chat(Office):
     def __init__(self, worker):
         self.ada, self.services = member(worker, "ada", Role="admin"), worker.server._services
         super().__init__(worker)
-        self.commit(raise_level(6))
+        self.commit(raise_level(FEATURE_LEVEL))
 
     def on_day(self, number, command=None):
         def append():
             self.worker.raft.time_ms = day(number)
-            self.worker.raft.append(self.services.pack(*command or raise_level(6)), day(number))
+            self.worker.raft.append(self.services.pack(*command or raise_level(FEATURE_LEVEL)), day(number))
             self.worker.raft.commit()
 
         self.worker.call(append)

@@ -19,7 +19,7 @@ from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms.access_commands import make_private
 from raftchat.chat.rooms.settings import ChangeSettings
-from raftchat.config import Config
+from raftchat.config import FEATURE_LEVEL, Config
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.actions import reacting
 from raftchat.server.core.actions.read_access import find_room
@@ -45,7 +45,7 @@ async def log_in(team: Team, account: int, token: str, **limits: Any) -> str:
 
 
 async def message_at_level_6(team: Team) -> int:
-    await team.worker.commit(raise_level(6))
+    await team.worker.commit(raise_level(FEATURE_LEVEL))
     (posted,) = await team.answers(request())
     team.raft.reads = 0
     team.raft.proposals.clear()

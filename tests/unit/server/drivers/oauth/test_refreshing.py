@@ -7,6 +7,7 @@ import pytest
 
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.feature_level import raise_level
+from raftchat.config import FEATURE_LEVEL
 from raftchat.server.core.http.problems import Problem
 from tests.support.server.oauth import Assistant
 from tests.support.server.people import FAST
@@ -18,7 +19,7 @@ from tests.unit.server.drivers.oauth.steps import DAY_S, entries, listed, turn, 
 @pytest.fixture
 def office(tmp_path):
     with office_in(tmp_path, replace(FAST, trusted_proxies=["127.0.0.1"])) as office:
-        office.commit(raise_level(6))
+        office.commit(raise_level(FEATURE_LEVEL))
         assert turn(office, True).json()["OAuth"]
         yield office
 
@@ -99,7 +100,7 @@ def test_level_5_keeps_the_old_snapshot_format_and_its_tokens_get_the_new_rules_
         second = helper.refresh(first := helper.connect(office.zoe))
         ((_, consents),) = office.state.assistants.to_json()
         assert [len(row) for row in consents.values()] == [6]
-        office.commit(raise_level(6))
+        office.commit(raise_level(FEATURE_LEVEL))
         assert all(helper.works(each) for each in (helper.refresh(first), second, helper.refresh(second)))
 
 

@@ -11,6 +11,7 @@ import pytest
 
 from raftchat.chat.accounts import account_commands, sign_on
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
+from raftchat.config import FEATURE_LEVEL
 from raftchat.server.core.services.job_failures import JobFailures
 from raftchat.server.drivers.oidc import refreshing
 from raftchat.server.jobs.timer.accounts import AccountDuties
@@ -58,7 +59,12 @@ pytestmark = pytest.mark.slow
 @pytest.fixture
 def new_company(new_office: Callable[..., Office], monkeypatch: pytest.MonkeyPatch) -> NewCompany:
     monkeypatch.setattr(refreshing, "_POLL_S", 86_400)  # `go_by` runs the rounds.
-    usual = {"level": 6, "oidc_disable_leavers": True, "oidc_allowed_groups": ["staff"], "oidc_admin_group": "admins"}
+    usual = {
+        "level": FEATURE_LEVEL,
+        "oidc_disable_leavers": True,
+        "oidc_allowed_groups": ["staff"],
+        "oidc_admin_group": "admins",
+    }
     return lambda **settings: Company(new_office(**usual | settings))
 
 

@@ -11,6 +11,7 @@ import httpx2
 import pytest
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, record
+from raftchat.config import FEATURE_LEVEL
 from raftchat.server.drivers.routes import audit as route
 
 END = f"{datetime.now(UTC).year + 2}-01-01T00:00:00.000Z"
@@ -121,7 +122,7 @@ ACTS = [
 
 @pytest.fixture
 def company(new_company):
-    return new_company(level=6)
+    return new_company(level=FEATURE_LEVEL)
 
 
 @pytest.mark.slow

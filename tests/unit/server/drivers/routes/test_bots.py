@@ -24,6 +24,7 @@ from raftchat.chat.state import ChatState
 from raftchat.cli import main
 from raftchat.cli.api import with_remedy
 from raftchat.client import SyncClient
+from raftchat.config import FEATURE_LEVEL
 from raftchat.server.core.access.identity import digest_of
 from tests.support.bots import MadeBot, make_bot
 from tests.support.reference_log.log import Entry
@@ -237,7 +238,7 @@ def bot_command(shop: Workshop, *arguments: str, code: int = 0) -> str:
 
 @pytest.mark.slow
 def test_new_tokens_keep_the_address_of_a_bot_without_request_urls(shop: Workshop) -> None:
-    shop.commit(raise_level(6))
+    shop.commit(raise_level(FEATURE_LEVEL))
     bot_command(shop, "create", "dice", "--address", "https://chat.example")
     assert "SLACK_API_URL=https://chat.example/slack/api/" in bot_command(shop, "new-tokens", "dice")
     bot_command(shop, "new-tokens", "dice", "--address", "https://new.example")
@@ -257,7 +258,7 @@ def test_the_command_and_the_python_client_show_and_change_subscriptions(shop: W
         lines = bot_command(shop, "events", "robot", *arguments).splitlines()
         return [line.split()[0] for line in lines if line.endswith(" yes")]
 
-    shop.commit(raise_level(6))
+    shop.commit(raise_level(FEATURE_LEVEL))
     assert gets() == list(EVENT_NAMES)
     assert gets("message.im", "app_mention") == gets() == ["app_mention", "message.im"]
     assert "'app_mention'" in bot_command(shop, "events", "robot", "mention", code=2)

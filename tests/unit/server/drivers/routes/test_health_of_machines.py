@@ -8,7 +8,7 @@ from types import SimpleNamespace
 import pytest
 
 from raftchat.chat.feature_level import raise_level
-from raftchat.config import Config
+from raftchat.config import FEATURE_LEVEL, Config
 from raftchat.datadir import identity, last_backup
 from raftchat.maintenance.interfaces import Counters
 from raftchat.node import clock_sync
@@ -69,7 +69,7 @@ def test_hint_appears_if_no_member_has_a_synchronized_clock_and_is_dismissed_fro
     assert "`timedatectl set-ntp true`" in hint(team, "clock_not_synchronized")
     team.commit(raise_level(5))
     assert "upgrade_pending" in dismiss().text
-    team.commit(raise_level(6))
+    team.commit(raise_level(FEATURE_LEVEL))
     assert (dismiss().status_code, hint(team, "clock_not_synchronized")) == (200, "")
 
 

@@ -7,6 +7,7 @@ import pytest
 
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
+from raftchat.config import FEATURE_LEVEL
 from raftchat.server.core.views import keyword_hits, tails, unread
 from tests.support.server.people import FAST
 from tests.support.server.team import NAME, Office
@@ -60,7 +61,7 @@ def test_forms_of_a_keyword_count_in_the_inbox_and_reach_the_page_once_all_nodes
     with office.socket(office.yan, "?room=b&notifications=true") as socket:
         assert "Patterns" not in json.loads(socket.recv(10))["Notifications"]["Keywords"][0]
         assert meant(office) == [(exact, "keyword"), (drill, "keyword")]
-        office.commit(raise_level(6))
+        office.commit(raise_level(FEATURE_LEVEL))
         assert "invoices" in json.loads(socket.recv(10))["Notifications"]["Keywords"][0]["Patterns"][0]["Phrases"]
     assert meant(office) == [(exact, "keyword"), (plural, "keyword"), (emoji, "keyword")]
     assert office.mine("Mentions")["a"] == 3
@@ -68,7 +69,7 @@ def test_forms_of_a_keyword_count_in_the_inbox_and_reach_the_page_once_all_nodes
 
 @pytest.mark.slow
 def test_inbox_finds_the_keywords_with_the_most_forms(office):
-    office.commit(raise_level(6))
+    office.commit(raise_level(FEATURE_LEVEL))
     words = [f"{first}{second}تورة" for first in "فقسشصضط" for second in "بتجحخدر"]
     choose(office, Keywords=words)
     found = office.write(office.zoe, f"أين ال{words[-1]}")

@@ -10,6 +10,7 @@ import pytest
 
 from raftchat.chat.feature_level import raise_level
 from raftchat.client import SyncClient, Unreachable
+from raftchat.config import FEATURE_LEVEL
 from raftchat.personal_data import account
 from raftchat.server.drivers.routes import own_data
 from tests.support.server.clock import time_passes
@@ -29,7 +30,7 @@ class Desk(Team):
 @pytest.fixture
 def desk(tmp_path):
     with running(tmp_path, config=FAST) as worker:
-        (desk := Desk(worker)).commit(raise_level(6))
+        (desk := Desk(worker)).commit(raise_level(FEATURE_LEVEL))
         yield desk
 
 

@@ -11,6 +11,7 @@ from raftchat.chat.rooms.sections import SECTIONS_MAX, AddSection
 from raftchat.chat.rooms.trash import RestoreRoom, TrashRoom
 from raftchat.chat.state import ChatState
 from raftchat.client import Section, SyncClient
+from raftchat.config import FEATURE_LEVEL
 from tests.support.rest import problem
 from tests.support.server.team import ADMIN, NAME, Team
 
@@ -50,7 +51,7 @@ def test_order_of_sections_waits_for_level_6_survives_a_rename_and_skips_unknown
         team.set("a", Section=name)
     x, y, z = listed(team, "ID").values()
     assert team.ask("PUT", "/me/section-order", team.yan, {"Sections": [z]}).json()["code"] == "upgrade_pending"
-    team.commit(raise_level(6))
+    team.commit(raise_level(FEATURE_LEVEL))
     with SyncClient([f"http://127.0.0.1:{team.worker.port}"], token=team.yan) as client:
         client.order_sections([y, x, z])
         client.order_sections([z, 999, z, x])

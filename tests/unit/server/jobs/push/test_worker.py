@@ -21,6 +21,7 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.built_in_calls import CallSummary, SetBuiltInCalls
 from raftchat.chat.team.calls import set_calls
+from raftchat.config import FEATURE_LEVEL
 from raftchat.server.core.access.identity import digest_of, new_token
 from raftchat.server.core.actions.posting import check_as
 from raftchat.server.core.services.services import Services
@@ -76,7 +77,7 @@ def test_a_direct_call_stays_on_the_screen_and_keeps_its_link_out_of_the_push(aw
 
 
 def test_a_built_in_call_rings_a_phone_at_once_and_is_replaced_by_a_missed_call(away: Away) -> None:
-    away.commit(raise_level(6), SetBuiltInCalls("a" * 64, is_on=True).command())
+    away.commit(raise_level(FEATURE_LEVEL), SetBuiltInCalls("a" * 64, is_on=True).command())
     room = away.ask("POST", "/direct", away.zoe, {"Users": ["yan"]}).json()["Name"]
     assert away.ask("PUT", "/me/activity", away.yan, {"Active": True}).status_code == 204
     with away.socket(away.zoe, "?built_in_calls=true") as stream:
@@ -102,7 +103,7 @@ def test_a_built_in_call_rings_a_phone_at_once_and_is_replaced_by_a_missed_call(
     ],
 )
 def test_a_call_that_was_answered_or_declined_before_its_push_is_not_pushed(away: Away, summary: CallSummary) -> None:
-    away.commit(raise_level(6))
+    away.commit(raise_level(FEATURE_LEVEL))
     room, services = (
         away.ask("POST", "/direct", away.zoe, {"Users": ["yan"]}).json()["Name"],
         away.worker.server._services,
@@ -117,7 +118,7 @@ def test_a_call_that_was_answered_or_declined_before_its_push_is_not_pushed(away
 
 
 def test_the_push_of_an_assistants_post_says_so_beside_the_author(away: Away) -> None:
-    away.commit(raise_level(6))
+    away.commit(raise_level(FEATURE_LEVEL))
     away.write(away.zoe, "for nobody")
     call = request("tools/call", name="post", arguments={"RoomName": "a", "Message": "@yan a summary"})
     away.ask("POST", "/mcp", away.zoe, call).raise_for_status()

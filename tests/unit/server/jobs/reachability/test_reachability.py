@@ -11,7 +11,7 @@ import trustme
 
 from raftchat.chat.addresses import target_of
 from raftchat.chat.feature_level import raise_level
-from raftchat.config import Config
+from raftchat.config import FEATURE_LEVEL, Config
 from raftchat.datadir import notes
 from raftchat.server.core.files.worker_files import WorkerFiles
 from raftchat.server.jobs.reachability import probing
@@ -246,7 +246,7 @@ def test_metrics_at_a_public_address_are_a_hint_until_they_are_refused_or_it_is_
         proxy.body = serving
         with running(tmp_path, config=replace(FAST, reachability_interval_ms=10, public_urls=[proxy.url])) as worker:
             admin, team = member(worker, "ada", Role="admin"), Away(worker)
-            team.commit(raise_level(6))
+            team.commit(raise_level(FEATURE_LEVEL))
 
             def is_hinted():
                 return f"{proxy.url}/metrics" in team.ask("GET", "/team/health", admin).raise_for_status().text
