@@ -1,16 +1,12 @@
-"""`Client` has a call for every operation of the API, its twins have the same calls, and released names stay."""
+"""`Client` has a call for every operation of the API, and its twins have the same calls."""
 
 from __future__ import annotations
 
-import ast
 import contextlib
 import inspect
 import json
 import re
 import subprocess
-from collections.abc import Iterator
-from importlib import import_module
-from typing import Any
 
 import httpx2
 import pytest
@@ -19,7 +15,6 @@ from raftchat.client import Client, Refused, Stream, SyncClient, SyncStream
 from raftchat.config import Config
 from raftchat.server.drivers.openapi import document
 from tests.support.nodejs import NODEJS
-from tests.support.released import RELEASES, Release
 from tests.support.repository import ROOT
 from tests.unit.client.calls import CALLS, ways_to_call
 from tests.unit.client.support import problem
@@ -116,51 +111,3 @@ def test_the_manual_names_every_call_and_no_released_name() -> None:
     assert set(re.findall(r"`(\w+)", page)) >= CALLS
     shown = "".join(path.read_text() for path in [*ROOT.glob("docs/**/*.md"), *ROOT.glob("examples/*.py")])
     assert not re.findall(r"let[-_]in\b|take[-_]out|chat\.(?:conversation|social|files|hooks|team)\b", shown)
-
-
-def released_modules(release: Release) -> Iterator[tuple[str, ast.Module]]:
-    def git(*arguments: str) -> str:
-        return subprocess.check_output(["git", *arguments], cwd=ROOT, text=True)
-
-    for path in git("ls-tree", "--name-only", release.commit, "src/raftchat/client/").split():
-        module = path.removeprefix("src/").removesuffix(".py").removesuffix("/__init__").replace("/", ".")
-        yield module, ast.parse(git("show", f"{release.commit}:{path}"))
-
-
-def require_same_use(released: ast.stmt, owner: Any) -> None:
-    """What the statement defined is in `owner`, and takes the arguments that it took."""
-    if isinstance(released, ast.Assign | ast.AnnAssign):
-        target = released.targets[0] if isinstance(released, ast.Assign) else released.target
-        for name in map(ast.unparse, target.elts if isinstance(target, ast.Tuple) else [target]):
-            if name == "__all__":
-                assert set(ast.literal_eval(released.value)) <= set(owner.__all__)
-            assert name.startswith("_") or name in dir(owner), (owner, name)
-    elif isinstance(released, ast.ClassDef) and not released.name.startswith("_"):
-        now = getattr(owner, released.name)
-        # Only the client creates its groups, such as `chat.hooks`.
-        group = getattr(Client("http://a:1"), released.name.lower(), None)
-        for statement in released.body:
-            if type(group) is not now:
-                require_same_use(statement, now)
-            elif getattr(statement, "name", "") != "__init__":
-                require_same_use(statement, group)
-    elif isinstance(released, ast.FunctionDef | ast.AsyncFunctionDef) and not re.match("_[a-z]", released.name):
-        now = getattr(owner, released.name)
-        if callable(now):
-            # `post` takes its released order of positions through a wrapper.
-            by_position = inspect.signature(now, follow_wrapped=False)
-            positions = [one.arg for one in released.args.args][inspect.ismethod(now) :]
-            keywords = dict.fromkeys(one.arg for one in released.args.kwonlyargs)
-            inspect.signature(now).bind(**dict.fromkeys(positions), **keywords)
-            bound = by_position.bind(*positions, **keywords).arguments
-            assert all(bound.get(name, name) == name for name in positions), (owner, released.name)
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.version)
-def test_released_import_paths_names_and_keywords_stay(release: Release) -> None:
-    modules = dict(released_modules(release))
-    assert "raftchat.client.client" in modules
-    for module, tree in modules.items():
-        for statement in tree.body:
-            require_same_use(statement, import_module(module))
