@@ -165,6 +165,7 @@ INTERNAL = {
     "accounts.attempts.FAMILIAR_MAX",
     "files.uploads.POSTED_MAX",
     "mail.queue.REJECTIONS_MAX",
+    "rooms.expired_rooms.NAMES_MAX",
     "rooms.removed_rooms.NUMBERS_MAX",
 }
 """They bound memory, and nobody is refused or loses anything at them. So do all whose name begins with `_`."""

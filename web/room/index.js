@@ -63,6 +63,15 @@ function welcome(app) {
       <h2><bdi>${room}</bdi></h2>
       <p>${errorText({ code: "room_is_person" })}</p>`;
   }
+  if (!rooms.has(room) && app.store.auth === "required" && room !== "general") {
+    return html`
+      <span class="emblem">${icon("hash")}</span>
+      <h2><bdi>${room}</bdi></h2>
+      <p>${errorText({ code: "room_not_found" })}</p>
+      <div class="offers">
+        <button type="button" @click=${() => app.createRoom(room)}>${icon("plus")}<span>${t("Create a room")}</span></button>
+      </div>`;
+  }
   const isFirst = !rooms.size || (rooms.size === 1 && room === "general" && rooms.has(room));
   const mayAdd = !isFirst && rooms.has(room) && app.store.account && people.size > 1;
   return html`

@@ -72,7 +72,7 @@ const COMPLETE = {
 
   room_direct: t("Nobody can join or leave a direct conversation, and it stays private."),
   not_a_member: t("This person is not in the room."),
-  room_lookalike: t("One of your private rooms has nearly this name. Check the spelling, or create the new room first."),
+  room_lookalike: t("Another room has nearly this name or title. Check the spelling, or create the new room first."),
   ...shared(["room_slash", "user_slash"],
     t("A name cannot contain a slash.")),
   ...shared(["room_dot", "user_dot"],

@@ -52,7 +52,7 @@ const ERRORS = {
   room_in_use: t("This public room is in use, so only an administrator can make it private."),
   room_not_empty: t("Private messages stay private: only an empty room can be made public."),
   room_not_found: t("This room does not exist, or you do not have access to it."),
-  room_is_person: t("A name that begins with @ means a person. Write a direct message, or choose another name for the room."),
+  room_is_person: t("This name means a person. Write a direct message, or choose another name for the room."),
   room_private: t("This is a private room, and you are not in it."),
   room_in_trash: t("This room was deleted. An administrator can restore it, or free its name, under Team settings › Deleted rooms."),
   file_not_found: t("This file was removed."),

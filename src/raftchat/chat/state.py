@@ -72,6 +72,7 @@ from raftchat.chat.restores import Restores
 from raftchat.chat.retention.policies import Policies
 from raftchat.chat.rooms.access import Access
 from raftchat.chat.rooms.direct import Directs
+from raftchat.chat.rooms.expired_rooms import ExpiredRooms
 from raftchat.chat.rooms.gaps import Gaps
 from raftchat.chat.rooms.my_rooms import MyRooms
 from raftchat.chat.rooms.removed_rooms import RemovedRooms
@@ -179,6 +180,7 @@ class ChatState:
     downloads: Downloads
     built_in_calls: BuiltInCalls
     bucket: Bucket
+    expired_rooms: ExpiredRooms
 
     def __init__(self) -> None:
         self.applied_index = 0

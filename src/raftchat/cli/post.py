@@ -53,7 +53,7 @@ _INPUT_MAX_BYTES = 4 * _TEXT_MAX_BYTES + 16
     metavar="KEY",
     help="Idempotency key: a repeated command with the same key posts nothing new, for 24 hours.",
 )
-@click.option("--no-create", "must_exist", is_flag=True, help="Fail if the room does not exist.")
+@click.option("--no-create", "must_exist", is_flag=True, help="Create no room in an open team either.")
 @click.option("--json", "as_json", is_flag=True, help="Print ID, time and key as a JSON object.")
 @chat_client.options
 def post(
@@ -70,9 +70,10 @@ def post(
 ) -> None:
     """Post a message to ROOM, and print its ID.
 
-    ROOM may be @NAME for a direct message, and may begin with #. A first post creates its room, which is public.
-    The text comes from standard input if TEXT is -, or if there is neither TEXT nor --file. When a node fails, the
-    command repeats the post at another one, and it still appears once.
+    ROOM may be @NAME for a direct message, and may begin with #. In a closed team it must exist: see `room
+    create`. In an open team a first post creates it. The text comes from standard input if TEXT is -, or if there is
+    neither TEXT nor --file. When a node fails, the command repeats the post at another one, and it still appears
+    once.
     """
     if streams := [path for path in paths if not os.path.isfile(path)]:
         raise click.UsageError(f"{streams[0]} is no regular file, so it could not be sent again: save it to a file")
@@ -88,7 +89,6 @@ def post(
         if (is_new := chat_client.is_unseen(chat, room)) and must_exist:
             raise api.RequestFailed(f"you see no room {room}, so nothing was posted", "room_not_found")
         is_namesake = room.startswith("@") and _has_account(chat, room[1:])
-        is_account = is_new and api.token() is not None and _has_account(chat, room)
         user = _login_name() if user is None and api.token() is None else user
         files = [_upload(chat, path) for path in paths]
         try:
@@ -99,8 +99,6 @@ def post(
             raise api.RequestFailed(f"{why}. The message may have been posted. {remedy}") from None
     if is_new:
         output.echo(f"Created the room {lookalikes.as_shown(room)}, which is public.", err=True)
-        if is_account:
-            output.echo(f"This is no direct message: for that, write @{room}.", err=True)
     elif is_namesake:
         output.echo(f"This is no direct message: it went to the room that is named {room}.", err=True)
     if as_json:

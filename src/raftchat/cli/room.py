@@ -33,6 +33,7 @@ Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.
     released={"let-in": "add-member", "take-out": "remove-member", "open": "public"},
     epilog=example(
         "raft-chat room list",
+        "raft-chat room create ops",
         "raft-chat room set launch --title 'Launch 2026' --archived",
         "raft-chat room private board",
         "raft-chat room add-member board bob --owner",
@@ -44,7 +45,7 @@ Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.
     "`private`, and for `add-person` and `remove-person` unless USER is external.",
 )
 def room() -> None:
-    """List rooms, change their settings, and manage private rooms."""
+    """List and create rooms, and manage their settings and members."""
 
 
 def _path(name: str) -> str:
@@ -97,6 +98,19 @@ def defaults(url: str, names: tuple[str, ...], is_all: bool, is_none: bool) -> N
     output.echo("New people start in the rooms of their invite" + (", and in:" if now["Rooms"] else "."))
     for name in now["Rooms"]:
         output.echo(f"  {name}" + " (archived or deleted, so nobody joins it)" * (name in now["Skipped"]))
+
+
+@room.command(epilog=example("raft-chat room create ops"))
+@api.url_option
+@click.argument("name")
+def create(url: str, name: str) -> None:
+    """Create the public room NAME. For a private one, use `private`."""
+    with api.exit_on_error():
+        lookalikes.refuse_lookalike(url, name)
+        made = api.require_object(url, api.send(url, _path(name), "PUT", {"Create": True}), "Private")
+    if made["Private"]:
+        raise click.ClickException(f"{name} exists already, and stays private")
+    output.echo(f"{name} is a public room.")
 
 
 @room.command(epilog=example("raft-chat room private board"))

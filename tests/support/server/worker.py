@@ -19,6 +19,7 @@ import httpx2
 import uvloop
 
 from raftchat import _log
+from raftchat.chat.rooms.my_rooms import create_room
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.server.__main__ import load_state
@@ -116,6 +117,17 @@ class Worker:
 
     def post(self, room: str, text: str, user: str = "u") -> httpx2.Response:
         return self.client.post(f"/rooms/{room}", json={"Message": text, "User": user})
+
+    def create_rooms(self, *rooms: str) -> None:
+        """As if through another node, at any feature level. In a closed team, a post creates no room."""
+
+        def create() -> None:
+            for room in rooms:
+                self.raft.append(_log.pack(*create_room(room.encode())))
+            self.raft.commit()
+
+        self.call(create)
+        wait_for("the rooms", lambda: all(self.server._replica.state.is_listed(room.encode()) for room in rooms))
 
     def wait_serving(self) -> None:
         wait_for("serving", lambda: self.raft.serving)

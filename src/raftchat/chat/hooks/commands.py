@@ -14,8 +14,6 @@ LEVEL = 2
 """The feature level of both kinds."""
 TAKE_LEVEL = 3
 """Of the act `take`."""
-STRICT_LEVEL = 6
-"""Incoming hooks that were created below it are legacy hooks (`Hooks.is_legacy`)."""
 
 OFF = -1
 """In place of the epoch in which outgoing hooks send."""

@@ -34,7 +34,6 @@ from raftchat.chat.hooks.commands import (
     KIND_HOOK,
     LEVEL,
     OFF,
-    STRICT_LEVEL,
     AllowTargets,
     CreateHook,
     Delivery,
@@ -59,6 +58,7 @@ OUTGOING_MAX = 200
 """In the cluster. Each has at most one connection open."""
 DELIVERIES_MAX = 20
 """Length of an outgoing hook's delivery log."""
+_LEGACY_LEVEL = 6
 
 
 @dataclass(slots=True)
@@ -113,7 +113,7 @@ class Hooks(Part):
         self.epoch: int | None = None
         """Outgoing hooks send only in this epoch, so a restored copy is silent. None: never turned on or off."""
         self.last_legacy_id = 0
-        """The highest ID that an incoming hook had when the cluster reached STRICT_LEVEL."""
+        """Has no effect. At feature level 6 it is kept only so that snapshots equal those of version 0.6.0."""
         self._by_room: dict[bytes, list[Hook]] = {}
 
     def __bool__(self) -> bool:
@@ -125,10 +125,6 @@ class Hooks(Part):
 
     def of_account(self, account: int) -> list[Hook]:
         return [hook for hook in self.by_id.values() if hook.by == account]
-
-    def is_legacy(self, state: ChatState, hook: Hook) -> bool:
-        """Return whether the incoming hook was created below STRICT_LEVEL, and so posts all that 0.5.0 posted."""
-        return state.level < STRICT_LEVEL or hook.id <= self.last_legacy_id
 
     @command(KIND_HOOK, since_level=LEVEL, may_change_rights=False)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
@@ -213,7 +209,9 @@ class Hooks(Part):
 
     @on(LevelRaised)
     def _mark_legacy(self, state: ChatState, raised: LevelRaised) -> None:
-        if raised.before < STRICT_LEVEL <= state.level:
+        if state.level > _LEGACY_LEVEL:
+            self.last_legacy_id = 0
+        elif raised.before < _LEGACY_LEVEL == state.level:
             self.last_legacy_id = max((hook.id for hook in self._incoming()), default=0)
 
     @on(TakenOver)

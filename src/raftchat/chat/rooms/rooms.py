@@ -32,6 +32,12 @@ class RoomAppeared(NamedTuple):
     entry_index: int
 
 
+class RoomExpired(NamedTuple):
+    """An event: retention took a public room off the list."""
+
+    key: bytes
+
+
 class RichPost(NamedTuple):
     """An event for each post with `MEMBERS` (`message.py`) other than `Mentions`, `Bot` and `Guest`, in order.
 
@@ -199,6 +205,8 @@ class Rooms(Part, dict[bytes, Room]):
         if key in self and self[key].last_id == if_last_id:
             self._journal.note(MessagesExpired(key, if_last_id))
             self._remove_messages(state, key)
+            if not state.is_listed(key):
+                state.tell(RoomExpired(key))
         if leaves_trash := state.trash.would_be_unlisted(state, key):
             state.trash.audit_removal(state, entry, "remove room from trash by retention", {})
         if leaves_trash or not state.is_listed(key):

@@ -6,7 +6,9 @@ import json
 import socket
 from collections.abc import Callable
 from contextlib import ExitStack
+from datetime import UTC, datetime, timedelta
 from functools import partial
+from urllib.parse import quote
 
 from websockets.sync.client import ClientConnection, connect
 
@@ -17,6 +19,13 @@ from tests.support.server.worker import read_answer
 POSTED = "posted"
 BODY_BYTES = 100
 """Bodies are padded to one size, so that they share one cached head."""
+LATER = (datetime.now(UTC) + timedelta(days=30)).isoformat()
+OTHER_WAYS = {
+    "poll": lambda room: (f"/rooms/{quote(room)}/polls", {"Question": "When?", "Options": ["Now", "Later"]}),
+    "scheduled": lambda room: ("/me/scheduled", {"RoomName": room, "Message": "later", "At": LATER}),
+    "reminder": lambda room: (f"/rooms/{quote(room)}/reminders", {"Message": "later", "At": LATER}),
+    "hook": lambda room: (f"/rooms/{quote(room)}/hooks", {}),
+}
 
 
 def code_of(answer: bytes) -> str:
@@ -56,3 +65,11 @@ def drivers(team: Team, token: str, stack: ExitStack) -> dict[str, Callable[[str
         "WebSocket": partial(over_socket, stream),
         "form": as_form,
     }
+
+
+def codes(team, token, room):
+    """Post through each driver, and return the set of outcomes."""
+    with ExitStack() as stack:
+        ways = drivers(team, token, stack).items()
+        body = {"Message": "hello"} | ({} if token else {"User": "guest"})
+        return {send(room if way == "WebSocket" else quote(room), body) for way, send in ways}

@@ -7,7 +7,7 @@ from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.accounts.logins import login_of
 from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.http.problems import Problem
-from raftchat.server.core.services.room_addresses import is_unknown_address
+from raftchat.server.core.services.room_addresses import is_unknown_address, new_room_refusal
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.visibility import is_external
 
@@ -119,12 +119,14 @@ def lacks_recipient(services: Services, session: Session | None, key: bytes) -> 
 def may_be_refused(services: Services, session: Session | None, key: bytes) -> bool:
     """Whether the room, as this worker knows it, might refuse this session's post, or its name may mean another."""
     state = services.replica.state
-    is_restricted = key in state.room_settings.restricted or is_unknown_address(state, key)
+    if key not in state.rooms and (is_unknown_address(state, key) or new_room_refusal(services, session, key)):
+        return True
+    is_restricted = key in state.room_settings.restricted
     return is_restricted or services.visibility.is_hidden(session, key) or lacks_recipient(services, session, key)
 
 
 async def settle_if_refused(services: Services, session: Session | None, key: bytes) -> None:
-    """Catch up before a room refuses a post: the poster may just have become a member, or the room was unarchived.
+    """Catch up before a room refuses a post: the room may be new or unarchived, or the poster a new member.
 
     Raises Problem `token_invalid`, and those of `wait_current`.
     """

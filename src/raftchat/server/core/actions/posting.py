@@ -52,7 +52,7 @@ from raftchat.server.core.actions.writing import Writer, failed, principal_of, p
 from raftchat.server.core.files.receiving import IncomingFile
 from raftchat.server.core.files.storing import require_file_limits, store_on_majority
 from raftchat.server.core.http.problems import Problem, refused_body
-from raftchat.server.core.services.room_addresses import refuse_account, refuse_lookalike, refuse_person
+from raftchat.server.core.services.room_addresses import refuse_account, refuse_new_room
 from raftchat.server.core.services.services import Services
 
 Upload = AbstractAsyncContextManager[tuple[dict[str, Any], Sequence[IncomingFile]]]
@@ -160,7 +160,7 @@ def require_may_post(services: Services, session: Session, room: bytes, thread: 
 
 
 def _require_right(services: Services, session: Session | None, room: bytes) -> None:
-    """Raises Problem `login_required`, `room_forbidden`, `room_private`, `room_archived`, and for a misspelt room."""
+    """Raises Problem `login_required`, `room_forbidden`, `room_private`, `room_archived`, and as `refuse_new_room`."""
     if session is None:
         require_login(services, session)
     else:
@@ -169,8 +169,8 @@ def _require_right(services: Services, session: Session | None, room: bytes) -> 
         require_visible(services, session, room)
         if lacks_recipient(services, session, room):
             raise Problem("recipient_disabled")
-    refuse_person(services.replica.state, room)
-    refuse_lookalike(services.replica.state, session, room)
+    if room not in services.replica.state.rooms:
+        refuse_new_room(services, session, room)
     if room in services.replica.state.room_settings.restricted:
         require_unarchived(services, room)
 

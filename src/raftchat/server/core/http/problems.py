@@ -265,7 +265,7 @@ KINDS = {
         "- the body as a whole: `body_wrong_type`, `body_unknown_member`.",
     ),
     "room_is_person": Kind(
-        422, False, "The name begins with `@`, and no room has it. `POST /direct` gives the room for a direct message."
+        422, False, "No room has this name, which means a person. `POST /direct` gives the room for a direct message."
     ),
     "channel_is_person": Kind(
         422,
@@ -273,9 +273,10 @@ KINDS = {
         "The payload's `channel` names a person, but others can read the hook's room. For a direct message, run"
         " `raft-chat post @NAME`, or create a hook in the room that `POST /direct` gives.",
     ),
-    "room_lookalike": Kind(
-        422, False, "The post would create a public room whose name differs from your private room's only in form."
+    "channel_is_private": Kind(
+        422, False, "The payload's `channel` names a private room that is not the hook's. Create a hook in that room."
     ),
+    "room_lookalike": Kind(422, False, "No room has this name. It is a title, or resembles your private room's."),
     "invalid_name": Kind(
         422,
         False,

@@ -1,12 +1,15 @@
-"""What `#general` and `@bob` mean where a client names a room. A room of exactly that name always comes first.
+"""What a name means where a client names a room, and when it may begin a new one.
 
-A first post creates its room, and that room is public. So a post that is taken literally would publish what was meant
-for a private room or for one person. Requests that create, change or delete a room take `#general` literally.
+`#general` is the room `general`, and `@bob` is a person, unless a room has exactly that name. Requests that create,
+change or delete a room take `#general` literally. A room that begins with a post is public, so a wrong name would
+publish what was meant for a private room or for one person.
 """
 
 from __future__ import annotations
 
 import re
+import shlex
+from urllib.parse import quote
 
 import orjson
 
@@ -14,8 +17,11 @@ from raftchat.chat.accounts import names
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.state import ChatState
 from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.services.search import reading
 from raftchat.server.core.services.services import Services
 
+_FIRST_ROOM = b"general"
+"""The web client and the manual begin there, so no team has to create it."""
 _PERSON = re.compile(r"[\s#]*[@\N{FULLWIDTH COMMERCIAL AT}]\s*(\S.*)")
 
 
@@ -44,37 +50,80 @@ async def find_room_meant(services: Services, session: Session | None, key: byte
     return room_meant(services.replica.state, session, key)
 
 
-def refuse_person(state: ChatState, key: bytes) -> None:
-    """Raise Problem `room_is_person` for `@name`, unless that room exists. The name may be a misspelt account's."""
-    if (name := _person_in(state, key)) is not None:
-        users = orjson.dumps({"Users": [name]}).decode()
-        raise Problem(
-            "room_is_person",
-            f"There is no room {key.decode()!r}. For a direct message, POST /direct with {users}, and use the Name in"
-            " its answer as the room.",
-        )
-
-
 def refuse_account(state: ChatState, key: bytes) -> None:
     """Raise Problem `room_is_person` for a new room `@name` of an account: it would get that account's messages."""
-    if (name := _person_in(state, key)) is not None and state.accounts.resolve(name) is not None:
+    if not state.is_listed(key) and (name := person_named(key)) and state.accounts.resolve(name) is not None:
         raise Problem("room_is_person", f"{key.decode()!r} is the address of a person. Choose another room name.")
 
 
-def refuse_lookalike(state: ChatState, session: Session | None, key: bytes) -> None:
-    """Raise Problem `room_lookalike` if a post would create a public `Board` beside its writer's private `board`."""
-    if session is None or state.is_listed(key):
-        return
-    wanted = names.looks(key.decode().lstrip("# "))
-    for private in state.access.of(session.account.id):
-        is_named = private not in state.directs.people and (session.rooms is None or private in session.rooms)
-        if is_named and names.looks(private.decode().lstrip("# ")) == wanted:
-            raise Problem(
-                "room_lookalike",
-                f"There is no room {key.decode()!r}, and this post would create it as a public one. Your private room"
-                f" is spelt {private.decode()!r}. If you want both, create the new room first.",
-            )
+def new_room_refusal(services: Services, session: Session | None, key: bytes) -> Problem | None:
+    """Return why a post must not begin a room of this name. None: the room exists, or a post may begin it."""
+    state = services.replica.state
+    if state.is_listed(key):
+        return None
+    if (person := person_named(key)) is not None:
+        return _is_person(key, person)
+    name = key.decode()
+    titled = rooms_titled(state, name)
+    visible = (each for each in titled if services.visibility.sees(session, each))
+    if meant := _private_lookalike(state, session, name) or next(visible, None):
+        return Problem(
+            "room_lookalike", f"There is no room {name!r}. Did you mean {meant.decode()!r}? {_how_to_create(name)}"
+        )
+    if key == _FIRST_ROOM and not titled:
+        return None
+    if (account := state.accounts.resolve(name)) is not None and services.visibility.sees_person(session, account):
+        return _is_person(key, account.name)
+    if titled or services.auth == "required":
+        return Problem("room_not_found", f"There is no room {name!r}. {_how_to_create(name)}")
+    return None
 
 
-def _person_in(state: ChatState, key: bytes) -> str | None:
-    return None if state.is_listed(key) else person_named(key)
+def refuse_new_room(services: Services, session: Session | None, key: bytes) -> None:
+    """Raises Problem `room_is_person`, `room_lookalike` or `room_not_found`, unless the room may come back."""
+    refusal = new_room_refusal(services, session, key)
+    if refusal is not None and (person_named(key) or not _is_awaited(services.replica.state, key)):
+        raise refusal
+
+
+def rooms_titled(state: ChatState, name: str) -> list[bytes]:
+    """Return the rooms with this title, in any letter case, whoever may see them."""
+    wanted = " ".join(name.lstrip("# ").split()).casefold()
+    return [key for key, each in state.room_settings.of.items() if each.title and each.title.casefold() == wanted]
+
+
+def _is_awaited(state: ChatState, key: bytes) -> bool:
+    """Whether retention has removed the room, or a hook or a scheduled message was accepted for it."""
+    if key in state.expired_rooms.keys or state.hooks.of_room(key):
+        return True
+    with reading():
+        return any(not (item.failure or item.is_reminder) for item in state.schedule.rows.messages_for(key))
+
+
+def _private_lookalike(state: ChatState, session: Session | None, name: str) -> bytes | None:
+    """Return the session's private room whose name or title looks like this name, such as `board` for `Board`."""
+    if session is None:
+        return None
+    wanted = names.looks(name.lstrip("# "))
+    for key in state.access.of(session.account.id):
+        if key not in state.directs.people and (session.rooms is None or key in session.rooms):
+            for known in filter(None, (key.decode(), state.room_settings.get(key).title)):
+                if names.looks(known.lstrip("# ")) == wanted:
+                    return key
+    return None
+
+
+def _is_person(key: bytes, name: str) -> Problem:
+    users = orjson.dumps({"Users": [name]}).decode()
+    return Problem(
+        "room_is_person",
+        f"There is no room {key.decode()!r}. For a direct message, run `raft-chat post {shlex.quote('@' + name)}`, or"
+        f" POST /direct with {users} and use the Name in its answer as the room.",
+    )
+
+
+def _how_to_create(name: str) -> str:
+    return (
+        f"To create it as a public room, run `raft-chat room create {shlex.quote(name)}`, or"
+        f' PUT /rooms/{quote(name, safe="")} with {{"Create":true}}.'
+    )

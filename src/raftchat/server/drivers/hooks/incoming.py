@@ -31,11 +31,11 @@ from raftchat.server.core.http.problems import KINDS, Problem, refused_body
 from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.slack_ts import parent_of
-from raftchat.server.drivers.hooks.direct_messages import is_misdirected, warn_owner
 from raftchat.server.drivers.hooks.formats.cards import Rendered
 from raftchat.server.drivers.hooks.formats.choice import DISCORD, FORMATS, Format, delivery_of, format_of, sender_of
 from raftchat.server.drivers.hooks.formats.discord import message_object
 from raftchat.server.drivers.hooks.formats.gitlab import is_tag_event
+from raftchat.server.drivers.hooks.misdirected import refuse_misdirected
 from raftchat.server.drivers.hooks.payload import payload_of
 from raftchat.server.drivers.hooks.request_log import RequestLogs
 from raftchat.server.drivers.post_warnings import REPLY_HEADERS, posted_reply_warning
@@ -142,10 +142,8 @@ async def _post(services: Services, request: Request) -> Response:
         logs.note(hook.id, "skipped", what)
         # Forges turn a hook off that keeps failing.
         return _text(services, f"Skipped: the chat does not show {what}.", 202)
-    state = services.replica.state
-    is_for_person = format is None and is_misdirected(state, hook, string_of(payload.get("channel")))
-    if is_for_person and not state.hooks.is_legacy(state, hook):
-        raise Problem("channel_is_person")
+    if format is None:
+        await refuse_misdirected(services, hook, string_of(payload.get("channel")))
     thread = request.query_params.get("thread_id", "") if format else string_of(payload.get("thread_ts"))
     author = _author_of(services, request, hook, format, payload)
     body = {"User": author, "ReplyTo": _parent(services, hook, thread), "Message": message.markdown}
@@ -153,9 +151,6 @@ async def _post(services: Services, request: Request) -> Response:
         # One event goes to several hooks under one ID, and GitLab gives it to the events that it causes too.
         key = digest_of(orjson.dumps([hook.secret, delivery, body])).hex().encode()
     posted = await post_as_hook(services, hook.key, body, message.mentions, _hook_member(hook, format, payload), key)
-    if is_for_person:
-        what += ". Its `channel` names a person, but the message went to this room."
-        await warn_owner(services, hook)
     if warning := posted_reply_warning(services, hook.key, posted, is_reply=bool(thread)):
         what = f"{what.removesuffix('.')}. It answers a message that is not there, so it went to the room."
     logs.note(hook.id, "repeated" if posted.before else "posted", what)
@@ -173,8 +168,8 @@ async def _read(
     services: Services, request: Request, hook: Hook, payload: dict[str, Any], *, is_large: bool
 ) -> tuple[Format | None, Rendered]:
     """Return the payload's format, which is None for Slack's, and its message. Raises Problem."""
-    named, headers, state = request.path_params.get("format"), request.headers, services.replica.state
-    if named is None and is_tag_event(headers, payload) and not state.hooks.is_legacy(state, hook):
+    named, headers = request.path_params.get("format"), request.headers
+    if named is None and is_tag_event(headers, payload):
         named = "gitlab"
     if named in (None, _SLACK):
         # Slack's comes first: Grafana's alerts resemble Alertmanager's, but hooks have always posted their `message`.
@@ -281,8 +276,8 @@ def _schemas(config: Config) -> Json:
         "icon_url": "Becomes `Hook.IconURL`. The web client does not load it.",
         "thread_ts": "The message to reply to: its ID, or its `ts` from Slack's API.",
         "channel": (
-            "A hook posts only to its room, so another room is ignored. A person gets 422 `channel_is_person`, unless"
-            " the hook is in the direct room with that person, or was created before 0.6.0."
+            "A hook posts only to its room. A person gets 422 `channel_is_person`, unless the hook is in the direct"
+            " room with that person. Another private room gets 422 `channel_is_private`. Any other name is ignored."
         ),
     }
     properties = {name: {"description": text} for name, text in members.items()}

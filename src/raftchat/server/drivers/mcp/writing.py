@@ -1,8 +1,4 @@
-"""The tools that write.
-
-REST lets a post create its room, and drops a `ReplyTo` that leads nowhere. A model guesses names and IDs, and a wrong
-guess must not publish a text in a new public room, or outside its thread. So `post` refuses both.
-"""
+"""The tools that write. A model guesses names, so `post` creates no room, not even in an open team."""
 
 from __future__ import annotations
 

@@ -35,7 +35,7 @@ from raftchat.server.core.http.problems import Problem, refused_body
 from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.http.shape import Rule, Shape, parse
 from raftchat.server.core.services.link.pending import rfc3339
-from raftchat.server.core.services.room_addresses import refuse_person
+from raftchat.server.core.services.room_addresses import refuse_new_room
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.hooks.incoming import HOOK_ID
 from raftchat.server.drivers.hooks.request_log import ROWS_MAX, RequestLogs, Result
@@ -138,7 +138,7 @@ async def _get_hooks(services: Services, request: Request) -> Response:
     "createHook",
     "Create an incoming or outgoing hook",
     answers=api.answer(HookShape, "Committed. Only this answer has `URL` or `Secret`.", status=201),
-    errors=(400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
+    errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
         "For accounts that may write in the room, but not with an API token. A hook ends with its room, its"
         f" creator's account, or that account's membership. Limits: {ROOM_HOOKS_MAX} a room, {OWN_HOOKS_MAX} an"
@@ -160,7 +160,7 @@ async def _create_hook(services: Services, request: Request) -> Response:
     await services.wait_current()
     await services.require_level(LEVEL)
     require_visible(services, session, key := addressed_room_of(services, request))
-    refuse_person(services.replica.state, key)
+    refuse_new_room(services, session, key)
     if target and (origin := target_of(target).origin) not in services.replica.state.hooks.allowed:
         raise Problem("address_not_allowed", f"An administrator has to allow {origin} first.")
     random = services.random_bytes(TOKEN_SIZE_BYTES)

@@ -95,9 +95,10 @@ async def _form(
     ),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
-        "201: the message is on disk on a majority of the members. Any node takes it. A room begins with its first"
-        " message. Unless a room has exactly that name, `#general` means an existing room `general`, and `@ada` gets"
-        " 422 `room_is_person`."
+        "201: the message is on disk on a majority of the members. Any node takes it. In a closed team the room must"
+        " exist, except `general` (404 `room_not_found`). In an open team it begins with its first message, unless its"
+        " name is an account's (422 `room_is_person`) or a room's title. Unless a room has exactly that name,"
+        " `#general` means an existing room `general`, and `@ada` gets 422 `room_is_person`."
         " After 503 `outcome_unknown`, the message may be posted, now or later; this answer is `retryable`"
         " only with an `Idempotency-Key`. After every other answer of 4xx, 503 and 507, the message is not posted."
         " The same holds for retention changes and removals."

@@ -163,7 +163,10 @@ def _room_response(
 async def _make_public(services: Services, scope: Scope, key: bytes, session: Session | None) -> Response:
     if key in services.replica.state.access.rooms:
         by = _owner_or_admin(services, scope, key, session, refusal=Problem("room_private"))
+        had_members = not services.replica.state.access.is_vacant(key)
         await commit_account_change(services, session, commands.open_to_all(key, by))
+        if had_members and services.auth == "required":  # No post could bring the empty room back.
+            await create_public(services, session, key)
     elif session is None and not administers_by_socket(services, caller_of(scope)):
         raise login_required()
     return _room_response(services, key, private=False)

@@ -218,7 +218,7 @@ def redirect_to_room(services: Services, request: Request, segment: bytes) -> Re
     errors=(400, 401, 403, 422, 503, 507),
     description=(
         f"{api.ADMINISTRATORS} Owners may remove their private room, too. The room's policy goes as well. 204 also if"
-        " there is no such room. A later post creates the room again, with higher IDs. WebSockets that watch it stay"
+        " there is no such room. A later room of this name has higher IDs. WebSockets that watch it stay"
         " open. The name of a private room stays private: posts are refused until somebody creates the room again, or"
         " an administrator makes it public."
     ),
@@ -259,7 +259,8 @@ def _exists(services: Services, key: bytes) -> bool:
     state = services.replica.state
     has_members = key in state.access.rooms and not state.access.is_vacant(key)
     is_set_up = key in state.policies.rooms or key in state.room_settings.of or key in state.trash.rooms
-    return state.room(key) is not None or is_set_up or key in state.my_rooms.created or has_members
+    is_public = key in state.my_rooms.created or key in state.expired_rooms.keys
+    return state.room(key) is not None or is_set_up or is_public or has_members
 
 
 @api.schemas

@@ -28,6 +28,8 @@ def worker(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Worker]:
         password_memory_kib=64, password_passes=1, auth=request.param, allow_origins=(FRIEND,), public_urls=(NODE,)
     )
     with running(tmp_path, config=config) as worker:
+        if config.auth == "required":
+            worker.create_rooms("a")
         yield worker
 
 

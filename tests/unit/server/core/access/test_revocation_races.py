@@ -30,6 +30,7 @@ from tests.support.waiting import later, wait_for
 @pytest.fixture
 def worker(tmp_path: Path) -> Iterator[Worker]:
     with running(tmp_path, config=Config(password_memory_kib=64, password_passes=1, auth="required")) as worker:
+        worker.create_rooms("a")
         yield worker
 
 

@@ -106,6 +106,7 @@ def test_nothing_goes_without_a_token_where_one_is_required(start: Start, way: s
     for path in (*paths, "/raft", "/retention", "/users/alice"):
         problem(worker.client.get(path), 401, "login_required", retryable=False)
     problem(worker.client.delete("/rooms/a"), 401, "login_required", retryable=False)
+    worker.create_rooms("a")
     assert post(worker, way, alice).status_code == 201
     assert [m["User"] for m in read(worker, way, alice).json()] == ["alice"]
     assert worker.client.get("/rooms", headers=bearer(alice)).json() == ["a"]
@@ -240,6 +241,7 @@ def test_where_a_token_is_required_a_socket_is_silent_until_it_has_brought_one(s
     worker, hasty = start("required"), start("required", socket_login_timeout_ms=300)
     alice = member(worker, "alice")
     url = f"ws://127.0.0.1:{worker.port}/ws?since=0"
+    worker.create_rooms("a")
     post(worker, "short", alice)
     with connect(url) as stream:
         assert say(stream, Token=alice) == {"Login": {"User": "alice"}}
@@ -261,6 +263,7 @@ def test_where_a_token_is_required_a_socket_is_silent_until_it_has_brought_one(s
 def test_a_token_for_some_rooms_watches_no_others(start: Start) -> None:
     worker = start("required")
     alice = member(worker, "alice")
+    worker.create_rooms("a")
     bot = worker.client.post("/me/tokens", json={"Rooms": ["a"]}, headers=bearer(alice)).json()["Token"]
     for query in ("", "?room=a&room=b"):
         with pytest.raises(InvalidStatus) as refused:

@@ -1,8 +1,6 @@
 """`@bob` never becomes a public room by mistake, and `#general` is the room `general`."""
 
 import json
-from contextlib import ExitStack
-from datetime import UTC, datetime, timedelta
 from urllib.parse import quote
 
 import pytest
@@ -13,15 +11,7 @@ from raftchat.server.core.access.identity import digest_of
 from tests.support.server.people import FAST
 from tests.support.server.team import NAME, TEXT, Team
 from tests.support.server.worker import running
-from tests.unit.server.core.all_drivers import POSTED, drivers
-
-LATER = (datetime.now(UTC) + timedelta(days=30)).isoformat()
-OTHER_WAYS = {
-    "poll": lambda room: (f"/rooms/{quote(room)}/polls", {"Question": "When?", "Options": ["Now", "Later"]}),
-    "scheduled": lambda room: ("/me/scheduled", {"RoomName": room, "Message": "later", "At": LATER}),
-    "reminder": lambda room: (f"/rooms/{quote(room)}/reminders", {"Message": "later", "At": LATER}),
-    "hook": lambda room: (f"/rooms/{quote(room)}/hooks", {}),
-}
+from tests.unit.server.core.all_drivers import OTHER_WAYS, POSTED, codes
 
 
 @pytest.fixture
@@ -30,14 +20,6 @@ def team(tmp_path):
         team = Team(worker)
         team.commit(raise_level(KNOWN))
         yield team
-
-
-def codes(team, token, room):
-    """Post through each driver, and return the set of outcomes."""
-    with ExitStack() as stack:
-        ways = drivers(team, token, stack).items()
-        body = {"Message": "hello"} | ({} if token else {"User": "guest"})
-        return {send(room if way == "WebSocket" else quote(room), body) for way, send in ways}
 
 
 def rooms(team):

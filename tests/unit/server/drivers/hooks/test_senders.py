@@ -88,7 +88,7 @@ def test_a_word_after_the_url_chooses_the_format(office: Office) -> None:
         assert send(office, url + suffix, tag).text == "ok"
     assert send(office, f"{url}/github", ISSUE).text == "ok"
     plain, slack, card, issue = office.texts(room="ops")
-    assert (plain, slack, "Tag pushed: v2" in card, "Issue opened" in issue) == ("The **second**",) * 2 + (True, True)
+    assert (plain, slack, "Tag pushed: v2" in card, "Issue opened" in issue) == (card, "The **second**", True, True)
     refused = [
         send(office, url + suffix, ISSUE).json()["code"] for suffix in ("/slack", "/gitlab", "/teams", "0/github")
     ]

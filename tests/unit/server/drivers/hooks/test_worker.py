@@ -50,7 +50,7 @@ def office(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Office]:
 
 def test_json_and_forms_are_posted(office: Office) -> None:
     hook, text = office.hook(Label="CI"), "1+1 & 100%25 ü"
-    first = office.send(hook, text=text, icon_emoji=":fire:", channel=f"#{NAME}")
+    first = office.send(hook, text=text, icon_emoji=":fire:", channel="#elsewhere")
     assert (first["User"], first["Hook"]) == ("CI", {"ID": hook["ID"], "Icon": "🔥"})
     payload, post = json.dumps({"text": text}), office.worker.client.post
     post(hook["URL"], data={"a": "b", "payload": payload, "c": "d"})
@@ -170,6 +170,7 @@ def test_hooks_wait_for_the_upgrade_and_need_no_login(tmp_path: Path) -> None:
         assert worker.client.post("/rooms/ops/hooks", json={}, headers=root).json()["code"] == "upgrade_pending"
         worker.call(lambda: worker.raft.append(worker.server._services.pack(*raise_level(2))))
         worker.call(worker.raft.commit)
+        worker.create_rooms("ops")
         url = worker.client.post("/rooms/ops/hooks", json={}, headers=root).json()["URL"]
         assert worker.client.post(url, json={"text": "x"}).text == "ok"
 

@@ -34,6 +34,8 @@ def socket(company, token, query=""):
 
 
 def say(company, room, text="hello", token=""):
+    if not company.state.is_listed(room.encode()):
+        company.worker.create_rooms(room)
     return company.must("POST", f"/rooms/{room}", token or company.ada, {"Message": text})["ID"]
 
 
@@ -147,6 +149,7 @@ def test_the_role_holds_at_once_on_open_sockets_and_for_cached_rights(company, q
 
 def test_the_role_holds_at_once_for_pushes(away):
     away.commit(raise_level(4), set_closed(ADMIN, closed=True))
+    away.worker.create_rooms("last", "hall")
     away.write(away.zoe, "first", "last")
     with away.following():
         away.write(away.zoe, "@yan waiting", "hall")

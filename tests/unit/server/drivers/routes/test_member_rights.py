@@ -117,7 +117,7 @@ def test_guests_bots_external_people_and_limited_tokens_get_no_right(club):
 
 
 def test_creating_an_existing_room_does_not_make_one_its_creator(club):
-    club.post(club.ada, room="posted")
+    club.worker.call(lambda: club.worker.raft.post("posted", "hello"))
     for room in ("chess", "posted"):
         assert club.create(room, club.cat).is_success
         assert club.change(club.cat, room, Archived=True) == "admin_only"

@@ -15,6 +15,7 @@ def furnished(company):
     company.eve = company.account("eve", ada, **EXTERNAL)
     company.must("PUT", "/rooms/vault", bob, {"Private": True})
     for room in ROOMS:
+        company.must("PUT", f"/rooms/{room}", bob, {"Create": True})
         company.must("POST", f"/rooms/{room}", bob, {"Message": "hello"})
     company.must("PUT", "/rooms/hall/people/eve", ada)
     company.must("PUT", "/rooms/vault/members/eve", bob, {})

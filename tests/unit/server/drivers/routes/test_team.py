@@ -97,7 +97,7 @@ def test_refusals_and_rooms_named_like_the_routes(door: Door) -> None:
         assert door.wish(**wish).status_code == 422, wish
     assert door.wish(Address="https://a.test/chat/").json()["URL"].startswith("https://a.test/chat/#//invite/")
     for room in ("invites", "team"):
-        door.post(bob, room=room)
+        door.worker.create_rooms(room)
         assert door.ask("GET", f"/{room}", door.ada).headers["location"] == f"rooms/{room}"
     assert len(door.ask("GET", "/invites?list=true", door.ada).json()) == 2
 
@@ -117,6 +117,6 @@ def test_the_python_client_and_the_socket(door: Door) -> None:
     with door.socket(door.ada, "?team=true") as asking, door.socket(door.ada) as plain:
         assert json.loads(asking.recv(10)) == {"Team": {"Name": ""}}
         asyncio.run(use())
-        door.post(door.ada)
+        door.post(door.ada, room="general")
         assert json.loads(asking.recv(10)) == {"Team": {"Name": "Acme"}}
         assert "Post" in json.loads(plain.recv(10))

@@ -1,4 +1,4 @@
-"""New hooks publish no direct message and let no tag mention people. Hooks from before level 6 post as they did."""
+"""No hook publishes what was meant for a person or a private room, and no tag mentions people."""
 
 from __future__ import annotations
 
@@ -8,12 +8,12 @@ import pytest
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
 from raftchat.chat.feature_level import raise_level
-from raftchat.chat.hooks.commands import STRICT_LEVEL, create_hook
-from raftchat.chat.state import ChatState
+from raftchat.chat.hooks.commands import create_hook
 from raftchat.server.core.access.identity import digest_of
 from raftchat.server.drivers.slack import ids
 from tests.support.server.hooks import Office
 from tests.support.server.people import member
+from tests.support.server.team import NAME
 from tests.support.server.worker import Worker
 from tests.support.stand_ins.hook_senders import gitlab
 from tests.support.waiting import wait_for
@@ -24,7 +24,7 @@ def office(worker: Worker) -> Office:
     root = member(worker, "root", Role="admin")
     office = Office(worker)
     office.root = root
-    office.commit(raise_level(STRICT_LEVEL - 1))
+    office.commit(raise_level(5))
     worker.call(worker.raft.know_keys)
     return office
 
@@ -32,7 +32,7 @@ def office(worker: Worker) -> Office:
 def upgraded(office: Office) -> tuple[dict[str, Any], dict[str, Any]]:
     """Raise the level, and return a hook from before and one from after."""
     old = office.hook()
-    office.commit(raise_level(STRICT_LEVEL))
+    office.commit(raise_level(6))
     return old, office.hook()
 
 
@@ -42,11 +42,11 @@ def notices(office: Office, name: str, token: str) -> list[str]:
     return office.texts(token, room.decode()) if room else []
 
 
-def test_a_new_hook_refuses_a_message_for_a_person_and_logs_it(office: Office) -> None:
+def test_a_hook_refuses_a_message_for_a_person_and_logs_it(office: Office) -> None:
     _, hook = upgraded(office)
     direct = office.ask("POST", "/direct", office.yan, {"Users": ["zoe"]}).json()["Name"]
     zoe, room = ids.encoded("U", office.account("zoe")), ids.channel_id(office.state, direct.encode())
-    for channel in ("@zoe", " #@Zoe", "@hunter2", "<@zoe>", zoe, f"<@{zoe}|zoe>", "U0FROMSLACK", room):
+    for channel in ("zoe", "@zoe", " #@Zoe", "@hunter2", "<@zoe>", zoe, f"<@{zoe}|zoe>", "U0FROMSLACK", room):
         answer = office.ask("POST", hook["URL"], body={"channel": channel, "text": "secret"})
         assert answer.status_code == 422, channel
     assert (answer.json()["code"], "raft-chat post @" in answer.json()["detail"]) == ("channel_is_person", True)
@@ -66,33 +66,40 @@ def test_a_hook_in_a_direct_room_takes_messages_only_for_the_other_person(office
     assert office.texts(office.zoe, room) == ["zoe"]
 
 
-def test_a_legacy_hook_posts_a_message_for_a_person_and_warns_its_creator_once(office: Office) -> None:
+def test_a_hook_refuses_a_message_for_another_private_room(office: Office) -> None:
+    _, hook = upgraded(office)
+    office.ask("PUT", f"/rooms/{NAME}/settings", office.zoe, {"Title": "The Board"}).raise_for_status()
+    own = office.hook(NAME)
+    for channel in (NAME, f"#{NAME.title()}", "the board", ids.channel_id(office.state, NAME.encode())):
+        answer = office.ask("POST", hook["URL"], body={"channel": channel, "text": "secret"})
+        assert (answer.status_code, answer.json()["code"]) == (422, "channel_is_private"), channel
+        assert office.ask("POST", own["URL"], body={"channel": channel, "text": "secret"}).text == "ok"
+    assert office.texts(room="ops") == []
+
+
+def test_a_hook_from_before_level_6_refuses_a_message_for_a_person_and_warns_its_creator_once(office: Office) -> None:
     hook, _ = upgraded(office)
     for text in ("first", "second"):
-        assert office.send(hook, channel="@hunter2", text=text)["Message"] == text
+        assert office.ask("POST", hook["URL"], body={"channel": "@hunter2", "text": text}).status_code == 422
     (notice,) = notices(office, "yan", office.yan)
-    assert f"Webhook {hook['ID']} got a message for one person, and posted it to #ops" in notice
-    (row,) = wait_for("the log", lambda: office.hooks()[0]["Requests"])
-    assert row["Detail"] == "Slack. Its `channel` names a person, but the message went to this room."
+    assert f"Webhook {hook['ID']} refused a message for a person or a private room" in notice
+    assert office.texts(room="ops") == []
 
 
-def test_administrators_are_warned_for_a_legacy_hook_without_an_account(office: Office) -> None:
+def test_administrators_are_warned_for_a_hook_without_an_account(office: Office) -> None:
     office.commit(create_hook(b"ops", LOCAL_ADMIN, "", digest_of(b"secret").hex()))
     hook = {"URL": f"/hooks/{office.hooks()[0]['ID']}/secret"}
-    office.send(hook, channel="@zoe", text="below the level")
-    assert notices(office, "root", office.root) == []
-    upgraded(office)
-    office.send(hook, channel="@zoe", text="at the level")
+    office.ask("POST", hook["URL"], body={"channel": "@zoe", "text": "secret"})
     assert (len(notices(office, "root", office.root)), notices(office, "yan", office.yan)) == (1, [])
 
 
-def test_an_annotated_tag_is_a_card_without_mentions_except_at_a_legacy_hook(office: Office) -> None:
-    old, new = upgraded(office)
+def test_an_annotated_tag_is_a_card_without_mentions(office: Office) -> None:
+    old, _ = upgraded(office)
     headers, tag = gitlab("tag_push", ref="refs/tags/v2", message="Thanks @zoe")
-    for url, body in ((old["URL"], tag), (new["URL"], tag), (new["URL"], {"text": "A custom template"})):
+    for url, body in ((old["URL"], tag), (old["URL"], {"text": "A custom template"})):
         assert office.ask("POST", url, body=body, **headers).text == "ok"
-    text, card, custom = office.ask("GET", "/rooms/ops").json()
-    assert (text["Message"], text["Mentions"], custom["Message"]) == ("Thanks @zoe", ["zoe"], "A custom template")
+    card, custom = office.ask("GET", "/rooms/ops").json()
+    assert custom["Message"] == "A custom template"
     assert ("Tag pushed: v2" in card["Message"], "Thanks" in card["Message"], card.get("Mentions")) == (
         True,
         True,
@@ -100,8 +107,9 @@ def test_an_annotated_tag_is_a_card_without_mentions_except_at_a_legacy_hook(off
     )
 
 
-def test_a_snapshot_keeps_which_hooks_are_legacy(office: Office) -> None:
-    upgraded(office)
-    office.commit(raise_level(STRICT_LEVEL))  # A new leader may repeat it.
-    state = office.worker.call(lambda: ChatState.decode(office.state.encode()))
-    assert [state.hooks.is_legacy(state, hook) for hook in state.hooks.of_room(b"ops")] == [True, False]
+def test_a_snapshot_has_the_last_older_hook_only_at_level_6(office: Office) -> None:
+    old, _ = upgraded(office)
+    office.commit(raise_level(6))  # A new leader may repeat it.
+    assert b'"LastLegacyID":%d' % old["ID"] in office.worker.call(office.state.encode)
+    office.commit(raise_level(7))
+    assert b"LastLegacyID" not in office.worker.call(office.state.encode)

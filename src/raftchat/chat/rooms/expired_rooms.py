@@ -1,0 +1,83 @@
+"""The names of the public rooms that retention has taken off the list. Posts may bring these rooms back.
+
+In a closed team a post creates no room. Without these names, a program that seldom posts would lose its room.
+
+The limit below is not a setting: nodes with different values would diverge.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+import msgspec
+
+from raftchat.chat.events import (
+    AccountDeleted,
+    Exported,
+    MessageDeleted,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomRemoved,
+)
+from raftchat.chat.feature_level import LevelRaised
+from raftchat.chat.journal import Journal
+from raftchat.chat.part import Part, on
+from raftchat.chat.rooms.rooms import RoomAppeared, RoomExpired
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
+
+LEVEL = 7
+NAMES_MAX = 10_000
+"""Beyond it, the oldest names are forgotten."""
+
+
+class ExpiredRooms(Part):
+    member = "ExpiredRooms"
+    # An export has no hooks or tokens that could miss these rooms.
+    unaffected_by = (AccountDeleted, MessageDeleted, MessagesRemoved, Restored, Exported)
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
+        self.keys: dict[bytes, None] = {}
+        """Oldest first."""
+
+    def __bool__(self) -> bool:
+        return bool(self.keys)
+
+    @on(RoomExpired)
+    def _remember(self, state: ChatState, expired: RoomExpired) -> None:
+        if state.level >= LEVEL:
+            self.keys[expired.key] = None
+            if len(self.keys) > NAMES_MAX:
+                del self.keys[next(iter(self.keys))]
+
+    @on(LevelRaised)
+    def _recover_names(self, state: ChatState, raised: LevelRaised) -> None:
+        """Rooms that expired at a lower level are known only by what still names them."""
+        if raised.before < LEVEL <= state.level and (state.policies.cluster or state.policies.rooms):
+            of_tokens = (key for session in state.accounts.sessions_by_id.values() for key in session.rooms or ())
+            for key in sorted({*of_tokens, *state.room_settings.of, *state.policies.rooms}):
+                if not state.is_listed(key):
+                    self._remember(state, RoomExpired(key))
+
+    @on(RoomAppeared)
+    def _forget_revived(self, state: ChatState, appeared: RoomAppeared) -> None:
+        self.keys.pop(appeared.key, None)
+
+    @on(RoomRemoved)
+    def _forget_removed(self, state: ChatState, removed: RoomRemoved) -> None:
+        if not removed.by_retention:
+            self.keys.pop(removed.key, None)
+
+    @on(ReadersChanged)
+    def _forget_private(self, state: ChatState, changed: ReadersChanged) -> None:
+        if changed.members is not None:
+            self.keys.pop(changed.key, None)
+
+    def to_json(self) -> list[str]:
+        return [key.decode() for key in self.keys]
+
+    def load(self, value: Any, state: ChatState) -> None:
+        self.keys = dict.fromkeys(map(str.encode, msgspec.convert(value, list[str])))

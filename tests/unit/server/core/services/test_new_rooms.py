@@ -1,0 +1,125 @@
+"""In a closed team, creating a room is a step of its own. In no team does a wrong name publish private text."""
+
+from dataclasses import replace
+
+import pytest
+
+from raftchat.chat.commands import remove_room
+from raftchat.chat.feature_level import KNOWN, raise_level
+from tests.support.server.people import FAST, member
+from tests.support.server.team import NAME, Team
+from tests.support.server.worker import running
+from tests.unit.server.core.all_drivers import OTHER_WAYS, POSTED, codes
+
+
+def open_team(worker, level=KNOWN):
+    ada = member(worker, "ada", Role="admin")
+    team = Team(worker)
+    team.ada = ada
+    team.commit(raise_level(level))
+    return team
+
+
+@pytest.fixture
+def team(worker):
+    return open_team(worker)
+
+
+def close(team):
+    team.ask("PUT", "/team/profile", team.ada, {"Closed": True}).raise_for_status()
+    return team
+
+
+@pytest.fixture
+def closed(team):
+    return close(team)
+
+
+def rooms(team):
+    return team.ask("GET", "/rooms", team.zoe).json()
+
+
+def expire(team, room):
+    team.commit(remove_room(room.encode(), if_last_id=team.say(room, "long ago")))
+    assert room not in rooms(team)
+
+
+def test_no_driver_creates_a_room_in_a_closed_team(closed):
+    assert codes(closed, closed.zoe, "valut") == {"room_not_found"}
+    assert rooms(closed) == [NAME]
+    detail = closed.post(closed.zoe, room="new room").json()["detail"]
+    assert "`raft-chat room create 'new room'`" in detail
+    assert 'PUT /rooms/new%20room with {"Create":true}' in detail
+    assert closed.create("valut", closed.zoe).status_code == 201
+    assert codes(closed, closed.zoe, "valut") == {POSTED}
+
+
+@pytest.mark.parametrize("way", OTHER_WAYS)
+def test_nothing_that_posts_later_takes_a_missing_room_in_a_closed_team(closed, way):
+    path, body = OTHER_WAYS[way]("valut")
+    assert closed.ask("POST", path, closed.zoe, body).json()["code"] == "room_not_found"
+
+
+def test_a_scheduled_message_is_not_moved_to_a_missing_room(closed):
+    path, body = OTHER_WAYS["scheduled"](NAME)
+    path += f"/{closed.ask('POST', path, closed.zoe, body).json()['ID']}"
+    assert closed.ask("PATCH", path, closed.zoe, {"RoomName": "valut"}).json()["code"] == "room_not_found"
+
+
+def test_a_post_creates_no_room_but_general_if_the_node_requires_a_login(tmp_path):
+    with running(tmp_path, config=replace(FAST, auth="required")) as worker:
+        headers = {"Authorization": f"Bearer {member(worker, 'ada', Role='admin')}"}
+        for room, status in (("ops", 404), ("general", 201)):
+            assert worker.client.post(f"/rooms/{room}", json={"Message": "hi"}, headers=headers).status_code == status
+
+
+def test_a_post_to_the_name_of_an_account_creates_no_room_in_an_open_team(team):
+    assert codes(team, team.zoe, "bob") | codes(team, "", "Bob") == {"room_is_person"}
+    assert team.ask("POST", "/rooms/bob/hooks", team.zoe, {}).json()["code"] == "room_is_person"
+    assert rooms(team) == [NAME]
+
+
+def test_a_post_to_the_title_of_a_private_room_creates_no_room_in_an_open_team(team):
+    team.ask("PUT", f"/rooms/{NAME}/settings", team.zoe, {"Title": "The Board"}).raise_for_status()
+    assert codes(team, team.yan, "the board") == {"room_lookalike"}
+    assert codes(team, "", "The Board") == {"room_not_found"}
+    assert f"Did you mean '{NAME}'?" in team.post(team.yan, room="The Board").json()["detail"]
+    assert rooms(team) == [NAME]
+
+
+@pytest.mark.parametrize("room", ["The Board", NAME.title()])
+def test_the_refusal_tells_an_outsider_nothing_about_a_private_room(closed, room):
+    closed.ask("PUT", f"/rooms/{NAME}/settings", closed.zoe, {"Title": "The Board"}).raise_for_status()
+    answer, other = (closed.post(closed.bob, room=name).text for name in (room, "x" + room))
+    assert answer == other.replace("x" + room[:3], room[:3])
+
+
+def test_a_post_brings_back_a_room_that_retention_removed_but_not_a_deleted_one(closed):
+    expire(closed, "ops")
+    closed.worker.check_snapshot()
+    assert closed.post(closed.zoe, room="ops").status_code == 201
+    expire(closed, "ops")
+    assert closed.ask("DELETE", "/rooms/ops", closed.ada).status_code == 204
+    assert closed.post(closed.zoe, room="ops").status_code == 404
+
+
+def test_hooks_reminders_and_tokens_keep_a_room_that_retention_removed_before_the_upgrade(worker):
+    team = open_team(worker, level=6)
+    team.ask("PUT", "/retention", team.ada, {"MaxAge": 86400}).raise_for_status()
+    hook = team.ask("POST", "/rooms/alerts/hooks", team.zoe, {}).json()["URL"]
+    path, body = OTHER_WAYS["reminder"]("standup")
+    reminder = team.ask("POST", path, team.zoe, body).json()["ID"]
+    token = team.ask("POST", "/me/tokens", team.zoe, {"Rooms": ["deploys"]}).json()["Token"]
+    for room in ("alerts", "standup", "deploys"):
+        expire(team, room)
+    assert b"ExpiredRooms" not in worker.call(team.state.encode)
+    close(team).commit(raise_level(KNOWN))
+    assert team.ask("POST", hook, body={"text": "disk full"}).text == "ok"
+    assert team.ask("PATCH", f"/me/scheduled/{reminder}", team.zoe, {"Message": "now"}).status_code == 204
+    assert team.post(token, room="deploys").status_code == 201
+
+
+def test_an_empty_private_room_that_is_made_public_stays_in_a_closed_team(closed):
+    closed.put(closed.zoe, "plans")
+    assert closed.put(closed.zoe, "plans", private=False).status_code == 200
+    assert closed.post(closed.bob, room="plans").status_code == 201
