@@ -35,7 +35,6 @@ from raftchat.server.core.http.api import Access
 from raftchat.server.core.http.body import ClientGone
 from raftchat.server.core.http.paths import ROOM_PREFIX, is_room, with_adjusted_links, without_extra_slashes
 from raftchat.server.core.http.problems import Problem
-from raftchat.server.core.http.query import Query
 from raftchat.server.core.http.security import Headers
 from raftchat.server.core.services.bot_refusals import BotRefusals
 from raftchat.server.core.services.services import Services
@@ -50,8 +49,6 @@ from raftchat.server.jobs.reachability.watch import Reachability
 
 _FAULT = "raftchat.fault"
 """Key in the scope: the unexpected error that the request was answered for."""
-_STRICT = frozenset(("DELETE", "PUT"))
-"""Methods that refuse unknown query parameters."""
 
 
 class App:
@@ -236,19 +233,9 @@ class App:
 
         return send_if_current
 
-    def _require_known(self, scope: Scope, resource: Resource | None) -> None:
-        """Raises Problem `invalid_query` for an unknown query parameter. An unknown path or method is left to get its
-        404 or 405."""
-        if resource is not None and (route := resource.routes.get(scope["method"])) is not None:
-            config = self._services.config
-            known = [parameter["name"] for parameter in route.parameters_for(config) if parameter["in"] == "query"]
-            Query(scope["query_string"], config).require_known(*known)
-
     async def _other(self, scope: Scope, receive: Receive, send: Send, path: bytes) -> None:
         scope["path"] = path.decode("latin-1")
         try:
-            if scope["method"] in _STRICT and scope["query_string"]:
-                self._require_known(scope, self.router.find(path))
             application = self._starlette_for_rooms if path.startswith(b"/rooms/") else self._starlette
             await application(scope, receive, send)
         except Problem as problem:
@@ -261,10 +248,9 @@ class App:
     async def _room(self, scope: Scope, receive: Receive, send: Send, segment: bytes) -> None:
         method, room = scope["method"], self.router.room
         try:
-            if method in _STRICT:
-                self._require_known(scope, room)
             if method not in room.handlers:
                 raise _not_allowed("A room", room)
+            await room.check(scope, receive)
             await room.handlers[method](scope, receive, send, segment)
         except Problem as problem:
             self._tell_author(scope, problem)

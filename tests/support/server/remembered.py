@@ -59,5 +59,5 @@ class _Route(starlette.routing.Route):
 
 @cache
 def _route_without_app(path, methods):
-    route = starlette.routing.Route(path, routing.Resource._handle, methods=methods)
+    route = starlette.routing.Route(path, routing.Resource.handle, methods=methods)
     return {name: value for name, value in vars(route).items() if name != "app"} | {"prefix": path.partition("{")[0]}

@@ -25,6 +25,7 @@ MARK = b"\xef\xbb\xbf"
 GOOD = '{"Message":"grün","User":"zoë"}'
 URL = "http://127.0.0.1:42379"
 POINT = "BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4"
+PATHS = document(Config())["paths"]
 PROOF = {"Password": PASSWORD}
 
 BODIES: dict[tuple[str, str], Any] = {
@@ -41,6 +42,7 @@ BODIES: dict[tuple[str, str], Any] = {
     ("patch", "/me/sections/{id}"): {"Name": "grün"},
     ("put", "/me/section-order"): {"Sections": [1]},
     ("put", "/me/rooms/{room}/done"): {"DoneID": 1},
+    ("put", "/me/saved/{room}/{id}"): {"RemindAt": None},
     ("put", "/me/profile"): {"DisplayName": "grün"},
     ("put", "/me/settings"): {"TimeZone": "Europe/Berlin"},
     ("put", "/users/{user}/profile"): {"Title": "grün"},
@@ -183,15 +185,13 @@ def house(tmp_path_factory: pytest.TempPathFactory) -> Iterator[House]:
 
 
 def test_every_route_that_takes_json_is_looked_at() -> None:
-    paths = document(Config())["paths"]
     with_json = {
         (method, path)
-        for path, item in paths.items()
+        for path, item in PATHS.items()
         for method, operation in item.items()
         if isinstance(operation, dict) and "application/json" in operation.get("requestBody", {}).get("content", {})
     }
-    # Releases ignored its body, so it reads only one that names `RemindAt`.
-    assert {*BODIES, ("put", "/me/saved/{room}/{id}")} == with_json
+    assert BODIES.keys() == with_json
 
 
 def told(response: httpx2.Response, status: int, code: str) -> str:
@@ -227,7 +227,7 @@ def test_what_is_no_json_in_utf8_is_told_for_what_it_is(house: House, route: tup
     assert "(gzip)" in told(refused, 415, "body_encoded")
     assert refused.headers["accept-encoding"] == "identity"
     assert "gzip" in told(house.ask(route, packed), 400, "invalid_json")
-    if route[1] != "/raft/transfer":
+    if PATHS[route[1]][route[0]]["requestBody"]["required"]:
         assert "JSON" in told(house.ask(route, b" \r\n"), 400, "invalid_json")
 
 
@@ -252,7 +252,6 @@ def test_a_byte_order_mark_is_no_part_of_a_body(house: House, route: tuple[str, 
         (("post", "/login"), "User", "user"),
         (("post", "/users"), "Password", "password"),
         (("put", "/me/password"), "NewPassword", "new_password"),
-        (("put", "/team/profile"), "Name", "name"),
     ],
 )
 def test_a_member_in_another_spelling_is_named(house: House, route: tuple[str, str], member: str, written: str) -> None:
@@ -372,19 +371,4 @@ def test_a_token_does_not_get_more_rights_because_a_member_was_misspelt(
 ) -> None:
     route = ("post", "/me/tokens")
     assert f"Did you mean {meant}?" in told(house.ask(route, to_bytes(body)), 422, "body_unknown_member")
-    assert house.ask(route, to_bytes({"Comment": "x", meant: None})).status_code == 201
-
-
-@pytest.mark.parametrize(
-    ("route", "body"),
-    [
-        (("post", "/users"), {"User": "eve", "Password": PASSWORD, "Roles": []}),
-        (("put", "/rooms/{room}/members/{user}"), {"role": "owner"}),
-        (("post", "/me/tokens"), {"Labels": ["x"]}),
-    ],
-)
-def test_other_members_are_overlooked(house: House, route: tuple[str, str], body: dict[str, Any]) -> None:
-    """As programs send what they have: whoever is given fewer rights than was meant can tell."""
-    answer = house.ask(route, to_bytes(body))
-    assert answer.status_code in (200, 201)
-    assert answer.json().get("Role", "member") == "member"
+    assert house.ask(route, to_bytes({meant: None})).status_code == 201

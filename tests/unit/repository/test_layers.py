@@ -154,7 +154,7 @@ def test_no_other_protocol_imports_the_rest_routes() -> None:
 
 def test_actions_know_no_http() -> None:
     """Of `server/core/http/` they take only the errors, and name those by their codes."""
-    http = re.compile(r"starlette|uvicorn|websockets|http\b|raftchat\.server\.core\.http(?!\.problems)")
+    http = re.compile(r"starlette|uvicorn|websockets|http\b|raftchat\.server\.core\.http(?!\.problems|\.unknown_names)")
     wrong = []
     for module, path in modules().items():
         if is_in(module, "server.core.actions"):

@@ -71,7 +71,7 @@ def encode_post(user: str, text: str, members: Members | None = None) -> bytes:
 def post_value(body: Any, config: Config, members: Members | None = None) -> bytes:
     """The value of a post record, from the `User` and `Message` of a decoded JSON body.
 
-    Other members of the body are ignored: existing clients send what they once received. Raises Refused:
+    Other members of the body are not read: existing clients send what they once received. Raises Refused:
     `body_wrong_type`, `…_missing` and `…_wrong_type` of both, and those of their checks.
     """
     if type(body) is not dict:

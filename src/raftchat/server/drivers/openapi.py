@@ -29,6 +29,8 @@ _COMMON_PATH_PARAMETERS = {
     "room": {"$ref": "#/components/parameters/Room"},
     "user": api.path("user", {"type": "string"}, "The account's name, in any case."),
 }
+_OF_EVERY_WRITE = (400, 413, 415, 422)
+"""The statuses for a query or a body that a write does not take."""
 
 
 class _Document:
@@ -104,7 +106,8 @@ def _path_parameters(route: api.Route, config: Config) -> list[Json]:
 
 
 def _operation(route: api.Route, config: Config) -> Json:
-    errors = {str(status): {"$ref": f"#/components/responses/{status}"} for status in sorted(route.errors)}
+    statuses = {*route.errors, *(() if route.method == "GET" or route.is_lenient else _OF_EVERY_WRITE)}
+    errors = {str(status): {"$ref": f"#/components/responses/{status}"} for status in sorted(statuses)}
     operation = {
         "operationId": route.operation_id,
         "summary": route.summary,
@@ -150,9 +153,7 @@ def _requests(config: Config) -> dict[str, str]:
             "The names in JSON are PascalCase, except in errors. A body is parsed as JSON in UTF-8 whatever its"
             " `Content-Type` says; a byte order mark is allowed. Forms and other encodings are refused with 400"
             " `invalid_json`, except that posts and uploads may be `multipart/form-data`. A compressed body"
-            " (`Content-Encoding: gzip`) is refused with 415 `body_encoded`.\n\n"
-            "Unknown fields of a body are ignored, unless one looks like a misspelt restriction, such as `Rooms` or"
-            " `ExpiresIn` of a token. That is refused with 422 `body_unknown_member`."
+            " (`Content-Encoding: gzip`) is refused with 415 `body_encoded`."
         ),
         "Names of rooms and users": (
             f"A name has 1 to {config.name_size_max_bytes} bytes of UTF-8, and is not only white space. It has no"
@@ -170,11 +171,21 @@ def _requests(config: Config) -> dict[str, str]:
             "The headers `Link` and `Location` hold paths on the same host. They begin with `X-Forwarded-Prefix`, if a"
             " proxy sends it."
         ),
-        "Unknown query parameters": (
-            "PUT, DELETE and `POST /raft/{id}` refuse unknown parameters with 400 `invalid_query`, because a misspelt"
-            " `dry_run` would remove for real. Other requests ignore them. In reads, an empty `limit`, `prefix` or"
-            " flag counts as missing. An empty cursor (`since`, `before`, `min_index`) is refused, as is every empty"
-            " parameter of a change."
+        "Unknown fields and parameters": (
+            "A request that changes something refuses a field that it does not know with 422 `body_unknown_member`,"
+            " and such a query parameter with 400 `invalid_query`. Names must be spelt exactly, and `detail` suggests"
+            " the right one. A route without a body takes `{}`, but no field.\n\n"
+            "PUT and PATCH take back the answer of their path's GET. They ignore what it only shows, such as a count."
+            " A flag or a role that they cannot change must be as it is now.\n\n"
+            "Posts, push subscriptions, incoming hooks and Slack's API ignore unknown names, unless one restricts, in"
+            " any spelling: `private`, `dry_run`, `ephemeral`, `thread_only` and the like. A post also refuses a"
+            " misspelt `ReplyTo`, and names of another place or time, such as `channel`, `to` and `at`.\n\n"
+            "Reads ignore unknown parameters. There, an empty `limit`, `prefix` or flag counts as missing. An empty"
+            " cursor (`since`, `before`, `min_index`) is refused, as is every empty parameter of a change."
+        ),
+        "Fields that are left out": (
+            "PUT and PATCH keep the value of each field that their body leaves out. A field's description says how to"
+            " clear it: with `null`, `0`, an empty text or an empty list."
         ),
     }
 

@@ -16,10 +16,13 @@ from starlette import routing
 from starlette.exceptions import HTTPException
 from starlette.requests import Request
 from starlette.responses import Response
+from starlette.types import Receive, Scope
 
+from raftchat.config import Config
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Access, Handler
 from raftchat.server.core.http.paths import is_room
+from raftchat.server.core.http.write_check import WriteCheck
 from raftchat.server.core.services.services import Services
 
 PACKAGES = (
@@ -56,7 +59,7 @@ def _priority(route: api.Route) -> tuple[list[tuple[bool, str]], str]:
 class Resource:
     """The routes of one path."""
 
-    def __init__(self, routes: list[api.Route], handlers: dict[str, Handler]) -> None:
+    def __init__(self, routes: list[api.Route], handlers: dict[str, Handler], config: Config) -> None:
         self.path, self.access = routes[0].path, routes[0].access
         if any(route.access is not self.access for route in routes):
             raise ValueError(f"The methods of {self.path} differ in `access`")
@@ -65,11 +68,21 @@ class Resource:
         self.body_types = {name.encode() for route in routes if route.body for name in route.body["content"]}
         self.extra_slashes = any(route.extra_slashes for route in routes)
         methods = api.METHODS if any(route.exclusive for route in routes) else handlers
-        self.starlette_route = routing.Route(self.path, self._handle, methods=methods)
+        self.starlette_route = routing.Route(self.path, self.handle, methods=methods)
+        read = (self.routes["GET"], handlers["GET"]) if "GET" in handlers else None
+        # Slack's API is stateless here, and checks its arguments itself: its errors have another form.
+        writes = [route for route in routes if route.method != "GET" and route.access is not Access.STATELESS]
+        self._checks = {route.method: WriteCheck(route, config, read) for route in writes}
 
-    async def _handle(self, request: Request) -> Response:
+    async def check(self, scope: Scope, receive: Receive) -> None:
+        """Call before a handler. Raises Problem if a write has a field or parameter that the handler would ignore."""
+        if (check := self._checks.get(scope["method"])) is not None:
+            await check.begin(scope, receive)
+
+    async def handle(self, request: Request) -> Response:
         if request.method not in self.handlers:
             raise HTTPException(405)
+        await self.check(request.scope, request.receive)
         response: Response = await self.handlers[request.method](request)
         return response
 
@@ -86,7 +99,7 @@ class Router:
         for route, handler in declared_routes():
             routes.setdefault(route.path, []).append(route)
             handlers.setdefault(route.path, {})[route.method] = self._bind(handler)
-        resources = {path: Resource(routes[path], handlers[path]) for path in routes}
+        resources = {path: Resource(routes[path], handlers[path], services.config) for path in routes}
         self.room = resources.pop(ROOM_PATH)
         self.others = list(resources.values())
         """In order of priority."""
@@ -106,7 +119,7 @@ class Router:
                 if each.access is not Access.USUAL or any(_overlap(each.path, it.path) for it in self.others[:at]):
                     raise ValueError(f"{method} {each.path} needs the framework, so it cannot be `is_frequent`")
                 pattern = re.compile(re.sub(r"{(\w+)}", lambda name: f"(?P<{name[1]}>{_PLAIN_SEGMENT})", each.path))
-                self._frequent.setdefault(method, []).append((pattern, each.handlers[method]))
+                self._frequent.setdefault(method, []).append((pattern, each.handle))
 
     def _bind(self, handler: Handler) -> Handler:
         class_name = handler.__qualname__.rpartition(".")[0]

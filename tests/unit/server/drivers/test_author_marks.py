@@ -40,7 +40,9 @@ def test_posts_through_mcp_and_by_bots_are_marked_and_no_body_or_edit_changes_th
     assert marks(office) == [["ByAssistant"], ["Bot"], []]
     for (token, id), value in zip(ids, (False, False, True), strict=True):
         edit = {"Message": "edited", **dict.fromkeys(MARKS, value)}
-        office.ask("PATCH", f"/rooms/hall/messages/{id}", token, edit).raise_for_status()
+        path = f"/rooms/hall/messages/{id}"
+        assert office.ask("PATCH", path, token, edit).json()["code"] == "body_unknown_member"
+        office.ask("PATCH", path, token, office.ask("GET", path, token).json() | {"Message": "x"}).raise_for_status()
     assert marks(office) == [["ByAssistant"], ["Bot"], []]
     first, second = office.call(office.yan, "read_room", RoomName="hall")["Messages"][1:3]
     assert first["ByAssistant"] is second["Bot"] is Message.from_json(first).by_assistant is True

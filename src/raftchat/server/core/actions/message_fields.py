@@ -1,7 +1,7 @@
 """How a post gets the values of its members (fields).
 
 `conversation_members` sets them from the body and the state; `prepare_members` does if that has to wait. Programs may
-post back what they were served, so members that do not apply are left out, not refused.
+post back what they were served, so members that do not apply are left out. Only those that restrict are refused.
 """
 
 from __future__ import annotations
@@ -26,11 +26,23 @@ from raftchat.server.core.actions.read_access import message_not_found, thread_o
 from raftchat.server.core.actions.thread_followers import Following
 from raftchat.server.core.files.storing import named_files, names_files
 from raftchat.server.core.http.problems import Problem, refused_body, upgrade_pending
+from raftchat.server.core.http.unknown_names import RESTRICTIONS, dropped_restriction, unknown_member
 from raftchat.server.core.services.search import reading
 from raftchat.server.core.services.services import Services
 
 _LEVEL_WAIT_MS = 300
 """A new cluster reaches its level within this time. During an upgrade the post goes without members, as it used to."""
+
+RESTRICTING = ("ReplyTo", "ThreadOnly", "RequireThread", "KeepUnread")
+"""The fields of a post that must not be lost to a typo."""
+_POSTED = ("Message", "User", *RESTRICTING, "Files", "LinkPreview", "Layout", "Fallback")
+_POSTED_SET = frozenset(_POSTED)
+_ELSEWHERE = RESTRICTIONS | {
+    *("room", "roomname", "channel", "to", "recipient", "recipients", "visibility", "hidden", "confidential"),
+    *("at", "until", "expiresin", "expiresat", "ttl"),
+    *("thread", "threadid", "threadts", "parent", "parentid", "rootid"),
+}
+"""The names by which a writer means other readers, another place or another time than the post would get."""
 
 
 class Draft(NamedTuple):
@@ -48,6 +60,18 @@ def require_text(services: Services, text: str) -> None:
         check_text(text, services.config)
     except Refused as refused:
         raise refused_body(refused) from None
+
+
+def refuse_dropped_restriction(room: bytes, body: Any) -> None:
+    """Raises Problem `body_unknown_member` if a post has an unknown field that restricts."""
+    if type(body) is not dict or body.keys() <= _POSTED_SET:
+        return
+    # A served reply has `Thread` too, and naming the post's own room changes nothing.
+    own_names = room.decode(), f"#{room.decode()}"
+    known = {*_POSTED, *(["Thread"] if body.get("ReplyTo") else ())}
+    given = {name: value for name, value in body.items() if value not in own_names}
+    if (written := dropped_restriction(given, known, _ELSEWHERE, RESTRICTING)) is not None:
+        raise unknown_member(written, _POSTED)
 
 
 def has_layout(body: dict[str, Any]) -> bool:

@@ -47,6 +47,7 @@ from raftchat.server.core.actions.message_fields import (
     has_awaited_members,
     needs_preparing,
     prepare_members,
+    refuse_dropped_restriction,
 )
 from raftchat.server.core.actions.writing import Writer, failed, principal_of, propose
 from raftchat.server.core.files.receiving import IncomingFile
@@ -126,6 +127,7 @@ def _checked_value(
     services: Services, session: Session | None, room: bytes, body: Any, members: Members | None, mentioning: str | None
 ) -> bytes:
     _require_right(services, session, room)
+    refuse_dropped_restriction(room, body)
     if members is not None:
         members = {**conversation_members(services, session, room, body, mentioning), **members}
     if session is None:

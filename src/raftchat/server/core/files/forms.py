@@ -17,6 +17,7 @@ from raftchat.server.core.access.origins import header_of
 from raftchat.server.core.files.dispositions import disposition_of
 from raftchat.server.core.files.receiving import IncomingFile, IncomingFiles, receiving
 from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.http.unknown_names import dropped_restriction, unknown_member
 from raftchat.server.core.services.services import Services
 
 _PARTS_MAX = 100
@@ -102,7 +103,9 @@ async def one_file(services: Services, scope: Scope, receive: Receive, name: str
         if (boundary := form_boundary(scope)) is None:
             await upload.whole_body(name or UNNAMED)
         else:
-            await read_form(upload, boundary, 1, config.body_size_max_bytes)
+            fields = await read_form(upload, boundary, 1, config.body_size_max_bytes)
+            if (written := dropped_restriction(fields, ())) is not None:
+                raise unknown_member(written, ())
         if not upload.files:
             raise Problem("invalid_form", "The form has no file.")
         (incoming,) = upload.files

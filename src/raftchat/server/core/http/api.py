@@ -75,7 +75,7 @@ class Route:
     """The statuses of its problems."""
     description: str | Callable[[Config], str] = ""
     parameters: Sequence[Json] | Callable[[Config], Sequence[Json]] = ()
-    """Of path, query and headers, but for `{room}` and `{user}`. PUT and DELETE refuse other query parameters."""
+    """Of path, query and headers, but for `{room}` and `{user}`. A write refuses other query parameters."""
     body: Json | None = None
     access: Access = Access.USUAL
     also_reads: bool = False
@@ -87,6 +87,11 @@ class Route:
     """Other methods of this path get 405, even if a route such as `GET /{room}` matches."""
     extra_slashes: bool = False
     """The path is also served with redundant slashes. Then a proxy cannot block it by its exact path."""
+    is_lenient: bool = False
+    """A write that ignores unknown fields and parameters unless they restrict (`unknown_names.py`). For posts, and
+    for the formats of other products. A handler that does not call `read_object` must check its body itself."""
+    restrictions: Sequence[str] = ()
+    """Of a lenient write: its own fields that restrict, which it refuses in the query, in any spelling."""
     is_frequent: bool = False
     """A small PUT, PATCH or DELETE whose usual requests skip ASGI (`server/drivers/fast_path/commands.py`). Its handler
     must return a response with its whole body."""

@@ -19,6 +19,8 @@ IS_UPLOAD = "raftchat.is_upload"
 """Key in the scope, set by a route: the body may take any time, as long as it keeps arriving."""
 TRANSPORT = "raftchat.transport"
 """Key in the scope: the connection, for a response that may have to be broken off."""
+CHECK_MEMBERS = "raftchat.check_members"
+"""Key in the scope of a write: awaited with the request and its decoded body, it refuses unknown members."""
 _UPLOAD_PATHS = frozenset((b"files", b"me/avatar", b"team/logo"))
 _UPLOAD_PREFIXES = (b"/slack/upload/", b"/team/emoji/")
 _CODED_BY = frozenset((b"content-encoding", b"transfer-encoding"))
@@ -68,6 +70,13 @@ async def read_body(scope: Scope, receive: Receive, size_max_bytes: int) -> byte
     return b"".join(parts)
 
 
+def has_body(scope: Scope) -> bool:
+    return any(
+        name == b"transfer-encoding" or (name == b"content-length" and value != b"0")
+        for name, value in scope["headers"]
+    )
+
+
 def carries_files(url: bytes, headers: Headers) -> bool:
     """Whether a request is an upload, by its head alone: it may have been refused before any route saw it."""
     is_form = any(name == b"content-type" and value.lower().startswith(b"multipart/") for name, value in headers)
@@ -95,9 +104,10 @@ async def read_object(request: Request, config: Config, *, is_optional: bool = F
     `is_optional`: an empty body counts as an empty object.
     """
     body = await read_body(request.scope, request.receive, config.body_size_max_bytes)
-    value = {} if is_optional and not body else json_of(body)
+    value = {} if is_optional and not body.strip() else json_of(body)
     if type(value) is not dict:
         raise Problem("body_wrong_type", "The body must be a JSON object.", kind="invalid_body")
+    await request.scope[CHECK_MEMBERS](request, value)
     return value
 
 

@@ -1,7 +1,7 @@
 """Decodes query strings and path segments strictly: invalid input is refused, never repaired.
 
-Reads ignore unknown parameters, and requests that change something refuse them (`require_known`). A known parameter
-that is repeated or invalid is always refused.
+Reads ignore unknown parameters, and requests that change something refuse them (`write_check.py`). A known
+parameter that is repeated or invalid is always refused.
 """
 
 from __future__ import annotations
@@ -75,12 +75,8 @@ class Query:
                     _decode(value, "The query", "invalid_query")
                 )
 
-    def require_known(self, *known: str) -> None:
-        """Raise Problem `invalid_query` for any other parameter: a misspelt `dry_run` must not cause a real run."""
-        for name in self._values:
-            if name not in known:
-                hint = f"there is {', '.join(known)}" if known else "there are none"
-                raise Problem("invalid_query", f"{name[:100]!r} is not a parameter of this request; {hint}.")
+    def last_values(self) -> dict[str, str]:
+        return {name: values[-1] for name, values in self._values.items()}
 
     def text(self, name: str, *, strict: bool = False) -> str | None:
         """The value, or None if it is missing or empty, as forms and scripts leave it. `strict` keeps an empty value:

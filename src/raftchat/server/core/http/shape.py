@@ -5,7 +5,7 @@
         bold: bool = False
 
 This reads `{"Text":"…","Bold":true}`. It refuses with `text_missing`, `text_wrong_type`, `text_invalid` or
-`bold_wrong_type`: the first that applies, in the order of the declaration. Unknown members are ignored.
+`bold_wrong_type`: the first that applies, in the order of the declaration. `write_check.py` refuses unknown members.
 
 msgspec checks each member and describes its type. It is not given the whole body, because it would report the first
 mistake in the client's order, and without a code. The rules of a shape inside another only describe it.
@@ -15,9 +15,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from dataclasses import KW_ONLY, dataclass
-from difflib import SequenceMatcher
 from functools import cache, cached_property
-from itertools import islice
 from typing import Any, ClassVar, TypeVar, get_args
 
 import msgspec
@@ -36,9 +34,6 @@ SUFFIX = "Shape"
 """Ends the name of a class whose plain name is taken, such as `InviteShape`. The document leaves it out."""
 _ACRONYMS = ("id", "qr", "url")
 _JSON_TYPES = {str: "string", int: "integer", float: "number", bool: "boolean", list: "array", dict: "object"}
-_SIMILARITY_MIN = 0.7
-"""Similarity above which a name counts as a typo. ExpiresAt and ExpiresIn are similar, User and Role are not."""
-_CHECKED_MEMBERS_MAX = 20
 
 
 def _json_name(attribute: str) -> str:
@@ -69,8 +64,6 @@ class Rule:
     """The type in JSON, if `check` converts it to another."""
     code: str = ""
     """Of refusals, instead of `<attribute>_{}`. `{}` stands for `missing`, `wrong_type` or `invalid`."""
-    restricts: bool = False
-    """A misspelling of the name is refused, because ignoring it would allow more than the client meant."""
     yields_to: str = ""
     """If the body has this other member, a value of the wrong type counts as missing."""
     digits_only: bool = False
@@ -79,9 +72,7 @@ class Rule:
 
 def parse(shape: type[S], body: Json, config: Config) -> S:
     """Raises Problem."""
-    members = _members_of(shape)
-    _refuse_typos(body, [member.name for member in members if member.rule.restricts])
-    values = {member.attribute: member.read(body, config) for member in members}
+    values = {member.attribute: member.read(body, config) for member in _members_of(shape)}
     return shape(**{attribute: value for attribute, value in values.items() if value is not UNSET})
 
 
@@ -222,17 +213,3 @@ def _bounds(schema: Json, lower: str, upper: str, phrase: str) -> str:
     if most is None:
         return "" if least is None else phrase.format(f"{least} or more")
     return phrase.format(f"at most {most}" if least is None else f"{least} to {most}")
-
-
-def _refuse_typos(body: Json, names: list[str]) -> None:
-    absent = [name for name in names if name not in body]
-    for written in islice((written for written in body if written not in names), _CHECKED_MEMBERS_MAX if absent else 0):
-        for name in absent:
-            if _is_similar(written, name):
-                detail = f"The body has the unknown member {written[:40]!r}. Did you mean {name}?"
-                raise Problem("body_unknown_member", detail, kind="invalid_body")
-
-
-def _is_similar(one: str, other: str) -> bool:
-    plain, expected = (name[:40].replace("_", "").replace("-", "").casefold() for name in (one, other))
-    return SequenceMatcher(None, plain, expected).ratio() > _SIMILARITY_MIN

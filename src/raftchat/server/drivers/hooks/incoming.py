@@ -36,7 +36,7 @@ from raftchat.server.drivers.hooks.formats.choice import DISCORD, FORMATS, Forma
 from raftchat.server.drivers.hooks.formats.discord import message_object
 from raftchat.server.drivers.hooks.formats.gitlab import is_tag_event
 from raftchat.server.drivers.hooks.misdirected import refuse_misdirected
-from raftchat.server.drivers.hooks.payload import payload_of
+from raftchat.server.drivers.hooks.payload import payload_of, refuse_dropped_restriction
 from raftchat.server.drivers.hooks.request_log import RequestLogs
 from raftchat.server.drivers.post_warnings import REPLY_HEADERS, posted_reply_warning
 from raftchat.server.drivers.slack.conversion import to_message
@@ -54,6 +54,7 @@ _REASONS = {
     "message_empty": "The payload has nothing to show in a format that hooks know.",
     "body_wrong_type": "The payload is not a JSON object.",
     "invalid_json": "The body is neither JSON nor a form with JSON in `payload`.",
+    "body_unknown_member": "The payload asks for what a hook cannot do, such as a private message or a dry run.",
     "body_too_large": "The body is too large.",
     "not_found": f"After its secret, a hook's URL may have only /{', /'.join([_SLACK, *FORMATS])}.",
     "account_disabled": "The account that created this hook is disabled or external, or cannot see its room.",
@@ -91,6 +92,7 @@ def _route(path: str, operation_id: str, summary: str, description: str, *parame
         ],
         body=api.json_body("SlackMessage"),
         access=api.Access.SECRET_URL,
+        is_lenient=True,
     )
 
 
@@ -134,6 +136,8 @@ async def _post(services: Services, request: Request) -> Response:
     is_large = len(sent) > config.message_size_max_bytes
     payload = await asyncio.to_thread(payload_of, sent) if is_large else payload_of(sent)
     format, message = await _read(services, request, hook, payload, is_large=is_large)
+    if format in (None, DISCORD):
+        refuse_dropped_restriction(payload)
     hook = _active_hook(services, request)
     what = f"{format.name if format else 'Slack'} {message.event}".rstrip()
     if not message.markdown:

@@ -15,6 +15,7 @@ from urllib.parse import unquote_to_bytes
 from raftchat.chat.errors import Refused
 from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.problems import Problem, refused_body
+from raftchat.server.core.http.unknown_names import RESTRICTIONS, dropped_restriction
 from raftchat.server.drivers.hooks.formats.discord import FILES
 
 _FORM = re.compile(rb"(?:\w++=[^&]*+&){0,100}?payload=")
@@ -131,3 +132,13 @@ def _with_quotes_escaped(text: str) -> str:
 
 def _escaped(string: str) -> str:
     return _IN_STRING.sub(lambda found: found[1] or found[2] or f"\\{found[3]}", string)
+
+
+def refuse_dropped_restriction(payload: dict[str, Any]) -> None:
+    """Raises Problem `body_unknown_member` if a message asks for fewer readers than a hook's post would get."""
+    written = dropped_restriction(payload, ("channel", "thread_ts"), RESTRICTIONS | {"channel", "threadts"})
+    if written is None and str(payload.get("response_type")).lower() == "ephemeral":
+        written = "response_type"
+    if written is not None:
+        detail = f"The hook would ignore {written[:40]!r} and post for all. Leave it out, or check its spelling."
+        raise Problem("body_unknown_member", detail, kind="invalid_body")

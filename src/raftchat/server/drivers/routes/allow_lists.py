@@ -19,7 +19,6 @@ def allow_list_rule(description: str, *, wildcards: bool = False) -> Rule:
         description,
         check=lambda entries, config: allow_list(entries, wildcards=wildcards),
         code="allowed_invalid",
-        restricts=True,
     )
 
 

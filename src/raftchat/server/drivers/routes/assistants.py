@@ -53,7 +53,7 @@ class AskingAssistant(Shape):
 class ConsentWish(ConsentQuestion):
     lifetime_ms: TokenLifetime = field(default=None, name="ExpiresIn")
     rooms: TokenRooms = None
-    read_only: Annotated[bool, Rule("The assistant can neither post nor react.", restricts=True)] = False
+    read_only: Annotated[bool, Rule("The assistant can neither post nor react.")] = False
 
 
 class GivenConsent(Shape):

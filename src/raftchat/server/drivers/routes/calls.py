@@ -72,7 +72,7 @@ class CallServiceChange(Shape):
     secret: Annotated[str | UnsetType, Rule("coturn's `static-auth-secret`. No answer, backup or export has it.")] = (
         UNSET
     )
-    relay_only: Annotated[bool | UnsetType, _RELAY_ONLY, Rule(restricts=True)] = UNSET
+    relay_only: Annotated[bool | UnsetType, _RELAY_ONLY] = UNSET
 
 
 class CallCredentials(Shape):

@@ -183,9 +183,7 @@ async def _member(services: Services, request: Request) -> Response:
 async def _add_member(services: Services, request: Request) -> Response:
     node = _node(request)
     administrator(services, caller_of(request.scope))
-    query = query_of(services, request)
-    query.require_known("role")
-    role = query.text("role", strict=True)
+    role = query_of(services, request).text("role", strict=True)
     if role not in (None, "learner", "voter"):
         raise Problem("invalid_query", "role must be learner or voter.")
     body = await read_body(request.scope, request.receive, services.config.body_size_max_bytes)
@@ -313,8 +311,8 @@ def _transfer_to(body: bytes, config: Config) -> int:
     if not body.strip():
         return 0
     value = json_of(body)
-    # A body without To must be empty: a misspelt To must not hand leadership to another member.
-    if type(value) is dict and ("To" in value or not value):
+    # A misspelt To must not hand leadership to another member.
+    if type(value) is dict and value.keys() <= {"To"}:
         with suppress(Problem):
             return parse(Transfer, value, config).to
     raise Problem(

@@ -169,6 +169,7 @@ async def _get_devices(services: Services, request: Request) -> Response:
         f" {OWN_DEVICES_MAX} devices, the oldest goes."
     ),
     body=api.json_body(Subscription),
+    is_lenient=True,
 )
 async def _add_device(services: Services, request: Request) -> Response:
     session, given = _session(request), await read_shape(request, services.config, Subscription)

@@ -12,9 +12,7 @@ from raftchat.server.core.http.shape import Rule
 from raftchat.server.core.http.times import FUTURE, time_ms_of
 from raftchat.server.core.services.services import Services
 
-Until = Annotated[
-    str | None, Rule(f"For the role `external`: when the account is disabled. null: never. {FUTURE}", restricts=True)
-]
+Until = Annotated[str | None, Rule(f"For the role `external`: when the account is disabled. null: never. {FUTURE}")]
 
 
 async def checked_end_ms(services: Services, session: Session | None, role: Role, until: str | None = None) -> int:

@@ -31,7 +31,7 @@ _Allowed = Annotated[
 ]
 _Enabled = Annotated[
     bool,
-    Rule("False after a restore. Turning it on skips unsent messages, and resumes incoming hooks.", restricts=True),
+    Rule("False after a restore. Turning it on skips unsent messages, and resumes incoming hooks."),
 ]
 
 

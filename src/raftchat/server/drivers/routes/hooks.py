@@ -64,9 +64,9 @@ class NewHook(Shape):
     label: api.Label = ""
     target: Annotated[
         str | UnsetType,
-        Rule("The receiver's URL. Missing: an incoming hook.", schema={"maxLength": URL_SIZE_MAX}, restricts=True),
+        Rule("The receiver's URL. Missing: an incoming hook.", schema={"maxLength": URL_SIZE_MAX}),
     ] = UNSET
-    word: Annotated[_Word, Rule(restricts=True)] = ""
+    word: _Word = ""
 
 
 class DeliveryShape(Shape):
@@ -293,7 +293,7 @@ def _new_hook_members(body: dict[str, Any], config: Config) -> tuple[str, str, s
         check_label(label, config)
         if new.target is not UNSET:
             target_of(target)
-        elif word or "URL" in body:
+        elif word:
             raise Refused("target_missing", "An outgoing hook needs its receiver's URL as Target.")
         if len(word) > _WORD_MAX or " " in word or not word.isprintable():
             raise Refused("word_invalid", f"Give one word of at most {_WORD_MAX} characters.")

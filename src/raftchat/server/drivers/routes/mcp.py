@@ -34,6 +34,7 @@ _RPC = {"type": "object", "required": ["jsonrpc", "id"]}
         " lists them with their schemas. A read-only token is offered the first six."
     ),
     also_reads=True,
+    is_lenient=True,
 )
 async def _post_mcp(services: Services, request: Request) -> Response:
     from raftchat.server.drivers.mcp.transport import serve

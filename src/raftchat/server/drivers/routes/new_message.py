@@ -16,6 +16,7 @@ from raftchat.config import Config
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.identity import session_of
 from raftchat.server.core.actions import posting
+from raftchat.server.core.actions.message_fields import RESTRICTING
 from raftchat.server.core.actions.writing import admit
 from raftchat.server.core.files.forms import form_boundary, read_form
 from raftchat.server.core.files.receiving import IncomingFile, receiving
@@ -106,6 +107,8 @@ async def _form(
     parameters=lambda config: [key_parameter(config)],
     body=_BODY,
     extra_slashes=True,
+    is_lenient=True,
+    restrictions=RESTRICTING,
 )
 async def _post_message(services: Services, scope: Scope, receive: Receive, send: Send, segment: bytes) -> None:
     """`segment`: the raw path segment that names the room. Raises Problem, ClientGone."""

@@ -55,8 +55,8 @@ class RoomSettings(Shape):
 
 class RoomSettingsChange(Shape):
     title: Annotated[str | UnsetType, _TITLE] = UNSET
-    archived: Annotated[bool | UnsetType, _ARCHIVED, Rule(restricts=True)] = UNSET
-    announcements: Annotated[bool | UnsetType, _ANNOUNCEMENTS, Rule(restricts=True)] = UNSET
+    archived: Annotated[bool | UnsetType, _ARCHIVED] = UNSET
+    announcements: Annotated[bool | UnsetType, _ANNOUNCEMENTS] = UNSET
 
 
 class RoomPeople(Shape):

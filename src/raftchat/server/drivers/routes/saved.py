@@ -22,11 +22,10 @@ from raftchat.server.core.actions.read_access import find_room, reach_message
 from raftchat.server.core.actions.scheduling import remind_of_saved, require_reminders
 from raftchat.server.core.actions.writing import admit
 from raftchat.server.core.http import api
-from raftchat.server.core.http.body import read_body
-from raftchat.server.core.http.json_body import json_of
+from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.query import INDEX_MAX
-from raftchat.server.core.http.shape import Rule, Shape, parse
+from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.http.times import FUTURE
 from raftchat.server.core.services.search import reading
 from raftchat.server.core.services.services import Services
@@ -82,11 +81,7 @@ async def _save(services: Services, request: Request) -> Response:
 
 
 async def _remind_ms(services: Services, request: Request, session: Session) -> int | UnsetType | None:
-    body = await read_body(request.scope, request.receive, services.config.body_size_max_bytes)
-    # Releases ignored the body, so programs may send anything.
-    if b"RemindAt" not in body or type(decoded := json_of(body)) is not dict:
-        return UNSET
-    if not isinstance(text := parse(Saving, decoded, services.config).remind_at, str):
+    if not isinstance(text := (await read_shape(request, services.config, Saving, is_optional=True)).remind_at, str):
         return text
     require_reminders(services)
     if (at_ms := await own_time_ms(services, session, "RemindAt", text)) <= services.replica.due_time_ms:

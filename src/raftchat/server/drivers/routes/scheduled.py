@@ -103,6 +103,7 @@ async def _schedule(services: Services, request: Request) -> Response:
     where = parse(Destination, body, services.config)
     room = await _room(services, session, where.room_name)
     at_ms = await own_time_ms(services, session, "At", where.at)
+    del body["RoomName"], body["At"]
     id = await scheduling.schedule_message(services, writer, room, body, at_ms, key)
     rows = services.replica.state.schedule.rows
     lost_preview = names_preview(body) and rows.get(id) and not rows.content(id).link_preview
@@ -209,7 +210,12 @@ def _schemas(config: Config) -> Json:
     text = {"type": "string"}
     destination = schema_of(config, Destination)["properties"]
     return {
-        "NewScheduled": api.shape({"Message": text_shape(config), **destination}, **posted_schemas()),
+        "NewScheduled": api.shape(
+            {"Message": text_shape(config), **destination},
+            User={"description": "As of `NewMessage`."},
+            RequireThread={"description": "As of `NewMessage`."},
+            **posted_schemas(),
+        ),
         "Scheduled": api.shape(
             {"ID": api.ID, "Kind": {"enum": ["message", "reminder"]}, "At": api.TIME, "Message": text},
             RoomName=text | {"description": "Where the message goes, or where the saved message is."},

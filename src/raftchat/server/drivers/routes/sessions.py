@@ -84,18 +84,16 @@ def _checked_rooms(rooms: list[str], config: Config) -> list[str]:
 
 
 LifetimeMs = Annotated[
-    int | None, Rule(sent_as=str | int | None, check=_checked_lifetime_ms, code="expires_in_invalid", restricts=True)
+    int | None, Rule(sent_as=str | int | None, check=_checked_lifetime_ms, code="expires_in_invalid")
 ]
 ROOMS = Rule(
     check=_checked_rooms,
     schema=lambda config: {"items": api.room_shape(config), "maxItems": config.socket_rooms_max},
     code="rooms_wrong_type",
-    restricts=True,
 )
 _READ_ONLY = Rule(
     "The token changes nothing: every write is refused with 403 `token_read_only`. A node of version 0.2.0 ignores"
     " this field, so look for `ReadOnly` in the answer.",
-    restricts=True,
 )
 
 

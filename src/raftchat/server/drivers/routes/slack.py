@@ -33,7 +33,7 @@ class Slack:
         """Slack's Web API, for programs that derive its address from the `url` of `auth.test`."""
         return await self.call(request)
 
-    @api.Route("POST /slack/upload/{secret}", access=api.Access.SECRET_URL)
+    @api.Route("POST /slack/upload/{secret}", access=api.Access.SECRET_URL, is_lenient=True)
     async def upload(self, request: Request) -> Response:
         """Receive a file at the URL that `files.getUploadURLExternal` returned."""
         from raftchat.server.drivers.slack.upload_urls import receive
@@ -41,7 +41,7 @@ class Slack:
         request.scope["path"] = "/slack/upload/{secret}"  # A fault logs the path, which must not reveal the secret.
         return await receive(self._services, request, request.path_params["secret"])
 
-    @api.Route("POST /slack/commands/{secret}", access=api.Access.SECRET_URL)
+    @api.Route("POST /slack/commands/{secret}", access=api.Access.SECRET_URL, is_lenient=True)
     async def respond(self, request: Request) -> Response:
         """Receive a bot's answer at the `response_url` of a slash command or a click."""
         from raftchat.server.drivers.slack.responses import answer_response_url

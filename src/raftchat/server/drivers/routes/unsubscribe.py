@@ -35,7 +35,7 @@ async def _show(services: Services, request: Request) -> Response:
     return await _page(services, request, await _account_of(services, request))
 
 
-@api.Route("POST /login/unsubscribe/{code}", access=api.Access.SECRET_URL)
+@api.Route("POST /login/unsubscribe/{code}", access=api.Access.SECRET_URL, is_lenient=True)
 async def _unsubscribe(services: Services, request: Request) -> Response:
     """End an account's mails about missed messages, from that page or by a mail program's one click."""
     account = await _account_of(services, request)

@@ -12,7 +12,7 @@ That is all for a method in a module that `methods/__init__.py` lists. It return
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property, partial
 from typing import Any, NamedTuple, TypeVar
@@ -30,6 +30,7 @@ from raftchat.server.core.http.host_and_tls import request_origin
 from raftchat.server.core.http.idempotency import idempotency_key
 from raftchat.server.core.http.paths import proxy_prefix
 from raftchat.server.core.http.query import whole_number
+from raftchat.server.core.http.unknown_names import RESTRICTIONS, dropped_restriction
 from raftchat.server.core.services.read_queue import ReadQueue, Requester
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.time_slices import TimeSlices
@@ -52,9 +53,12 @@ class Method(NamedTuple):
     """It takes a token that is no session's, and checks `Call.token` itself."""
     errors: Mapping[str, str]
     """Slack's names for the codes of problems, where this method has its own."""
+    restrictions: Sequence[str]
+    """The arguments that restrict which only this method reads. Other writes refuse them."""
 
 
 METHODS: dict[str, Method] = {}
+_RESTRICTIONS = RESTRICTIONS | {"threadts"}
 
 
 def method(
@@ -64,10 +68,11 @@ def method(
     counts: bool = True,
     own_token: bool = False,
     errors: Mapping[str, str] | None = None,
+    restrictions: Sequence[str] = (),
 ) -> Callable[[Handler], Handler]:
     def declare(handler: Handler) -> Handler:
         assert name not in METHODS, f"{name} is declared already"
-        METHODS[name] = Method(handler, writes, counts, own_token, errors or {})
+        METHODS[name] = Method(handler, writes, counts, own_token, errors or {}, restrictions)
         return handler
 
     return declare
@@ -129,6 +134,17 @@ class Call:
 
     def flag(self, name: str, *, default: bool = False) -> bool:
         return text.lower() in ("1", "true") if (text := self.text(name)) else default
+
+    def restriction(self, name: str) -> bool:
+        """A flag for which a value such as `yes` must not count as false."""
+        if self.text(name).lower() not in ("", "0", "1", "false", "true"):
+            raise invalid_argument(f"must provide a boolean [json-pointer:/{name}]")
+        return self.flag(name)
+
+    def refuse_dropped_restriction(self, *read: str) -> None:
+        """Slack ignores unknown arguments. A write must not, if one restricts. `read`: those that it honours."""
+        if (name := dropped_restriction(self.arguments, ("thread_ts", *read), _RESTRICTIONS)) is not None:
+            raise invalid_argument(f"would be ignored, so nothing was done [json-pointer:/{name[:40]}]")
 
     def number(self, name: str, *, required: bool = False) -> int:
         """0 if it is missing."""

@@ -109,7 +109,10 @@ async def _call(services: Services, request: Request, name: str, unknown: set[st
     caller = caller_of(scope)
     if method.writes:
         caller = admit(services, caller) if method.counts else admit_piece(caller)
-    members = await method.handler(call := Call(services, scope, token, caller, arguments))
+    call = Call(services, scope, token, caller, arguments)
+    if method.writes:
+        call.refuse_dropped_restriction(*method.restrictions)
+    members = await method.handler(call)
     if not method.writes:
         require_current(services, session)
     if not call.warnings:

@@ -62,9 +62,9 @@ async def respond(services: Services, scope: Scope, name: str, payload: Json) ->
     """
     given, session = _reply_pass(services, name)
     try:
-        return await _respond(
-            Call(services, scope, "", admit(services, Caller(session, scope.get("client"))), payload), given, name
-        )
+        call = Call(services, scope, "", admit(services, Caller(session, scope.get("client"))), payload)
+        call.refuse_dropped_restriction()
+        return await _respond(call, given, name)
     except (Problem, SlackError) as error:
         BotRefusals.of(services).note(session, "response_url", name_of(error), error.detail)
         raise

@@ -151,7 +151,7 @@ class SocketPosts:
         try:
             room = room_meant(self._services.replica.state, post.writer.session, post.room)
             body = parsed(post.frame)
-            value = await prepare_caught_up(self._services, post.writer, room, body)
+            value = await prepare_caught_up(self._services, post.writer, room, _without_room(body))
             self._propose(post.writer, post.key, room, value, is_reply_dropped=bool(reply_warning(body, value)))
         except Exception as error:
             self._end(post.key, self._services.faults.problem_of("checking a post", error))
@@ -161,7 +161,7 @@ class SocketPosts:
             self._end(key, None)
             return
         try:
-            self._propose(writer, key, room, check(self._services, writer, room, body))
+            self._propose(writer, key, room, check(self._services, writer, room, _without_room(body)))
         except Exception as error:
             self._end(key, self._services.faults.problem_of("checking a post", error))
 
@@ -291,6 +291,13 @@ def token_of(payload: str | bytes) -> bytes | None:
     body = parsed(payload)
     token = body.get("Token")
     return token.encode(errors="replace") if type(token) is str else b""
+
+
+def _without_room(frame: dict[str, Any]) -> dict[str, Any]:
+    """Turn a frame into a `NewMessage`."""
+    del frame["RoomName"]
+    frame.pop("Key", None)
+    return frame
 
 
 def _key_of(body: dict[str, Any]) -> str | None:

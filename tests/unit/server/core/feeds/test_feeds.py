@@ -77,7 +77,7 @@ def team(tmp_path: Path, declarations: None) -> Iterator[People]:
 
 def test_account_feed_reaches_only_that_account_in_rooms_that_it_may_see(team: People) -> None:
     team.say("any", "a frame about this room names none")
-    limited = team.ask("POST", "/me/tokens", team.yan, {"Name": "bot", "Rooms": ["hall"]}).json()["Token"]
+    limited = team.ask("POST", "/me/tokens", team.yan, {"Label": "bot", "Rooms": ["hall"]}).json()["Token"]
     with (
         team.socket(team.yan, "?marks=true") as asked,
         team.socket(team.yan, "?saved=true") as unasked,

@@ -24,7 +24,7 @@ class Animal(Shape):
     legs: Annotated[int, Meta(ge=0, le=8)] = 4
     keeper_id: Annotated[int | UnsetType, Rule(code="keeper_unknown", digits_only=True)] = UNSET
     diet: Literal["meat", "plants"] | None = None
-    visitors: Annotated[Annotated[list[str], Meta(max_length=2)] | None, Rule(restricts=True)] = None
+    visitors: Annotated[list[str], Meta(max_length=2)] | None = None
 
 
 def test_missing_members_get_their_defaults_and_unknown_ones_are_ignored() -> None:
@@ -54,7 +54,6 @@ def test_a_whole_number_may_be_written_with_a_point() -> None:
             "visitors_invalid",
             "Visitors must be an array of at most 2 strings or null.",
         ),
-        ({"visitor": []}, "body_unknown_member", "The body has the unknown member 'visitor'. Did you mean Visitors?"),
     ],
 )
 def test_the_first_declared_member_that_is_wrong_is_named(body: dict[str, Any], code: str, detail: str) -> None:

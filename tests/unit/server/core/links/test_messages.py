@@ -174,10 +174,11 @@ def test_author_removes_the_preview_or_its_link_and_the_files_stay(team, method,
     file = team.uploaded(b"notes")
     path = f"/rooms/{NAME}/messages/{post(team, fetch(team)['Token'], Files=[file])['ID']}"
     team.ask("PATCH", path, team.yan, {"Message": f"@zoe {NEWS}"}).raise_for_status()
-    assert team.ask(method, path + suffix, team.zoe, {"Message": "@zoe"}).json()["code"] == "not_author"
+    body = None if suffix else {"Message": "@zoe"}
+    assert team.ask(method, path + suffix, team.zoe, body).json()["code"] == "not_author"
     assert (last(team)["LinkPreview"], sees_picture(team, team.zoe)) == (PREVIEW, True)
     for _ in range(2):
-        team.ask(method, path + suffix, team.yan, {"Message": "@zoe"}).raise_for_status()
+        team.ask(method, path + suffix, team.yan, body).raise_for_status()
     (message,) = team.ask("GET", f"/rooms/{NAME}/files", team.zoe).json()
     assert (message["Message"], message["Mentions"], message.get("LinkPreview")) == (text, ["zoe"], None)
     assert (is_kept(team), sees_picture(team, team.zoe), is_kept(team, file)) == (False, False, True)

@@ -134,7 +134,7 @@ def test_rights_and_limits(office: Office, monkeypatch: pytest.MonkeyPatch) -> N
     assert office.hook(NAME, office.root)["code"] == "room_private"
     assert office.hook(token=office.ask("POST", "/me/tokens", office.yan, {}).json()["Token"])["code"] == "api_token"
     assert office.hook(Target=office.receiver.url)["code"] == "address_not_allowed"
-    assert office.hook(URL=office.receiver.url)["code"] == "target_missing"
+    assert office.hook(URL=office.receiver.url)["code"] == "body_unknown_member"
     assert office.ask("PUT", "/hooks/outgoing", office.yan, {"Allowed": []}).status_code == 403
     public, private = (f"/rooms/{room}/hooks/{office.hook(room)['ID']}" for room in ("ops", NAME))
     assert office.hooks(NAME, office.bob) == []

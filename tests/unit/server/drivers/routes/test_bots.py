@@ -99,7 +99,12 @@ def test_only_administrators_manage_bots_and_only_a_login_gets_tokens(shop: Work
             problem(shop.ask(method, f"/team/bots{path}", token), 403, "admin_only", retryable=False)
     token = shop.manage("POST", "/me/tokens", Label="script").json()["Token"]
     for method, path in routes[:2]:
-        problem(shop.ask(method, f"/team/bots{path}", token, {"Name": "new"}), 403, "api_token", retryable=False)
+        problem(
+            shop.ask(method, f"/team/bots{path}", token, {} if path else {"Name": "new"}),
+            403,
+            "api_token",
+            retryable=False,
+        )
     problem(shop.manage("DELETE", "/team/bots/zoe"), 404, "bot_not_found", retryable=False)
 
 

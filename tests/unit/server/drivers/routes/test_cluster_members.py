@@ -30,7 +30,6 @@ URL = "http://127.0.0.1:42379"
         ("POST", "/raft/transfer", "{}", Change(Action.TRANSFER, 0)),
         ("POST", "/raft/transfer", '{"To":2}', Change(Action.TRANSFER, 2)),
         ("POST", "/raft/transfer", '{"To":2.0}', Change(Action.TRANSFER, 2)),
-        ("POST", "/raft/transfer", '{"To":2,"Reason":"x"}', Change(Action.TRANSFER, 2)),
     ],
 )
 def test_requests_become_changes(worker: Worker, method: str, path: str, body: str, change: Change) -> None:
@@ -69,7 +68,8 @@ def test_no_answer_is_an_unknown_outcome(tmp_path: Path) -> None:
 @pytest.mark.parametrize(("method", "path"), [("POST", "/raft/4"), ("DELETE", "/raft/3"), ("POST", "/raft/3/promote"),
                                               ("POST", "/raft/3/demote"), ("POST", "/raft/transfer")])  # fmt: skip
 def test_only_the_own_machine_changes_members(worker: Worker, method: str, path: str) -> None:
-    answer = worker.client.request(method, path, content=URL, headers={"X-Forwarded-For": "10.0.0.1"})
+    body = URL if path == "/raft/4" else ""
+    answer = worker.client.request(method, path, content=body, headers={"X-Forwarded-For": "10.0.0.1"})
     problem(answer, 403, "loopback_only", retryable=False)
     assert worker.raft.changes == []
 

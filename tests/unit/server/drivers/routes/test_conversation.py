@@ -65,7 +65,7 @@ def test_mentions_are_readers_and_cannot_be_forged(talk: Talk) -> None:
     talk.ask("PATCH", f"/rooms/vault/messages/{number}", talk.zoe, {"Message": "nobody"})
     assert "Mentions" not in talk.get("vault")[-1]
     for parent in (number, "1", None, True, -1, 2**64 - 1):
-        talk.send("x", ReplyTo=parent, Thread=1, Mentions=["all"], Hook={"ID": 1}, Pinned=True)
+        talk.send("x", ReplyTo=parent, Mentions=["all"], Hook={"ID": 1}, Pinned=True)
         assert list(talk.get("hall")[-1]) == ["ID", "PostedAt", "User", "Message"]
 
 

@@ -177,5 +177,6 @@ def test_beside_an_older_node_nothing_is_done_in_part(tmp_path: Path) -> None:
             ("POST", f"/users/zoe/hooks/{hook}/take-over"),
             ("DELETE", "/users/zoe/messages"),
         ):
-            assert office.ask(method, path, office.bob, {"Title": "Cook"}).json()["code"] == "upgrade_pending"
+            body = {"Title": "Cook"} if method == "PUT" else None
+            assert office.ask(method, path, office.bob, body).json()["code"] == "upgrade_pending"
         assert (list(office.state.audit.of_admins), "zoe" in office.people(office.zoe)) == (audit, True)

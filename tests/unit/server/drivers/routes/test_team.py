@@ -91,7 +91,7 @@ def test_the_setup_code_makes_one_existing_account_the_administrator(tmp_path: P
 def test_refusals_and_rooms_named_like_the_routes(door: Door) -> None:
     bob = door.join("bob")
     for route in (("POST", "/invites"), ("GET", "/invites"), ("DELETE", "/invites/1"), ("PUT", "/team/profile")):
-        assert [door.ask(*route, token, {"Name": "x"}).status_code for token in ("", bob)] == [401, 403]
+        assert [door.ask(*route, token, {}).status_code for token in ("", bob)] == [401, 403]
     assert door.wish(door.ask("POST", "/me/tokens", door.ada, {}).json()["Token"]).json()["code"] == "api_token"
     for wish in ({"Uses": 0}, {"Uses": True}, {"uses": 1}, {"ExpiresIn": "x"}, {"Rooms": "a"}, {"Address": "chat"}):
         assert door.wish(**wish).status_code == 422, wish

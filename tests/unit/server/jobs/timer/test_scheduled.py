@@ -326,7 +326,7 @@ def test_a_saved_message_has_one_reminder_which_names_it_or_says_that_it_is_gone
         assert desk.ask("PUT", path, RemindAt=at(60)).status_code == 204
     desk.ask("DELETE", unsaved)
     desk.ask("PUT", cleared, RemindAt=None)
-    desk.team.ask("PUT", kept, desk.team.yan, ["a body of a released program"]).raise_for_status()
+    desk.team.ask("PUT", kept, desk.team.yan).raise_for_status()
     assert ["RemindAt" in each for each in desk.ask("GET", "/me/saved").json()] == [False, True, True]
     desk.team.ask("DELETE", f"/rooms/hall/messages/{ids[1]}", desk.team.zoe)
     desk.at_second(60)

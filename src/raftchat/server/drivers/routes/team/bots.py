@@ -62,10 +62,10 @@ _MANIFEST = Rule(
     " One that is not for Socket Mode sets `RequestURLs` too. Its events become the `Subscriptions` of a new bot"
     " or of one that has some, unless it is for Socket Mode and the bot has no URL for events.",
     check=lambda manifest, config: read_manifest(manifest),
-    schema={"required": ["display_information"], "properties": {"display_information": {"type": "object"}}},
+    schema=api.shape({"display_information": {"type": "object"}}) | {"additionalProperties": True},
     sent_as=dict[str, Any],
 )
-_INVITED_ONLY = Rule("It is only in the public rooms that it was added to, or has joined.", restricts=True)
+_INVITED_ONLY = Rule("It is only in the public rooms that it was added to, or has joined.")
 _READS_EMAILS = Rule("Slack's API shows it everybody's e-mail address, and finds people by it.")
 _SUBSCRIPTIONS = Rule("The only events that it gets, by HTTP and by Socket Mode. null: all, as at first.")
 _URLS = Rule(
@@ -97,7 +97,7 @@ class NewBot(BotSettings):
 
 
 class BotChange(BotSettings):
-    disabled: Annotated[bool | UnsetType, Rule("Its tokens do not work meanwhile.", restricts=True)] = UNSET
+    disabled: Annotated[bool | UnsetType, Rule("Its tokens do not work meanwhile.")] = UNSET
 
 
 class BotShape(Shape, kw_only=True):

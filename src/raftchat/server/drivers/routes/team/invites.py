@@ -97,13 +97,12 @@ WebAddress = Annotated[
 class InviteWish(Shape):
     address: WebAddress = UNSET
     lifetime_ms: Annotated[LifetimeMs, Rule(f"Missing: {_LIFETIME_DAYS}d.")] = field(default=None, name="ExpiresIn")
-    uses: Annotated[_Uses, Rule(code="uses_invalid", restricts=True)] = None
+    uses: Annotated[_Uses, Rule(code="uses_invalid")] = None
     rooms: Annotated[list[str] | None, ROOMS, _JOINED] = None
     role: Annotated[
         _Role,
         Rule(
             "`external` needs a closed team. A node of version 0.3.0 ignores this field, so look for it in the answer.",
-            restricts=True,
         ),
     ] = "member"
     until: Until = None
@@ -113,7 +112,6 @@ class InviteWish(Shape):
             "Addresses, each of which is mailed an invite for one person. The answer is then 202. A node before version"
             " 0.6.0 ignores this field.",
             check=_checked_addresses,
-            restricts=True,
         ),
     ] = None
     language: MailLanguage = UNSET

@@ -21,9 +21,7 @@ from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.allow_lists import allow_list_rule, audit_allow_list
 from raftchat.server.drivers.routes.request import query_of
 
-_On = Annotated[
-    bool, Rule("Whether links get previews. False at first, and after a restore or an import.", restricts=True)
-]
+_On = Annotated[bool, Rule("Whether links get previews. False at first, and after a restore or an import.")]
 _Allowed = Annotated[
     list[str],
     Meta(max_length=ALLOWED_MAX),

@@ -44,8 +44,8 @@ _ERRORS = (400, 401, 403, 408, 409, 413, 415, 422, 503, 507)
 _WITH_LOGIN = f"{api.ADMINISTRATORS} An API token may not do this, because the mail server sees reset links."
 
 _Sender = Annotated[MailAddress, Rule("The sender's address. Its name is the team's.", code="from_{}")]
-_On = Annotated[bool, Rule("False after a restore. Messages from while it is off are not mailed.", restricts=True)]
-_Texts = Annotated[bool, Rule("False: mails name only the writer and the room of a message.", restricts=True)]
+_On = Annotated[bool, Rule("False after a restore. Messages from while it is off are not mailed.")]
+_Texts = Annotated[bool, Rule("False: mails name only the writer and the room of a message.")]
 _PerMinute = Annotated[
     int, Meta(ge=1, le=PER_MINUTE_MAX), Rule(f"The most mails in a minute. At first {DEFAULT_PER_MINUTE}.")
 ]

@@ -32,7 +32,7 @@ _CHANGED_MEANWHILE = ("account_not_found", "account_disabled")
 
 class LinksWish(Shape):
     language: MailLanguage = UNSET
-    dry_run: Annotated[bool, Rule("Only say who would get a mail.", restricts=True)] = False
+    dry_run: Annotated[bool, Rule("Only say who would get a mail.")] = False
 
 
 class MailedLinks(Shape):

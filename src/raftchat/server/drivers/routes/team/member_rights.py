@@ -21,7 +21,7 @@ from raftchat.server.core.http.shape import Rule, Shape, given
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.request import own_session, query_of, settle_read
 
-_Switch = Annotated[bool | UnsetType, Rule(restricts=True)]
+_Switch = bool | UnsetType
 
 
 class MemberRightsChange(Shape):

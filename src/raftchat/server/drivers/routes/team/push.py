@@ -36,7 +36,7 @@ def _checked_contact(contact: str, config: Config) -> None:
         raise Refused("contact_invalid", "Contact must be like mailto:it@example.org or https://example.org, or empty.")
 
 
-_On = Annotated[bool, Rule("False after a restore. Turning it on skips unsent messages.", restricts=True)]
+_On = Annotated[bool, Rule("False after a restore. Turning it on skips unsent messages.")]
 _Contact = Annotated[
     str,
     Rule(

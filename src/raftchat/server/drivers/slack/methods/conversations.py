@@ -135,7 +135,12 @@ async def _join(call: Call) -> Json:
     return {"channel": _channel(call, room), **(warning if was_member else {})}
 
 
-@method("conversations.create", writes=True, errors={"room_in_use": "name_taken", "room_private": "name_taken"})
+@method(
+    "conversations.create",
+    writes=True,
+    restrictions=["is_private"],
+    errors={"room_in_use": "name_taken", "room_private": "name_taken"},
+)
 async def _create(call: Call) -> Json:
     services, session = call.services, call.session
     try:
@@ -148,7 +153,7 @@ async def _create(call: Call) -> Json:
     refuse_external(session)
     if services.replica.state.is_listed(room) or room in services.replica.state.access.rooms:
         raise SlackError("name_taken")
-    if not call.flag("is_private"):
+    if not call.restriction("is_private"):
         await create_public(services, session, room)
     elif services.auth == "open":
         raise auth_open()

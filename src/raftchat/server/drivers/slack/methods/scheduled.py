@@ -20,7 +20,7 @@ _AHEAD_MAX_MS = 120 * 86_400_000
 _PREFIX = "Q"
 
 
-@method("chat.scheduleMessage", writes=True)
+@method("chat.scheduleMessage", writes=True, restrictions=["post_at"])
 async def _schedule(call: Call) -> Json:
     services, key = call.services, call.idempotency_key()
     if (at_ms := _time_ms(call, "post_at")) is None:
