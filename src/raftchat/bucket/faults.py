@@ -20,6 +20,7 @@ _BY_CODE: dict[str, Fault] = {
     "QuotaExceeded": "full",
     "XMinioStorageFull": "full",
     "XMinioAdminBucketQuotaExceeded": "full",
+    "InvalidObjectState": "archived",
     "SlowDown": "slow",
     "RequestTimeout": "slow",
 }
@@ -29,6 +30,7 @@ _MEANINGS: dict[Fault, str] = {
     "no_bucket": "the store has no such bucket",
     "clock": "the store's clock differs from this server's",
     "full": "the store is full",
+    "archived": "the store has archived a file, and does not serve it",
     "slow": "the store is overloaded",
     "denied": "the store refuses access",
     "failing": "the store fails",

@@ -52,6 +52,10 @@ class BucketObjects:
         data = msgspec.json.encode(marker)
         return self._s3.put(MARKER, io.BytesIO(data), len(data), hashlib.sha256(data).hexdigest())
 
+    def has_versions(self) -> bool:
+        """Whether the bucket keeps former versions. The marker is rewritten all the time, so it has them first."""
+        return self._s3.has_versions(MARKER)
+
     def put(self, digest: str, generation: int, file: IO[bytes], size_bytes: int) -> BucketObject:
         """Write a file, and read it back."""
         self._s3.put(object_name(digest, generation), file, size_bytes, digest)

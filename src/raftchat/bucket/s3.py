@@ -46,6 +46,7 @@ _CONNECTIONS = 16
 _RETRY_PAUSES_S = (0.1, 0.5)
 _TRANSIENT_STATUSES = (500, 502, 503)
 _EMPTY = hashlib.sha256().hexdigest()
+_NO_LIST = "the server's list of objects is not in S3's format"
 
 
 class Listed(NamedTuple):
@@ -128,19 +129,29 @@ class S3:
         prefix = self.address.prefix
         query = {"list-type": "2", "max-keys": str(count), "prefix": prefix + name_prefix}
         query |= {"start-after": prefix + after} if after else {}
-        url = f"{self.address.endpoint}/{self.address.bucket}?{urlencode(query, quote_via=quote)}"
-        with self._request("GET", url, doing="listing") as body:
-            document = _parsed(body.whole())
+        document = self._listing(query, "ListBucketResult")
         try:
-            if not document.tag.endswith("ListBucketResult"):
-                raise ValueError
             rows = [
                 Listed(_text(row, "Key").removeprefix(prefix), int(_text(row, "Size")), _text(row, "ETag").strip('"'))
                 for row in document.iterfind("{*}Contents")
             ]
         except ValueError:
-            raise BucketFailed("not_s3", "the server's list of objects is not in S3's format") from None
+            raise BucketFailed("not_s3", _NO_LIST) from None
         return rows, _text(document, "IsTruncated") == "true"
+
+    def has_versions(self, name: str) -> bool:
+        """Whether the store keeps a version of this object from a time when its versioning was on."""
+        query = {"versions": "", "max-keys": "10", "prefix": self.address.prefix + name}
+        rows = self._listing(query, "ListVersionsResult").iterfind("{*}Version")
+        return any(_text(row, "VersionId") not in ("", "null") for row in rows)
+
+    def _listing(self, query: Mapping[str, str], root: str) -> ElementTree.Element:
+        url = f"{self.address.endpoint}/{self.address.bucket}?{urlencode(query, quote_via=quote)}"
+        with self._request("GET", url, doing="listing") as body:
+            document = _parsed(body.whole())
+        if not document.tag.endswith(root):
+            raise BucketFailed("not_s3", _NO_LIST)
+        return document
 
     def _url_of(self, name: str) -> str:
         return f"{self.address}/{name}"

@@ -29,6 +29,7 @@ Fault = Literal[
     "clock",
     "slow",
     "full",
+    "archived",
     "wrong_bytes",
     "failing",
 ]
@@ -47,6 +48,8 @@ REMEDIES: dict[Fault, str] = {
     "clock": "Set both clocks right.",
     "slow": "Check the store's load, and the network.",
     "full": "Give the bucket more space, or raise its quota.",
+    "archived": "Remove the lifecycle rule that archives objects below the prefix, and move them back to a storage "
+    "class that can be read at once.",
     "wrong_bytes": "Check the store's disks, and any proxy in front of it. No wrong byte is served.",
     "failing": "Read the store's log. It may be full.",
 }

@@ -363,7 +363,13 @@ class RaftProcess:
     def _wire_files(self) -> None:
         members = Members(self._config, self._opened.identity, self._raft, self._driver, self._peers, self._security)
         files = FileService(
-            self._config, self._child.data_dir, self._raft, self._driver, members, self._iterations.wake
+            self._config,
+            self._child.data_dir,
+            self._opened.identity.epoch,
+            self._raft,
+            self._driver,
+            members,
+            self._iterations.wake,
         )
         self._files, self._bucket = files.local, files.bucket
         self._files.time_ms = self._time.now_ms

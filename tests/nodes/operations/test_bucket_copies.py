@@ -1,11 +1,15 @@
 """Copies of a cluster only read its bucket until they claim it, and a team moves in and out while it runs."""
 
 import shutil
+import time
 from copy import copy as copy_of
+from hashlib import sha256
 from random import Random
 
 import pytest
+from msgspec.structs import replace
 
+from raftchat.bucket.objects import BucketObjects
 from tests.support.nodes.administrator import Admin, restart
 from tests.support.nodes.bucket import BUCKET_FLAGS, real_store, store, use_bucket, wait_offloaded, weed, with_bucket
 from tests.support.nodes.cluster import command, with_limits
@@ -13,7 +17,7 @@ from tests.support.nodes.disaster import lose_all_but
 from tests.support.nodes.files import Person, stored
 from tests.support.nodes.people import token_of
 from tests.support.nodes.seaweedfs import SECOND_KEY_ID
-from tests.support.stand_ins.object_store import KEY_ID, SECRET
+from tests.support.stand_ins.object_store import KEY_ID, SECRET, ObjectStore
 from tests.support.waiting import wait_for
 
 __all__ = ["real_store", "store", "weed"]
@@ -21,6 +25,7 @@ __all__ = ["real_store", "store", "weed"]
 pytestmark = [pytest.mark.deep, pytest.mark.timeout(300)]
 
 OLD, NEW, OWN = (Random(seed).randbytes(600_000) for seed in range(3))
+EVICTED_WITHIN_S = 8
 
 
 def state_of(admin):
@@ -135,6 +140,80 @@ def test_an_emptied_bucket_is_told_evicts_nothing_and_is_filled_again_by_a_claim
     wait_offloaded(cluster, OLD)
     with Person(cluster[1], admin.token) as ada:
         assert ada.sees(OLD)
+
+
+def test_a_cluster_that_has_lost_its_claim_keeps_its_copies(new_cluster, store):
+    cluster = with_bucket(new_cluster(1, *BUCKET_FLAGS), store, "1GiB")
+    admin = Admin(cluster)
+    with Person(cluster[1], admin.token) as ada:
+        ada.share("hall", OLD)
+    wait_for("the copy", lambda: admin.ask("GET", "/team/bucket")["Files"])
+    cluster[1].stop()
+    objects = BucketObjects(store.config())
+    objects.mark(replace(objects.marker(), claim="other", period=99, epoch=7))
+    cluster[1].set_option("--files-cache", "0")
+    cluster.start()
+    admin.is_told("bucket_unclaimed", "another cluster has claimed it")
+    time.sleep(EVICTED_WITHIN_S)
+    assert len(stored(cluster[1])) == 1
+
+
+def test_an_archived_object_is_told_and_its_file_stays(new_cluster, store):
+    cluster = with_bucket(new_cluster(1, *BUCKET_FLAGS), store, "1GiB")
+    admin = Admin(cluster)
+    with Person(cluster[1], admin.token) as ada:
+        ada.share("hall", OLD)
+    wait_for("the copy", lambda: admin.ask("GET", "/team/bucket")["Files"])
+    store.archived = {sha256(OLD).hexdigest()}
+    cluster[1].set_option("--files-cache", "0")
+    restart(cluster[1])
+    assert "lifecycle rule" in admin.is_told("bucket_failing", "archived")["Remedy"]
+    time.sleep(EVICTED_WITHIN_S)
+    assert stored(cluster[1]) == store.archived
+
+
+def test_all_files_that_a_rollback_of_the_store_loses_are_told_although_nobody_reads_them(new_cluster, store):
+    cluster = with_bucket(new_cluster(1, *BUCKET_FLAGS), store)
+    admin, files = Admin(cluster), [b"file %d" % number for number in range(15)]
+    snapshot = wait_for("the marker", store.snapshot)
+    with Person(cluster[1], admin.token) as ada:
+        for data in files:
+            ada.share("hall", data)
+    wait_offloaded(cluster, *files)
+    store.roll_back(snapshot)
+    wait_for("the losses", lambda: admin.ask("GET", "/team/bucket")["LostFiles"] == len(files), 60)
+    admin.is_told("files_gone", "15 uploaded files")
+
+
+def test_a_node_that_is_left_on_the_old_store_is_told_and_uploads_nothing_as_leader(new_cluster, store, tmp_path):
+    cluster = with_bucket(new_cluster(3, *BUCKET_FLAGS), store)
+    admin = Admin(cluster)
+    with Person(cluster[1], admin.token) as ada:
+        ada.share("hall", OLD)
+    wait_offloaded(cluster, OLD)
+    for node in cluster:
+        node.stop()
+    with ObjectStore(tmp_path) as new:
+        new.roll_back(store.snapshot())
+        for node in (cluster[1], cluster[2]):
+            node.set_option("--files-bucket", new.url)
+            node.start()
+        cluster[1].wait_ready()
+        with Person(cluster[1], admin.token) as ada:
+            ada.share("hall", NEW)
+            wait_offloaded([cluster[1], cluster[2]], NEW)
+            store.requests.clear()
+            cluster[3].start()
+            admin.is_told("bucket_foreign", "The copy on node 3 is not")
+            assert admin.run("member", "transfer", "3").returncode == 0
+            ada.share("hall", OWN)
+            time.sleep(EVICTED_WITHIN_S)
+            assert ({method for method, _ in store.requests}, len(new.files())) == ({"GET"}, 2)
+            cluster[3].set_option("--files-bucket", new.url)
+            restart(cluster[3])
+            wait_offloaded(cluster, OWN)
+            assert all(map(ada.sees, (OLD, NEW, OWN)))
+        wait_for("health", lambda: not admin.health()["Problems"])
 
 
 def test_another_teams_prefix_is_refused_and_stays_as_it_is(new_cluster, store):

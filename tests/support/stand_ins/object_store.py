@@ -35,6 +35,11 @@ class ObjectStore:
         self.key_ids = {KEY_ID}
         self.region = "us-east-1"
         self.is_versioned = False
+        self.lists_versions = True
+        """False: the keys lack the right."""
+        self.archived: set[str] = set()
+        """The digests of files that are listed, but not served."""
+        self._versioned: set[str] = set()
         self.page_max = 1000
         self.requests: Counter[tuple[str, str]] = Counter()
         """By method and key ID."""
@@ -74,6 +79,13 @@ class ObjectStore:
             rows, has_more = s3.list("files/", names[-1] if names else "", 1000)
             names += [row.name for row in rows]
         return {name: name[6:70] for name in names}
+
+    def snapshot(self):
+        """What `roll_back` takes, also that of another store."""
+        return self._objects.copy()
+
+    def roll_back(self, snapshot) -> None:
+        self._objects = snapshot.copy()
 
     def name_of(self, data: bytes) -> str:
         (name,) = [name for name, digest in self.files().items() if digest == hashlib.sha256(data).hexdigest()]
@@ -154,23 +166,34 @@ class ObjectStore:
         if bucket != BUCKET:
             return _error(404, "NoSuchBucket")
         if not name:
-            return self._list(dict(parse_qsl(url.query)))
+            query = dict(parse_qsl(url.query, keep_blank_values=True))
+            return self._list_versions(query["prefix"]) if "versions" in query else self._list(query)
         if request.command == "PUT":
             if hashlib.sha256(body).hexdigest() != request.headers["X-Amz-Content-SHA256"]:
                 return _error(400, "XAmzContentSHA256Mismatch")
             self._objects[name] = body, f'"{hashlib.md5(body).hexdigest()}"'
+            self._versioned |= {name} if self.is_versioned else set()
             return 200, {"x-amz-version-id": "v1"} if self.is_versioned else {}, b""
         if request.command == "DELETE":
             self._objects.pop(name, None)
             return 204, {}, b""
         if name not in self._objects:
             return _error(404, "NoSuchKey")
+        if any(digest in name for digest in self.archived):
+            return _error(403, "InvalidObjectState")
         data, etag = self._objects[name]
         if part := re.fullmatch(r"bytes=(\d+)-(\d+)", request.headers.get("Range", "")):
             if int(part[1]) >= len(data):
                 return _error(416, "InvalidRange")
             return 206, {"ETag": etag}, data[int(part[1]) : int(part[2]) + 1]
         return 200, {"ETag": etag}, data
+
+    def _list_versions(self, name):
+        if not self.lists_versions:
+            return _error(403, "AccessDenied")
+        versions = ["null", "v1"] if name in self._versioned else ["null"]
+        rows = "".join(f"<Version><Key>{name}</Key><VersionId>{each}</VersionId></Version>" for each in versions)
+        return 200, {}, f"<ListVersionsResult>{rows}</ListVersionsResult>".encode()
 
     def _list(self, query):
         objects, count = self._objects.copy(), min(self.page_max, int(query["max-keys"]))

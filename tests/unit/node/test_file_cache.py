@@ -111,7 +111,7 @@ def test_eviction_waits_for_the_store_without_blocking_and_keeps_a_file_that_it_
     node = Node(tmp_path, 0)
     node.add(3)
     node.answers[node.digests[1]] = answer = Future()
-    assert node.rounds() == [0, 1, 2]
+    assert node.rounds() == [1, 2]
     answer.set_result(False)
     assert node.rounds() == [1]
 
@@ -133,6 +133,20 @@ def test_a_promise_and_a_missing_confirmation_hold_an_evicted_file(tmp_path):
     node.inventory.promise(node.digests[0], node.now_ms)
     assert node.rounds(step_ms=1) == [0]
     assert node.rounds() == []
+
+
+@pytest.mark.parametrize("why", ["the claim is lost", "the store's answer is old"])
+def test_an_eviction_that_still_waits_for_the_leader_is_cancelled(tmp_path, why):
+    node = Node(tmp_path, 0)
+    node.answers[node.add()] = answered(True)
+    node.rounds(is_confirmed=False)
+    assert node.inventory.evicted
+    node.answers = dict.fromkeys(node.digests, answered(False))
+    if why == "the claim is lost":
+        assert node.rounds(may_evict=False) == [0]
+    else:
+        assert node.rounds(step_ms=10 * MINUTE_MS) == [0]
+    assert node.cache.size_bytes == SIZE_BYTES
 
 
 @pytest.mark.parametrize("news", ["lost", "out", "logo"])
@@ -176,7 +190,7 @@ def test_a_node_that_is_cut_off_bounds_its_list_of_evicted_files_and_stops_scann
     node.add(8)
     node.rounds(is_confirmed=False)
     walks = node.disk.walks
-    node.rounds(10, is_confirmed=False)
+    node.rounds(10, step_ms=1000, is_confirmed=False)
     assert (node.inventory.evicted.keys(), node.disk.walks) == ({*node.digests[:3]}, walks)
     assert node.rounds(6) == []
 

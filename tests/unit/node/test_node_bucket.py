@@ -10,7 +10,7 @@ import pytest
 
 from raftchat.bucket import s3
 from raftchat.bucket.objects import MARKER, BucketObjects
-from raftchat.chat.files.bucket import MoveOut, NoteObjects
+from raftchat.chat.files.bucket import GiveUp, MoveOut, NoteObjects
 from raftchat.chat.files.marker import Marker
 from raftchat.ipc.file_requests import Holding
 from raftchat.node.files.bucket import NodeBucket
@@ -23,12 +23,13 @@ from tests.support.waiting import wait_for
 DATA = b"0123456789"
 DIGEST = sha256(DATA).hexdigest()
 OWN = Marker("team", "first", 1, 0)
+DISPLACING = Marker("team", "other", 2, 0, 1)
 
 
 class Node(BucketStory):
     """Its team's only file is in the bucket. The test reads the marker in place of the watch's thread."""
 
-    def __init__(self, directory, store, **config):
+    def __init__(self, directory, store, epoch=0, **config):
         super().__init__()
         self.s3, self.objects = store.direct, BucketObjects(store.config())
         self.objects.mark(OWN)
@@ -38,7 +39,8 @@ class Node(BucketStory):
         self.known = self.store(DIGEST)
         config = store.config(upload_max_bytes=100, **config)
         self.local = LocalFiles(config, str(directory), None, lambda: self.state.applied_index, lambda: None)
-        self.bucket = NodeBucket(config, self.local, lambda: self.state.applied_index)
+        self.local.time_ms = lambda: OWN.time_ms
+        self.bucket = NodeBucket(config, self.local, lambda: self.state.applied_index, epoch)
 
     def round(self, state=None):
         self.ask("marker")
@@ -154,11 +156,19 @@ def test_an_emptied_prefix_proves_no_loss(node, store):
     assert (node.read()[0], node.bucket.fetch_missing(DIGEST), node.ask("lost")) == (Holding.FAILED, Holding.FAILED, [])
 
 
-@pytest.mark.parametrize("doubt", [None, "no marker", "another team's marker", "a new claim"])
+@pytest.mark.parametrize(
+    "doubt", [None, "no marker", "another team's marker", "a new claim", "restored", "trusted copy", "displaced", "old"]
+)
 def test_a_node_evicts_nothing_while_the_bucket_may_lack_the_recorded_objects(tmp_path, store, doubt):
-    node = Node(tmp_path, store, files_cache_bytes=0)
+    node = Node(tmp_path, store, epoch=int(doubt == "restored"), files_cache_bytes=0)
     node.local.store.add(io.BytesIO(DATA))
-    if doubt == "no marker":
+    if doubt == "trusted copy":
+        node.commit(GiveUp())
+    elif doubt == "displaced":
+        node.objects.mark(DISPLACING)
+    elif doubt == "old":
+        node.local.time_ms = lambda: OWN.time_ms + 181_000
+    elif doubt == "no marker":
         node.s3.delete(MARKER)
     elif doubt == "another team's marker":
         node.objects.mark(Marker("other", "first", 1, 0))
@@ -182,12 +192,50 @@ def test_a_cached_file_is_evicted_only_if_the_store_still_has_its_object(tmp_pat
     assert node.ask("lost") == ([list(node.known)] if fate in ("deleted", "overwritten") else [])
 
 
-def test_eviction_does_not_download_an_object_that_is_listed_as_it_was_stored(tmp_path, store):
+@pytest.mark.parametrize("fault", ["archived", "wrong_bytes"])
+def test_a_file_whose_object_is_listed_but_not_served_stays_and_is_reported(tmp_path, store, fault):
     node = Node(tmp_path, store, files_cache_bytes=0)
     node.commit(NoteObjects([node.objects.read(node.known)]))
     node.local.store.add(io.BytesIO(DATA))
-    store.fault = "wrong"
-    assert (node.evicted(), node.fault) == ([DIGEST], None)
+    store.archived, store.fault = ({DIGEST}, "") if fault == "archived" else (set(), "wrong")
+    assert (node.evicted(), node.fault) == ([], fault)
+
+
+def test_a_claim_that_was_lost_since_the_marker_was_last_read_stops_an_eviction(tmp_path, store, monkeypatch):
+    node = Node(tmp_path, store, files_cache_bytes=0)
+    node.local.store.add(io.BytesIO(DATA))
+    node.ask("marker")
+    node.objects.mark(DISPLACING)
+    monkeypatch.setattr(node, "ask", lambda _: None)
+    assert node.evicted() == []
+
+
+def test_a_node_on_an_outdated_copy_of_the_bucket_reports_no_object_as_lost(node, store):
+    node.s3.delete(store.name_of(DATA))
+    node.local.time_ms = lambda: OWN.time_ms + 181_000
+    assert (node.read()[0], node.ask("lost")) == (Holding.FAILED, [])
+
+
+def test_a_node_reports_a_marker_that_nobody_renews(tmp_path, store):
+    node = Node(tmp_path, store, bucket_heartbeat_ms=10)
+    wait_for("the report", lambda: node.round().bucket.status().get("IsUnrenewed"))
+    node.objects.mark(Marker("team", "first", 1, 1))
+    assert "IsUnrenewed" not in node.round().bucket.status()
+
+
+@pytest.mark.parametrize("who_saw_it", ["the former leader", "nobody", "it was never on"])
+def test_a_new_leader_knows_of_former_versions_after_versioning_was_turned_off(tmp_path, store, who_saw_it):
+    def renew(watch):
+        watch.read_marker()
+        watch.write_marker(OWN)
+        return watch.status()["IsVersioned"]
+
+    objects, store.lists_versions = BucketObjects(store.config()), who_saw_it != "the former leader"
+    former, new = (BucketWatch(store.config(), objects, lambda: None) for _ in range(2))
+    store.is_versioned = who_saw_it != "it was never on"
+    assert (renew(former) if who_saw_it == "the former leader" else objects.mark(OWN)) == store.is_versioned
+    store.is_versioned = False
+    assert [renew(new), renew(new)] == [who_saw_it != "it was never on"] * 2
 
 
 def test_nobody_waits_for_a_store_that_is_down(node, store):

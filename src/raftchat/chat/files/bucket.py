@@ -26,6 +26,7 @@ if TYPE_CHECKING:
 KIND_BUCKET = 115
 LEVEL = 6
 PERIODS_PER_KEEP = 16
+_DOUBT_AFTER_LOSS_LEVEL = 7
 
 _Number = Annotated[int, msgspec.Meta(ge=0, lt=1 << 53)]
 _Period = Annotated[int, msgspec.Meta(ge=1, lt=1 << 53)]
@@ -107,7 +108,7 @@ class _Stored(msgspec.Struct, array_like=True):
     left_index: Natural = 0
     """The log index of the last `MoveOut`. A member that has all files up to it no longer needs the bucket."""
     is_in_doubt: bool = False
-    """The bucket that was claimed may lack recorded objects, so no node evicts a file until a sweep has checked."""
+    """After a claim or a loss, the bucket may lack recorded objects. No node evicts a file until a sweep ends."""
     is_given_up: bool = False
 
 
@@ -182,6 +183,8 @@ class Bucket(Part):
                 for digest, generation in given.objects:
                     if (stored := objects.get(digest)) is not None and stored.generation == generation:
                         objects.remove(digest)
+                        # A store that has lost one object may have lost others.
+                        use.is_in_doubt |= state.level >= _DOUBT_AFTER_LOSS_LEVEL
             case GiveUp():
                 use.is_given_up = True
             case MoveOut() if objects:

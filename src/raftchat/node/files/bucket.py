@@ -15,13 +15,14 @@ from collections import deque
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import closing, suppress
+from functools import partial
 from typing import Any, TypeVar
 
 import msgspec
 
 from raftchat.bucket.faults import BucketFailed, NoSuchObject
 from raftchat.bucket.objects import BucketObjects, DamagedObject
-from raftchat.chat.files.marker import Marker
+from raftchat.chat.files.marker import OUTDATED_HEARTBEATS, Marker
 from raftchat.chat.files.objects import BucketObject
 from raftchat.chat.state import ChatState
 from raftchat.common.units import format_duration
@@ -48,8 +49,9 @@ _ABSENT_HEARTBEATS = 60
 
 
 class NodeBucket:
-    def __init__(self, config: Config, local: LocalFiles, commit_index: Callable[[], int]) -> None:
+    def __init__(self, config: Config, local: LocalFiles, commit_index: Callable[[], int], epoch: int) -> None:
         self._config = config
+        self._epoch = epoch
         self._local = local
         self._store = local.store
         self._commit_index = commit_index
@@ -58,6 +60,8 @@ class NodeBucket:
         self._cache = Cache(config, local.store, local.inventory, self._look_up)
         self._recorded: Callable[[str], BucketObject | None] = lambda digest: None
         """Returns a file's object as the state records it. For the maintenance thread."""
+        self._owns: Callable[[Marker], bool] = lambda marker: False
+        """Whether this cluster has the claim on a bucket with that marker, as of the last round."""
         self._readers = ThreadPoolExecutor(_READERS, "bucket reader")
         self._writers = ThreadPoolExecutor(_WRITERS, "bucket writer")
         self._marking = ThreadPoolExecutor(2, "bucket marker")
@@ -92,24 +96,37 @@ class NodeBucket:
         self._recorded = state.files.objects.get
         self._period, self._is_in_doubt = state.bucket.period, state.bucket.use.is_in_doubt
         self._is_behind = state.applied_index < self._commit_index()
+        self._owns = partial(state.bucket.owns, self._epoch)
         if self._team and not self._has_team_marker:
             self._watch.look_soon()
-        # With a wrong URL or an emptied bucket, the cache may have the last copies.
-        return self._cache.step(now_ms, may_evict=self._has_team_marker and not self._is_in_doubt)
+        return self._cache.step(now_ms, may_evict=self._is_reliable(self._watch.marker))
+
+    def _is_reliable(self, marker: Marker | None) -> bool:
+        """Whether what the bucket with this marker has now will stay there. If not, the cache may have the last copies.
+
+        Another owner deletes what only this cluster needs, and a store that the leader does not use may be shut down.
+        """
+        if marker is None or not marker.team or self._is_in_doubt:
+            return False
+        return self._owns(marker) and not self._is_outdated(marker)
+
+    def _is_outdated(self, marker: Marker) -> bool:
+        return self._local.time_ms() - marker.time_ms > OUTDATED_HEARTBEATS * self._config.bucket_heartbeat_ms
 
     def _look_up(self, digest: str) -> Future[bool]:
         return self._writers.submit(self._is_stored, self._recorded(digest))
 
     def _is_stored(self, known: BucketObject | None) -> bool:
-        """Whether the store answers that it has this object. If it has lost it, the cluster is told."""
+        """Whether a reliable store serves this object intact now. If it has lost it, the cluster is told."""
         if known is None or self._watch.is_down:
             return False
-        with suppress(BucketFailed, _OtherBucket):
-            with self._watch.trying("list"):
-                if known in self._objects.copies(known.digest, None):
-                    return True
-            with self._watch.trying("get"):
-                return not self._note_if_lost(known)
+        try:
+            # A list also shows objects that are archived, forbidden or rotten.
+            return not self._note_if_lost(known) and self._is_reliable(self._watch.read_marker())
+        except BucketFailed as failure:
+            self._watch.note("evict", failure)  # Not as "get", which the next readable object would end.
+        except _OtherBucket:
+            pass
         return False
 
     def _note_if_lost(self, known: BucketObject) -> bool:
@@ -237,7 +254,8 @@ class NodeBucket:
         try:
             return self._objects.read(known)
         except (NoSuchObject, DamagedObject) as error:
-            if (marker := self._watch.read_marker()).team != self._team:
+            marker = self._watch.read_marker()
+            if marker.team != self._team or (self._owns(marker) and self._is_outdated(marker)):
                 raise _OtherBucket from None
             how = "missing" if isinstance(error, NoSuchObject) else "damaged"
             log.error("A file is %s in the bucket: putting it back if a node has it", how, extra={"file": known.digest})
@@ -302,7 +320,7 @@ class NodeBucket:
 
 
 class _OtherBucket(Exception):
-    """The bucket lacks the team's marker, so it says nothing about the team's objects."""
+    """The bucket lacks the team's current marker, so it says nothing about the team's objects."""
 
     def __str__(self) -> str:
-        return "the bucket does not have this team's marker"
+        return "the bucket does not have this team's current marker"

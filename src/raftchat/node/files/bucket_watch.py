@@ -13,7 +13,7 @@ import msgspec
 
 from raftchat.bucket.faults import BucketFailed
 from raftchat.bucket.objects import BucketObjects
-from raftchat.chat.files.marker import Marker
+from raftchat.chat.files.marker import OUTDATED_HEARTBEATS, Marker
 from raftchat.config import Config
 from raftchat.ipc import heap
 from raftchat.ipc.bucket_requests import REMEDIES
@@ -24,6 +24,7 @@ _READING_MARKER = "marker"
 _RETRY_MAX_S = 5.0
 _FAULT_HEARTBEATS = 4
 """A request that is not tried again counts as failing for this long. That is too short for a notice."""
+_VERSIONS_HEARTBEATS = 60
 
 
 class BucketWatch:
@@ -40,7 +41,9 @@ class BucketWatch:
         """By the kind of request: its last failure, and until when that counts."""
         self._logged = ""
         self._failures = 0
-        self._is_versioned = False
+        self._changed_s = self._read_s = 0.0
+        """When the marker was first and last seen as it is now."""
+        self._versions_due_s = 0.0
         self._lock = threading.Lock()
         self._is_due = threading.Event()
 
@@ -54,7 +57,7 @@ class BucketWatch:
                 self.read_marker()
             heap.trim()  # The threads of transfers would keep their buffers.
             time.sleep(pause_s := min(_RETRY_MAX_S, self._heartbeat_s))
-            if not self.is_down:
+            if not (self.is_down or self._is_unrenewed):
                 self._is_due.wait(self._heartbeat_s - pause_s)
 
     @property
@@ -62,22 +65,44 @@ class BucketWatch:
         """Whether the last read of the marker failed. Readers then do not wait for the bucket."""
         return _READING_MARKER in self._faults
 
+    @property
+    def _is_unrenewed(self) -> bool:
+        return bool(self.marker and self.marker.team) and (
+            self._read_s - self._changed_s > OUTDATED_HEARTBEATS * self._heartbeat_s
+        )
+
     def read_marker(self) -> Marker:
         """Raises BucketFailed."""
-        was_down, before = self.is_down, self.marker
+        was_down = self.is_down
         with self.trying(_READING_MARKER):
-            self.marker = marker = self._objects.marker()
-        if was_down or before is None or before.team != marker.team:
+            marker = self._objects.marker()
+            has_other_team = self._remember(marker)
+        if was_down or has_other_team:
             self._on_change()
         return marker
 
     def write_marker(self, marker: Marker) -> None:
         """Raises BucketFailed."""
         with self.trying("mark"):
-            self._is_versioned = self._objects.mark(marker)
-        before, self.marker = self.marker, marker
-        if before is None or before.team != marker.team:
+            marker = msgspec.structs.replace(marker, is_versioned=self._has_versions())
+            if self._objects.mark(marker) and not marker.is_versioned:
+                self._objects.mark(marker := msgspec.structs.replace(marker, is_versioned=True))
+        if self._remember(marker):
             self._on_change()
+
+    def _remember(self, marker: Marker) -> bool:
+        """Returns whether the marker names another team than the one before."""
+        before, self.marker, now_s = self.marker, marker, time.monotonic()
+        self._changed_s, self._read_s = self._changed_s if marker == before else now_s, now_s
+        return before is None or before.team != marker.team
+
+    def _has_versions(self) -> bool:
+        """Ask the store now and then. If the keys may not list versions, what the marker says holds for good."""
+        if (now_s := time.monotonic()) >= self._versions_due_s:
+            self._versions_due_s = now_s + _VERSIONS_HEARTBEATS * self._heartbeat_s
+            with suppress(BucketFailed):
+                return self._objects.has_versions()
+        return self.marker is not None and self.marker.is_versioned
 
     def look_soon(self) -> None:
         self._is_due.set()
@@ -124,5 +149,5 @@ class BucketWatch:
             "Failures": self._failures,
             **({"Fault": failure.fault, "Error": str(failure)} if failure else {}),
             **(msgspec.to_builtins(marker) if marker else {}),
-            **({"IsVersioned": True} if self._is_versioned else {}),
+            **({"IsUnrenewed": True} if self._is_unrenewed else {}),
         }

@@ -1,7 +1,7 @@
 """Keeps this node's copies of the files that the bucket has within `--files-cache`. For the maintenance thread.
 
 It holds no list of them. When they take too much space, a walk through the directory picks those that were not read for
-longest, as far as the file system notes that. Each is looked up in the bucket, and the inventory then deletes it by its
+longest, as far as the file system notes that. Each is read from the bucket, and the inventory then deletes it by its
 usual rules.
 """
 
@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import heapq
 import os
+from collections import deque
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 from contextlib import suppress
@@ -25,7 +26,8 @@ _PAUSE_MIN_MS = 500
 _LOOKUPS_AT_ONCE = 64
 """Each batch takes at least one round of maintenance."""
 _LOOKUP_POLL_MS = 20
-_PAUSE_AFTER_FAILURE_MS = 5000
+_EVIDENCE_MS = 300_000
+"""A file that is still here this long after the store has served it, as on a node that is cut off, stays."""
 _SPARE_UPLOADS = 2
 """On a small disk the cache shrinks, so that this many of the largest uploads fit."""
 
@@ -34,7 +36,7 @@ class Cache:
     def __init__(
         self, config: Config, store: FileStore, inventory: Inventory, is_stored: Callable[[str], Future[bool]]
     ) -> None:
-        """`is_stored` asks the store whether it still has a file. A failed request gives False."""
+        """`is_stored` checks that the store serves a file. A failed request gives False."""
         self._config = config
         self._store = store
         self._inventory = inventory
@@ -51,6 +53,9 @@ class Cache:
         self._began_ms = self._idle_ms = self._recount_ms = -inf
         self._may_evict = False
         self._relistings = 0
+        self._served: deque[tuple[float, str]] = deque()
+        """When the store has served each file that was evicted lately."""
+        self._now_ms = -inf
         inventory.on_cached = self._add
 
     @property
@@ -75,7 +80,8 @@ class Cache:
 
         Call it right after `Inventory.follow`. Raises OSError.
         """
-        self._may_evict, self.fetched_bytes = may_evict, 0
+        self._may_evict, self.fetched_bytes, self._now_ms = may_evict, 0, now_ms
+        self._cancel_evictions(now_ms - _EVIDENCE_MS if may_evict else inf)
         if self._walk is None:
             inventory = self._inventory
             can_shrink = may_evict and len(inventory.evicted) < _EVICTED_MAX
@@ -89,10 +95,16 @@ class Cache:
         self._walk, goes_on = advanced(walk)
         if self._walk is not None:
             return now_ms if goes_on else now_ms + _LOOKUP_POLL_MS
-        pause_ms = _PAUSE_AFTER_FAILURE_MS if self._has_failed else _PAUSE_MIN_MS
+        pause_ms = self._config.bucket_heartbeat_ms if self._has_failed else _PAUSE_MIN_MS
         self._idle_ms = now_ms + max(pause_ms, now_ms - self._began_ms)
         self._recount_ms = now_ms + self._config.file_scan_interval_ms
         return self._idle_ms
+
+    def _cancel_evictions(self, before_ms: float) -> None:
+        """Keep the files that are not deleted yet, if the store has served them before this time."""
+        served, inventory = self._served, self._inventory
+        while served and (served[0][0] < before_ms or served[0][1] not in inventory.evicted):
+            inventory.cancel_eviction(served.popleft()[1])
 
     def _limit_bytes(self) -> int:
         config = self._config
@@ -123,14 +135,15 @@ class Cache:
                     yield from self._evict(chosen[start : start + _LOOKUPS_AT_ONCE])
 
     def _evict(self, files: list[tuple[str, int]]) -> Iterator[bool]:
-        """Evict those of these files that the store still has. If it has lost one, this may be the last copy."""
+        """Evict those of these files that the store serves. If it has lost one, this may be the last copy."""
         lookups = [self._is_stored(digest) for digest, _ in files]
-        while not all(each.done() for each in lookups):
-            yield False
         for (digest, size_bytes), lookup in zip(files, lookups, strict=True):
+            while not lookup.done():
+                yield False
             if not lookup.result():
                 self._has_failed = True
             elif self._may_evict:
                 self._inventory.evict(digest, size_bytes)
+                self._served.append((self._now_ms, digest))
                 self._staying_bytes -= size_bytes
             yield True

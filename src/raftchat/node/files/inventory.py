@@ -102,6 +102,10 @@ class Inventory:
         self.evicted[digest] = size_bytes
         self._check(digest, 0, self._now_ms)
 
+    def cancel_eviction(self, digest: str) -> None:
+        if self.evicted.pop(digest, None) is not None:
+            self._check(digest, 0, self._now_ms)
+
     def promise(self, digest: str, now_ms: float) -> bool:
         """Promise not to delete a file during a request. Returns whether it is here."""
         with self._lock:

@@ -51,7 +51,14 @@ async def _either(first: _Source, second: _Source) -> tuple[Holding, bytes]:
 
 class FileService:
     def __init__(
-        self, config: Config, data_dir: str, raft: Raft, driver: Driver, members: Members, wake: Callable[[], None]
+        self,
+        config: Config,
+        data_dir: str,
+        epoch: int,
+        raft: Raft,
+        driver: Driver,
+        members: Members,
+        wake: Callable[[], None],
     ) -> None:
         """`wake()` asks for an iteration of the driver."""
         self._config = config
@@ -69,7 +76,7 @@ class FileService:
         if config.files_bucket:
             from raftchat.node.files import bucket  # Imported late: its libraries need 10 MB.
 
-            self.bucket = bucket.NodeBucket(config, self.local, lambda: raft.commit_index)
+            self.bucket = bucket.NodeBucket(config, self.local, lambda: raft.commit_index, epoch)
             self.local.shrink_cache, self.local.puller.from_bucket = self.bucket.round, self.bucket.fetch_missing
 
     def ask(self, request: dict[str, Any], reply: Callable[[Holding, bytes], None]) -> None:

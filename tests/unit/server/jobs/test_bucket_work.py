@@ -11,7 +11,7 @@ import msgspec
 import pytest
 
 from raftchat.chat.commands import Command
-from raftchat.chat.files.bucket import PERIODS_PER_KEEP, MoveOut
+from raftchat.chat.files.bucket import PERIODS_PER_KEEP, MoveOut, NoteLost
 from raftchat.chat.files.marker import ABSENT, ABSENT_BESIDE_FILES, Marker
 from raftchat.chat.files.objects import BucketObject
 from raftchat.config import Config
@@ -302,6 +302,39 @@ def test_a_sweep_across_pages_finds_what_is_surplus_lost_and_overwritten(leader)
     asyncio.run(leader.sweep(PERIODS_PER_KEEP + 1))
     assert leader.recorded() == leader.in_bucket() == DIGESTS[:12]
     assert leader.asked["verify"] == 4
+
+
+@pytest.mark.parametrize("sign", ["a node reports one loss", "the marker is older", "the store was down"])
+def test_any_sign_of_a_rollback_starts_one_sweep_that_finds_all_losses(leader, sign):
+    marker, leader.now_ms = leader.marker, leader.now_ms + 60_000
+    posted(leader, A, B, C)
+    leader.listed, leader.now_ms = {}, leader.now_ms + 60_000
+    if sign == "a node reports one loss":
+        leader.commit(NoteLost([(A, leader.state.bucket.period)]))
+    elif sign == "the marker is older":
+        leader.marker = marker
+    else:
+        leader.refused = {""}  # Requests for the marker name no file.
+        with pytest.raises(Problem):
+            asyncio.run(leader.ownership.confirm())
+        leader.refused = set()
+    for _ in range(3):
+        asyncio.run(leader.ownership.confirm())
+        asyncio.run(leader.sweeping.step())
+        leader.now_ms += 60_000
+    assert (leader.recorded(), leader.asked["list"], leader.state.bucket.use.is_in_doubt) == ([], 1, False)
+
+
+def test_a_leader_on_an_old_copy_of_the_bucket_changes_nothing(leader):
+    old, leader.now_ms = leader.marker, leader.now_ms + 60_000
+    posted(leader, A)
+    leader.members.append({"Bucket": msgspec.to_builtins(leader.marker)})
+    leader.marker, leader.listed = old, {}
+    leader.post(B)
+    leader.asked.clear()
+    asyncio.run(leader.sweep(2))
+    asyncio.run(leader.copy(10))
+    assert (leader.asked.keys(), leader.recorded()) == ({"marker"}, [A])
 
 
 def test_the_bucket_is_not_swept_again_within_a_period(leader):

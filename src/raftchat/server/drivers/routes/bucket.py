@@ -9,7 +9,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.files.bucket import LEVEL, BucketAct, MoveOut
-from raftchat.chat.files.marker import ABSENT, Marker
+from raftchat.chat.files.marker import ABSENT, OUTDATED_HEARTBEATS, Marker
 from raftchat.common.units import format_duration, format_size
 from raftchat.server.core.access.administration import Manager, cluster_manager, settled_administrator
 from raftchat.server.core.access.commits import commit_account_change
@@ -33,7 +33,6 @@ declare("bucket_foreign", Kind(409, False, "The prefix of `--files-bucket` is no
 declare("bucket_owner_alive", Kind(409, False, "Another cluster has lately written to the bucket."))
 declare("bucket_too_large", Kind(409, False, "A member's disk has no room for the bucket's files."))
 
-_ALIVE_HEARTBEATS = 3
 _CHANGE_ERRORS = (400, 401, 403, 408, 409, 413, 415, 422, 503, 507)
 _STAGE = Rule(
     "`moving_in`: files wait to be copied. `unclaimed`: the cluster only reads, because it was restored, recovered or"
@@ -142,7 +141,7 @@ async def _claim(services: Services, request: Request) -> Response:
         whose = "belongs to another team" if found.team else "has files of unknown origin"
         alternative = "" if state.bucket else ", or give it an empty prefix"
         raise Problem("bucket_foreign", f"The prefix {whose}. Correct --files-bucket{alternative}.")
-    alive_ms = _ALIVE_HEARTBEATS * services.config.bucket_heartbeat_ms
+    alive_ms = OUTDATED_HEARTBEATS * services.config.bucket_heartbeat_ms
     if found.team and not owns and services.time_ms() - found.time_ms < alive_ms and not is_forced:
         raise Problem(
             "bucket_owner_alive",

@@ -27,6 +27,11 @@ class Ownership:
         self._last_check: tuple[str, float] = "", 0.0
         """The cluster's claim when the marker was last read, and until when that result is reused."""
         self._was_foreign = False
+        self._may_write = False
+        self._expected: tuple[int, int] | None = None
+        """The `Marker.renewal` that this worker last saw in the store. None: the store has failed since."""
+        self.surprises = 0
+        """How often the store came back from a failure or with an unexpected marker. It may have been rolled back."""
 
     @property
     def leads(self) -> bool:
@@ -41,8 +46,8 @@ class Ownership:
             if not self.leads or (bucket and not bucket.is_claimed_in(replica.epoch)):
                 return False
             if self._last_check[0] == bucket.use.claim and services.clock_s() < self._last_check[1]:
-                return not self._was_foreign
-            self._last_check = "", 0.0
+                return self._may_write
+            self._last_check, expected, self._expected = ("", 0.0), self._expected, None
             found: Marker = await ask_bucket(services, "marker", Marker)
             await services.wait_current()
             if not replica.state.bucket and found == ABSENT:
@@ -50,10 +55,22 @@ class Ownership:
                     return False
                 await self._claim_first()
             claim = replica.state.bucket.use.claim
-            if owns := self._owns(found):
-                await self._renew(found)
+            is_expected = found.renewal == expected
+            self._may_write = self._owns(found) and (is_expected or not await self._is_left_behind(found))
+            if self._may_write:
+                self.surprises += not is_expected
+                self._expected = (await self._renew(found)).renewal
             self._last_check = claim, services.clock_s() + _CONFIRMED_HEARTBEATS * self._heartbeat_ms / 1000
-            return owns and self.leads
+            return self._may_write and self.leads
+
+    async def _is_left_behind(self, found: Marker) -> bool:
+        """Whether another member has read a later marker, so that this node may use an old copy of the bucket.
+
+        Health reports that. After a rollback of the store, it holds only until the others read the marker again.
+        """
+        reports = (each.get("Bucket", {}) for each in await member_reports(self._services))
+        markers = (msgspec.convert(each, Marker) for each in reports if each.get("Team"))
+        return any(each.is_later_than(found) for each in markers)
 
     async def _all_have_same_prefix(self) -> bool:
         """Whether all members name the same prefix, so that none is mistyped. Health reports a mismatch."""
@@ -76,10 +93,13 @@ class Ownership:
         self._was_foreign = is_foreign
         return not is_foreign
 
-    async def _renew(self, found: Marker) -> None:
+    async def _renew(self, found: Marker) -> Marker:
+        """Returns the marker that the store has afterwards."""
         services, bucket = self._services, self._services.replica.state.bucket
         own = Marker(bucket.use.team, bucket.use.claim, bucket.period, services.time_ms(), bucket.use.epoch)
         if found.claim != own.claim or abs(own.time_ms - found.time_ms) >= self._heartbeat_ms / 2:
             await ask_bucket(services, "mark", None, Marker=msgspec.to_builtins(own))
+            found = own
         if bucket.use.replaces is not None:
             await commit_change(services, NoteMarked(own.claim).command())
+        return found

@@ -1,4 +1,7 @@
-"""Begins the periods, and once in each compares the bucket with the state: what is surplus, and what is lost."""
+"""Begins the periods, and compares the bucket with the state: what is surplus, and what is lost.
+
+Such a *sweep* runs once in each period, and at once after any sign that the store has lost objects.
+"""
 
 from __future__ import annotations
 
@@ -37,6 +40,8 @@ class Sweeping:
         self._ownership = ownership
         self._swept = 0
         """The period of the last sweep that this worker has finished."""
+        self._surprises = 0
+        """`Ownership.surprises` when that sweep began."""
         self._keep_ms = services.config.files_keep_ms
         self._postponed: list[Callable[[], Awaitable[object]]] = []
         """Failed requests for single files. They are retried after the sweep, so that they delay no other deletion."""
@@ -48,7 +53,10 @@ class Sweeping:
         elif self._services.replica.state.bucket:
             await self._begin_period_if_due()
             try:
-                if (period := self._services.replica.state.bucket.period) != self._swept:
+                if self._is_sweep_due():
+                    self._swept = 0
+                    await self._require_ownership()
+                    period, self._surprises = self._services.replica.state.bucket.period, self._ownership.surprises
                     await self._sweep()
                     self._swept = period
                 else:
@@ -62,6 +70,11 @@ class Sweeping:
             if (use := self._services.replica.state.bucket.use).is_in_doubt and self._swept >= use.spared:
                 await commit_change(self._services, NoteSwept(self._swept).command())
         return False
+
+    def _is_sweep_due(self) -> bool:
+        bucket = self._services.replica.state.bucket
+        is_in_doubt = bucket.use.is_in_doubt and not self._postponed
+        return is_in_doubt or (bucket.period, self._ownership.surprises) != (self._swept, self._surprises)
 
     def _postpone(self, failure: BaseException, work: Callable[[], Awaitable[object]]) -> None:
         if not isinstance(failure, Problem) or len(self._postponed) > _POSTPONED_MAX:

@@ -174,15 +174,15 @@ def _failed_calls(facts: Facts) -> Iterator[HealthHint]:
 
 
 def _bucket_versions(facts: Facts) -> Iterator[HealthHint]:
-    """Only the leader writes the marker, so what a former leader reports may be outdated."""
-    leader = next((each for each in facts.status.members if each.id == facts.status.leader), None)
-    is_versioned = facts.state.files.objects and leader and leader.bucket and leader.bucket.is_versioned
+    """Also after a move out, until the prefix is deleted or the nodes no longer name it."""
+    buckets = (each.bucket for each in facts.status.members if each.bucket)
+    is_versioned = any(each.is_versioned and each.team == facts.state.bucket.use.team for each in buckets)
     if is_versioned and "bucket_versioned" not in facts.state.dismissals.hints:
         yield HealthHint(
             "bucket_versioned",
             "The bucket keeps former versions of objects, so deleted files stay in it.",
-            "Turn its versioning off, or add a lifecycle rule that expires former versions. With such a rule, run "
-            "`raft-chat dismiss bucket_versioned`.",
+            "Add a lifecycle rule that expires former versions, and then run `raft-chat dismiss bucket_versioned`. "
+            "Turning versioning off deletes none of them.",
             True,
         )
 

@@ -100,7 +100,8 @@ class MemberBucket(Shape):
     period: Annotated[int, Rule("In the marker.")] = 0
     time_ms: Annotated[int, Rule("When the marker was renewed.")] = 0
     epoch: Annotated[int, Rule("In the marker.")] = 0
-    is_versioned: Annotated[bool, Rule("The store keeps former versions. Only a node that has led knows.")] = False
+    is_versioned: Annotated[bool, Rule("In the marker: the store may keep former versions of objects.")] = False
+    is_unrenewed: Annotated[bool, Rule("The marker that it reads has not changed for three minutes.")] = False
 
     @property
     def marker(self) -> Marker | None:

@@ -94,6 +94,14 @@ def test_a_prefix_that_is_not_the_teams_is_a_problem_that_names_the_node_and_the
     assert (said in text, "on node 2" in text) == (True, True)
 
 
+def test_a_node_whose_marker_falls_behind_the_others_is_told_to_be_on_another_copy(team):
+    team.move_in()
+    team.reports = {node: {"Bucket": {"IsUnrenewed": True}} for node in team.reports}
+    assert team.problems() == []
+    team.reports[3]["Bucket"] |= {"URL": "https://old.example.org/chat/team", "TimeMs": 1}
+    assert "node 3 has https://old.example.org/chat/team. The copy on node 3 is not" in only(team, "bucket_foreign")
+
+
 def test_a_lost_marker_explains_lost_files_and_a_copy_that_only_reads(team):
     team.move_in(is_copy=True)
     team.marker, team.reports[1] = ABSENT, GONE
@@ -144,9 +152,10 @@ def test_a_store_with_versions_gives_a_hint_that_can_be_dismissed(team):
         return "bucket_versioned" in [hint["Code"] for hint in team.health()["Hints"]]
 
     team.move_in()
-    team.reports[2] = {"Bucket": {"IsVersioned": True}}
     assert not has_hint()
-    team.reports[1] = team.reports[2]
+    team.reports[2] = {"Bucket": {"IsVersioned": True}}
+    assert has_hint()
+    team.change("move-out")
     assert has_hint()
     team.ask("POST", "/team/health/dismiss", team.ada, {"Code": "bucket_versioned"}).raise_for_status()
     assert not has_hint()

@@ -145,6 +145,22 @@ def _foreign(facts: Facts) -> Iterator[Finding]:
             "you can from the store's own backup, and run `raft-chat bucket claim`. That copies again what the nodes "
             "still have.",
         )
+    elif behind := _on_outdated_copy(facts):
+        named = "; ".join(f"node {each.id} has {each.bucket.url}" for each in facts.status.members if each.bucket)
+        yield Finding(
+            "bucket_foreign",
+            0,
+            f"The nodes use different copies of the bucket: {named}. The copy on {_nodes(behind)} is not kept up to "
+            "date, so newer files may not open there, and none leaves the disks there.",
+            "Give all nodes the `--files-bucket` of the store that is to stay, and restart those that you change.",
+        )
+
+
+def _on_outdated_copy(facts: Facts) -> list[Member]:
+    """Members may reach one store by different names, so only the marker shows that they use two."""
+    markers = [marker for each in facts.status.members if (marker := _marker(each))]
+    unrenewed = ((each, _marker(each)) for each in facts.status.members if each.bucket and each.bucket.is_unrenewed)
+    return [each for each, own in unrenewed if own and any(other.is_later_than(own) for other in markers)]
 
 
 def _needs_marker(facts: Facts, member: Member, found: Marker) -> bool:
