@@ -890,6 +890,11 @@ export class Calls {
     return this.#call("POST", "team/health/dismiss", { Code: code });
   }
 
+  /** Sets the chat's time back to the servers' clocks, for good. Only for `log_time_ahead` with right clocks. */
+  setTimeBack() {
+    return this.#call("POST", "team/time/set-back");
+  }
+
   /** The state of the bucket for files, with its problems. */
   bucket() {
     return this.#call("GET", "team/bucket");

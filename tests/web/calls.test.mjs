@@ -58,6 +58,7 @@ const CALLS = [
   ["savedIn", ["a b"], "GET /me/saved/a%20b"],
   ["roomFiles", ["a b", { before: 9 }], "GET /rooms/a%20b/files?before=9"],
   ["bucket", [], "GET /team/bucket"],
+  ["setTimeBack", [], "POST /team/time/set-back"],
   ["claimBucket", [{ force: true }], 'POST /team/bucket/claim {"Force":true}'],
   ["moveOutOfBucket", [], 'POST /team/bucket/move-out {"Force":false}'],
   ["dismissHealth", ["off_since_restore"], 'POST /team/health/dismiss {"Code":"off_since_restore"}'],

@@ -189,6 +189,7 @@ const WORDINGS = {
   "create join token": ({ actor }) => tx("{actor} asked to create a join command for a new server.", { actor }),
   "admit member": ({ actor, start, last }) => tx("{actor} let server {number} join at {url}.", { actor, number: start, url: last }),
   "recover cluster": ({ of }) => tx("The chat was recovered on server {number}, without its other servers.", { number: of }),
+  "confirm clocks": ({ actor }) => tx("{actor} confirmed that the servers’ clocks are right.", { actor }),
   "set time back": () => tx("The chat’s time was set back, because a clock had been ahead.", {}),
   "add member": ({ actor, start, last }) => tx("{actor} asked to add server {number} at {url}.", { actor, number: start, url: last }),
   "remove member": ({ actor, of }) => tx("{actor} asked to remove server {number}.", { actor, number: of }),

@@ -180,7 +180,7 @@ class TimeSetBack(NamedTuple):
     from_ms: int
     to_ms: int
     is_certain: bool
-    """Whether the log proves that its time had leapt ahead. If not, the clocks may be behind, and return to
+    """Whether the log's time is known to have been ahead. If not, the clocks may be behind, and return to
     `from_ms`. A part then keeps each expiry time that would lose something by coming early."""
 
     def past(self, time_ms: int) -> int:

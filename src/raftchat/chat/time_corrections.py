@@ -1,7 +1,8 @@
 """The entry that sets the log's time back to the present, after a wrong clock has left it ahead (kind 90).
 
 It is the only entry that may be older than the one before it. Messages keep their dates, so whoever searches the log by
-time orders entries by `TimeCorrections.ordered_ms`. `maintenance/time_correction.py` decides when the entry is written.
+time orders entries by `TimeCorrections.ordered_ms`. Only an administrator causes the entry. Version 0.6.0
+also wrote it by itself, and marked it as uncertain if the clocks might have been behind.
 """
 
 from __future__ import annotations

@@ -44,6 +44,10 @@ class ClusterCalls(Connection):
             raise Refused(Problem(409, "upgrade_pending", "This node is too old to replace a member by a token."))
         return made
 
+    async def set_time_back(self) -> None:
+        """Set the chat's time back to the servers' clocks, for good. Only for `log_time_ahead` with right clocks."""
+        await self._request("POST", "/team/time/set-back", idempotent=False)
+
     async def bucket(self) -> Mapping[str, Any]:
         """The state of the bucket for files, with its problems."""
         return dict(await self._get("/team/bucket"))

@@ -404,6 +404,7 @@ class SyncClient:
     health = _call(Client.health)
     dismiss_health = _call(Client.dismiss_health)
     bucket = _call(Client.bucket)
+    set_time_back = _call(Client.set_time_back)
     claim_bucket = _call(Client.claim_bucket)
     move_out_of_bucket = _call(Client.move_out_of_bucket)
     node = _call(Client.node)

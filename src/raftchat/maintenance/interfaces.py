@@ -155,9 +155,6 @@ class LogOwner(Protocol):
         """Transfer leadership to a recently heard voter that has all committed entries. Returns its node id, or 0 if
         there is none or this node does not lead."""
 
-    def set_time_back(self, command: Command) -> bool:
-        """Append the command that sets the log's time back, and return whether it was appended (see `Driver`)."""
-
     def propose(self, commands: Sequence[Command]) -> int | None:
         """The first command's index, or None if the leader did not accept them. They are not committed yet."""
 

@@ -38,7 +38,6 @@ from raftchat.maintenance.retention import Retention
 from raftchat.maintenance.retry_tracker import RetryTracker
 from raftchat.maintenance.sweep import Sweep, may_erase
 from raftchat.maintenance.tables import Tables
-from raftchat.maintenance.time_correction import TimeCorrection
 from raftchat.maintenance.trusted_time import TrustedTime
 from raftchat.maintenance.vacuum import Vacuuming
 
@@ -88,7 +87,8 @@ class Maintenance:
         self._reclaim = Reclaim(config, files, owner, clock, self._retries, self.counters, sweep, self.repairs)
         self._tables = Tables(config, files, clock, self._retries, self.counters)
         self.time = TrustedTime(config, clock, start.log_time_ms)
-        self._time_correction = TimeCorrection(config, self.time, reader, files, owner, clock)
+        self._corrected_index: int | None = None
+        """`TimeCorrections.last_index` at the last round."""
         self._orphans = Orphans(config, self.time, owner, clock)
         self._vacuuming = Vacuuming(config, owner, clock)
         self._ballast = Ballast(config, files, owner, clock, self._retries)
@@ -164,7 +164,7 @@ class Maintenance:
         self._drop_incoming(INDEX_MAX if full else view.commit_index)
         self._feature_level.round(view, self.state)
         self.counters.level = self.state.level
-        self._time_correction.round(view, self.state)
+        self._follow_time_correction()
         self._expire_checks()
         crowded = not scarce and self._tables.is_crowded(self.state)
         self._retention.round(view, self.state, crowded=crowded and not self.state.dead)
@@ -188,6 +188,11 @@ class Maintenance:
         self.counters.stuck = self._retries.stuck or self._vacuuming.stuck
         self.counters.vacuum_backlog = len(self.state.dead)
 
+    def _follow_time_correction(self) -> None:
+        before, self._corrected_index = self._corrected_index, self.state.time_corrections.last_index
+        if before not in (None, self._corrected_index):
+            self.time.restart(self.state.applied_time_ms)
+
     @property
     def pause_ms(self) -> float:
         """The least time until the next round. The vacuum makes one small step in each, so it gets more of them."""
@@ -198,7 +203,6 @@ class Maintenance:
         """When the next round is due even without a commit; inf: never."""
         dues = [
             self._feature_level.due_ms,
-            self._time_correction.due_ms,
             self._retention.due_ms,
             self._vacuuming.due_ms,
             self._orphans.due_ms,

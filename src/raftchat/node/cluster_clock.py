@@ -63,11 +63,6 @@ class ClusterClock:
         """Whether this node's wall clock must not be used as it is. Another node should then lead."""
         return self.correction_ms != 0 or self._log_clock.jump_ms != 0
 
-    @property
-    def is_confirmed(self) -> bool:
-        """Whether timestamps are the time of a majority's clocks."""
-        return self.has_majority and self._log_clock.jump_ms <= 0
-
     def stamp(self, wall_ms: int, boot_ms: float, *, leads: bool) -> int:
         """Return the timestamp for entries that are appended now."""
         if abs(wall_ms - boot_ms - self._own_ms) > _STEP_MS:

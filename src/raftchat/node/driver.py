@@ -43,7 +43,7 @@ from raftchat.peers.codec import (
     ForwardRefused,
     WireMessage,
 )
-from raftchat.raft import NotLeader, Overloaded, Persisted, Raft, Ready, Role
+from raftchat.raft import Persisted, Raft, Ready, Role
 from raftchat.raft.fast_path import FAST_PATH_MESSAGES
 from raftchat.raft.messages import AppendReply, FastPathOutput, InstallSnapshot, Message
 
@@ -241,25 +241,6 @@ class Driver:
     def stopping(self, stopping: bool) -> None:
         self.short.suspend()
         self._leader_contact.stopping = stopping
-
-    def set_time_back(self, record: bytes, wall_ms: int, boot_ms: float) -> bool:
-        """As the leader, append the record that sets the log's time back, if a majority's clocks confirm the present.
-
-        Return whether it was appended; an iteration must then follow. It is never forwarded: another clock would date
-        it.
-        """
-        self.short.suspend()
-        time_ms = self.clock.stamp(wall_ms, boot_ms, leads=self._raft.leader == self._node_id)
-        if self.stopping or not (self._raft.is_ready and self.clock.is_confirmed):
-            return False
-        try:
-            self._raft.propose(record, time_ms)
-        except (NotLeader, Overloaded):
-            return False
-        except OSError as error:
-            self._full_disk.raise_unless_disk_full(error)
-            return False
-        return True
 
     @property
     def disk_state(self) -> tuple[bool, bool]:

@@ -25,7 +25,7 @@ from raftchat.datadir.deallocation import STEP_BYTES, free_unused_tail, freed_in
 from raftchat.datadir.identity import Identity
 from raftchat.datadir.mapping_limit import MappingMonitor
 from raftchat.ipc import heap
-from raftchat.ipc.cluster_time import ClusterTime, boot_ms, wall_ms
+from raftchat.ipc.cluster_time import ClusterTime, boot_ms
 from raftchat.ipc.event_loop import call_on_loop
 from raftchat.ipc.frames import Accepted, Refusal
 from raftchat.maintenance.deleted_files import DeletedFileWatch
@@ -222,13 +222,6 @@ class LogOwnerProxy:
         self._raft.transfer_leadership(to)
         self._wake()
         return to
-
-    def set_time_back(self, command: Command) -> bool:
-        return self._on_loop(lambda: self._set_time_back(_log.pack(*command)))
-
-    def _set_time_back(self, record: bytes) -> bool:
-        self._wake()
-        return self._driver.set_time_back(record, wall_ms(), boot_ms())
 
     def propose(self, commands: Sequence[Command]) -> int | None:
         records = b"".join(_log.pack(*command) for command in commands)

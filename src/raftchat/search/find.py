@@ -15,6 +15,7 @@ import logging
 from bisect import bisect_left
 from collections.abc import Callable, Generator, Iterator, Sequence
 from contextlib import AbstractContextManager
+from functools import partial
 from math import inf
 from typing import NamedTuple, Protocol
 
@@ -60,6 +61,23 @@ def index_at(reader: Reader, state: ChatState, time_ms: int) -> int:
 
     segments = reader.mapped(last_index)
     return bisect_left(range(last_index + 1), True, segments[0].base_index, key=is_reached) if segments else 1
+
+
+def first_index_dated(reader: Reader, state: ChatState, time_ms: int) -> int:
+    """The first entry that a search dates at this time or later; without one, an index above all."""
+    corrections, now_ms = state.time_corrections, state.applied_time_ms
+
+    def is_reached(last_index: int, index: int) -> bool:
+        found = reader.entries(index, last_index, 0)
+        return all(corrections.dated_ms(entry.index, entry.time_ms, now_ms) >= time_ms for entry in found)
+
+    if not (segments := reader.mapped(state.applied_index)):
+        return 1
+    for span in corrections.spans(segments[0].base_index, state.applied_index):
+        index = span.start + bisect_left(span, True, key=partial(is_reached, span.stop - 1))
+        if index in span and reader.entries(index, span.stop - 1, 0):
+            return index
+    return state.applied_index + 1
 
 
 class Search:

@@ -162,6 +162,7 @@ def settings(root: Root) -> None:
     root(f"emoji add {picture}")
     assert "our-logo" in root("emoji list")
     root("emoji remove our-logo")
+    assert "not far ahead" in root("set-time-back")
     root("rights --invites")
     assert root.as_alice("GET", "/team/member-rights")["Invites"]
     root("previews --on")

@@ -115,6 +115,7 @@ def test_log_dated_ahead_under_the_last_release_is_set_back_after_the_upgrade(ne
         node.command = command
         node.start()
         node.wait_ready()
+    wait_for("the correction", lambda: admin.run("set-time-back", "--yes").returncode == 0, 60)
     wait_for("the notice", lambda: "Time corrected:" in admin.told("wrong clock"), 60)
     for _ in range(2):
         for node in cluster:
@@ -123,6 +124,33 @@ def test_log_dated_ahead_under_the_last_release_is_set_back_after_the_upgrade(ne
         admin.post_file()
         assert 0 < error_s(ask(admin.node, admin.token, "POST", "/invites", {})["ExpiresAt"]) < 10 * 86_400
         restart("+0")
+
+
+@deep
+def test_single_server_whose_clock_was_behind_has_all_dates_as_before(new_cluster):
+    (node,) = cluster = new_cluster(1)
+    with_settable_clock(node)
+    with_limits(node, clock_settle_ms=1000)
+    admin = Admin(cluster)
+
+    def restart(offset):
+        node.stop()
+        set_clock(node, offset)
+        node.start()
+        node.wait_ready()
+
+    restart("+10d")
+    register(node, "bob", token=admin.token)
+    admin.ask("POST", "/invites", {})
+    admin.ask("POST", "/rooms/hall", {"Message": "word"})
+    at = f"/rooms/hall/at?time={datetime.now(UTC) + timedelta(days=9):%Y-%m-%dT%H:%M:%SZ}"
+    before = [admin.ask("GET", path) for path in ("/users/bob", "/invites", at)]
+    restart("+5d")
+    admin.is_told("log_time_ahead", "New messages are dated")
+    time.sleep(3)
+    restart("+10d")
+    assert [admin.ask("GET", path) for path in ("/users/bob", "/invites", at)] == before
+    admin.is_told_of_the_end("New messages are dated")
 
 
 @deep
@@ -154,7 +182,10 @@ def test_single_server_works_normally_a_day_after_a_clock_correction_without_res
     admin.token = token_of(node, "ada")
     ahead = post_with_key()
     set_clock(node, "+0")
-    wait_for("the notice", lambda: admin.told("wrong clock") == ["Time corrected:"])
+    admin.is_told("log_time_ahead", "New messages are dated")
+    assert admin.run("set-time-back").returncode == 1, "nobody has confirmed it"
+    assert admin.run("set-time-back", "--yes").returncode == 0
+    wait_for("the notice", lambda: "Time corrected:" in admin.told("wrong clock"))
     assert post_with_key() == ahead
 
     restart("+1d")

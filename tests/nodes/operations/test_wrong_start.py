@@ -58,10 +58,11 @@ def test_start_with_a_wrong_clock_and_a_restore_destroy_nothing(new_cluster, tmp
     set_clock(node, "+0")
     assert asked(node, "GET", "/me", eve).status_code == 200
 
-    # A post leaves the log's time ahead, until a start with the right clock sets it back.
+    # A post leaves the log's time ahead, until an administrator sets it back.
     restart(node, "+10d")
     ask(node, ada, "POST", "/rooms/hall", {"Message": "from the future"})
     restart(node, "+0")
+    asked(node, "POST", "/team/time/set-back", ada).raise_for_status()
     wait_for("the notice", lambda: labels_in(ask(node, ada, "GET", INBOX), "wrong clock") == ["Time corrected:"])
     assert "log_time_ahead" not in [each["Code"] for each in ask(node, ada, "GET", "/team/health")["Problems"]]
     assert asked(node, "GET", "/me", eve).status_code == 401

@@ -158,9 +158,6 @@ class LogOwner:
         self.handed_over += self.heir > 0
         return self.heir
 
-    def set_time_back(self, command: Command) -> bool:
-        return self.propose([command]) is not None
-
     def propose(self, commands: Sequence[Command]) -> int | None:
         if not self.takes_proposals:
             return None

@@ -93,6 +93,7 @@ HARMLESS = {
     "dns": _typed("dns"),
     "order certificates": _typed("certificate", "order", "--force"),
     "dismiss": _typed("dismiss", "no_alarm"),
+    "set time back": _typed("set-time-back", "--yes"),
     "trust in place": _typed("trust", _data),
     "restore in place": _typed("restore", _backup_of, "--data-dir", _data),
     "import in place": _import_in_place,

@@ -98,6 +98,8 @@ def test_mistimed_command_loses_no_message_unreported_and_health_stays_true(day,
         wait_for("all take posts", lambda: len(day.post_everywhere()) == sum(map(Node.running, day.cluster)), 8, 1)
     day.mend()
     wait_for("each message is kept or named", lambda: not unnamed_losses(day), 90, 1)
+    if moment == "wrongly_dated" and first.running():
+        day.type(first, "set-time-back", "--yes")
     chat = settled_chats(day)[0]
     years = [message["PostedAt"][:4] for message in day.messages(chat[0])]
     if moment == "wrongly_dated" and chat == [first]:

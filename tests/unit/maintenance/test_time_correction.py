@@ -1,4 +1,4 @@
-"""When the leader sets the log's time back, and how that affects the log, retention and idempotency keys."""
+"""How setting the log's time back affects the log, retention and idempotency keys."""
 
 from contextlib import closing
 
@@ -11,18 +11,17 @@ from raftchat.chat.messages.keys import Keys, meta_of
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.time_corrections import SetTimeBack
 from raftchat.config import FEATURE_LEVEL, Config
-from raftchat.maintenance.time_correction import EARLIEST_MS
 from tests.support.storage.store import DAY_MS, Clock, again, open_store, post, set_policy
 
 YEAR_MS = 366 * DAY_MS
 SETTLE_MS = Config().clock_settle_ms
 
 
-def new_store(path, level=FEATURE_LEVEL):
+def new_store(path):
     clock = Clock()
-    clock.wall_offset_ms = EARLIEST_MS + 2 * YEAR_MS
+    clock.wall_offset_ms = 60 * YEAR_MS
     store = open_store(path, clock=clock)
-    store.owner.append(_log.pack(*raise_level(level)))
+    store.owner.append(_log.pack(*raise_level(FEATURE_LEVEL)))
     return store
 
 
@@ -39,38 +38,26 @@ def post_for_days(store, days):
     return ids
 
 
-@pytest.mark.parametrize("level", [5, FEATURE_LEVEL])
-def test_log_that_has_leapt_ahead_is_set_back_at_once_from_level_6_on(tmp_path, level):
-    store = new_store(tmp_path, level)
-    store = restarted(store, YEAR_MS)
-    post_for_days(store, 3)
-    with closing(restarted(store, -YEAR_MS)) as store:
-        store.rounds()
-        store.post("a")
-        assert store.opened.log.last_time_ms == store.clock.wall_ms() + (YEAR_MS if level == 5 else 0)
-        assert [each.is_certain for each in store.state.time_corrections.all] == [True] * (level >= 6)
+def set_back(store, *, is_certain):
+    store.owner.propose([SetTimeBack(is_certain).command()])
+    store.rounds()
 
 
-def test_log_that_began_in_the_future_is_set_back_at_once(tmp_path):
-    with closing(restarted(new_store(tmp_path), -YEAR_MS)) as store:
-        store.rounds()
-        assert [each[2:] for each in store.state.time_corrections.all] == [(store.clock.wall_ms(), False)]
-
-
-def test_clock_showing_a_date_before_this_release_never_sets_the_log_back(tmp_path):
-    with closing(restarted(new_store(tmp_path), -3 * YEAR_MS)) as store:
-        store.rounds(ms=SETTLE_MS)
+@pytest.mark.parametrize("behind_ms", [DAY_MS // 2, 10 * DAY_MS, YEAR_MS, 3 * YEAR_MS])
+def test_clock_that_is_behind_changes_nothing_even_if_it_falls_into_a_gap_of_the_log(tmp_path, behind_ms):
+    store = restarted(new_store(tmp_path), 2 * YEAR_MS)
+    store.post("a")
+    with closing(restarted(store, -behind_ms)) as store:
+        store.rounds(5, ms=SETTLE_MS)
         assert not store.state.time_corrections
 
 
-def test_retention_removes_nothing_early_after_the_clock_was_behind_for_long(tmp_path):
+def test_retention_removes_nothing_early_after_an_uncertain_correction_of_release_0_6(tmp_path):
     store = new_store(tmp_path)
     ids = post_for_days(store, 20)
     set_policy(store, Policy(max_age_ms=5 * DAY_MS + DAY_MS // 2))
     store = restarted(store, -10 * DAY_MS - DAY_MS // 2)
-    store.rounds(2, ms=SETTLE_MS // 2)
-    assert not store.state.time_corrections, "the log has entries all around this clock's time"
-    store.rounds(ms=SETTLE_MS)
+    set_back(store, is_certain=False)
     assert [each.is_certain for each in store.state.time_corrections.all] == [False]
     ids += store.post("a")
     with closing(restarted(store, 10 * DAY_MS + DAY_MS // 2)) as store:
@@ -84,6 +71,7 @@ def test_messages_dated_ahead_age_from_the_correction_and_survive_compaction(tmp
     store = restarted(store, YEAR_MS)
     ahead, kept = store.post("a", 2), store.post("kept")
     store = restarted(store, -YEAR_MS)
+    set_back(store, is_certain=True)
     set_policy(store, Policy(max_age_ms=3 * DAY_MS + DAY_MS // 2), b"a")
     set_policy(store, Policy(max_messages=1), b"filler")
     store.rounds()

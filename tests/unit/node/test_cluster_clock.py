@@ -42,7 +42,7 @@ class Node:
 def test_node_with_a_wrong_clock_stamps_the_majoritys_time_however_long_it_leads(error_ms):
     node = Node(error_ms).hears(0, 0)
     for node.boot_ms in (0, HOUR_MS, MONTH_MS):
-        assert (node.stamp(), node.clock.is_wrong, node.clock.is_confirmed) == (0, True, True)
+        assert (node.stamp(), node.clock.is_wrong, node.clock.has_majority) == (0, True, True)
     node.error_ms = 0
     assert (node.stamp(), node.clock.is_wrong) == (0, False)
 
@@ -52,8 +52,8 @@ def test_node_with_a_wrong_clock_stamps_the_majoritys_time_however_long_it_leads
 def test_earlier_of_two_disagreeing_clocks_is_used_unless_it_is_behind_the_log(voters, error_ms):
     wrong, right = Node(error_ms, voters).hears(0), Node(0, voters).hears(error_ms)
     assert (wrong.stamp(), wrong.clock.is_wrong, right.stamp(), right.clock.is_wrong) == (0, True, 0, False)
-    assert not wrong.clock.is_confirmed
-    assert not right.clock.is_confirmed
+    assert not wrong.clock.has_majority
+    assert not right.clock.has_majority
 
 
 def test_last_agreed_time_is_kept_when_the_other_voters_clock_falls_behind():
@@ -63,7 +63,7 @@ def test_last_agreed_time_is_kept_when_the_other_voters_clock_falls_behind():
 
 def test_cluster_that_was_off_for_a_month_stamps_the_current_time():
     node = Node(0, log_ms=-MONTH_MS).hears(3)
-    assert (node.stamp(), node.clock.is_wrong, node.clock.is_confirmed) == (0, False, True)
+    assert (node.stamp(), node.clock.is_wrong, node.clock.has_majority) == (0, False, True)
     assert Node(YEAR_MS, log_ms=-MONTH_MS).hears(0).stamp() == 0
 
 
@@ -80,7 +80,7 @@ def test_learners_clocks_do_not_count():
 def test_leap_of_all_clocks_is_followed_only_once_a_leader_has_accepted_it():
     node = Node(0).hears(0, 0)
     node.error_ms = YEAR_MS
-    assert (node.hears(YEAR_MS, YEAR_MS).stamp(), node.clock.is_confirmed) == (0, False)
+    assert (node.hears(YEAR_MS, YEAR_MS).stamp(), node.clock.has_leapt) == (0, True)
     node.log_ms = YEAR_MS
     assert (node.hears(YEAR_MS).stamp(), node.clock.is_wrong) == (YEAR_MS, False)
 

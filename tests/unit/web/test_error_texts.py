@@ -25,6 +25,7 @@ UNREACHABLE = {
     "only for the senders of hooks": "channel_is_person",
     "only for new nodes": "join_token_unknown join_token_used join_token_expired join_token_revoked join_unreachable",
     "only for restarting nodes": "turn_unavailable version_failed",
+    "only for `raft-chat set-time-back`": "log_time_not_ahead",
     "only for `raft-chat bucket`": """bucket_failing bucket_foreign bucket_not_set bucket_owner_alive bucket_too_large
         bucket_unused""",
 }

@@ -32,6 +32,7 @@ _ADMINISTRATIVE = frozenset(
         b"/team/dns",
         b"/team/health",
         b"/team/health/dismiss",
+        b"/team/time/set-back",
         b"/team/trash",
         b"/team/certificates",
         b"/team/certificates/order",

@@ -94,8 +94,13 @@ def first_from(replica: Replica, room: bytes, ts: str, *, with_itself: bool) -> 
 
 def first_since(replica: Replica, room: bytes, time_ms: int) -> int:
     """The ID of the room's first message from this time on; without one, an ID above all."""
-    ordered_ms, span = replica.state.time_corrections.ordered_ms, range(1, replica.applied_index + 1)
-    return _first_in(replica, room, span, lambda id, posted_ms: ordered_ms(id, posted_ms) >= time_ms)
+    corrections, now_ms = replica.state.time_corrections, replica.state.applied_time_ms
+    found, first = replica.state.room(room), replica.applied_index + 1
+    for span in corrections.spans(1, replica.applied_index):
+        first = _first_in(replica, room, span, lambda id, ms: corrections.dated_ms(id, ms, now_ms) >= time_ms)
+        if found is None or first <= min(found.last_id, span.stop - 1):
+            break
+    return first
 
 
 def _first_in(replica: Replica, room: bytes, span: range, is_reached: Callable[[int, int], bool]) -> int:

@@ -17,7 +17,7 @@ from raftchat.chat.messages.pagination import Undeleted
 from raftchat.chat.time_zones import zone_named
 from raftchat.config import Config
 from raftchat.search import query as language
-from raftchat.search.find import index_at
+from raftchat.search.find import first_index_dated
 from raftchat.server.core.access.identity import session_of
 from raftchat.server.core.access.respond import json_response
 from raftchat.server.core.access.rights import require_room
@@ -159,7 +159,7 @@ async def _get_message_at(services: Services, request: Request) -> Response:
     if room is None or not services.visibility.sees(session, key):
         return json_response(services, {"ID": None})
     with reading():
-        index = max(room.floor, index_at(reader, state, time_ms))
+        index = max(room.floor, first_index_dated(reader, state, time_ms))
         live = Undeleted(reader, state.changes)
         ids = live.above(key, index - 1, 1, state.applied_index) or live.below(key, index, 1, room.floor)
     return json_response(services, {"ID": ids[0] if ids else None})

@@ -185,6 +185,8 @@ def test_search_and_audit_log_use_original_dates_after_a_mistaken_set_back(chat)
     chat.on_day(9)
     assert [each["Post"]["ID"] for each in chat.get(f"/search?q=word+on:{text_of(5)[:10]}")] == [ids[5]]
     assert [each["Of"] for each in chat.get(f"/audit?since={text_of(4)}&until={text_of(6)}")] == ["day5"]
+    assert chat.get(f"/rooms/a/at?time={text_of(4)}")["ID"] == ids[5]
+    assert chat.worker.call(lambda: slack_ts.first_since(chat.services.replica, b"a", day(4))) == ids[5]
 
 
 def test_future_dated_signed_ticket_is_invalid_after_a_set_back(chat):

@@ -498,6 +498,7 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         **{("/me/mail", method): [("/me/mail", b"", 401)] for method in ("get", "put")},
         **{("/me/mail/address", method): [("/me/mail/address", b"", 401)] for method in ("post", "put", "delete")},
         ("/login/forgot", "post"): [("/login/forgot", b'{"User":"zoe"}', 409)],
+        ("/team/time/set-back", "post"): [("/team/time/set-back", b"", 409)],
         ("/team/bucket", "get"): [("/team/bucket", b"", 200)],
         ("/team/bucket/claim", "post"): [("/team/bucket/claim", b"{", 400)],
         ("/team/bucket/move-out", "post"): [("/team/bucket/move-out", b"", 409)],

@@ -208,6 +208,19 @@ def test_log_time_ahead_of_the_clocks_is_a_problem(team):
     assert team.problems() == [("clocks_apart", 3)]
 
 
+def test_only_an_administrator_sets_the_time_back_and_only_if_the_log_is_ahead(team):
+    def set_back(token):
+        answer = team.ask("POST", "/team/time/set-back", token)
+        return answer.json()["code"] if answer.is_error else answer.status_code
+
+    team.commit(raise_level(6))
+    assert set_back(team.ada) == "log_time_not_ahead"
+    team.reports = {node: {"TimeMs": team.state.applied_time_ms - DAY_MS} for node in team.reports}
+    assert "`raft-chat set-time-back`" in team.health()["Problems"][0]["Remedy"]
+    assert (set_back(team.bob), set_back(team.ada)) == ("admin_only", 204)
+    assert team.state.audit.records()[-1].what == "confirm clocks"
+
+
 def test_reminder_comes_once_a_day_although_the_timestamps_of_the_log_stand_still(team):
     team.reports[3] = None
     team.announce()

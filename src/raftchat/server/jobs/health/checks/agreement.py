@@ -35,18 +35,22 @@ def _clocks(facts: Facts) -> Iterator[Finding]:
             )
 
 
-def _log_time(facts: Facts) -> Iterator[Finding]:
-    """Report a log whose time is ahead of every member's clock. A single wrong clock is `clocks_apart`."""
+def is_log_ahead(facts: Facts) -> bool:
+    """Whether the log's time is far ahead of every member's clock. A single wrong clock is `clocks_apart`."""
     latest_ms = max((member.time_ms for member in facts.status.reporting if member.time_ms), default=facts.now_ms)
-    if (log_ms := facts.state.applied_time_ms) > latest_ms + _LOG_AHEAD_MAX_MS:
+    return facts.state.applied_time_ms > latest_ms + _LOG_AHEAD_MAX_MS
+
+
+def _log_time(facts: Facts) -> Iterator[Finding]:
+    if is_log_ahead(facts):
+        first = "" if facts.state.level >= time_corrections.LEVEL else "finish the upgrade, and "
         yield Finding(
             "log_time_ahead",
             0,
-            f"New messages are dated {format_time(log_ms)}, which is in the future by the servers' clocks.",
-            "Check the clocks with `timedatectl`. If most of them agree, the chat's time is set back to theirs "
-            "within ten minutes."
-            if facts.state.level >= time_corrections.LEVEL
-            else "Check the clocks with `timedatectl`, and finish the upgrade. Then the chat's time is set back.",
+            f"New messages are dated {format_time(facts.state.applied_time_ms)}, but the servers' clocks show "
+            f"{format_time(facts.now_ms)}. Meanwhile, logins, invites and links do not expire.",
+            "If the clocks are behind, correct them: see `timedatectl`. If they are right, "
+            f"{first}run `raft-chat set-time-back`.",
         )
 
 
