@@ -51,6 +51,7 @@ from raftchat.cli.serve_options import (
 )
 from raftchat.cli.settings import config_option, option, typed_values, warn_of_unknown
 from raftchat.cli.sign_on_options import check_sign_on, settings_of, sign_on_options
+from raftchat.common import permissions
 from raftchat.common.units import format_size
 from raftchat.config import AUTH_MODES, REQUEST_ELECTIONS_MIN, SEGMENT_HEADER_BYTES, SEGMENT_SIZE_END_BYTES, Config
 from raftchat.console import logs
@@ -253,6 +254,8 @@ def serve(
         options["data_dir"] = options["data_dir"] or f"raft-chat-{token.digest[:8]}"
     require_backups_for_command(ctx)
     data_dir = options["data_dir"] = os.path.abspath(data_dir_of(options["data_dir"], options["node_id"]))
+    if not ctx.meta[_ONLY_CHECKS]:
+        _refuse_root_in_service_directory(data_dir)
     options["log_format"] = logs.choose_format(options["log_format"], sys.stderr)
     # A node may wait long to join, and the package may be upgraded meanwhile. Its token is not for the children either.
     joins = token is not None or (options["join"] and not os.path.exists(data_dir))
@@ -278,6 +281,16 @@ def serve(
                 _check_start(checked)
             else:
                 _run(checked, forks, shared)
+
+
+def _refuse_root_in_service_directory(data_dir: str) -> None:
+    """A node of root's would leave files there that the service cannot read."""
+    path, user = os.path.join(data_dir, identity.FILE_NAME), permissions.SERVICE_USER
+    if os.geteuid() == 0 and os.path.exists(path) and permissions.user_name(os.stat(path).st_uid) == user:
+        raise click.UsageError(
+            f"{data_dir} belongs to the user {user}. Start the node with `systemctl start raft-chat`, or with "
+            f"`sudo -u {user}`"
+        )
 
 
 def _of_command_line(ctx: click.Context) -> list[str]:

@@ -15,7 +15,7 @@ from urllib.parse import urlsplit
 
 import click
 
-from raftchat.cli import bucket_install, dns_command_options, installed, output, systemd
+from raftchat.cli import bucket_install, dns_command_options, installed, output, service_files, systemd
 from raftchat.cli.installed import NODE_OPTIONS
 from raftchat.cli.join_options import (
     JOIN_OPTIONS,
@@ -100,6 +100,11 @@ def install(dry_run: bool, **given: str | bool | None) -> None:
         secrets, join = _dns_command_files(named, dry_run=dry_run), None
         secrets |= bucket_install.prepare(options, named, stored, joins=token is not None, dry_run=dry_run)
         options |= named
+        if not dry_run:
+            _require_installable()
+            own_key = [Path(named["cluster-key-file"])] if "cluster-key-file" in named else []
+            secrets |= service_files.make_readable(options, [*secrets, *own_key])
+            named = {name: options[name] for name in named}
         if token is not None:
             refuse_with_token(list(named))
             if (join := _join(token, peer_url, options["data-dir"], dry_run=dry_run)) is not None:

@@ -13,7 +13,7 @@ import click
 
 from raftchat.cli.param_types import Age, GivenPath
 from raftchat.cli.settings import F, option
-from raftchat.common import text_files
+from raftchat.common import permissions, text_files
 from raftchat.common.units import format_duration
 from raftchat.config import Config
 from raftchat.console.exits import CANNOT_START, NodeFailed
@@ -157,7 +157,9 @@ def check_sign_on(config: Config) -> None:
         raise NodeFailed(CANNOT_START, f"--oidc-client-secret-file: {error}") from None
     secret = Path(config.oidc_client_secret_file).resolve()
     if secret.stat().st_mode & stat.S_IROTH and all(each.stat().st_mode & stat.S_IXOTH for each in secret.parents):
-        log.warning("Every user of this machine can read --oidc-client-secret-file: chmod o-r %s", secret)
+        log.warning(
+            "Every user of this machine can read --oidc-client-secret-file: %s", permissions.to_close(str(secret))
+        )
     if not config.oidc_allowed_groups and not config.oidc_allowed_domains:
         log.warning(
             "Everybody whom the provider logs in gets an account here. With a public provider such as Google, that is"

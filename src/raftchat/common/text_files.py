@@ -10,13 +10,13 @@ import codecs
 import contextlib
 import errno
 import os
-import pwd
 import shutil
-import stat
 import sys
 import tempfile
 from itertools import count, filterfalse
 from typing import BinaryIO
+
+from raftchat.common import permissions
 
 SIZE_MAX_BYTES = 16 << 20
 """Bundles of certificate authorities are the largest such files, at under 1 MiB."""
@@ -138,25 +138,4 @@ def explain(path: str, error: OSError) -> str:
     """Explain why a file cannot be opened. For a permission error, name its owner, its mode and the current user."""
     if not isinstance(error, PermissionError):
         return f"{path} cannot be read: {error.strerror}"
-    asked = closed = os.path.abspath(path)
-    while not _can_be_seen(closed):
-        closed = os.path.dirname(closed)  # A parent directory may deny the access.
-    status, me = os.stat(closed), user_name(os.geteuid())
-    text = f"{path} cannot be read by user {me}: {'it' if closed == asked else closed} belongs to "
-    text += f"{user_name(status.st_uid)} and has mode {stat.S_IMODE(status.st_mode):04o}"
-    return f"{text}; `chown {me} {path}` gives it to that user" if closed == asked else text
-
-
-def _can_be_seen(path: str) -> bool:
-    try:
-        os.stat(path)
-    except OSError:
-        return False
-    return True
-
-
-def user_name(uid: int) -> str:
-    try:
-        return pwd.getpwuid(uid).pw_name
-    except KeyError:
-        return f"{uid}"
+    return permissions.denied(path)

@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 import errno
-import os
 
-from raftchat.common import text_files
+from raftchat.common import permissions
 
 DISK_FULL = frozenset({errno.ENOSPC, errno.EDQUOT})
 """Values of `OSError.errno` for a full disk. They do not mean that the file is damaged."""
@@ -47,10 +46,7 @@ def explain_os_error(error: OSError, data_dir: str = "") -> str:
     """The error with its remedy, for the operator. `data_dir`: the directory that this user should own, if any."""
     text = f"{error.filename}: {error.strerror}" if error.filename else str(error)
     if isinstance(error, PermissionError) and error.filename:
-        text, _, _ = text_files.explain(str(error.filename), error).partition(";")
-        if data_dir:
-            me = text_files.user_name(os.geteuid())
-            text += f"; `chown -R {me} {data_dir}` gives that user all of the directory"
+        text = permissions.denied(str(error.filename), data_dir)
     elif error.errno in _REMEDIES:
         text += f"; {_REMEDIES[error.errno]}"
     return text

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 from datetime import UTC, datetime
 from typing import Any
 
-from raftchat.common import text_files
+from raftchat.common import permissions, text_files
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.files import memory_file
 from raftchat.net.dialling import client_context
@@ -76,7 +76,7 @@ def load_chain(context: ssl.SSLContext, cert: str, key: str, cert_flag: str, key
     """Load a certificate and its key into a new context. Raises BadCertificate."""
     with pem_file(cert_flag, cert) as (cert_file, cert_text), pem_file(key_flag, key) as (key_file, key_text):
         if _KEY in key_text and stat.S_IMODE(os.stat(key).st_mode) & 0o007:
-            raise BadCertificate(f"{key_flag}: {key} can be read by all users: chmod 600 {key}")
+            raise BadCertificate(f"{key_flag}: {key} can be read by all users: {permissions.to_close(key)}")
         try:
             context.load_cert_chain(cert_file, key_file, password=lambda: b"")
         except (OSError, ValueError) as error:

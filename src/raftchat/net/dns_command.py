@@ -13,7 +13,7 @@ import stat
 from collections.abc import Callable
 from typing import Literal
 
-from raftchat.common import shell_command, text_files
+from raftchat.common import permissions, shell_command, text_files
 from raftchat.common.units import format_duration
 from raftchat.config import Config
 
@@ -55,7 +55,7 @@ def check_program(path: str) -> None:
     if not is_file:
         raise CommandFailed(f"{path} is not a regular file")
     if not os.access(path, os.X_OK):
-        raise CommandFailed(f"user {text_files.user_name(os.geteuid())} may not run {path}: run `chmod 755 {path}`")
+        raise CommandFailed(f"user {permissions.user_name(os.geteuid())} may not run {path}: run `chmod 755 {path}`")
     _check_interpreter(path)
 
 
@@ -122,7 +122,7 @@ def _variables(path: str) -> dict[str, str]:
         if not stat.S_ISREG(mode := os.stat(path).st_mode):
             raise CommandFailed(f"{path} is not a regular file")
         if mode & stat.S_IRWXO:
-            raise CommandFailed(f"{path} is open to all users: run `chmod o= {path}`")
+            raise CommandFailed(f"{path} is open to all users: {permissions.to_close(path)}")
         return parse_variables(text_files.read(path), path)
     except OSError as error:
         raise CommandFailed(text_files.explain(path, error)) from None

@@ -11,7 +11,7 @@ import re
 import shlex
 import stat
 
-from raftchat.common import text_files
+from raftchat.common import permissions, text_files
 from raftchat.console.exits import CANNOT_START, NodeFailed
 from raftchat.datadir.files import sync_directory
 from raftchat.peers.key_proof import KEY_SIZE_BYTES, ClusterKeys
@@ -38,11 +38,13 @@ def load(path: str) -> ClusterKeys:
         raise _failed(text_files.explain(path, error) + remedy) from None
     if not stat.S_ISREG(status.st_mode):
         raise _failed(f"{path} is not a regular file")
-    if status.st_uid not in (os.geteuid(), 0):
-        owner, me = text_files.user_name(status.st_uid), text_files.user_name(os.geteuid())
-        raise _failed(f"{path} belongs to another user ({owner}), who could change it: chown {me} {path}")
+    owner, me = permissions.user_name(status.st_uid), permissions.user_name(os.geteuid())
+    if status.st_uid not in (os.geteuid(), 0) and owner != permissions.SERVICE_USER:
+        remedy = f"If no node runs as that user: chown {me} {path}"
+        raise _failed(f"{path} belongs to another user ({owner}), who could change it. {remedy}")
     if stat.S_IMODE(status.st_mode) & (0o037 if _is_credential(path) else 0o077):
-        raise _failed(f"{path} is open to other users (mode {stat.S_IMODE(status.st_mode):04o}): chmod 600 {path}")
+        mode = stat.S_IMODE(status.st_mode)
+        raise _failed(f"{path} is open to other users (mode {mode:04o}): {permissions.to_close(path)}")
     return parse(text, path)
 
 

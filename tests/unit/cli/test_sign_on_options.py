@@ -76,4 +76,4 @@ def test_node_warns_of_a_world_readable_client_secret(
         secret.write(b"secret")
         Path(secret.name).chmod(mode)
         check_sign_on(config_of(*NEEDED, "--oidc-client-secret-file", secret.name))
-    assert ("chmod o-r" in caplog.text) == is_told
+    assert ("chmod 600" in caplog.text) == is_told

@@ -116,9 +116,7 @@ def test_a_file_that_is_closed_names_its_owner_its_mode_and_who_asked(nobody: Pa
     path = nobody / "key"
     with pytest.raises(Unreadable) as error:
         read(str(path))
-    assert f"{path} cannot be read by user nobody: it belongs to root and has mode 0600; `chown nobody" in str(
-        error.value
-    )
+    assert f"{path} cannot be read by user nobody: it belongs to root and has mode 0600; run this" in str(error.value)
     path = nobody / "secrets" / "key"
     with pytest.raises(Unreadable) as error:
         read(str(path))

@@ -87,7 +87,9 @@ def test_a_file_that_is_not_there_is_to_be_copied_and_one_that_is_none_is_named(
 def test_a_file_of_somebody_else_is_refused(tmp_path: Path) -> None:
     path = write(tmp_path / "k", ONE)
     os.chown(path, 12345, 12345)
-    with pytest.raises(NodeFailed, match=r"belongs to another user \(12345\).*: chown root "):
+    with pytest.raises(
+        NodeFailed, match=r"belongs to another user \(12345\).*If no node runs as that user: chown root "
+    ):
         key_file.load(path)
 
 

@@ -11,15 +11,17 @@ import sys
 import tempfile
 from importlib.resources import files
 from pathlib import Path
+from typing import Any
 
 import click
 
 from raftchat.cli.settings import SECRET_OPTION
+from raftchat.common.permissions import SERVICE_USER
 from raftchat.datadir import identity
 from raftchat.datadir.files import make_directory_durably, sync_directory
 from raftchat.supervisor.service_manager import WAITING
 
-USER = "raft-chat"
+USER = SERVICE_USER
 NODE, BACKUP, TIMER = UNITS = ("raft-chat.service", "raft-chat-backup.service", "raft-chat-backup.timer")
 UNIT_DIRECTORY = Path("/etc/systemd/system")
 CONFIG = Path("/etc/raft-chat/raft-chat.toml")
@@ -110,6 +112,18 @@ def _require_runnable(uid: int, gid: int) -> None:
             f"The account {USER} cannot run raft-chat with {sys.executable}. Install Python and raft-chat where all "
             "users can read them, for example in /opt/raft-chat, with umask 022."
         ) from None
+
+
+def may_read(path: Path) -> bool:
+    """Whether the service's account may read this file, or will once it exists. Only root can tell for another user."""
+    as_user: dict[str, Any] = {}
+    if os.geteuid() == 0:
+        try:
+            user = pwd.getpwnam(USER)
+            as_user = {"user": user.pw_uid, "group": user.pw_gid, "extra_groups": os.getgrouplist(USER, user.pw_gid)}
+        except KeyError:
+            as_user = {"user": _NOBODY, "group": _NOBODY, "extra_groups": []}
+    return subprocess.run(["test", "-r", path], **as_user).returncode == 0
 
 
 def make_directory(path: Path) -> None:

@@ -20,9 +20,7 @@ from raftchat.server.drivers.routes.cluster import raft_status
 from raftchat.server.jobs.health.checks.agreement import is_log_ahead
 from raftchat.server.jobs.health.report import assess
 
-declare(
-    "log_time_not_ahead", Kind(409, False, "The chat's time is not far ahead of every member's clock.")
-)
+declare("log_time_not_ahead", Kind(409, False, "The chat's time is not far ahead of every member's clock."))
 
 
 @api.Route(
