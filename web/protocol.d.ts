@@ -324,6 +324,7 @@ export type Answers = {
     "team/mail/links": MailedLinks;
     "team/mail/test": MailTested;
     "team/setup": null;
+    "team/time/set-back": null;
     "users": Account;
     "users/{}/disable": null;
     "users/{}/enable": null;
@@ -1317,6 +1318,7 @@ export type MemberBucket = {
   TimeMs?: number;
   Epoch?: number;
   IsVersioned?: boolean;
+  IsUnrenewed?: boolean;
 };
 
 export type MemberDamage = {

@@ -290,6 +290,8 @@ class Config:
     """A node keeps this much of the files that the bucket has."""
     files_keep_ms: int = 8 * 86_400_000
     """A deleted file stays in the bucket for this long, for the backups, and at most an eighth longer."""
+    files_keep_follows_backups: bool = False
+    """It stays for longer if this node's backups need that. So it is without `--files-keep`."""
     bucket_heartbeat_ms: int = 60_000
     """The leader renews the bucket's marker this often, and each node reads it."""
     bucket_timeout_ms: int = 20_000

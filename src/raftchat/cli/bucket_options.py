@@ -85,7 +85,7 @@ def bucket_options(function: F) -> F:
         f"--{KEEP}",
         "files_keep_ms",
         type=_Keep(),
-        default=format_duration(limits.files_keep_ms),
+        show_default=f"{format_duration(limits.files_keep_ms)}, or as long as this node's backups need",
         help="How long a deleted file stays in the bucket. It must be longer than you keep backups.",
     )
     return bucket_access_options(cache(keep(function)))

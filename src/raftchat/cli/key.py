@@ -40,6 +40,8 @@ def new(file: str | None) -> None:
         key_file.make(os.path.abspath(file), made)
     except OSError as error:
         remedy = "; it is kept, because all nodes need the same key" if isinstance(error, FileExistsError) else ""
+        if isinstance(error, PermissionError):
+            remedy = "; run this command with sudo, or name another folder"
         output.echo(f"raft-chat: {file}: {error.strerror}{remedy}", err=True)
         raise SystemExit(RUNTIME) from None
     output.echo(f"{file} has a new key. Copy it to all nodes, and start each with --cluster-key-file.", err=True)

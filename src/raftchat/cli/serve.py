@@ -472,6 +472,8 @@ def _config(election_timeout: int, heartbeat_interval: int, request_timeout: int
             f"--segment-size ({segment_size_bytes} bytes) must be at least {SEGMENT_SIZE_MIN_BYTES} bytes, less than "
             "32 GiB, and a multiple of 8 bytes"
         )
+    if limits["files_keep_ms"] is None:
+        limits |= {"files_keep_ms": Config().files_keep_ms, "files_keep_follows_backups": True}
     try:
         return Config(
             election_timeout_ms=election_timeout,

@@ -50,10 +50,10 @@ def make_readable(options: dict[str, Any], written: Collection[Path]) -> dict[Pa
 
 
 def _is_hidden(path: Path, data_dir: str) -> bool:
-    return any(
-        any(map(each.is_relative_to, _HIDDEN)) and not any(map(each.is_relative_to, (systemd.CONFIG.parent, data_dir)))
-        for each in (path, path.resolve())
-    )
+    def is_in(*folders: str | Path) -> bool:
+        return any(each.is_relative_to(folder) for each in (path, path.resolve()) for folder in folders)
+
+    return is_in(*_HIDDEN) and not is_in(systemd.CONFIG.parent, data_dir)
 
 
 def _content(name: str, path: Path) -> bytes:

@@ -25,6 +25,8 @@ UPGRADE_BACKUP_NAME = r"before-upgrade-(\d+\.\d+\.\w+|reinstalled)"
 UPGRADE_BACKUP_OLD_DAYS = 30
 _ERROR_MAX_CHARACTERS = 500
 _DAY_MS = 86_400_000
+_PACE_KNOWN_AFTER_MS = 4 * _DAY_MS
+"""A bound, or the pace would be unknown again once `--files-keep` has grown to follow it."""
 
 
 class Rotation(NamedTuple):
@@ -37,7 +39,7 @@ class Rotation(NamedTuple):
     def of(cls, times_ms: Sequence[int], keep: int, files_keep_ms: int) -> Rotation:
         """The pace is the median, so that neither some failed nights nor a backup by hand change it."""
         gaps_ms = sorted(later - earlier for earlier, later in pairwise(times_ms))
-        is_known = sum(gaps_ms) > files_keep_ms / 2
+        is_known = sum(gaps_ms) > min(files_keep_ms / 2, _PACE_KNOWN_AFTER_MS)
         return cls(times_ms[0], gaps_ms[(len(gaps_ms) - 1) // 2] * keep if is_known else 0)
 
 

@@ -560,6 +560,7 @@ class RaftProcess:
         leads = self._raft.leader == self._child.node_id
         clock = self._maintenance.time.as_status(self._opened.log.last_time_ms) if leads else None
         _, (_, flushing_s) = self._flushes.latest()
+        vitals = self._vitals.fields()
         return {"Clock": clock} | status_of(
             self._opened.identity,
             self._raft,
@@ -571,11 +572,11 @@ class RaftProcess:
             self._catch_up.status,
             self._recovery,
             self._files.status(),
-            self._vitals.fields()
+            vitals
             | self._second_chat.as_member()
             | self._histories.as_member()
             | self._clocks.as_member()
-            | ({"Bucket": self._bucket.status()} if self._bucket else {})
+            | ({"Bucket": self._bucket.status(vitals["Backup"].get("KeptMs", 0))} if self._bucket else {})
             | {"FlushingMs": round(flushing_s * 1000)},
             now_ms(),
             self._config.election_timeout_ms,

@@ -7,11 +7,13 @@ from hashlib import sha256
 
 import msgspec
 import pytest
+from click.testing import CliRunner
 
 from raftchat.bucket import s3
 from raftchat.bucket.objects import MARKER, BucketObjects
 from raftchat.chat.files.bucket import GiveUp, MoveOut, NoteObjects
 from raftchat.chat.files.marker import Marker
+from raftchat.cli.serve import serve
 from raftchat.ipc.file_requests import Holding
 from raftchat.node.files.bucket import NodeBucket
 from raftchat.node.files.bucket_watch import BucketWatch
@@ -20,6 +22,7 @@ from tests.support.chat.bucket_story import BucketStory
 from tests.support.stand_ins.object_store import ObjectStore
 from tests.support.waiting import wait_for
 
+DAY_MS = 86_400_000
 DATA = b"0123456789"
 DIGEST = sha256(DATA).hexdigest()
 OWN = Marker("team", "first", 1, 0)
@@ -236,6 +239,22 @@ def test_a_new_leader_knows_of_former_versions_after_versioning_was_turned_off(t
     assert (renew(former) if who_saw_it == "the former leader" else objects.mark(OWN)) == store.is_versioned
     store.is_versioned = False
     assert [renew(new), renew(new)] == [who_saw_it != "it was never on"] * 2
+
+
+@pytest.mark.parametrize(("flags", "days"), [([], [8, 8, 31]), (["--files-keep", "8d"], [8, 8, 8])])
+def test_deleted_files_are_kept_as_long_as_the_backups_unless_the_option_is_given(
+    tmp_path, store, monkeypatch, flags, days
+):
+    def report(checked, *_):
+        follows = checked.config.files_keep_follows_backups
+        bucket = Node(tmp_path, store, files_keep_follows_backups=follows).bucket
+        reported.extend(bucket.status(kept * DAY_MS)["KeepMs"] / DAY_MS for kept in (0, 7, 30))
+
+    reported = []
+    monkeypatch.setattr("raftchat.cli.serve._check_start", report)
+    monkeypatch.setattr("raftchat.console.logs.setup", lambda *_, **__: None)
+    CliRunner().invoke(serve, ["--check", *store.flags, *flags], catch_exceptions=False)
+    assert reported == days
 
 
 def test_nobody_waits_for_a_store_that_is_down(node, store):

@@ -29,6 +29,7 @@ from raftchat.common.units import format_duration
 from raftchat.config import BUCKET_OBJECT_MAX_BYTES, Config
 from raftchat.datadir.errors import DISK_FULL
 from raftchat.datadir.file_store import STEP_BYTES, NewFile
+from raftchat.datadir.last_backup import days_to_keep
 from raftchat.ipc.file_requests import Holding
 from raftchat.node.files.bucket_watch import BucketWatch
 from raftchat.node.files.cache import Cache
@@ -38,6 +39,7 @@ log = logging.getLogger(__name__)
 
 T = TypeVar("T")
 
+_DAY_MS = 86_400_000
 _READERS = 8
 _WRITERS = 4
 _REMEMBERED_MAX = 10_000
@@ -77,9 +79,13 @@ class NodeBucket:
         self._fetched_bytes = self._copied_bytes = 0
         self._watch.start()
 
-    def status(self) -> dict[str, Any]:
+    def status(self, backups_kept_ms: int = 0) -> dict[str, Any]:
+        """`backups_kept_ms`: how old this node's backups get."""
+        keep_ms = self._config.files_keep_ms
+        if self._config.files_keep_follows_backups:
+            keep_ms = days_to_keep(backups_kept_ms, keep_ms) * _DAY_MS or keep_ms
         return self._watch.status() | {
-            "KeepMs": self._config.files_keep_ms,
+            "KeepMs": keep_ms,
             "CacheBytes": self._cache.size_bytes,
             "CacheMaxBytes": self._config.files_cache_bytes,
             "FetchedBytes": self._fetched_bytes,
