@@ -8,6 +8,9 @@ a compacted segment, a file of the table, bots, a device, reset links, and token
 buttons, streamed answers, threads whose first message is deleted, a scheduled message, a group, an external account,
 ann's second factor, a room in the trash, and cy's pause that ends after the year 9999. Sample 5 is
 sample 4 after an upgrade, with polls, keywords, sections, link previews, members' rights and a repeating reminder.
+Sample 6 was begun by 0.5.0, so it has a legacy hook, and its administrator never chose to open or close the team. Both
+in its snapshot and after it, it has mail, default rooms, a built-in call, a closed poll, a late preview, a voice note,
+a new hook, a bot's subscriptions, an assistant's post, and ordered sections. Its files were in a bucket for a while.
 """
 
 from __future__ import annotations
@@ -23,20 +26,51 @@ import httpx2
 import pytest
 
 from raftchat.chat.state import ChatState
+from raftchat.config import FEATURE_LEVEL
 from raftchat.datadir import snapshot
 from raftchat.search import index_file
 from raftchat.search.query import parse
 from tests.support.nodes.cluster import Cluster, Node, command, with_limits
+from tests.support.released import LATEST
 from tests.support.rest import bearer
 from tests.support.waiting import wait_for
 
 FORMATS = sorted(path.parent for path in Path(__file__).parent.glob("*/directory.tar.xz"))
 
 
-def told(node: Node) -> dict[str, Any]:
+def unpack(made: Path, new_cluster: Callable[..., Cluster]) -> Cluster:
+    cluster = new_cluster(1, "--segment-size", "1MiB")
+    subprocess.run(["tar", "-xJf", made / "directory.tar.xz", "-C", cluster.directory], check=True)
+    return cluster
+
+
+def log_in(node: Node, user: str, **more: str) -> httpx2.Response:
+    return httpx2.post(f"{node.url}/login", json={"User": user, "Password": "battery staple", **more}, timeout=15)
+
+
+def as_bob(node: Node) -> httpx2.Client:
+    """Log in once the node has the newest feature level, whose migrations must lose nothing either."""
+    admin = log_in(node, "bob").json()
+    if admin["Role"] != "admin":  # In the first sample.
+        admin = log_in(node, "alice", Password="correct horse").json()
+    with httpx2.Client(base_url=node.url, headers=bearer(admin["Token"]), timeout=30) as client:
+        wait_for("the new level", lambda: client.get("/raft").json()["FeatureLevel"] == FEATURE_LEVEL, 30)
+    return httpx2.Client(base_url=node.url, headers=bearer(log_in(node, "bob").json()["Token"]), timeout=30)
+
+
+def restart(node: Node) -> None:
+    assert node.stop() == 0
+    node.start()
+    node.wait_ready()
+
+
+def told(bob: httpx2.Client) -> dict[str, Any]:
     rooms = {}
-    for name in node.get("/rooms").json():
-        shown = [[m["ID"], m["User"], m["Message"][:40], "EditedAt" in m] for m in node.history(name)]
+    for name in (room["Name"] for room in bob.get("/rooms?details=true").json() if not room.get("Private")):
+        messages = []
+        while page := bob.get(f"/rooms/{name}?limit=1000&after={messages[-1]['ID'] if messages else 0}").json():
+            messages += page
+        shown = [[m["ID"], m["User"], m["Message"][:40], "EditedAt" in m] for m in messages]
         rooms[name] = [len(shown), shown[:1] + shown[-3:]]
     return rooms
 
@@ -50,52 +84,61 @@ def has_all(found: Any, expected: Any) -> bool:
     return bool(found == expected)
 
 
-def check_answers(node: Node, token: str, kept: dict[str, Any]) -> None:
-    with httpx2.Client(base_url=node.url, headers={"Authorization": f"Bearer {token}"}, timeout=30) as bob:
-        for path, expected in kept["Answers"].items():
-            assert has_all(bob.get(path).json(), expected), path
-        assert bob.post(kept["Hook"], json={"text": "still here"}).text == "ok"
-        checked = bob.post("/team/check", json={"Invite": kept["Invite"]}).json()
-        assert checked.get("InvitedBy") == "bob" or checked["code"] == "invite_expired"
+def check_answers(bob: httpx2.Client, made: Path) -> None:
+    assert told(bob) == json.loads((made / "told.json").read_text())
+    assert [message["Message"] for message in bob.get("/rooms/board").json()] == ["secret"]
+    if made.name == "1":
+        return
+    kept = json.loads((made / "answers.json").read_bytes())
+    for path, expected in kept["Answers"].items():
+        assert has_all(bob.get(path).json(), expected), path
+    for hook in filter(None, (kept["Hook"], kept.get("NewHook"))):
+        assert httpx2.post(bob.base_url.join(hook), json={"text": "still here"}, timeout=15).text == "ok"
+    checked = bob.post("/team/check", json={"Invite": kept["Invite"]}).json()
+    assert checked.get("InvitedBy") == "bob" or checked["code"] == "invite_expired"
+    if "BotToken" in kept:
+        assert bob.post("/rooms/trips", json={"Message": "me too"}, headers=bearer(kept["BotToken"])).is_success
 
 
-def check_level_4(node: Node, kept: dict[str, Any]) -> None:
-    def login(user: str, **more: str) -> httpx2.Response:
-        return httpx2.post(f"{node.url}/login", json={"User": user, "Password": "battery staple", **more}, timeout=15)
-
-    assert (login("ann").json()["code"], login("ann", Code=kept["RecoveryCode"]).status_code) == ("code_required", 200)
-    settings = httpx2.get(f"{node.url}/me/settings", headers=bearer(login("cy").json()["Token"]), timeout=15)
+def check_level_4(node: Node, bob: httpx2.Client, kept: dict[str, Any]) -> None:
+    assert log_in(node, "ann").json()["code"] == "code_required"
+    assert log_in(node, "ann", Code=kept["RecoveryCode"]).status_code == 200
+    settings = bob.get("/me/settings", headers=bearer(log_in(node, "cy").json()["Token"]))
     assert settings.json()["PausedUntil"].startswith("9999-12-31T23:59:59")
-    assert not node.post("old", "its name is closed").is_success
+    assert not bob.put("/rooms/old", json={"Create": True}).is_success, "the trash holds its name"
     command("export", node.data_dir.with_name("export.jsonl"), "--data-dir", node.data_dir)
 
 
 @pytest.mark.parametrize("made", FORMATS, ids=lambda path: path.name)
 def test_a_directory_of_an_earlier_version_opens_whole(new_cluster: Callable[..., Cluster], made: Path) -> None:
-    cluster = new_cluster(1, "--segment-size", "1MiB")
-    subprocess.run(["tar", "-xJf", made / "directory.tar.xz", "-C", cluster.directory], check=True)
-    node = cluster.start()[1]
-    expected = json.loads((made / "told.json").read_text())
-    assert told(node) == expected
-    account = {"User": "bob", "Password": "battery staple"}
-    token = httpx2.post(f"{node.url}/login", json=account, timeout=15).json()["Token"]
-    board = httpx2.get(f"{node.url}/rooms/board", headers={"Authorization": f"Bearer {token}"}, timeout=15).json()
-    assert [message["Message"] for message in board] == ["secret"]
-    if made.name != "1":
-        check_answers(node, token, json.loads((made / "answers.json").read_bytes()))
-    if made.name == "4":
-        check_level_4(node, json.loads((made / "answers.json").read_bytes()))
-    # It goes on from there, and a restart finds both.
-    expected, new = told(node), node.must_post("new", "hello")
-    assert node.stop() == 0
-    node.start()
-    node.wait_ready()
-    assert told(node) == {**expected, "new": [1, [[new, "tester", "hello", False]] * 2]}
+    node = unpack(made, new_cluster).start()[1]
+    with as_bob(node) as bob:
+        check_answers(bob, made)
+        if made.name == "4":
+            check_level_4(node, bob, json.loads((made / "answers.json").read_bytes()))
+        # It goes on from there, and a restart finds both.
+        expected = told(bob)
+        bob.put("/rooms/new", json={"Create": True}).raise_for_status()
+        new = bob.post("/rooms/new", json={"Message": "hello"}).json()["ID"]
+        restart(node)
+        assert told(bob) == {**expected, "new": [1, [[new, "bob", "hello", False]] * 2]}
+
+
+def test_the_last_releases_export_is_imported_whole(new_cluster: Callable[..., Cluster]) -> None:
+    def without_ids(rooms: dict[str, Any]) -> dict[str, Any]:
+        return {name: [count, [shown[1:] for shown in some]] for name, (count, some) in rooms.items()}
+
+    old, new = unpack(made := FORMATS[-1], new_cluster), new_cluster(1)
+    export = old.directory / "export.jsonl"
+    subprocess.run([*LATEST.command(), "export", export, "--data-dir", old[1].data_dir], check=True)
+    command("import", "jsonl", export, "--data-dir", new[1].data_dir, "--cluster", new.peers[0], "--strict")
+    with as_bob(new.start()[1]) as bob:
+        assert without_ids(told(bob)) == without_ids(json.loads((made / "told.json").read_text()))
+        assert [message["Message"] for message in bob.get("/rooms/board").json()] == ["secret"]
 
 
 def test_a_released_search_index_is_searched_until_it_is_rebuilt(new_cluster: Callable[..., Cluster]) -> None:
-    cluster = new_cluster(1, "--segment-size", "1MiB")
-    subprocess.run(["tar", "-xJf", FORMATS[3] / "directory.tar.xz", "-C", cluster.directory], check=True)
+    cluster = unpack(FORMATS[3], new_cluster)
     paths = list(cluster[1].data_dir.glob("log/*.terms.idx"))
     assert {path.read_bytes()[0] for path in paths} == {3}
     candidates = []
@@ -108,29 +151,25 @@ def test_a_released_search_index_is_searched_until_it_is_rebuilt(new_cluster: Ca
     assert any(candidates)
 
     def is_rebuilt() -> bool:
-        assert node.get("/search?q=*unch").json() == node.get("/search?q=lunch").json() != []
+        assert bob.get("/search?q=*unch").json() == bob.get("/search?q=lunch").json() != []
         with contextlib.suppress(FileNotFoundError):
             return {path.read_bytes()[:1] for path in node.data_dir.glob("log/*.terms.idx")} == {b"\5"}
         return False
 
     node = cluster.start()[1]
-    wait_for("the indexes are rebuilt", is_rebuilt)
+    with as_bob(node) as bob:
+        wait_for("the indexes are rebuilt", is_rebuilt)
     wait_for("its segments have author indexes", lambda: any(node.data_dir.glob("log/*.authors.idx")))
 
 
 @pytest.mark.deep
 @pytest.mark.parametrize("made", FORMATS, ids=lambda path: path.name)
 def test_its_rows_move_into_files_of_the_table(new_cluster: Callable[..., Cluster], made: Path) -> None:
-    cluster = new_cluster(1, "--segment-size", "1MiB")
-    subprocess.run(["tar", "-xJf", made / "directory.tar.xz", "-C", cluster.directory], check=True)
+    cluster = unpack(made, new_cluster)
     with_limits(cluster[1], table_memory_max_bytes=0, table_changes_max=1, roll_interval_ms=100)
     node = cluster.start()[1]
     directory = str(node.data_dir / "snapshots")
     wait_for("a snapshot with files", lambda: any(map(snapshot.tables_of, snapshot.paths(directory)[:1])), 60)
-    assert node.stop() == 0
-    node.start()
-    node.wait_ready()
-    assert told(node) == json.loads((made / "told.json").read_text())
-    if made.name != "1":
-        token = httpx2.post(f"{node.url}/login", json={"User": "bob", "Password": "battery staple"}).json()["Token"]
-        check_answers(node, token, json.loads((made / "answers.json").read_bytes()))
+    restart(node)
+    with as_bob(node) as bob:
+        check_answers(bob, made)
