@@ -2,7 +2,9 @@
 
 import json
 
+from tests.nodes.releases.day.calls import SECRET
 from tests.nodes.releases.day.rest import NEXT_MONTH, PASSWORD, unread
+from tests.support.stand_ins import mail_server
 from tests.support.stand_ins.website import png
 
 OF_THE_LOG = r"\b\d{4}\b"
@@ -17,6 +19,7 @@ def play(day):
     keep_rooms(day)
     manage_people(day)
     manage_programs(day)
+    set_up_mail_and_calls(day)
     run_the_cluster(day)
     keep_the_data(day)
     make_mistakes(day)
@@ -57,10 +60,12 @@ def keep_rooms(day):
     run(day, "ada", "room private board", "room add-member board bob --owner", "room add-member board cyd")
     listed(day, "ada", "room members board")
     run(day, "ada", "room remove-member board cyd", "room set board --title Board --announcements", "room public board")
+    day.ask("ada", "PUT /rooms/board", Create=True)
     run(day, "ada", "room add-person lobby cyd")
     day.ask("ada", "POST /rooms/alerts/trash")
     listed(day, "ada", "room deleted")
     day.run("ada", "room restore alerts")
+    run(day, "ada", "room defaults", "room defaults hall", "room defaults --all")
     listed(day, "ada", "room list")
 
 
@@ -99,9 +104,24 @@ def manage_programs(day):
     run(day, "ada", f"hook log board {id}", f"hook retry board {id}", f"hook remove board {id}")
     run(day, "ada", "bot create butler --command /tea --invited-only", "bot commands butler /tea /coffee")
     run(day, "ada", "bot options butler --emails", "bot urls butler", "bot status butler", "bot new-tokens butler")
+    run(day, "ada", "bot events butler", "bot events butler app_mention", "bot events butler --all")
     run(day, "ada", "bot disable butler", "bot enable butler", "bot delete robot", "bot delete agent")
     listed(day, "ada", "bot list")
     day.run("ada", "bot delete butler")
+
+
+def set_up_mail_and_calls(day):
+    # Another server would bring ada a security alert, in a second direct room.
+    url = f"smtp://{mail_server.USER}@{day.mail.host}:{day.mail.port}"
+    options = "--from chat@example.org --address https://chat.example.org --password-file -"
+    day.run("ada", f"mail set {url} {options}", stdin=f"{mail_server.PASSWORD}\n")
+    run(day, "ada", "mail links --dry-run", "mail test ada@example.org")
+    listed(day, "ada", "mail status")
+    run(day, "ada", "mail set --off", "mail remove")
+    day.ask("ada", "DELETE /team/mail")
+    day.run("ada", "calls set --built-in --server turn:turn.example.org --secret-file -", stdin=SECRET)
+    listed(day, "ada", "calls status")
+    run(day, "ada", "calls set --no-built-in --no-servers")
 
 
 def run_the_cluster(day):
@@ -110,10 +130,11 @@ def run_the_cluster(day):
     day.run("ada", "member list", varies=OF_THE_LOG)
     day.run("ada", "dismiss no_alarm")
     run(day, "ada", f"member add 2 {day.spare_peer} --learner", "member remove 2 --json")
-    run(day, "ada", "member invite", "dns", "certificate list", "domain list")
+    run(day, "ada", "member invite", "dns", "certificate list", "domain list", "bucket status")
+    run(day, "ada", "audit-limit", "audit-limit --max-days 500", "audit-limit --no-limit")
     for line in ("member promote 7", "member demote 1", "member transfer"):
         day.run("ada", line, refused=True)
-    for line in ("certificate order", "domain drop old.example.org"):
+    for line in ("certificate order", "domain drop old.example.org", "bucket claim --yes", "bucket move-out"):
         day.run("ada", line, refused=True)
 
 
@@ -123,14 +144,6 @@ def keep_the_data(day):
     day.run("guest", "verify copy", varies=OF_FILES)
     day.run("guest", "export all.jsonl --data-dir copy")
     lines = [json.loads(line) for line in (day.folder / "all.jsonl").read_text().splitlines()]
-    # A deleted account's security alerts are now erased with it.
-    alone = (
-        line
-        for line in lines
-        if line.get("DeletedMembers") and [each["User"] for each in line["Members"]] == ["raft-chat"]
-    )
-    erased = {line["Room"] for line in alone}
-    lines = [line for line in lines if line.get("Room", line.get("RoomName")) not in erased]
     # Direct rooms come in the order of their random names.
     day.note("the export", sorted(lines, key=lambda line: str(line["Members"]) if line.get("Kind") == "direct" else ""))
     day.run("guest", f"import jsonl all.jsonl --data-dir imported --cluster {peer} --address {day.url} --epoch 5")

@@ -34,6 +34,11 @@ class Socket:
         self._record(frames := self._until(lambda frame: kind in frame), varies)
         return frames[-1]
 
+    def gets_only(self, kind, varies=""):
+        """Record and return the next frame with this field, but not those before it, which a timer may merge."""
+        self._record([frame := self._until(lambda frame: kind in frame)[-1]], varies)
+        return frame
+
     def got(self):
         """Record the frames sent so far. To find their end, send an invalid post and read up to its refusal."""
         frames = []
@@ -79,6 +84,7 @@ def play(day):
     resume(day)
     see_who_is_there(day)
     wait_for_timers(day)
+    get_a_late_preview(day)
     serve_as_a_bot(day)
     make_mistakes(day)
 
@@ -140,6 +146,7 @@ def listen_to_the_team(day):
 def resume(day):
     Socket(day, "a page that resumes", "bob", "conversation settings me", f"since={day.noon} epoch=0").got()
     Socket(day, "a page of another epoch", "bob", query=f"since={day.noon} epoch=7").gets("Reset")
+    Socket(day, "a bot that catches up", "bob", "catch_up", f"room=vault since={day.noon} epoch=0").got()
     Socket(day, "a monitor", "guest", query="room=none heartbeat=1").gets("Heartbeat", varies="Heartbeat")
     late = Socket(day, "a late login", "guest", "login", f"room=vault since={day.noon}")
     late.send(Token=day.tokens["bob"])
@@ -185,6 +192,18 @@ def wait_for_timers(day):
     day.ask("ada", "PUT /team/groups/cooks", Users=["cyd"])
     for kind, socket in (*sockets.items(), ("PicturesChanged", compact)):
         socket.gets(kind)
+
+
+def get_a_late_preview(day):
+    link = f"{day.site.url}/hangs"
+    day.ask("ada", "PUT /team/link-previews", On=True, Allowed=[day.site.url])
+    page = Socket(day, "cyd's page with late previews", "cyd", "late_previews", "room=lobby")
+    page.got()
+    day.ask("bob", "POST /rooms/lobby", Message=link, LinkPreview=link)
+    page.gets("Post")
+    day.site.released.set()
+    page.gets("Changed")
+    day.ask("ada", "PUT /team/link-previews", On=False, Allowed=[])
 
 
 def serve_as_a_bot(day):

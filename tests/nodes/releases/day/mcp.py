@@ -43,6 +43,7 @@ def catch_up(day):
     call(day, "assistant", "read_room", RoomName="hall", Before=page["Before"])
     call(day, "assistant", "read_room", RoomName="hall", Around=day.root, Limit=2)
     call(day, "assistant", "read_thread", RoomName="hall", ID=day.root)
+    call(day, "assistant", "read_file", RoomName="hall", ID=day.notes)
     for query in ("error", "*error", "from:me has:file"):
         call(day, "assistant", "search", Query=query)
     call(day, "assistant", "search", Query="trian", Match="fuzzy")

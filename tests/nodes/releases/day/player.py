@@ -20,7 +20,7 @@ from tests.support.waiting import wait_for
 ENTRIES_MAX = 900
 """The maximum number of entries that a day may add to the log."""
 TIMEOUT_S = 60
-_CHEAP_PASSWORDS = '{"password_memory_kib": 8}'
+_NO_WAITING = '{"password_memory_kib": 8, "mail_delay_ms": 0}'
 _UNCOMPARED_HEADERS = ("date", "content-length")
 
 
@@ -35,7 +35,7 @@ class Day:
     def __init__(self, stack, python, version, first_id):
         """`python`: the command that runs an interpreter with the version's package."""
         self.stack = stack
-        command = [*python, "-P", run_with_limits.__file__, _CHEAP_PASSWORDS]
+        command = [*python, "-P", run_with_limits.__file__, _NO_WAITING]
         self.cluster = stack.enter_context(Cluster(1, "--registrations", "0", command=command))
         self.node, self.folder = self.cluster[1], self.cluster.directory
         self.url = self.node.url

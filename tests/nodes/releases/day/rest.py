@@ -2,7 +2,9 @@
 
 from datetime import date, timedelta
 from hashlib import sha256
+from io import BytesIO
 from urllib.parse import urlsplit
+from zipfile import ZipFile
 
 from tests.nodes.releases.day.player import TIMEOUT_S
 from tests.support.server.oauth import CALLBACK, CHALLENGE, VERIFIER, parameters_of
@@ -30,6 +32,7 @@ def play(day):
     keep_rooms(day)
     plan(day)
     set_up_the_team(day)
+    choose_what_is_kept(day)
     use_tokens(day)
     use_hooks(day)
     use_a_bot(day)
@@ -63,7 +66,7 @@ def found_the_team(day):
         "guest", "OPTIONS /rooms/lobby", headers={"Origin": "http://localhost", "Access-Control-Request-Method": "POST"}
     )
     join(day, "ada", by="guest", Role="admin")
-    day.ask("ada", "PUT /team/profile", Name="Night trains")
+    day.ask("ada", "PUT /team/profile", Name="Night trains", Closed=False)
     day.ask("ada", "PUT /rooms/hall", Create=True)
     invite = day.ask("ada", "POST /invites", Address=day.url, Uses=2, Rooms=["hall"], ExpiresIn="2d")
     day.ask("guest", "POST /team/check", Invite=code_in(invite["URL"]))
@@ -104,6 +107,8 @@ def talk(day):
     poll = day.ask("ada", "POST /rooms/hall/polls", Question="Lunch?", Options=["Soup", "Salad"])["ID"]
     for emoji in ("1️⃣", "2️⃣"):
         day.ask("bob", f"PUT /rooms/hall/messages/{poll}/reactions/{emoji}")
+    day.ask("ada", f"PUT /rooms/hall/polls/{poll}", Closed=True)
+    day.refuse("cyd", f"PUT /rooms/hall/messages/{poll}/reactions/1️⃣")
     # Direct rooms have random names, and lists are in order of name. So nobody gets a second one.
     direct = day.ask("bob", "POST /direct", Users=["ada"])["Name"]
     day.ask("bob", f"POST /rooms/{direct}", Message="between us: an error")
@@ -152,6 +157,8 @@ def keep_up(day):
     day.ask("bob", "PUT /me/rooms/lobby", Joined=True, Section="Fun")
     first, second = (section["ID"] for section in day.ask("bob", "GET /me/sections"))
     day.ask("bob", f"PATCH /me/sections/{first}", Name="Rails", Collapsed=True)
+    day.ask("bob", "PUT /me/section-order", Sections=[second, first])
+    day.read("bob", "/me/sections")
     day.ask("bob", f"DELETE /me/sections/{second}")
     day.ask("bob", f"PUT /me/saved/hall/{root}", RemindAt=LATER)
     day.ask("bob", f"PUT /me/saved/hall/{last}")
@@ -169,7 +176,8 @@ def share_files(day):
     file = day.ask("bob", "POST /files?name=a map.png", picture)
     day.ask("bob", "POST /rooms/hall", Message="the map", Files=[file["File"]])
     form = b'--b\r\nContent-Disposition: form-data; name="file"; filename="notes.html"\r\n\r\n%b\r\n--b--\r\n' % notes
-    day.ask("bob", "POST /rooms/hall", form, headers={"Content-Type": "multipart/form-data; boundary=b"})
+    multipart = {"Content-Type": "multipart/form-data; boundary=b"}
+    day.notes = day.ask("bob", "POST /rooms/hall", form, headers=multipart)["ID"]
     path = f"/files/{sha256(notes).hexdigest()}/notes.html"
     day.read("cyd", "/rooms/hall/files", path, f"/files/{sha256(picture).hexdigest()}/a map.png?download=true")
     day.ask("cyd", f"GET {path}", headers={"Range": "bytes=1-6"})
@@ -242,7 +250,7 @@ def set_up_the_team(day):
     day.refuse("bob", "POST /invites", Address=day.url)
     day.ask("ada", "PUT /team/member-rights", Invites=True)
     day.ask("bob", "POST /invites", Address=day.url)
-    site = day.stand_in(Website(), "website")
+    day.site = site = day.stand_in(Website(), "website")
     day.ask("ada", "PUT /team/link-previews", On=True, Allowed=[site.url])
     preview = day.ask("bob", "POST /me/link-previews", URL=f"{site.url}/news")
     linked = day.ask("bob", "POST /rooms/hall", Message=f"{site.url}/news", LinkPreview=preview)["ID"]
@@ -261,6 +269,17 @@ def set_up_the_team(day):
     day.read("eve", "/rooms/hall")
     day.ask("ada", "PUT /users/eve/role", Role="member")
     day.ask("ada", "PUT /team/profile", Closed=False)
+
+
+def choose_what_is_kept(day):
+    day.ask("ada", "PUT /team/default-rooms", Rooms=["hall", "lobby"])
+    day.refuse("ada", "PUT /team/default-rooms", Rooms=["vault"])
+    day.ask("ada", "PUT /team/devices", KeepOnDevices=False)
+    day.ask("ada", "PUT /team/audit-limit", MaxDays=400)
+    day.read("ada", "/team/default-rooms", "/team/profile", "/team/audit-limit", "/me/pages?room=lobby&room=vault")
+    archive = day.request("cyd", f"GET /me/downloads/{day.ask('cyd', 'POST /me/downloads')['ID']}")
+    day.record("cyd: GET /me/downloads/…", archive, varies="body")
+    day.note("cyd's archive has", dict.fromkeys(ZipFile(BytesIO(archive.content)).namelist(), "a file"))
 
 
 def use_tokens(day):
@@ -444,7 +463,9 @@ def run_the_cluster(day):
     day.ask("ada", "POST /raft/turn/retry")
     day.ask("ada", "POST /raft/2?role=learner", day.spare_peer.encode())
     day.ask("ada", "DELETE /raft/2")
-    day.read("ada", "/team/dns", "/team/certificates", "/team/former-domains")
+    day.read("ada", "/team/dns", "/team/certificates", "/team/former-domains", "/team/bucket")
+    for line in ("POST /team/bucket/claim", "POST /team/bucket/move-out"):
+        day.refuse("ada", line, Force=False)
     for line in ("POST /team/certificates/order", "POST /team/certificates/replace"):
         day.refuse("ada", line)
     day.refuse("ada", "DELETE /team/former-domains/old.example.org")

@@ -9,6 +9,7 @@ from websockets.sync.client import connect
 from tests.nodes.releases.day.frames import Socket
 from tests.nodes.releases.day.player import TIMEOUT_S
 from tests.nodes.releases.day.rest import LATER, unread
+from tests.support.stand_ins.hook_senders import alertmanager, github, gitlab
 from tests.support.stand_ins.http_bot import HttpBot
 from tests.support.waiting import later, wait_for
 
@@ -212,6 +213,13 @@ def post_by_hooks(day):
     ):
         post_to(day, "a hook", url, body)
     post_to(day, "a hook", url, b'payload={"text":"a form"}', {"Content-Type": "application/x-www-form-urlencoded"})
+    for format, sent in (
+        ("github", github("push")),
+        ("gitlab", gitlab("push")),
+        ("alertmanager", alertmanager("firing")),
+    ):
+        post_to(day, f"a hook for {format}", f"{url}/{format}", sent.payload, sent.headers)
+    post_to(day, "a hook for discord", f"{url}/discord", {"content": "down", "embeds": [{"title": "Disk"}]})
     post_to(day, "a wrong hook", url[:-4] + "AAAA", {"text": "guessed"})
     day.read("ada", "/rooms/alerts")
 
