@@ -18,6 +18,7 @@ from pathlib import Path
 from raftchat._log import LogError
 from raftchat.backup.backup import backup as make_backup
 from raftchat.backup.copies import Copy
+from raftchat.backup.emptiness import is_empty
 from raftchat.backup.failed_entries import replayed
 from raftchat.backup.path_overlap import require_apart
 from raftchat.datadir import hard_state, identity
@@ -69,6 +70,18 @@ def with_lost_entries(new: Path) -> list[Path]:
     kept = _kept_indexes(new) if found else {}
     longest = {epoch: max((_last_index(path), path) for path in paths) for epoch, paths in found.items()}
     return [path for epoch, (last_index, path) in longest.items() if last_index > kept.get(epoch, 0)]
+
+
+def is_set_back(new: Path) -> bool:
+    """Whether the staged backup is of a node that has lost what `latest` holds, and so must not replace it."""
+    latest = new.with_name(LATEST)
+    own, other = _origins(new)[0], _origins(latest)[0]
+    if own is None or other is None:
+        return False
+    if own == other:  # A cluster that loses all its directories begins again under the same id.
+        return _last_index(new) < _commit_index(latest)
+    # Only an empty directory begins in epoch 1. A restore or an import was somebody's decision.
+    return own[1] == 1 and not is_empty(str(latest))
 
 
 def rotate(

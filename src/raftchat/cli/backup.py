@@ -29,7 +29,6 @@ from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
 from raftchat.cli.source_directory import SOURCE_DEFAULT, source_directory
 from raftchat.cli.verify import oldest_message
-from raftchat.common import shell_command
 from raftchat.common.units import format_size
 from raftchat.console.exits import CANNOT_START, CORRUPT, RUNTIME, NodeFailed
 from raftchat.datadir import found_damage, freshness, last_backup
@@ -65,7 +64,8 @@ Exit codes: 0 done, 1 done but perhaps stale, or --after-backup failed, 2 wrong 
     "--keep",
     type=Number(1),
     help="Make DEST a folder of dated backups: add one, verify it, and make it DEST/latest too. Then remove all but "
-    "this many. Backups of another cluster, or from before a restore, are never removed.",
+    "this many. Backups of another cluster, or from before a restore, are never removed. A node that has lost its "
+    "data replaces no backup.",
 )
 @after_backup_options
 @option(
@@ -149,8 +149,6 @@ class BackupRun:
         if self.after.command and is_empty(path):
             self.say(f"{path}: --after-backup is not run: the chat is empty, and could overwrite real copies")
             return
-        if shell_command.hides_failures(self.after.command):
-            self.say(shell_command.PIPELINE_WARNING)
         self.after.run(self.source, path)
         if self.after.command:
             self.say(f"{path}: the command of --after-backup has succeeded")
@@ -185,7 +183,8 @@ class BackupRun:
             report = self._verify(str(new))
             lacking = [os.path.basename(fault.path) for fault in _findings(report)]
             now, spared = datetime.now(UTC), rotation.with_lost_entries(new)
-            if is_stale:
+            is_set_back = not is_stale and rotation.is_set_back(new)
+            if is_stale := is_stale or is_set_back:
                 path, removed = rotation.set_aside(new, now, spared)
             else:
                 path, removed = rotation.rotate(new, keep, now, [*lacking, *report.unrecorded], spared)
@@ -197,6 +196,13 @@ class BackupRun:
             self.say(f"{old}: removed")
         for old in spared:
             self.say(f"{old}: kept until you delete it, because it has entries that `raft-chat recover` has lost")
+        if is_set_back:
+            latest = shlex.quote(str(folder / rotation.LATEST))
+            raise NodeFailed(
+                RUNTIME,
+                f"The backup is kept, but replaces none: this node lacks the chat that {latest} has. If the node has "
+                f"lost its data, `raft-chat restore` that backup. If its present chat is meant, move {latest} away",
+            )
         if lacking:
             raise _FilesMissing(
                 None if is_stale else str(path),

@@ -30,7 +30,7 @@ from raftchat.cli.joining import Join
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.serve import check_id
 from raftchat.cli.settings import SECRET_OPTION
-from raftchat.common import shell_command, text_files
+from raftchat.common import text_files
 from raftchat.console.exits import NodeFailed
 from raftchat.datadir import identity, joined
 from raftchat.datadir.errors import explain_os_error
@@ -119,8 +119,6 @@ def install(dry_run: bool, **given: str | bool | None) -> None:
             secrets[systemd.KEY], options["cluster-key-file"] = key, str(systemd.KEY)
         if options.get(dns_command_options.COMMAND) and not options.get("domain") and token is None:
             raise click.UsageError(f"--{dns_command_options.COMMAND} needs --domain")
-        if shell_command.hides_failures(named.get("after-backup", "")):
-            output.say(f"Warning: {shell_command.PIPELINE_WARNING}", err=True)
         texts = systemd.units(options["data-dir"])
         if options != stored:
             texts[systemd.CONFIG] = _config_text(options, hides_secrets=dry_run)

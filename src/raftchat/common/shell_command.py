@@ -7,8 +7,9 @@ is killed. So it imports only the standard library.
 from __future__ import annotations
 
 import contextlib
+import errno
+import functools
 import os
-import re
 import select
 import signal
 import subprocess
@@ -24,12 +25,9 @@ OUTPUT_MAX_BYTES = 8192
 """How much of the end of a command's output is kept."""
 GRACE_S = 3.0
 """How long processes get to end by themselves, before the next stronger signal."""
-PIPELINE_WARNING = (
-    "--after-backup has a pipeline, in which only the last program's exit code counts. An incomplete copy would then "
-    "pass as good. Run the command as bash -o pipefail -c '…'"
-)
 _POLL_S = 0.05
-_SHELL = "/bin/sh"
+_WITH_PIPEFAIL = (("/bin/sh", "-o", "pipefail"), ("/bin/bash", "--posix", "-o", "pipefail"))
+"""Without `pipefail`, only the last program of a pipeline can fail. Debian 12's /bin/sh lacks that option."""
 _VARIABLE = "RAFTCHAT_AFTER_BACKUP"
 """Hands the command to the shell. As an argument, every user of the machine could read it."""
 
@@ -55,25 +53,34 @@ def check(command: str) -> None:
         raise ValueError("the command has only spaces or comments")
     if command.lstrip().startswith("-"):
         raise ValueError("the command begins with an option instead of a program")
-    if subprocess.run([_SHELL, "-n"], input=command.encode(), capture_output=True).returncode:
-        raise ValueError(f"{_SHELL} finds a syntax error in the command: check its quotes, brackets and operators")
+    if subprocess.run([*_shell(command), "-n"], input=command.encode(), capture_output=True).returncode:
+        raise ValueError("the shell finds a syntax error in the command: check its quotes, brackets and operators")
     if command.rstrip().endswith("&"):
         raise ValueError("the command must not run in the background: leave out the last &")
 
 
-def hides_failures(command: str) -> bool:
-    """Return whether the command has a pipeline without `pipefail`, which hides failures before the last program."""
-    return bool(re.search(r"(?<!\|)\|(?!\|)", command)) and "pipefail" not in command
+def _shell(command: str) -> tuple[str, ...]:
+    """Return a shell in which each program of the command can fail. Raises OSError if the machine has none."""
+    if "|" not in command.replace("||", ""):
+        return ("/bin/sh",)
+    if (shell := next(filter(_runs, _WITH_PIPEFAIL), None)) is None:
+        raise OSError(errno.ENOENT, "a pipeline needs a shell with pipefail: install bash")
+    return shell
+
+
+@functools.cache
+def _runs(shell: tuple[str, ...]) -> bool:
+    return os.path.exists(shell[0]) and not subprocess.run([*shell, "-c", ":"], capture_output=True).returncode
 
 
 def run(
     command: str, environment: Mapping[str, str], timeout_s: float, is_cancelled: Callable[[], bool] = lambda: False
 ) -> Ended:
-    """Run the command with `sh -e`, without input, a terminal or any open file of the caller. Raises OSError."""
+    """Run the command until a program fails, without input, a terminal or the caller's open files. Raises OSError."""
     guard_program = [sys.executable, "-I", "-S", __file__]
     with subprocess.Popen(guard_program, stdin=subprocess.PIPE, bufsize=0, start_new_session=True) as guard:
         shell = subprocess.Popen(
-            [_SHELL, "-ec", f'eval "unset {_VARIABLE}; ${_VARIABLE}"'],
+            [*_shell(command), "-ec", f'eval "unset {_VARIABLE}; ${_VARIABLE}"'],
             env={**environment, _VARIABLE: command},
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,

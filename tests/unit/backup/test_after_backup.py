@@ -111,10 +111,17 @@ def test_running_command_keeps_its_backup_from_rotation_and_dies_with_the_backup
 
 
 @pytest.mark.parametrize(
-    ("command", "is_told"), [("false | true", True), ("false || true", False), ("bash -o pipefail -c ': | :'", False)]
+    ("command", "code"),
+    [("tar c missing | cat >copy", 1), ("size=$(false | wc -c)", 1), ("false || true", 0), ("echo a | cat", 0)],
 )
-def test_after_backup_warns_of_a_pipeline_without_pipefail(command, is_told):
-    assert ("pipefail" in run(*BACKUP, "--after-backup", command)) == is_told
+def test_after_backup_fails_if_any_program_of_a_pipeline_does(command, code):
+    run(*BACKUP, "--after-backup", command, code=code)
+    assert bool(last_offsite.read("node").failed_ms) == bool(code)
+
+
+def test_pipeline_is_refused_on_a_machine_without_pipefail(monkeypatch):
+    monkeypatch.setattr(shell_command, "_WITH_PIPEFAIL", [("/bin/false",), ("/missing",)])
+    assert "install bash" in run(*BACKUP, "--after-backup", "true | true", code=2)
 
 
 def test_stale_backup_is_not_copied(monkeypatch):

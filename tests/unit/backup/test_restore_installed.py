@@ -230,7 +230,10 @@ def test_commands_without_a_directory_read_the_installed_node(line: str) -> None
 def test_another_id_or_a_local_directory_is_not_taken_for_the_installed_node() -> None:
     assert "no directory raft-chat-3" in invoke("backup", "copy", "--id", "3").output
     assert f"does not use this directory, but {systemd.DATA}" in restore("best")
-    assert f"Reading ./raft-chat-1. For the installed node, name {systemd.DATA}" in invoke("backup", "copy").output
+    refused = invoke("backup", "copy")
+    assert (refused.exit_code, Path("copy").exists()) == (2, False)
+    assert f"no node runs on ./raft-chat-1, and a node is installed in {systemd.DATA}" in refused.output
+    assert invoke("backup", "copy", "--data-dir", "raft-chat-1").exit_code == 0
     assert identity_of("copy").member_id == 1
 
 

@@ -16,8 +16,9 @@ from raftchat.backup import rotation
 from raftchat.backup.backup import backup
 from raftchat.backup.verify import verify
 from raftchat.chat.files.attachments import attachment
-from raftchat.cli import main
-from raftchat.datadir import hard_state, incarnation, removed
+from raftchat.cli import admin_sockets, main
+from raftchat.cli.local_nodes import LocalNode
+from raftchat.datadir import hard_state, identity, incarnation, removed
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.file_store import FileStore
 from raftchat.datadir.lock import is_rotated_backup
@@ -73,6 +74,44 @@ def test_future_dated_backup_is_rotated_out_and_not_taken_for_the_newest(node: D
 def test_another_cluster_does_not_rotate_them_away(node: DataDir, folder: Path, tmp_path: Path) -> None:
     add(node, folder, 1)
     assert add(DataDir(tmp_path / "other", ["http://127.0.0.1:1"]), folder, 2, 3, 4) == [1, 3, 4]
+
+
+@pytest.mark.parametrize("has_same_id", [False, True])
+def test_new_chat_of_a_lost_directory_replaces_no_backup(node, folder, tmp_path, has_same_id) -> None:
+    def back_up(directory: Path):
+        command = ["backup", str(folder), "--keep", "1", "--data-dir", str(directory)]
+        return CliRunner().invoke(main, [*command, "--after-backup", f"echo >>{tmp_path}/copied"])
+
+    node.post("a", 5)
+    (node.path / hard_state.FILE_NAME).write_bytes(hard_state.initial(node.term, node.log.last_index))
+    assert back_up(node.path).exit_code == 0
+    anew = DataDir(tmp_path / "anew") if has_same_id else DataDir(tmp_path / "anew", ["http://127.0.0.1:1"])
+    anew.post("a")
+    refused = back_up(anew.path)
+    assert (refused.exit_code, "`raft-chat restore` that backup" in refused.output) == (1, True)
+    assert [verify(str(path)).last_index for path in (folder / "latest", *folder.glob("*Z"))] == [5, 5]
+    assert (tmp_path / "copied").read_text() == "\n"
+    (folder / "latest").rename(tmp_path / "former")
+    assert back_up(anew.path).exit_code == 0
+
+
+def test_restored_chat_takes_over_latest(node: DataDir, folder: Path, tmp_path: Path) -> None:
+    add(node, folder, 1)
+    runner, new = CliRunner(), str(tmp_path / "new")
+    assert runner.invoke(main, ["restore", str(folder / "latest"), "--data-dir", new]).exit_code == 0
+    assert runner.invoke(main, ["backup", str(folder), "--keep", "1", "--data-dir", new]).exit_code == 0
+    assert identity.load(str(folder / "latest")) == identity.load(new)
+
+
+def test_backup_does_not_guess_a_stopped_directory_beside_a_running_node(tmp_path, monkeypatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    DataDir(tmp_path / "raft-chat-1").post("a")
+    running = [LocalNode("c1", 1, "http://127.0.0.1:12380", 0)]
+    monkeypatch.setattr(admin_sockets, "running", lambda: running)
+    refused = CliRunner().invoke(main, ["backup", "copy"])
+    assert (refused.exit_code, "another node 1 runs at http://127.0.0.1:12380" in refused.output) == (2, True)
+    running[0] = running[0]._replace(id=2)
+    assert CliRunner().invoke(main, ["backup", "copy"]).exit_code == 0
 
 
 def test_one_at_a_time(node: DataDir, folder: Path) -> None:

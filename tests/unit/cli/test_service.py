@@ -119,10 +119,6 @@ def test_backup_unit_runs_the_command_of_the_node_until_it_is_removed(monkeypatc
     assert [path.stat().st_mode & 0o007 for path in with_secret] == [0]
 
 
-def test_install_warns_of_an_after_backup_pipeline_without_pipefail() -> None:
-    assert "pipefail" in invoke("service install --after-backup 'tar c . | ssh vault'").output
-
-
 def test_uninstalling_keeps_the_data() -> None:
     invoke("service install")
     invoke("service uninstall")
