@@ -55,7 +55,7 @@ const HEADLINES = {
   calls_lack_relay: t("Calls lack the secret of their TURN server."),
   ping_failing: t("Monitoring pings are failing."),
   options_lost: t("Some options of the restored server are missing."),
-  paused_since_recover: t("Automatic deletion is paused after a recovery."),
+  paused_since_recover: t("Automatic deletion is paused after a recovery, restore or import."),
   pings_paused: t("Monitoring pings are paused after a restore."),
   schedule_stuck: t("Scheduled messages or reminders are overdue."),
   clocks_apart: t("The servers' clocks are out of sync."),

@@ -17,7 +17,7 @@ from raftchat.backup.copies import Copy, RecoveryCandidate
 from raftchat.backup.failed_entries import LeftOut, advance_without
 from raftchat.backup.lost_rows import salvage_rows
 from raftchat.backup.recount import recounted, replay
-from raftchat.backup.restore_effects import aged_out, ended_by_restore, kept_in_trash
+from raftchat.backup.restore_effects import ended_by_restore, kept_in_trash, paused_notice, paused_removals
 from raftchat.backup.segment_repair import Gap
 from raftchat.backup.spill import advance_spilling, settle, spill
 from raftchat.backup.table_repair import LostKeys
@@ -112,7 +112,7 @@ class DirectoryWriter:
         self._candidate = candidate
         self._cluster = cluster
         self.identity = new
-        """Final after `make`, because the cluster id depends on the gap."""
+        """Final after `make`, because the cluster id depends on the gap and the state."""
         self.skipped_ids = 0
         self._on_progress = on_progress
         self._gaps = gaps
@@ -159,6 +159,9 @@ class DirectoryWriter:
             counted = state.rooms.message_count
             state = recounted(state, [*candidate.base, *candidate.tail])
             self.missing = counted - state.rooms.message_count
+        if paused_removals(state) and not self._cluster.is_import:
+            # Up to version 0.6.0 a restore pauses nothing, so a member that it has restored has another state.
+            self.identity = identity.differing(self.identity, "paused")
         if candidate.last_index:
             self._choose_gap(state)
             settle(state, self._snapshots_directory)
@@ -180,7 +183,7 @@ class DirectoryWriter:
                 "on all other servers"
             )
         if self.skipped_ids > id_gap.SKIPPED_IDS:
-            self.identity = identity.with_gap(self.identity, self.skipped_ids)
+            self.identity = identity.differing(self.identity, f"gap {self.skipped_ids}")
 
     def _needed_bytes(self) -> int:
         """An upper bound of the disk space needed."""
@@ -225,7 +228,7 @@ class DirectoryWriter:
         if not self._cluster.is_import:
             state.tell(Restoring(self._copy.identity.epoch))
         state.tell(Restored(keeps_retention=self._cluster.retention, is_import=self._cluster.is_import))
-        self.ended += [*aged_out(state), *kept_in_trash(state)]
+        self.ended += [*paused_notice(state), *kept_in_trash(state)]
         return state
 
     def _mend(self, state: ChatState) -> None:

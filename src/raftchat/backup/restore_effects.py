@@ -57,19 +57,27 @@ def ended_by_restore(state: ChatState) -> Iterator[str]:
         yield "paused: orders of certificates; resume them with `raft-chat certificate order`"
 
 
-def aged_out(state: ChatState) -> Iterator[str]:
-    """Yield a warning for each limit by age of the restored `state`, which may remove restored data at once."""
-    if any(policy and policy.max_age_ms for policy in (state.policies.cluster, *state.policies.rooms.values())):
-        yield "in force: retention by age, which removes messages that are now too old; --no-retention keeps them"
-    if days := state.audit_limit.days:
-        yield f"in force: the audit log's limit, which removes records after {days} days; --no-retention keeps them"
+def paused_removals(state: ChatState) -> list[str]:
+    """Name what would remove data from the restored `state`, and waits for an administrator."""
+    paused = {
+        "retention": state.policies.are_paused,
+        "the trash": state.trash.paused(),
+        "the audit log's limit": state.audit_limit.is_paused,
+    }
+    return [name for name, is_paused in paused.items() if is_paused]
+
+
+def paused_notice(state: ChatState) -> Iterator[str]:
+    if paused := paused_removals(state):
+        yield f"paused: removals by {' and '.join(paused)}; resume them with `raft-chat dismiss paused_since_recover`"
 
 
 def kept_in_trash(state: ChatState) -> Iterator[str]:
     """Yield lines that tell the user which rooms the restored `state` has in its trash, and for how long."""
     for key, trashed in state.trash.rooms.items():
         messages, days = message_count(state, key), KEPT_MS // 86_400_000
-        until = "indefinitely" if trashed.until_ms == NO_END_MS else f"until {days} days after the new cluster starts"
+        has_no_end = trashed.expires_ms == NO_END_MS
+        until = "until you decide" if has_no_end else f"until {days} days after the new cluster starts"
         yield f"in the trash: {key.decode()} ({messages} messages), kept {until}"
     if state.trash:
         yield "bring a room back from the trash with `raft-chat room restore NAME`"

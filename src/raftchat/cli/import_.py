@@ -118,6 +118,8 @@ def import_(
     _tell_losses(made.losses, report)
     if made.links and plan.link_address == _ANY_PAGE:
         output.echo(f"links to messages begin with {_ANY_PAGE}, which the page takes for its own address")
+    for line in made.paused:
+        output.echo(line)
     _tell_ways_in(plan, made, is_address_given=bool(address))
     output.echo(f"cluster {made.identity.cluster_id}, epoch {made.identity.epoch}")
     if len(cluster) > 1:

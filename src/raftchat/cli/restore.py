@@ -91,7 +91,7 @@ Exit codes: 0 done, 2 wrong usage, 3 cannot read or write, 4 the copy is corrupt
 @click.option(
     "--no-retention",
     is_flag=True,
-    help="Drop the copy's retention policies and audit limit, and keep its trash (of version 0.4: for seven days).",
+    help="Drop the copy's retention policies and audit limit, and keep its trash for good. Otherwise they are paused.",
 )
 def restore(
     source: str,

@@ -115,9 +115,9 @@ def restored(
     return Identity(digest, member_id, epoch, {node: url for node, url in enumerate(urls, start=1) if url})
 
 
-def with_gap(new: Identity, gap: int) -> Identity:
-    """The identity after a restore that skips more IDs than usual, so that members with other gaps refuse this one."""
-    return replace(new, cluster_id=xxhash.xxh3_64_hexdigest(f"{new.cluster_id} gap {gap}".encode()))
+def differing(new: Identity, how: str) -> Identity:
+    """The identity after a restore with an unusual result, so that members with another result refuse this one."""
+    return replace(new, cluster_id=xxhash.xxh3_64_hexdigest(f"{new.cluster_id} {how}".encode()))
 
 
 def joined(member_id: int, url: str, cluster_id: str, epoch: int, joined_at: int) -> Identity:

@@ -21,6 +21,7 @@ import xxhash
 from raftchat.backup.backup import LOST_AND_FOUND, OnProgress, require_empty
 from raftchat.backup.copies import Copy
 from raftchat.backup.directory_writer import DirectoryWriter, NewCluster
+from raftchat.backup.restore_effects import paused_notice
 from raftchat.chat import feature_level
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
@@ -109,6 +110,8 @@ class Imported(NamedTuple):
     without_password: int
     admins: int
     is_closed: bool
+    paused: list[str]
+    """Lines that name the removals which wait for an administrator."""
     links: int
     """How many links in messages and topics begin with the chat's address."""
 
@@ -185,7 +188,9 @@ def _import(plan: Plan, step: Step, on_found: Callable[[Counts], None], stack: E
     others = (account for id, account in state.accounts.by_id.items() if id not in state.sign_on.identities)
     locked_out = sum(not (each.password_hash or each.disabled or each.is_bot) for each in others)
     counts = Counts(len(state.accounts), listed, messages, len(store.hashes()))
-    return Imported(counts, losses, new, locked_out, state.accounts.admins, state.team.closed, links)
+    return Imported(
+        counts, losses, new, locked_out, state.accounts.admins, state.team.closed, [*paused_notice(state)], links
+    )
 
 
 def _sources(plan: Plan, archives: list[Archive]) -> list[_Source]:

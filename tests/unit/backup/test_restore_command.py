@@ -55,14 +55,16 @@ def test_accounts_are_restored_without_logins_tokens_and_invites(tmp_path: Path,
         assert not state.team.invites
 
 
-def test_policies_are_restored_unless_no_retention_is_given(tmp_path: Path) -> None:
+def test_policies_are_restored_paused_unless_no_retention_is_given(tmp_path: Path) -> None:
     """A `MaxAge` that stayed would empty an old backup at the first start."""
     policy = Policy(max_age_ms=DAY_MS)
     node = Node(tmp_path / "node", lambda node: [node.say(set_retention(key, policy)) for key in (b"", b"a")])
     for state in restored_states(node, tmp_path / "with"):
         assert (state.policies.cluster, list(state.policies.rooms)) == (policy, [b"a"])
+        assert state.policies.are_paused
     for state in restored_states(node, tmp_path / "without", "--no-retention"):
         assert (state.policies.cluster, list(state.policies.rooms)) == (None, [])
+        assert not state.policies.are_paused
 
 
 @pytest.mark.parametrize("closed", [False, True])

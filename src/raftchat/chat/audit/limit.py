@@ -109,9 +109,9 @@ class AuditLimit(Part):
         return None
 
     @on(Restored)
-    def _drop_if_asked(self, state: ChatState, restored: Restored) -> None:
-        if not restored.keeps_retention:
-            self.days, self.is_paused = None, False
+    def _pause_or_drop(self, state: ChatState, restored: Restored) -> None:
+        self.days = self.days if restored.keeps_retention else None
+        self.is_paused = self.days is not None
 
     @on(EntriesLost)
     def _pause(self, state: ChatState, lost: EntriesLost) -> None:

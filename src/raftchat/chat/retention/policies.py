@@ -47,8 +47,9 @@ class Policies(Part):
         self.rooms: dict[bytes, Policy] = {}
         """By room key; the room need not exist."""
         self.are_paused = False
-        """Whether retention is paused, because a takeover may have lost a policy change. An administrator resumes it
-        by setting the cluster's policy, or by dismissing the health problem."""
+        """Whether retention is paused: a takeover may have lost a policy change, and a restore or an import may be for
+        the very messages that a policy removes. An administrator resumes it by setting the cluster's policy, or by
+        dismissing the health problem."""
 
     @command(KIND_RETENTION)
     def _set(self, state: ChatState, entry: Entry) -> None:
@@ -71,14 +72,17 @@ class Policies(Part):
             self.rooms.pop(removed.key, None)
 
     @on(Restored)
-    def _drop_if_asked(self, state: ChatState, restored: Restored) -> None:
+    def _pause_or_drop(self, state: ChatState, restored: Restored) -> None:
         if not restored.keeps_retention:
             # Explicitly set to none: otherwise the flags of the first start would apply.
             self.cluster, self.cluster_was_set, self.rooms = None, True, {}
-            self.are_paused = False
+        self._pause()
 
     @on(EntriesLost)
-    def _pause(self, state: ChatState, lost: EntriesLost) -> None:
+    def _follow_takeover(self, state: ChatState, lost: EntriesLost) -> None:
+        self._pause()
+
+    def _pause(self) -> None:
         policies = [self.cluster or Policy(), *self.rooms.values()]
         self.are_paused = any(policy.removes_messages for policy in policies)
 

@@ -50,7 +50,7 @@ KEPT_MS = 7 * 86_400_000
 UNDATED = -1
 """As a room's end: its time in the trash has not begun yet."""
 PAUSED = -2
-"""The `until_ms` of a room that stays until an administrator decides, because a lost entry may have restored it."""
+"""The `until_ms` of a room that stays until an administrator decides, after a takeover or a restore."""
 NO_END_MS = TIME_MAX_MS
 
 
@@ -79,7 +79,7 @@ class Trashed(NamedTuple):
     """None: the room was public."""
     until_ms: int = 0
     """0: `KEPT_MS` after `time_ms`. After a restore or an upgrade: UNDATED, the new end, or NO_END_MS.
-    After a takeover: PAUSED."""
+    After a takeover or a restore: PAUSED."""
 
     @property
     def expires_ms(self) -> int:
@@ -174,7 +174,7 @@ class Trash(Part):
     @on(Restored)
     def _keep_after_restore(self, state: ChatState, restored: Restored) -> None:
         if state.level >= CHANGES_LEVEL:
-            self._keep_all(UNDATED if restored.keeps_retention else NO_END_MS)
+            self._keep_all(PAUSED if restored.keeps_retention else NO_END_MS)
 
     @on(LevelRaised)
     def _keep_after_upgrade(self, state: ChatState, raised: LevelRaised) -> None:

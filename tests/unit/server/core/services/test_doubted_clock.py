@@ -117,8 +117,14 @@ def test_removal_from_the_trash_by_retention_is_audited(desk):
     assert (desk.in_trash(), last["What"], last["Of"]) == ([], "remove room from trash by retention", "old")
 
 
-@pytest.mark.parametrize("desk", [4, 5], indirect=True)
-def test_trash_of_a_restored_backup_is_kept_seven_days_from_when_the_clock_is_trusted(desk):
+def test_trash_of_a_restored_backup_waits_for_an_administrator(desk):
+    assert desk.restored()[0] == "in the trash: old (1 messages), kept until you decide"
+    desk.on_day(20)
+    assert (desk.in_trash(), desk.state.trash.paused()) == (["old"], [b"old"])
+
+
+@pytest.mark.parametrize("desk", [4], indirect=True)
+def test_trash_of_a_restored_backup_of_level_4_is_kept_seven_days_from_when_the_clock_is_trusted(desk):
     assert desk.restored()[0] == "in the trash: old (1 messages), kept until 7 days after the new cluster starts"
     desk.on_day(9, NowMs=day(0), DoubtedFromMs=day(9))
     (shown,) = desk.ask("GET", "/team/trash", desk.ada).json()
@@ -141,7 +147,7 @@ def test_nothing_leaves_the_trash_before_all_nodes_are_upgraded(desk):
 
 
 def test_restore_without_retention_keeps_the_trash_indefinitely(desk):
-    assert desk.restored(keeps_retention=False)[0].endswith("kept indefinitely")
+    assert desk.restored(keeps_retention=False)[0].endswith("kept until you decide")
     desk.on_day(20)
     assert desk.ask("GET", "/team/trash", desk.ada).json()[0]["ExpiresAt"] == "9999-12-31T23:59:59.999Z"
 

@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 from click.testing import CliRunner
 
-from raftchat.backup.restore_effects import aged_out
+from raftchat.backup.restore_effects import paused_removals
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, record
 from raftchat.chat.audit import limit
 from raftchat.chat.audit.limit import ExpireRecords
@@ -96,11 +96,11 @@ def test_limit_is_paused_after_a_takeover_until_that_is_dismissed(log):
     assert log.on_day(8, Dismiss(LOCAL_ADMIN, "paused_since_recover").command()) == ALL - {"old"}
 
 
-def test_restore_warns_of_the_limit_and_drops_it_without_retention(log):
+def test_restore_pauses_the_limit_and_drops_it_without_retention(log):
     log.tell(Restored(keeps_retention=True))
-    assert "removes records after 7 days; --no-retention" in next(aged_out(log.state))
+    assert (log.on_day(8), paused_removals(log.state)) == (ALL, ["the audit log's limit"])
     log.tell(Restored(keeps_retention=False))
-    assert (log.on_day(20), list(aged_out(log.state))) == (ALL, [])
+    assert (log.on_day(20), paused_removals(log.state)) == (ALL, [])
 
 
 @pytest.mark.slow

@@ -64,7 +64,7 @@ CODES = {
     "dns_command_failing": "A member lacks `--acme-dns-command` or cannot run it, or it leaves records behind.",
     "certificates_paused": "No certificates are ordered since a restore.",
     "off_since_restore": "Hooks, pushes, mail, link previews or bots are still off after a restore.",
-    "paused_since_recover": "Retention or the trash removes nothing since `raft-chat recover`.",
+    "paused_since_recover": "Retention or the trash removes nothing since a recovery, restore or import.",
     "dns_wrong": "A DNS record of `--domain` is missing, or leads elsewhere.",
     "former_domain": "`--domain` was changed, or a hook or program has used a former one, within the last week.",
     "former_domain_failing": "A former domain that is not dropped leads elsewhere, or gets no certificate.",

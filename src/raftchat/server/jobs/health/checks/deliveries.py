@@ -125,10 +125,10 @@ def _restore(facts: Facts) -> Iterator[Finding]:
 
 
 def _takeover(facts: Facts) -> Iterator[Finding]:
-    """Report which removals are paused since a takeover, because lost entries may have changed their rules."""
+    """Report which removals are paused since a takeover, a restore or an import."""
     steps = {}
     if facts.state.policies.are_paused:
-        steps["retention"] = "repeat any lost change of a retention policy, the rooms' first"
+        steps["retention"] = "check that the retention policies keep what you need, the rooms' first"
     if rooms := len(facts.state.trash.paused()):
         steps[f"the trash ({rooms} room{'s' * (rooms > 1)})"] = (
             "bring back the rooms that you want to keep, with `raft-chat room restore NAME`"
@@ -139,7 +139,7 @@ def _takeover(facts: Facts) -> Iterator[Finding]:
         yield Finding(
             "paused_since_recover",
             0,
-            f"Since the cluster was recovered, nothing is removed by {' or '.join(steps)} until you decide.",
+            f"Since a recovery, restore or import, nothing is removed by {' or '.join(steps)} until you decide.",
             f"First {', and '.join(steps.values())}. Then run `raft-chat dismiss paused_since_recover`.",
         )
 
