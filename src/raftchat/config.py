@@ -308,6 +308,8 @@ class Config:
     """Rooms. None: no limit."""
     initial_empty_room_age_ms: int | None = None
     """Rooms without messages are removed after this time. None: 1 h."""
+    changed_limits: tuple[tuple[str, int | None], ...] = ()
+    """The fields of `Policy` whose options have changed since the last start, each with the value then in force."""
 
     # Workers
     worker_restart_min_ms: int = 100

@@ -24,6 +24,7 @@ from click.core import ParameterSource
 from raftchat.cli import OWN_PROCESS, admin_sockets, local_nodes, recorded_options
 from raftchat.cli.after_backup_options import after_backup_options
 from raftchat.cli.bucket_options import bucket_options, check_bucket
+from raftchat.cli.changed_limits import with_changed_limits
 from raftchat.cli.domain_options import check_ports, domain_options, with_domain
 from raftchat.cli.help import NodeCommand
 from raftchat.cli.join_options import (
@@ -360,6 +361,7 @@ def _check_start(options: _CheckedOptions) -> None:
     domain, authenticates = options.config.domain, options.security.authenticates
     if options.config.files_bucket:
         start_check.warn_of_bucket_keys(options.config.files_bucket_keys)
+    with_changed_limits(options.config, click.get_current_context(), options.data_dir)
     start_check.check(options.data_dir, options.own, domain, authenticates=authenticates, joins=options.join)
 
 
@@ -369,6 +371,7 @@ def _run(options: _CheckedOptions, forks: Forks, shared: dict[str, dict[str, Any
     peer_files, security = options.peer_files, options.security
     with _lock_directory(data_dir) as lock:
         check_ports(config)
+        config = with_changed_limits(config, click.get_current_context(), data_dir)
         if not security.authenticates:
             with ownership.as_node_failure(data_dir):
                 peer_files = PeerFiles(cluster_key=own_key(data_dir, own.cluster))

@@ -37,36 +37,34 @@ def limit_options(function: F) -> F:
 def store_options(function: F) -> F:
     """Add the storage options. The command receives them under the field names of `Config`."""
     limits = Config()
-    first_policy_only = (
-        "Only for a new cluster, in its first day and its first 10000 entries. After that, use PUT /retention."
-    )
+    of_policy = "A changed value changes the cluster's policy, unless it would remove messages at once."
     for add in reversed(
         [
-            option("--max-age", "initial_max_age_ms", type=Age(), help=f"Remove older messages. {first_policy_only}"),
+            option("--max-age", "initial_max_age_ms", type=Age(), help=f"Remove older messages. {of_policy}"),
             option(
                 "--max-messages",
                 "initial_max_messages",
                 type=Number(1),
-                help=f"Remove the oldest messages beyond this number, across all rooms. {first_policy_only}",
+                help=f"Remove the oldest messages beyond this number, across all rooms. {of_policy}",
             ),
             option(
                 "--max-bytes",
                 "initial_max_bytes",
                 type=PositiveSize(),
-                help=f"Remove the oldest messages beyond this total size. {first_policy_only}",
+                help=f"Remove the oldest messages beyond this total size. {of_policy}",
             ),
             option(
                 "--max-rooms",
                 "initial_max_rooms",
                 type=Number(1),
-                help=f"Beyond this number of rooms, remove those longest without a post. {first_policy_only}",
+                help=f"Beyond this number of rooms, remove those longest without a post. {of_policy}",
             ),
             option(
                 "--empty-room-age",
                 "initial_empty_room_age_ms",
                 type=Age(),
                 help="Remove a room that is empty for this long.  "
-                f"[default: {format_duration(EMPTY_ROOM_AGE_DEFAULT_MS)}] {first_policy_only}",
+                f"[default: {format_duration(EMPTY_ROOM_AGE_DEFAULT_MS)}] {of_policy}",
             ),
             option(
                 "--max-upload",

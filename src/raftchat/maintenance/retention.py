@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Mapping
+from dataclasses import replace
 from math import inf
 
 from raftchat.chat.accounts import account_commands
@@ -74,6 +75,8 @@ class Retention:
         self._followed_index = 0
         """Other leaders' timestamps were checked up to this index."""
         self._is_old = False
+        self._changes = dict(config.changed_limits)
+        """Those of `Config.changed_limits` that still have to be made."""
         self._in_flight: tuple[int, int] | None = None
         """Last index and term of the proposal in flight."""
         self._look_at_all_ms = -inf
@@ -164,12 +167,15 @@ class Retention:
 
     def _commands(self, state: ChatState) -> tuple[list[Command], bool]:
         policies = state.policies
+        if policies.are_paused:
+            return [], False
+        if (changed := self._changed_policy(policies.cluster or Policy())) is not None:
+            log.info("Changing the retention policy by the options", extra={"policy": changed.to_json(cluster=True)})
+            return [set_retention(b"", changed)], True
         initial = initial_policy(self._config)
         if initial is not None and not policies.cluster_was_set and self._is_new(state):
             log.info("Setting the cluster's first retention policy", extra={"policy": initial.to_json(cluster=True)})
             return [set_retention(b"", initial, if_unset=True)], True
-        if policies.are_paused:
-            return [], False
         began_ms = self._clock.monotonic_ms()
         look_at_all = began_ms >= self._look_at_all_ms
         plan = retention.plan(
@@ -195,6 +201,16 @@ class Retention:
                 extra={"messages": plan.messages, "size_bytes": plan.bytes, "rooms_removed": removed},
             )
         return self._first_batch(plan.commands, plan.more)
+
+    def _changed_policy(self, present: Policy) -> Policy | None:
+        """Return the policy with the options that changed at this start. A limit that was set since then stays."""
+        self._changes = {
+            field: before
+            for field, before in self._changes.items()
+            if getattr(present, field) == before != getattr(self._config, f"initial_{field}")
+        }
+        limits = {field: getattr(self._config, f"initial_{field}") for field in self._changes}
+        return replace(present, **limits) if limits else None
 
     def _is_new(self, state: ChatState) -> bool:
         """Whether the initial policy may still be set. In an older cluster, one node's flag could erase the history."""

@@ -223,3 +223,18 @@ def wait_for_the_act(node: Node, at_most_s: float) -> bool:
                     return True
         time.sleep(0.002)
     return False
+
+
+def test_restart_follows_a_changed_limit_unless_that_removes_messages(new_cluster: Callable[..., Cluster]) -> None:
+    node = new_cluster(1, "--max-messages", "2").start()[1]
+    wait_for("the first policy", lambda: node.get("/retention").json()["MaxMessages"] == 2)
+    node.stop()
+    node.set_option("--max-messages", "1000")
+    node.start()
+    node.wait_ready()
+    wait_for("the new limit", lambda: node.get("/retention").json()["MaxMessages"] == 1000)
+    for text in "abc":
+        node.must_post("general", text)
+    node.stop()
+    refused = run_command([*node.command, "--max-messages", "1"], cwd=node.directory, timeout=30)
+    assert (refused.returncode, "the new --max-messages would remove 2 messages" in refused.stderr) == (3, True)

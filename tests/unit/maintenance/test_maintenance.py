@@ -450,6 +450,17 @@ def test_the_first_policy_is_proposed_once_in_the_life_of_a_cluster(tmp_path: Pa
     assert opened.state.policies.cluster is None
 
 
+@pytest.mark.parametrize(("in_force", "expected"), [(2, 1000), (5, 5)], ids=["as at the start", "set since"])
+def test_changed_option_replaces_only_its_limit_and_only_once(tmp_path: Path, in_force: int, expected: int) -> None:
+    store = open_store(tmp_path, small_config(initial_max_messages=1000, changed_limits=(("max_messages", 2),)))
+    set_policy(store, Policy(max_messages=in_force, max_rooms=9))
+    store.rounds(4, ms=1000)
+    assert store.state.policies.cluster == Policy(max_messages=expected, max_rooms=9)
+    set_policy(store, Policy(max_messages=2))
+    store.rounds(4, ms=1000)
+    assert store.state.policies.cluster == Policy(max_messages=2)
+
+
 @pytest.mark.parametrize("how", ["old", "large"])
 def test_a_first_policy_is_none_for_a_cluster_that_has_a_history(
     tmp_path: Path, how: str, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
