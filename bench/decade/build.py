@@ -27,7 +27,7 @@ from raftchat import _log
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.rooms.direct import new_key, open_direct
 from raftchat.config import MIB, Config
-from raftchat.datadir import ownership
+from raftchat.datadir import incarnation, ownership, run_mark
 from raftchat.datadir.file_store import FileStore
 from raftchat.search.indexer import Extent, Indexer
 from tests.support.nodes.cluster import HOST, free_port
@@ -88,6 +88,8 @@ def linked_copy(history: History, folder: Path) -> History:
         (os.link if Path(source).parent.name == "files" else shutil.copy2)(source, target)
 
     shutil.copytree(history.data_dir, copy.data_dir, copy_function=link_or_copy)
+    incarnation.trust(str(copy.data_dir))
+    run_mark.remove(str(copy.data_dir))
     copy.save()
     return copy
 

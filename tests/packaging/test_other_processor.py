@@ -19,7 +19,7 @@ from tests.packaging import debs, image
 from tests.packaging.containers import podman
 from tests.packaging.installing import run
 from tests.packaging.roots import Visitor, debian, inside, network
-from tests.support.nodes.cluster import Cluster
+from tests.support.nodes.cluster import Cluster, command
 from tests.support.nodes.third_party import require
 from tests.support.waiting import wait_for
 
@@ -93,6 +93,7 @@ def test_package_installs_opens_this_machines_directory_and_runs_a_cluster(tmp_p
             node.must_post("general", text)
         node.stop()
         run("cp", "-a", node.data_dir, root / "native")
+        command("trust", root / "native")
         peer = native.peers[0]
 
     with network() as hosts, ExitStack() as cleanup:

@@ -25,6 +25,7 @@ from raftchat.cli import OWN_PROCESS, admin_sockets, local_nodes, recorded_optio
 from raftchat.cli.after_backup_options import after_backup_options
 from raftchat.cli.bucket_options import bucket_options, check_bucket
 from raftchat.cli.changed_limits import with_changed_limits
+from raftchat.cli.copied_directory import require_original
 from raftchat.cli.domain_options import check_ports, domain_options, with_domain
 from raftchat.cli.help import NodeCommand
 from raftchat.cli.join_options import (
@@ -57,9 +58,9 @@ from raftchat.common.units import format_size
 from raftchat.config import AUTH_MODES, REQUEST_ELECTIONS_MIN, SEGMENT_HEADER_BYTES, SEGMENT_SIZE_END_BYTES, Config
 from raftchat.console import logs
 from raftchat.console.exits import CANNOT_START, DONE, NodeFailed
-from raftchat.datadir import identity, joined, last_offsite, ownership
+from raftchat.datadir import identity, joined, last_offsite, ownership, run_mark
 from raftchat.datadir.files import make_directory_durably
-from raftchat.datadir.lock import DirectoryLock
+from raftchat.datadir.lock import DirectoryLock, still_locks
 from raftchat.ipc.transfer_progress import OnProgress
 from raftchat.net import dns_command
 from raftchat.net.certificates import BadCertificate, server_context
@@ -361,6 +362,7 @@ def _check_start(options: _CheckedOptions) -> None:
     domain, authenticates = options.config.domain, options.security.authenticates
     if options.config.files_bucket:
         start_check.warn_of_bucket_keys(options.config.files_bucket_keys)
+    require_original(options.data_dir)
     with_changed_limits(options.config, click.get_current_context(), options.data_dir)
     start_check.check(options.data_dir, options.own, domain, authenticates=authenticates, joins=options.join)
 
@@ -402,7 +404,12 @@ def _run(options: _CheckedOptions, forks: Forks, shared: dict[str, dict[str, Any
             on_progress=progress_bar("Receiving", sys.stderr) if shows_bar else None,
             forks=forks,
         )
-        raise SystemExit(run_node(settings))
+        run_mark.renew(data_dir)
+        try:
+            raise SystemExit(run_node(settings))
+        finally:
+            if still_locks(data_dir, lock.fd):
+                run_mark.renew(data_dir)
 
 
 def _note_after_backup(data_dir: str, config: Config) -> None:
@@ -574,6 +581,7 @@ def _join(data_dir: str, node_id: int, cluster: list[str], ask: ownership.Ask, h
 
 
 def _lock_directory(data_dir: str) -> contextlib.closing[DirectoryLock]:
+    require_original(data_dir)
     with ownership.as_node_failure(data_dir):
         make_directory_durably(data_dir)
         return contextlib.closing(DirectoryLock(data_dir))

@@ -15,7 +15,7 @@ from raftchat.cli.param_types import GivenPath
 from raftchat.cli.peer_access import NotAsked, fellow_views
 from raftchat.common.units import format_duration, parse_duration_ms
 from raftchat.config import Config
-from raftchat.datadir import identity, incarnation, lock, removed, saved_options, trusted_copy
+from raftchat.datadir import identity, incarnation, lock, removed, run_mark, saved_options, trusted_copy
 from raftchat.datadir.cluster_view import Standing
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.lock import DirectoryLock
@@ -29,9 +29,9 @@ EPILOG = """
   raft-chat trust /var/lib/raft-chat
   systemctl start raft-chat
 
-A node whose directory is a copy must recover from the other nodes before it votes. If all nodes recover at once, there
-is no leader. Use this command for directories that were copied while all nodes were stopped, or that only look like
-copies after a system change. Trusting a majority of them is enough.
+A node whose directory is a copy must recover from the other nodes before it votes, and a single node does not start on
+one. Use this command for directories that were moved or copied while all nodes were stopped, or that only look like
+copies after a system change. Logins and tokens go on. Trusting a majority of the nodes is enough.
 
 A copy that is older than its node's last write lacks acknowledged messages, and trusting it may lose them on all nodes.
 So the command asks the other members, and trusts nothing while one has a leader, or votes and has newer entries. If
@@ -62,7 +62,7 @@ def trust(directory: str) -> None:
             serving = _serving_member(directory) if is_copy else None
             if shares_bucket := is_copy and serving is None and uses_bucket(directory):
                 trusted_copy.store(directory)
-            trusted = serving is None and incarnation.trust(directory)
+            trusted = serving is None and incarnation.trust(directory) | run_mark.remove(directory)
     if serving is not None:
         output.say(f"{directory}: nothing to do. {serving} has a leader, so start this node, and it recovers.")
         return

@@ -8,6 +8,7 @@
 | `hard-state` | term, vote and commit hint, twice: hard_state.py | repaired from the other; without both, no start |
 | `identity` | which node of which cluster, and the epoch: identity.py | no start; a backup of this node has it |
 | `life` | the incarnation and copy fingerprints: incarnation.py | the node recovers from the others |
+| `last-run` | shows a copy that was written over the files: run_mark.py | made again |
 | `ballast`, `ballast.parts/` | space reserved for a full disk: ballast.py | made again when there is space |
 | `incoming/` | a snapshot that is being received: incoming.py | received again |
 | `removed` | this node was removed, or left behind by `recover`: removed.py | the node finds out again |

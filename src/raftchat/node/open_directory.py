@@ -230,11 +230,6 @@ def _continue_as_sole_voter(data_dir: str, own_identity: Identity, own: Incarnat
         own.recovering,
         extra={"epoch": own_identity.epoch},
     )
-    if own.recovering in incarnation.LOOKS_COPIED:
-        log.warning(
-            "If this is an older copy, ended logins and cancelled scheduled messages are back, and message IDs are "
-            "given twice. Then stop the node, and use `raft-chat restore`, which prevents that"
-        )
     return own_identity, incarnation.end_recovery(data_dir, own)
 
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import httpx2
 
-from tests.support.nodes.cluster import Cluster
+from tests.support.nodes.cluster import Cluster, command
 from tests.support.nodes.rot import flip
 from tests.support.waiting import wait_for
 
@@ -33,6 +33,7 @@ def test_a_node_heals_refuses_by_name_or_serves_what_is_whole(new_cluster: Calla
     def rot(path: Path, offset: int) -> None:
         shutil.rmtree(node.data_dir)
         shutil.copytree(untouched, node.data_dir)
+        command("trust", node.data_dir)
         flip(path, offset, 3)
         node.start()
 

@@ -5,6 +5,7 @@ lost (row 19).
 from __future__ import annotations
 
 import os
+import re
 import shutil
 import subprocess
 from collections.abc import Callable, Sequence
@@ -251,27 +252,39 @@ def test_copies_of_a_running_node_are_put_back_as_members(new_cluster: Callable[
     assert "were copied at different times" in node.output.read_text()
 
 
-def test_a_copy_of_the_only_voter_goes_on_under_another_epoch(new_cluster: Callable[..., Cluster]) -> None:
+def refusal_of(node: Node) -> str:
+    ended = run_command(node.command, cwd=node.directory, timeout=30)
+    assert ended.returncode == 3, ended.stderr
+    return ended.stderr
+
+
+def test_only_voter_starts_on_a_moved_directory_once_it_is_trusted(new_cluster: Callable[..., Cluster]) -> None:
+    node = new_cluster(1).start()[1]
+    kept, epoch = set(post_many(node, "general", 5, "a")), status(node)["Epoch"]
+    node.stop()
+    shutil.copytree(node.data_dir.rename(node.directory / "old disk"), node.data_dir)
+    assert f"raft-chat trust {node.data_dir}" in refusal_of(node)
+    command("trust", node.data_dir)
+    node.start()
+    node.wait_ready()
+    assert (status(node)["Epoch"], texts(node, "general")) == (epoch, kept)
+
+
+def test_only_voter_refuses_an_older_copy_that_was_written_over_its_files(new_cluster: Callable[..., Cluster]) -> None:
     cluster = new_cluster(1).start()
     node = cluster[1]
-    kept = set(post_many(node, "general", 5, "a"))
-    epoch = status(node)["Epoch"]
+    node.must_post("general", "kept")
+    copy = shutil.copytree(node.data_dir, node.directory / "copy", ignore=shutil.ignore_patterns("*.tmp"))
+    lost_id = node.must_post("general", "lost")
     node.stop()
-    elsewhere = cluster.directory / "elsewhere"
-    shutil.move(shutil.copytree(node.data_dir, elsewhere), f"{node.data_dir}.new")
-    shutil.rmtree(node.data_dir)
-    os.rename(f"{node.data_dir}.new", node.data_dir)
+    shutil.copytree(copy, node.data_dir, dirs_exist_ok=True)
+    advice = re.search(r"raft-chat (restore .*) NEW_DIRECTORY", refusal_of(node))
+    command(*advice[1].split(), node.directory / "new")
+    node.command += ["--data-dir", str(node.directory / "new")]
     node.start()
     node.wait_ready()
-    later = status(node)
-    assert later["Epoch"] > epoch  # type: ignore[operator]
-    assert later["Recovery"] is None
-    assert "goes on under a new epoch" in node.output.read_text()
-    assert texts(node, "general") == kept
-    node.stop()
-    node.start()
-    node.wait_ready()
-    assert status(node)["Epoch"] == later["Epoch"]
+    assert node.must_post("general", "new") > lost_id
+    assert node.texts("general") == ["kept", "new"]
 
 
 def test_a_directory_belongs_to_one_node_of_one_cluster(new_cluster: Callable[..., Cluster]) -> None:

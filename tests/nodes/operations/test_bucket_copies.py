@@ -37,7 +37,7 @@ def everything(store):
     return store.direct.list("files/", "", 1000)[0]
 
 
-@pytest.mark.parametrize("how", ["restore", "cp", "cp and trust"])
+@pytest.mark.parametrize("how", ["restore", "cp and trust"])
 def test_a_copy_beside_its_original_changes_nothing_until_it_claims_the_bucket(real_store, new_cluster, tmp_path, how):
     store = real_store
     original, copy = (with_bucket(new_cluster(1, *BUCKET_FLAGS), store, files_keep_ms=3000) for _ in range(2))
@@ -50,7 +50,6 @@ def test_a_copy_beside_its_original_changes_nothing_until_it_claims_the_bucket(r
             command("restore", tmp_path / "backup", "--data-dir", copy[1].data_dir, "--cluster", copy.peers[0])
         else:
             shutil.copytree(original[1].data_dir, copy[1].data_dir, ignore=shutil.ignore_patterns("*.tmp", "*.sock"))
-        if how == "cp and trust":
             command("trust", copy[1].data_dir)
         ada.share("hall", NEW)
         wait_offloaded(original, NEW)

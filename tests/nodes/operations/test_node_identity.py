@@ -127,7 +127,7 @@ def test_nodes_of_two_clusters_refuse_each_other(new_cluster: Callable[..., Clus
 
 @pytest.mark.sampled(3, group="lost directories")
 def test_nodes_of_two_epochs_refuse_each_other(new_cluster: Callable[..., Cluster]) -> None:
-    """The only voter goes on from a copy: its learner belongs to the life before, is told so, and joins anew."""
+    """The only voter begins a new epoch: its learner belongs to the life before, is told so, and joins anew."""
     cluster = new_cluster(1).start()
     voter = cluster[1]
     cluster.peers.append(f"http://{HOST}:{free_port()}")
@@ -142,10 +142,7 @@ def test_nodes_of_two_epochs_refuse_each_other(new_cluster: Callable[..., Cluste
     wait_for("the learner has it", lambda: learner.texts("general", consistency="local") == ["before"], 60)
     epoch = voter.get("/raft").json()["Epoch"]
     voter.stop()
-    copy = cluster.directory / "copy"
-    shutil.copytree(voter.data_dir, copy)
-    shutil.rmtree(voter.data_dir)
-    copy.rename(voter.data_dir)
+    (voter.data_dir / "life").write_text("damaged")
     voter.start()
     voter.wait_ready()
     assert voter.get("/raft").json()["Epoch"] > epoch

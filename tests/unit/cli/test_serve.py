@@ -197,6 +197,7 @@ def test_a_data_directory_is_made_for_its_owner_alone(started: list[NodeSettings
         "LOCK": "0o600",
         "hard-state": "0o600",
         "identity": "0o600",
+        "last-run": "0o600",
         "life": "0o600",
         "log": "0o700",
         "options.toml": "0o600",

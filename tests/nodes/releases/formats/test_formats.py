@@ -41,6 +41,7 @@ FORMATS = sorted(path.parent for path in Path(__file__).parent.glob("*/directory
 def unpack(made: Path, new_cluster: Callable[..., Cluster]) -> Cluster:
     cluster = new_cluster(1, "--segment-size", "1MiB")
     subprocess.run(["tar", "-xJf", made / "directory.tar.xz", "-C", cluster.directory], check=True)
+    command("trust", cluster[1].data_dir)
     return cluster
 
 
