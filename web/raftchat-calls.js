@@ -508,9 +508,12 @@ export class Calls {
     return this.#call("GET", "team/trash");
   }
 
-  /** Whoever makes a room private owns it. Only an empty room becomes public again. @param {string} room */
-  setPrivate(room, isPrivate = true) {
-    return this.#call("PUT", roomPath(room), { Private: isPrivate });
+  /**
+   * Whoever makes a room private owns it. Its people stay, or only those in `keep`. Only an empty room becomes public again.
+   * @param {string} room @param {boolean} [isPrivate] @param {{ keep?: string[] }} [options]
+   */
+  setPrivate(room, isPrivate = true, { keep } = {}) {
+    return this.#call("PUT", roomPath(room), { Private: isPrivate, Keep: keep });
   }
 
   /** @param {string} room */

@@ -17,7 +17,7 @@ const ends = [];
 afterEach(() => ends.splice(0).forEach((end) => end()));
 
 // The dialog, open, of a room that `facts(room, { all })` tells of.
-async function opened({ facts = async (room) => ({ ...VAULT, Name: room }), tryPolicy, role = "admin" } = {}) {
+async function opened({ facts = async (room) => ({ ...VAULT, Name: room }), users = [], tryPolicy, role = "admin" } = {}) {
   const store = new Store();
   store.setRoom("vault");
   Object.assign(store, { page: "room", account: { ID: 1, User: "root", Role: role } });
@@ -32,7 +32,8 @@ async function opened({ facts = async (room) => ({ ...VAULT, Name: room }), tryP
     setRetention: tryPolicy,
     rooms: async ({ prefix, all }) => ({ rooms: [await facts(prefix, { all })] }),
     trashRoom: remove.call,
-    setPrivate: (room, isPrivate = true) => access[isPrivate ? "make" : "open"].call(room),
+    roomPeople: async () => ({ Users: users }),
+    setPrivate: (room, isPrivate, ...more) => access[isPrivate ? "make" : "open"].call(room, ...more),
   };
   const settings = new RoomSettings({ store, session, chat, ask: ask.call }, FakeDialog);
   ends.push(() => settings.dialog.close());
@@ -129,4 +130,16 @@ test("what goes by a policy that was tried in a dialog that is closed by then is
   settings.dialog.close();
   await going.answer({ Messages: 0, Bytes: 0, Rooms: [], Truncated: false });
   assert.deepEqual(ask.calls, []);
+});
+
+test("a room that is made private keeps its people, except those who are unticked", async () => {
+  for (const [values, keep] of [[{ 0: "on", 1: "on" }, undefined], [{ 1: "on" }, ["bob"]], [{}, []]]) {
+    const facts = async (Name) => ({ ...VAULT, Name, Private: false, Messages: 3 });
+    const { settings, ask, access } = await opened({ facts, users: ["bob", "root", "ann"] });
+    settings.makePrivate();
+    await settled();
+    assert.match(ask.calls[0][1].explain, /cannot be made public again/);
+    await ask.answer(values);
+    assert.deepEqual(access.make.calls, [["vault", { keep }]]);
+  }
 });

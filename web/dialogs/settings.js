@@ -15,6 +15,7 @@ import { Form } from "../ui/form.js";
 import { PolicyForm } from "../ui/policy-form.js";
 import { html } from "../ui/render.js";
 import { Dialog } from "./dialog.js";
+import { othersIn, stayingFields, ticked } from "./staying.js";
 
 const REFRESH_MS = 3000; // no frame announces that retention has emptied a room
 
@@ -97,21 +98,30 @@ export class RoomSettings {
 
   async #change({ question, done, ...options }, call) {
     const { form } = this;
-    if (form.busy || !(await this.#app.ask(question, options))) return;
-    if (!(await form.run(call, done))) this.#load();
+    const answer = !form.busy && (await this.#app.ask(question, options));
+    if (answer && !(await form.run(() => call(answer), done))) this.#load();
   }
 
-  makePrivate() {
+  async makePrivate() {
     const { room } = this;
     const { session, chat } = this.#app;
+    let others = [];
+    if (this.known.facts && !(await this.form.run(async () => (others = await othersIn(this.#app, room))))) return;
+    if (room !== this.room || !this.dialog.open) return;
     const texts = {
       question: t("Make {room} private?", { room: this.#label }),
-      explain: t("Only you and the people you add will see the room and its messages."),
+      explain: sentences(
+        others.length
+          ? t("Only its members will see the room. Whoever you leave out loses their webhooks and saved messages there.")
+          : t("Only you and the people you add will see the room and its messages."),
+        this.known.facts?.Messages && t("A room with messages cannot be made public again."),
+      ),
+      more: others.length ? stayingFields(others) : null,
       yes: t("Make private"),
       done: t("{room} is now private.", { room: this.#label }),
     };
-    return this.#change(texts, async () => {
-      session.roleChanged(room, (await chat.setPrivate(room)).Role);
+    await this.#change(texts, async (values) => {
+      session.roleChanged(room, (await chat.setPrivate(room, true, { keep: ticked(others, values) })).Role);
     });
   }
 

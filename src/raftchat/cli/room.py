@@ -113,15 +113,22 @@ def create(url: str, name: str) -> None:
     output.echo(f"{name} is a public room.")
 
 
-@room.command(epilog=example("raft-chat room private board"))
+@room.command(epilog=example("raft-chat room private board", "raft-chat room private hiring --keep ann --keep bob"))
 @api.url_option
 @click.argument("name")
-def private(url: str, name: str) -> None:
-    """Make NAME a private room, with you as its owner."""
+@click.option("--keep", multiple=True, metavar="USER", help="Only USER and you stay in the room. May be repeated.")
+def private(url: str, name: str, keep: tuple[str, ...]) -> None:
+    """Make NAME a private room, with you as its owner.
+
+    If it is a public room, the people who are in it stay.
+    """
     with api.exit_on_error():
         lookalikes.refuse_lookalike(url, name)
-        api.send(url, _path(name), "PUT", {"Private": True})
+        answer = api.send(url, _path(name), "PUT", {"Private": True, **({"Keep": list(keep)} if keep else {})})
+        kept = api.require_object(url, answer).get("Kept")
     output.echo(f"{name} is private.")
+    if kept:
+        output.echo(f"Besides you, {kept} stayed in it. `raft-chat room members` lists them.")
 
 
 @room.command(epilog=example("raft-chat room public board"))

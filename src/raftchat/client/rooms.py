@@ -140,9 +140,12 @@ class RoomCalls(AddressCalls):
         """Take a public room away from an external person. For administrators."""
         await self._request("DELETE", f"{room_path(room)}/people/{segment(user)}")
 
-    async def set_private(self, room: str, private: bool = True) -> None:
-        """Make a room private and become its owner, or make an empty room public again."""
-        await self._request("PUT", room_path(room), json={"Private": private})
+    async def set_private(self, room: str, private: bool = True, *, keep: list[str] | None = None) -> None:
+        """Make a room private and become its owner, or make an empty room public again.
+
+        The people of a public room stay in it. With `keep`, only those named there do.
+        """
+        await self._request("PUT", room_path(room), json=only_given({"Private": private, "Keep": keep}))
 
     async def members(self, room: str) -> tuple[RoomMember, ...]:
         """The members of a private room."""

@@ -326,6 +326,8 @@ class FullStory(Story):
         by = pick((self.by, By(self._one_of(members), "::1")))
         return [
             access.make_private(pick((self.key, b"new")), self.by),
+            *[access.make_private(self.key, self.by, keep=pick((True, [self.other, self.account])))]
+            * (self.state.level >= access.KEEP_LEVEL),
             access.open_to_all(key, by),
             *(access.set_member(key, self.other, role, by) for role in access.RoomRole),
             access.remove_member(key, self._one_of(members), by),

@@ -90,7 +90,7 @@ SETTINGS = {
     # Rooms
     "CreateRoom": both(Brought("rooms/harvest/Kind", "public")),
     "MakePrivate OpenToAll": both(Brought("rooms/board/Kind", "private")),
-    "SetMember.role RemoveMember": both(Brought("rooms/board/Members/zoe/Owner")),
+    "SetMember.role RemoveMember MakePrivate.keep": both(Brought("rooms/board/Members/zoe/Owner")),
     "OpenDirect.accounts": both(Brought("rooms/direct/Members/yan")),
     "SetTopic.topic": both(Brought("rooms/harvest/Topic", "Pears · Ask")),
     "ChangeSettings.title ChangeOwnRoom.title": (LACKS, Brought("rooms/harvest/Title", "Harvest")),

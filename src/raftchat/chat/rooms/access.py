@@ -46,6 +46,7 @@ from raftchat.chat.rooms.access_commands import (
     SetMember,
 )
 from raftchat.chat.rooms.room import Room
+from raftchat.chat.rooms.visibility import people_of_public
 from raftchat.chat.values import Natural
 
 if TYPE_CHECKING:
@@ -164,7 +165,7 @@ class Access(Part):
             return "room_in_trash" if members_after is None else _change_in_trash(state, entry, members_after)
         was_private, was_vacant = key in self.rooms, self.is_vacant(key)
         members_before = len(self.rooms[key].members) if was_private else 0
-        refusal = self._change(entry, state.listed_room(key), state.accounts)
+        refusal = self._change(state, entry)
         if self.is_vacant(key) and not was_vacant:
             state.rooms.remove(state, key)
         elif was_vacant and key in self.rooms and not self.is_vacant(key):
@@ -176,9 +177,9 @@ class Access(Part):
             state.tell(Joined(key, given.account, entry))
         return refusal
 
-    def _change(self, entry: Entry, room: Room | None, accounts: Accounts) -> str | None:
-        key, time_ms = entry.key, entry.time_ms
-        given = RoomAct.parse(entry)
+    def _change(self, state: ChatState, entry: Entry) -> str | None:
+        key, time_ms, accounts = entry.key, entry.time_ms, state.accounts
+        given, room = RoomAct.parse(entry), state.listed_room(key)
         by = given.by
         requester = accounts.by_id.get(by)
         if requester is not None and requester.disabled:
@@ -191,7 +192,8 @@ class Access(Part):
         elif key in self.rooms and not self.rooms[key].maker:
             refusal = "room_direct"
         elif isinstance(given, MakePrivate):
-            refusal = self._make(key, time_ms, room, requester, is_admin=is_admin)
+            kept = _kept(state, key, given) if room is not None and key not in self.rooms else []
+            refusal = self._make(key, time_ms, room, requester, kept, is_admin=is_admin)
         elif key not in self.rooms:
             refusal = "room_not_found"
         elif (
@@ -217,7 +219,7 @@ class Access(Part):
         return None
 
     def _make(
-        self, key: bytes, time_ms: int, room: Room | None, requester: Account | None, *, is_admin: bool
+        self, key: bytes, time_ms: int, room: Room | None, requester: Account | None, kept: list[int], *, is_admin: bool
     ) -> str | None:
         if requester is None:
             return "forbidden"
@@ -232,8 +234,10 @@ class Access(Part):
             return refusal
         if private is not None:
             self._forget(key)
-        self._add(key, PrivateRoom(requester.id, time_ms, {requester.id: Member(RoomRole.OWNER, time_ms)}))
-        self._journal.note(AccessChanged(key, (requester.id,), private is None and room is not None))
+        members = dict.fromkeys(sorted(kept), Member(RoomRole.MEMBER, time_ms))
+        members[requester.id] = Member(RoomRole.OWNER, time_ms)
+        self._add(key, PrivateRoom(requester.id, time_ms, members))
+        self._journal.note(AccessChanged(key, tuple(members), private is None and room is not None))
         return None
 
     def _why_no_space(self, key: bytes, new_members: int) -> str | None:
@@ -401,6 +405,13 @@ class Access(Part):
                 raise ValueError(f"not a chat state: private room {name!r} has unknown or duplicate members")
             self._add(key, PrivateRoom(maker, made_ms, given))
         self._audit.of_members.extend(AuditRecord(*record) for record in elements(document, self.member, "Acts"))
+
+
+def _kept(state: ChatState, key: bytes, given: MakePrivate) -> list[int]:
+    """The accounts that stay in a public room which becomes private."""
+    if isinstance(given.keep, list):
+        return [id for id in given.keep if id in state.accounts.by_id and state.may_read(id, key)]
+    return people_of_public(state, key) if given.keep else []
 
 
 def _has_owner_without(members: Mapping[int, Member], target: Account, accounts: Accounts) -> bool:

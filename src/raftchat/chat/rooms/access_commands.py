@@ -12,6 +12,7 @@ from raftchat.chat.commands import Command
 from raftchat.chat.values import Positive, Requested
 
 KIND_ACCESS = 23
+KEEP_LEVEL = 7
 
 
 class RoomRole(StrEnum):
@@ -26,7 +27,9 @@ class RoomAct(Requested, tag_field="Act", kw_only=True):
     """The requester's, for the audit log."""
 
 
-class MakePrivate(RoomAct, tag="make"): ...
+class MakePrivate(RoomAct, tag="make"):
+    keep: bool | list[Positive] = False
+    """Who stays in a public room: all who are in it, or these accounts. From `KEEP_LEVEL` on."""
 
 
 class OpenToAll(RoomAct, tag="open"): ...
@@ -48,9 +51,9 @@ class Note(RoomAct, tag="note"):
     """From feature level 5 on."""
 
 
-def make_private(key: bytes, by: By) -> Command:
+def make_private(key: bytes, by: By, *, keep: bool | list[int] = False) -> Command:
     """Make the room private, with the requester as its owner."""
-    return MakePrivate(**requester(by)).command(key)
+    return MakePrivate(keep, **requester(by)).command(key)
 
 
 def open_to_all(key: bytes, by: By) -> Command:

@@ -14,6 +14,11 @@ def is_in_room(state: ChatState, account: int, key: bytes) -> bool:
     return state.may_read(account, key) and (key in state.access.rooms or state.my_rooms.record(account, key).joined)
 
 
+def people_of_public(state: ChatState, key: bytes) -> list[int]:
+    """The enabled accounts that have joined a public room."""
+    return [id for id, account in state.accounts.by_id.items() if not account.disabled and is_in_room(state, id, key)]
+
+
 def takes_part(state: ChatState, account: int, key: bytes) -> bool:
     """Whether it has used a public room, or was added to it. A new account or bot is in every one by default."""
     record, found = state.my_rooms.stored(account, key), state.accounts.by_id.get(account)

@@ -8,8 +8,8 @@ from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.bots import options
 from raftchat.chat.errors import Refused
 from raftchat.chat.rooms import direct, my_rooms, topics
-from raftchat.chat.rooms.access_commands import make_private, remove_member
-from raftchat.chat.rooms.visibility import is_in_room, takes_part
+from raftchat.chat.rooms.access_commands import KEEP_LEVEL, make_private, remove_member
+from raftchat.chat.rooms.visibility import is_in_room, people_of_public, takes_part
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.commits import commit_account_change, commit_change
 from raftchat.server.core.access.identity import require_current
@@ -89,10 +89,31 @@ async def create_public(services: Services, session: Session | None, room: bytes
         await commit_account_change(services, session, my_rooms.create_room(room))
 
 
-async def create_private(services: Services, caller: Caller, session: Session, room: bytes) -> None:
-    """Make a room private, with the session's account as its owner. The worker must have caught up. Raises Problem."""
-    refuse_account(services.replica.state, room)
-    await commit_account_change(services, session, make_private(room, caller.acting_as(session.account.id)))
+async def create_private(
+    services: Services, caller: Caller, session: Session, room: bytes, keep: list[str] | None = None
+) -> None:
+    """Make a room private, with the session's account as its owner. The worker must have caught up. Raises Problem.
+
+    `keep`: the names of those who stay in a public room. None: all who are in it.
+    """
+    state, own = services.replica.state, session.account.id
+    refuse_account(state, room)
+    staying: bool | list[int] = False
+    # The log refuses everybody else a name that is in use.
+    if session.account.is_admin and state.is_listed(room) and room not in state.access.rooms:
+        people = people_of_public(state, room) if keep is None else [_reader(services, room, name) for name in keep]
+        if others := sorted(set(people) - {own}):
+            await services.require_level(KEEP_LEVEL)
+            staying = keep is None or others
+    await commit_account_change(services, session, make_private(room, caller.acting_as(own), keep=staying))
+
+
+def _reader(services: Services, room: bytes, name: str) -> int:
+    """The ID of the named account, which may read the room. Raises Problem `account_not_found`."""
+    state = services.replica.state
+    if (account := state.accounts.resolve(name)) is None or not state.may_read(account.id, room):
+        raise Problem("account_not_found", f"No account {name[:80]!r} can read this room, so it cannot stay in it.")
+    return account.id
 
 
 async def add_colleague(services: Services, session: Session, room: bytes, account: Account) -> None:

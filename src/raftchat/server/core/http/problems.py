@@ -245,7 +245,7 @@ KINDS = {
         " `invalid_utf8`;\n"
         "- its files: `files_invalid`, `files_too_many`, `file_name_invalid`;\n"
         "- a poll: `question_…` and `options_…` with `missing`, `wrong_type` or `invalid`; `multiple_wrong_type`;\n"
-        "- a room: `users_invalid`; `topic_…` and `title_…` with `too_long` or `control_character`;"
+        "- a room: `users_invalid`, `keep_invalid`; `topic_…` and `title_…` with `too_long` or `control_character`;"
         " `title_invisible_character`;\n"
         "- your own rooms: `notify_invalid`, `read_id_invalid`, `notification_invalid`;\n"
         "- an account: `password_…` with `missing`, `wrong_type`, `too_short` or `too_long`; `newpassword_…`;\n"

@@ -54,6 +54,10 @@ _IN_TRASH = "Administrators can also do this while the room is in the trash."
 class Privacy(Shape):
     private: bool | UnsetType = UNSET
     create: Annotated[bool | UnsetType, Rule("`true`: create a public room.", yields_to="Private")] = UNSET
+    keep: Annotated[
+        list[str] | UnsetType,
+        Rule("Who stays, besides you, in a public room that becomes private. Default: all who are in it."),
+    ] = UNSET
 
     extra_schema: ClassVar[Json] = {
         "if": {"required": ["Private"]},
@@ -65,6 +69,7 @@ class RoomPrivacy(Shape):
     name: str
     private: bool
     role: Annotated[RoomRole | UnsetType, Rule("The client's role, if the room is private.")] = UNSET
+    kept: Annotated[int | UnsetType, Rule("How many others stayed in a room that was public, if any did.")] = UNSET
 
 
 class NewRoomMember(Shape):
@@ -85,14 +90,16 @@ class RoomMember(Shape):
         **api.answer(RoomPrivacy, "The room is public, or you are a member already"),
         **api.answer(RoomPrivacy, "Created; or private from now on, and you are its owner", status=201),
     },
-    errors=(400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
+    errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
         "With `Create`, everybody who may post under this name creates a public room. The room is listed until it is"
         " removed, even without messages. A private room stays as it is. A cluster has at most"
         f" {my_rooms.CREATED_MAX:,} created rooms and creates none beyond its `MaxRooms` (409 `too_many_rooms`)."
         " No new room may have an account's address, such as `@ada`, as its name (422 `room_is_person`).\n\n"
         'If the body also has `Private`, `Create` is ignored. `"Private":true` needs a name that is not in use (409'
-        " `room_in_use`); only administrators can make an existing public room private. Non-members are answered as if"
+        " `room_in_use`); only administrators can make an existing public room private. Its people become its"
+        " members. Whoever `Keep` leaves out loses their hooks, saved messages and marks there, and an unknown name in"
+        " it gets 404 `account_not_found`. Non-members are answered as if"
         " the room did not exist: reads get `[]` or 404, and lists and streams leave it out. But their posts get 403"
         " `room_private`.\n\n"
         '`"Private":false` is for owners and administrators, and works only while the room has no message (409'
@@ -113,6 +120,10 @@ async def _put_room(services: Services, scope: Scope, receive: Receive, send: Se
     private, create = given(privacy.private), given(privacy.create)
     if private is None and not create:
         raise missing("Private", body)
+    if privacy.keep is not UNSET and not private:
+        raise Problem(
+            "keep_invalid", 'Keep needs "Private":true: everybody can read a public room.', kind="invalid_body"
+        )
     session = session_of(scope)
     require_room(session, key)
     if services.auth == "open" and (private or not create):
@@ -120,7 +131,7 @@ async def _put_room(services: Services, scope: Scope, receive: Receive, send: Se
     await services.wait_current()
     refuse_external(session)
     if private:
-        response = await _make_private(services, scope, key, session)
+        response = await _make_private(services, scope, key, session, given(privacy.keep))
     elif create and (private is None or key not in services.replica.state.access.rooms):
         response = await _create(services, key, session)
     elif services.auth == "open":
@@ -140,7 +151,9 @@ async def _create(services: Services, key: bytes, session: Session | None) -> Re
     return _room_response(services, key, private=False, is_new=made)
 
 
-async def _make_private(services: Services, scope: Scope, key: bytes, session: Session | None) -> Response:
+async def _make_private(
+    services: Services, scope: Scope, key: bytes, session: Session | None, keep: list[str] | None
+) -> Response:
     if session is None:
         raise login_required()
     require_all_rooms(session)
@@ -149,7 +162,13 @@ async def _make_private(services: Services, scope: Scope, key: bytes, session: S
         access = services.replica.state.access
         if key in access.rooms and not access.is_vacant(key):
             raise Problem("room_private")
-        await create_private(services, caller_of(scope), session, key)
+        await create_private(services, caller_of(scope), session, key, keep)
+    elif keep is not None:
+        # A repeated request finds what it asked for. Any other must not look as if it had put somebody out.
+        kept = map(services.replica.state.accounts.resolve, keep)
+        if _members(services, key).keys() - {session.account.id, *(account.id for account in kept if account)}:
+            detail = "This room is private already, so Keep does not apply. Use DELETE /rooms/{room}/members/{user}."
+            raise Problem("keep_invalid", detail, kind="invalid_body")
     return _room_response(services, key, services.visibility.role(session, key), private=True, is_new=made)
 
 
@@ -157,7 +176,9 @@ def _room_response(
     services: Services, key: bytes, role: RoomRole | None = None, *, private: bool, is_new: bool = False
 ) -> Response:
     headers: Headers = [(b"location", b"/rooms/" + quote(key, safe="").encode())] if is_new else []
-    return json_response(services, RoomPrivacy(key.decode(), private, role or UNSET), 201 if is_new else 200, headers)
+    kept = len(_members(services, key)) - 1 if is_new and role else 0
+    privacy = RoomPrivacy(key.decode(), private, role or UNSET, kept or UNSET)
+    return json_response(services, privacy, 201 if is_new else 200, headers)
 
 
 async def _make_public(services: Services, scope: Scope, key: bytes, session: Session | None) -> Response:

@@ -116,7 +116,7 @@ def test_after_a_set_back_an_invite_opens_only_rooms_made_private_before_it(chat
     assert chat.create("plans", chat.ada).is_success
     older = chat.invite(Rooms=["plans"])
     chat.on_day(367)
-    assert chat.put(chat.ada, "plans").is_success
+    assert chat.ask("PUT", "/rooms/plans", chat.ada, {"Private": True, "Keep": []}).is_success
     chat.set_back()
     assert chat.joins("kim", older)
     assert chat.joins("lou", chat.invite(Rooms=["plans"]))

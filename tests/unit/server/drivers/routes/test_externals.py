@@ -196,7 +196,7 @@ def test_a_public_room_is_lost_with_each_of_its_ends(company, loss):
     assert company.must("GET", "/rooms", eve) == ["hall"]
     request = {
         "left": ("PUT", "/me/rooms/hall", eve, {"Joined": False}),
-        "private": ("PUT", "/rooms/hall", ada, {"Private": True}),
+        "private": ("PUT", "/rooms/hall", ada, {"Private": True, "Keep": []}),
         "removed": ("DELETE", "/rooms/hall", ada),
         "trashed": ("POST", "/rooms/hall/trash", ada),
     }[loss]

@@ -143,7 +143,7 @@ def test_creator_undoes_their_own_archiving_but_not_an_administrators(club, crea
 @pytest.mark.parametrize(
     "taking",
     [
-        ("PUT", "/rooms/chess", {"Private": True}),
+        ("PUT", "/rooms/chess", {"Private": True, "Keep": []}),
         ("PUT", "/rooms/chess/settings", {"Announcements": True}),
         ("DELETE", "/rooms/chess"),
     ],

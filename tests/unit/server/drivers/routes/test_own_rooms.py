@@ -105,7 +105,7 @@ def test_gone_is_gone(team: Team) -> None:
         *(remove_room(key, team.state.rooms[key].last_id) for key in (b"expired", b"kept")),
         account_commands.set_role(team.account("zoe"), Role.ADMIN, ADMIN),
     )
-    team.put(team.zoe, "closed")
+    team.ask("PUT", "/rooms/closed", team.zoe, {"Private": True, "Keep": []})
     team.take_out("yan")
     assert team.mine("Starred") == {"kept": True}
     for room in ("removed", "vault"):

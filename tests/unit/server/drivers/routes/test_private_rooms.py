@@ -201,7 +201,7 @@ def test_a_public_room_that_becomes_private_falls_silent_for_all_who_watched_it(
     problem(house.put(house.bob, "hall"), 409, "room_in_use", retryable=False)
     with house.socket() as everything, house.socket(house.bob, "?room=hall") as named, house.socket(root) as owner:
         house.wait_subscribed(3)
-        assert house.put(root, "hall").status_code == 201
+        assert house.ask("PUT", "/rooms/hall", root, {"Private": True, "Keep": []}).status_code == 201
         house.post(root, "closed talk", room="hall")
         gone = {"RoomName": "hall", "Role": None}
         assert frames(everything) == frames(named) == [gone]

@@ -99,7 +99,7 @@ def test_invite_to_rooms_in_the_trash_gives_access_once_they_are_restored(team, 
 def test_invite_gives_no_room_that_became_private_after_it(team):
     invite = team.must("POST", "/invites", team.ada, EXTERNAL | {"Rooms": ["hall"]})
     team.office.wait(1)
-    team.must("PUT", "/rooms/hall", team.ada, {"Private": True})
+    team.must("PUT", "/rooms/hall", team.ada, {"Private": True, "Keep": []})
     move(team, "trash")
     new = team.account("new", Invite=invite["URL"][-32:])
     move(team, "restore")
