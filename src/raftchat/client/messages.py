@@ -58,7 +58,7 @@ class MessageCalls(AddressCalls):
         thread_only: bool = False,
         files: Sequence[File] = (),
         layout: Layout = (),
-        keep_unread: bool = False,
+        keep_unread: bool | None = None,
         require_thread: bool = False,
         link_preview: str | None = None,
         create: bool = True,
@@ -76,7 +76,7 @@ class MessageCalls(AddressCalls):
         thread_only: bool = False,
         files: Sequence[File] = (),
         layout: Layout = (),
-        keep_unread: bool = False,
+        keep_unread: bool | None = None,
         require_thread: bool = False,
         link_preview: str | None = None,
         create: bool = True,
@@ -94,7 +94,7 @@ class MessageCalls(AddressCalls):
         thread_only: bool = False,
         files: Sequence[File] = (),
         layout: Layout = (),
-        keep_unread: bool = False,
+        keep_unread: bool | None = None,
         require_thread: bool = False,
         link_preview: str | None = None,
         create: bool = True,
@@ -103,7 +103,7 @@ class MessageCalls(AddressCalls):
 
         `room` may be `@bob` or `#general`: see `resolve_room`. A first post creates its room, unless `create` is False.
         With `thread_only`, a reply stays in its thread and does not make the room unread. `layout`: a bot's buttons.
-        With `keep_unread`, a reply does not mark its thread as read for your account.
+        With `keep_unread=False`, a reply marks its thread as read for your account. That is the default after a login.
         A reply to a deleted message goes to the room. With `require_thread`, it is refused with `message_not_found`.
         `link_preview`: a token from `fetch_link_preview`. If it is stale, the message goes without a preview.
         Or a link of the text: then the message gets its preview a moment later.
@@ -115,7 +115,7 @@ class MessageCalls(AddressCalls):
             "User": user,
             "ReplyTo": reply_to,
             "ThreadOnly": thread_only or None,
-            "KeepUnread": keep_unread or None,
+            "KeepUnread": keep_unread,
             "RequireThread": require_thread or None,
             "Files": [file.to_json() for file in files] or None,
             "Layout": list(layout) or None,

@@ -152,7 +152,11 @@ class Threads(TablePart, ThreadRows):
                 # also goes to the room, was scheduled, or has `KeepUnread`.
                 has_read = is_quiet = fields.get("ThreadOnly") is True
                 if keeps_unread and ("Scheduled" in fields or "KeepUnread" in fields):
-                    has_read = is_quiet and members_of(fields).keys().isdisjoint(("Scheduled", "KeepUnread"))
+                    has_read = (
+                        is_quiet
+                        and fields.get("KeepUnread") is not True  # Most replies of programs end here.
+                        and members_of(fields).keys().isdisjoint(("Scheduled", "KeepUnread"))
+                    )
                 if shared := add_reply(key, root, reply, is_quiet, followers, author if has_read else 0):
                     self._note_shared(key, shared)
             except Exception as error:

@@ -10,6 +10,7 @@ from collections.abc import Container
 from types import MappingProxyType
 from typing import Any, NamedTuple
 
+from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.attention.threads import KEEP_UNREAD_LEVEL
 from raftchat.chat.attention.threads import LEVEL as THREADS_LEVEL
@@ -146,7 +147,7 @@ def conversation_members(
                 raise upgrade_pending()
             members["ThreadOnly"] = True
         # During an upgrade the reply matters more than its author's read mark.
-        if body.get("KeepUnread") is True and state.level >= KEEP_UNREAD_LEVEL:
+        if _keeps_unread(state, session, room, body) and state.level >= KEEP_UNREAD_LEVEL:
             members["KeepUnread"] = True
         with reading():
             Following.of(services).begin_to_reply(room, root)
@@ -160,6 +161,16 @@ def conversation_members(
         people = services.visibility.people(session)
         members["Mentions"] = mentions_of(state, room, text, quotes_too=mentioning is not None, only=people)
     return members
+
+
+def _keeps_unread(state: ChatState, session: Session | None, room: bytes, body: dict[str, Any]) -> bool:
+    """Whether a reply gets `KeepUnread`. A program's does by default: it is no sign that the thread was seen."""
+    if type(wish := body.get("KeepUnread")) is bool:
+        return wish
+    # Only a reply that stays in its thread moves the mark, and a restricted room can make it stay. A scheduled
+    # message, whose session has no ID, never moves it.
+    may_mark = body.get("ThreadOnly") is True or room in state.room_settings.restricted
+    return may_mark and session is not None and session.kind is SessionKind.API and session.id > 0
 
 
 def mentions_of(

@@ -23,8 +23,8 @@ from raftchat.slack_text.emoji_names import emoji_of
 
 _MESSAGE = Rule(lambda config: f"Markdown, at most {config.message_size_max_bytes:,} bytes. @name notifies a person.")
 _KEEP_UNREAD = Rule(
-    "With ReplyTo. A reply marks its thread as read for your account. true: the thread stays unread, and in the inbox,"
-    " for a person who has not seen it."
+    "With ReplyTo. false: the whole thread leaves your account's unread inbox, also mentions that you have not fetched."
+    " Use that only if you were asked to."
 )
 _KEY = Rule(
     lambda config: (
@@ -39,7 +39,7 @@ class _Post(Shape):
     message: Annotated[str, _MESSAGE]
     reply_to: Annotated[Id | UnsetType, Rule("The ID of a message in this room, to reply in its thread.")] = UNSET
     thread_only: Annotated[bool, Rule("With ReplyTo. false: the reply is also shown in the room.")] = True
-    keep_unread: Annotated[bool, _KEEP_UNREAD] = False
+    keep_unread: Annotated[bool, _KEEP_UNREAD] = True
     key: Annotated[Annotated[str, Meta(min_length=1, max_length=200)] | UnsetType, _KEY] = UNSET
 
 

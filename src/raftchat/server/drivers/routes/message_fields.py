@@ -22,8 +22,8 @@ def posted_schemas() -> dict[str, Json]:
         },
         "ThreadOnly": {"description": "`true`, with `ReplyTo`: the reply stays in its thread. Otherwise left out."},
         "KeepUnread": {
-            "description": "`true`, with `ReplyTo`: the reply does not mark its thread as read for its author. For"
-            " replies that nobody sends at this moment. Left out until all nodes run 0.5.0."
+            "description": "With `ThreadOnly`. `false`: the reply marks its whole thread as read for its author."
+            " `true`: it does not. The default is `true` for API tokens and bots, and `false` for a login."
         },
         "Files": GIVEN_FILES,
         "LinkPreview": {

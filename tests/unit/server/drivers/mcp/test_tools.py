@@ -44,8 +44,8 @@ def test_a_reply_and_a_reaction_appear_in_room_thread_search_and_inbox(office: O
     assert "Reactions" not in office.ask("GET", f"/rooms/hall/messages/{root}").json()
 
 
-@pytest.mark.parametrize(("more", "unread"), [({}, []), ({"KeepUnread": True}, ["What now, @yan?"])])
-def test_a_reply_marks_its_thread_read_unless_keep_unread_is_set(office: Office, more, unread) -> None:
+@pytest.mark.parametrize(("more", "unread"), [({"KeepUnread": False}, []), ({}, ["What now, @yan?"])])
+def test_a_reply_leaves_its_thread_unread_unless_keep_unread_is_false(office: Office, more, unread) -> None:
     office.commit(raise_level(KEEP_UNREAD_LEVEL))
     root = office.call(office.zoe, "post", RoomName="hall", Message="Lunch?")["ID"]
     asked = office.call(office.zoe, "post", RoomName="hall", Message="What now, @yan?", ReplyTo=root)["ID"]
