@@ -1,8 +1,9 @@
-// A photo loses its position, and nothing else.
+// A photo or a video loses its position, and nothing else.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
+import { crc32 } from "node:zlib";
 
 import { withoutLocation } from "../../web/files/location.js";
 import { DEEP } from "./deep.mjs";
@@ -24,15 +25,55 @@ test("only the directory of the position changes, in each container", async () =
   }
 });
 
-test("XMP and the clip of a motion photo are blanked", async () => {
-  const text = (a, b, c) => `<r exif:GPSLatitude="${a}" t:Make="m"><exif:GPSLongitude>${b}</exif:GPSLongitude>\xa9xyz\0\0\0\0${c}/`;
-  assert.deepEqual(await cleaned(bytes(text("1,3N", "1,5W", "+1.5-1.9"))), bytes(text("    ", "    ", "        ")));
+const PLACE = "+48.8577+002.2950/";
+const number = (value) => Buffer.from(Uint32Array.of(value).buffer).reverse();
+const box = (type, ...parts) => bytes(number(8 + bytes(...parts).length), type, ...parts);
+const moov = (...boxes) => box("moov", box("mvhd", "header"), ...boxes);
+const item = (type, value) => box(type, box("data", number(1), number(0), value));
+const xmp = (place) => `<r exif:GPSLatitude="${place}" t:Make="m"><exif:GPSLongitude>${place}</exif:GPSLongitude>`;
+const keyed = (version, place) => box(
+  "meta", version, box("hdlr", "mdta"),
+  box("keys", number(0), number(2), box("mdta", "com.apple.quicktime.make"), box("mdta", "com.apple.quicktime.location.ISO6709")),
+  box("ilst", item(number(1), "Apple"), item(number(2), place)),
+);
+// Each gives its boxes with the position, or as they must be afterwards.
+const text = (has) => (has ? PLACE : " ".repeat(PLACE.length));
+const own = (type, has) => (has ? box(type, PLACE) : box("free", Buffer.alloc(PLACE.length)));
+const MOVIES = {
+  iPhone: (has) => moov(keyed("", text(has))),
+  "an iPhone's track": (has) => moov(box("trak", keyed("", text(has)))),
+  Android: (has) => moov(box("udta", own("\xa9xyz", has), box("name", "kept"))),
+  "3GPP": (has) => moov(box("udta", own("loci", has))),
+  "a list in MP4": (has) => moov(box("udta", box("meta", number(0), box("ilst", item("\xa9xyz", text(has)), item("\xa9nam", "kept"))))),
+  "keys in MP4": (has) => moov(box("udta", keyed(number(0), text(has)))),
+  XMP: (has) => box("uuid", xmp(text(has))),
+};
+// Its size has 64 bits, and its frames happen to look like a position.
+const FRAMES = bytes(number(1), "mdat", number(0), number(16 + 34), box("udta", own("\xa9xyz", true)));
+
+for (const [name, made] of Object.entries(MOVIES)) {
+  test(`a video loses only its position, before or behind its frames: ${name}`, async () => {
+    for (const order of [(has) => [made(has), FRAMES], (has) => [FRAMES, made(has)]]) {
+      const movie = (has) => bytes(box("ftyp", "qt  "), ...order(has));
+      assert.deepEqual(await cleaned(movie(true)), movie(false));
+      assert.equal(await cleaned(movie(false)), null);
+      for (let size = 0; size < movie(true).length; size += 5) assert.equal((await cleaned(movie(true).subarray(0, size)))?.length ?? size, size);
+    }
+  });
+}
+
+test("a photo's XMP and the clip of a motion photo are blanked, but no other kind of file is", async () => {
+  const photo = (has) => bytes("\xff\xd8\xff", xmp(text(has)), box("ftyp", "mp42"), MOVIES.Android(has));
+  assert.deepEqual(await cleaned(photo(true)), photo(false));
+  assert.equal(await cleaned(bytes(xmp(PLACE))), null);
 });
 
-test("a PNG loses the chunks that have it", async () => {
-  const chunk = (type, data) => bytes(`\0\0\0${String.fromCharCode(data.length)}${type}`, data, "crc.");
+test("a PNG keeps its orientation, with a valid checksum, and loses the chunks that cannot be blanked", async () => {
+  const chunk = (type, data) => bytes(number(data.length), type, data, number(crc32(bytes(type, data))));
   const png = (...chunks) => bytes("\x89PNG\r\n\x1a\n", chunk("IHDR", "h"), ...chunks, chunk("tEXt", "Title\0a"), chunk("IEND", ""));
-  assert.deepEqual(await cleaned(png(chunk("eXIf", JPEG.subarray(TIFF, PIXELS)), chunk("zTXt", "Raw profile type exif\0z"))), png());
+  const exif = (jpeg) => chunk("eXIf", jpeg.subarray(TIFF, PIXELS));
+  assert.deepEqual(await cleaned(png(exif(JPEG), chunk("zTXt", "Raw profile type exif\0z"))), png(exif(await cleaned(JPEG))));
+  assert.deepEqual(await cleaned(png(chunk("tEXt", "exif:GPSLatitude\x0048/1"), chunk("iTXt", "XML:com.adobe.xmp\0\x01\0\0\0z"))), png());
   assert.equal(await cleaned(png()), null);
 });
 

@@ -19,7 +19,7 @@ export const fileButton = (sign, label, run) => iconButton({ sign, label, run })
 function statusOf({ Size, KeepsLocation }, { state, problem, progress, located, isUnreadable }) {
   if (state === "failed") return html`<span class="bad" role="alert">${errorText(problem)}</span>`;
   if (isUnreadable && !problem) return html`<span role="status">${t("Others will see a download instead of a picture")}</span>`;
-  if (state !== "sending") return sizeText(Size) + (located ? ` · ${KeepsLocation ? /* Translators: Of a photo: the GPS position where it was taken. */ t("location included") : t("location removed")}` : "");
+  if (state !== "sending") return sizeText(Size) + (located ? ` · ${KeepsLocation ? /* Translators: Of a photo or a video: the GPS position where it was taken. */ t("location included") : t("location removed")}` : "");
   if (problem) return sentences(errorText(problem), t("Trying again…"));
   // Translators: The progress of an upload: "40% of 2.5 MiB".
   return progress < 1 ? t("{percent}% of {size}", { percent: numberText(Math.floor(progress * 100)), size: sizeText(Size) }) : t("Saving…");

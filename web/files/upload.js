@@ -17,6 +17,7 @@ export class Upload {
   located = null; // the Blob as it was attached, if it tells where it was taken
   isUnreadable = false; // it is a picture, but only to programs other than this browser
   hashes = null; // { Hash, Size, Preview, Thumbnail } once it is done
+  original; // a promise of the Blob as it was attached
   #name;
   #io;
   #prepared;
@@ -25,6 +26,7 @@ export class Upload {
   // bytes: a promise of the Blob, or of nothing. io: examine(blob), shrink(preview), upload(blob, options), changed().
   constructor(file, bytes, io) {
     this.#name = file.Name;
+    this.original = bytes;
     this.#io = io;
     this.#prepared = this.#prepare(file, bytes);
   }
@@ -37,7 +39,7 @@ export class Upload {
     }
     const isPicture = isPhoto({ name: file.Name, type: original.type });
     // If it cannot be read, its upload fails too, and says so.
-    const cleaned = isPicture ? await withoutLocation(original).catch(() => null) : null;
+    const cleaned = await withoutLocation(original).catch(() => null);
     const blob = file.KeepsLocation ? original : (cleaned ?? original);
     const examined = await this.#io.examine(blob);
     const { preview, ...size } = examined ?? {};

@@ -19,6 +19,7 @@ from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.access.rights import require_all_rooms
 from raftchat.server.core.feeds.pictures import PictureFeed
 from raftchat.server.core.files.download import Download
+from raftchat.server.core.files.location import without_location
 from raftchat.server.core.files.receiving import receiving
 from raftchat.server.core.files.rights import readable_file
 from raftchat.server.core.files.shapes import HASH, RAW_BODY, download
@@ -36,7 +37,7 @@ _DELETE_ERRORS = (400, 401, 403, 409, 503, 507)
 
 
 def formats(config: Config) -> str:
-    return f"Send a PNG, JPEG, GIF or WebP of at most {format_size(config.picture_max_bytes)}."
+    return f"Send a PNG, JPEG, GIF or WebP of at most {format_size(config.picture_max_bytes)}. Its location is removed."
 
 
 @api.Route(
@@ -153,15 +154,20 @@ async def _delete_logo(services: Services, request: Request) -> Response:
 async def stored_picture(
     services: Services, request: Request, manager: Manager | None, audited: tuple[str, str]
 ) -> AsyncIterator[tuple[str, int]]:
-    """Digest and size of the body, which a majority stores. Commit its command inside. Raises Problem.
+    """Digest and size of the body without its location, which a majority stores.
 
-    `audited`: what the manager does, and to what.
+    Commit its command inside. Raises Problem. `audited`: what the manager does, and to what.
     """
     scope = request.scope
     async with receiving(services, scope, request.receive, services.config.picture_max_bytes) as upload:
-        file = await upload.whole_body(UNNAMED)
-        if picture_type(file.head) is None:
+        picture = bytearray()
+        async for data in upload.body():
+            picture += data
+        if picture_type(bytes(picture)) is None:
             raise Problem("picture_invalid")
+        file = upload.begin_file(UNNAMED, upload.content_type)
+        await file.add(without_location(bytes(picture)))
+        await file.finish()
         if manager is not None:
             await manager.audit(services, *audited, {"Hash": file.digest})
         await store_on_majority(services, [file])
