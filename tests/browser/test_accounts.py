@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 
 import httpx2
@@ -14,6 +15,12 @@ from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import PASSWORD, register, token_of
 from tests.support.plain import NO_TLS
 from tests.support.waiting import wait_for
+
+STORED_FILES = """() => new Promise((resolve) => {
+  indexedDB.open("raft-chat.files").onsuccess = ({ target: { result } }) => {
+    result.transaction("blobs").objectStore("blobs").count().onsuccess = ({ target }) => resolve(target.result);
+  };
+})"""
 
 
 def cookies(context: BrowserContext) -> list[dict[str, object]]:
@@ -180,11 +187,8 @@ def test_a_login_that_ends_loses_neither_draft_nor_what_was_to_be_sent(page: Pag
 
 
 @pytest.mark.sampled(group="medium")
-def test_what_somebody_wrote_who_has_logged_out_is_there_for_nobody_else_and_waits_for_him(
-    page: Page, node: Node
-) -> None:
-    for user in ("Ada", "Bob"):
-        register(node, user)
+def test_a_logout_erases_drafts_files_and_unsent_messages_of_all_tabs(page: Page, node: Node) -> None:
+    register(node, "Ada")
     other = visit(page.context.new_page(), node, "/#/ops")
     log_in(page, node, "Ada")
     page.goto(f"{node.url}/#/general")
@@ -194,34 +198,22 @@ def test_what_somebody_wrote_who_has_logged_out_is_there_for_nobody_else_and_wai
     for each in (page, other):
         each.fill("#message", "a draft")
     expect(page.locator(".pending.sending")).to_have_count(1)
+    with other.expect_file_chooser() as chooser:
+        other.click("#room-page .attach")
+    chooser.value.set_files({"name": "unsent.txt", "mimeType": "text/plain", "buffer": b"x"})
+    wait_for("the file is stored", lambda: page.evaluate(STORED_FILES) == 1)
 
-    def log_out() -> None:
-        open_account(page)
-        page.get_by_role("button", name="Log out").click()
-
-    log_out()
-    expect(page.locator("#confirm-explain")).to_contain_text("stay in this browser until you log in here again")
+    open_account(page)
+    page.get_by_role("button", name="Log out").click()
+    expect(page.locator("#confirm-explain")).to_contain_text(re.compile("erases your drafts.*general.*ops"))
     page.click("#confirm-yes")
-    expect(page.locator("#title")).to_have_text("general")
     for each in (page, other):
         expect(each.locator("#to-account")).to_have_text("Log in")
         expect(each.locator("#message")).to_have_value("")
     expect(page.locator(".pending")).to_have_count(0)
-    log_in(page, node, "Bob")
-    page.goto(f"{node.url}/#/general")
-    for each in (page, other):
-        expect(each.locator("#to-account")).to_have_text("Bob")
-        expect(each.locator("#message")).to_have_value("")
-    expect(page.locator(".pending")).to_have_count(0)
-    log_out()
-    expect(page.locator("#to-account")).to_have_text("Log in")
-    page.unroute("**/rooms/general")
-    log_in(page, node, "Ada")
-    page.goto(f"{node.url}/#/general")
-    for each in (page, other):
-        expect(each.locator("#message")).to_have_value("a draft")
-    expect(page.locator(".message[data-id] .text")).to_have_text(["unsent"])
-    assert node.texts("general") == ["unsent"]
+    other.close()
+    wait_for("the file is erased", lambda: page.evaluate(STORED_FILES) == 0)
+    assert not re.search("draft|unsent", page.evaluate("JSON.stringify([localStorage, sessionStorage])"))
 
 
 @pytest.fixture

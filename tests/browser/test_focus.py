@@ -135,7 +135,9 @@ def test_a_login_that_ends_elsewhere_takes_nothing_from_whoever_writes(page: Pag
     other = visit(page.context.new_page(), node, "/#//account")
     expect(other.locator("#to-account")).to_have_text("Ada")
     page.keyboard.type("half a sen")
+    other.wait_for_function("JSON.stringify(localStorage).includes('half a sen')")
     other.get_by_role("button", name="Log out").click()
+    other.click("#confirm-yes")
     expect(page.locator("#to-account")).to_have_text("Log in")
     expect(page.locator("#message")).to_be_focused()
 

@@ -3,10 +3,12 @@
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 
-import { writeDraft, readDraft } from "../../web/state/drafts.js";
+import { logOut } from "../../web/frame/log-out.js";
+import { writeDraft, writeEdit, readDraft } from "../../web/state/drafts.js";
 import { StoredOutbox } from "../../web/state/outbox.js";
 import { Owner, storedOwner } from "../../web/state/owner.js";
 import { RaftChat } from "../../web/raftchat.js";
+import { write } from "../../web/state/storage.js";
 import { Store } from "../../web/state/store.js";
 import { fakeStorage, World } from "./fakes.mjs";
 
@@ -55,11 +57,14 @@ function open(name) {
 }
 const NOTHING = ["", []];
 
-test("what an account has written is there for nobody else after it logged out, and for itself when it is back", async () => {
+test("a logout erases what the account has written, and so does the login of another", async () => {
   const tab = open("one");
   await tab.logIn(ADA);
-  const { key } = tab.write("ada");
+  tab.write("ada");
+  for (const name of ["room", "emoji", "rooms.seen.7", "changes.7", "edit.7/r", "attached.7.r", "of-a-later-feature"]) write(name, "ada's");
+  write("theme", "dark");
   await tab.logOut();
+  assert.deepEqual(Object.fromEntries(stored), { "raft-chat.owner": "0", "raft-chat.theme": '"dark"' });
   assert.deepEqual(tab.shown(), NOTHING);
   assert.deepEqual(open("one").shown(), NOTHING);
   await tab.logIn(BOB);
@@ -67,15 +72,52 @@ test("what an account has written is there for nobody else after it logged out, 
   tab.write("bob");
   // As somebody else, without a word of farewell.
   await tab.logIn(ADA);
-  assert.deepEqual(tab.shown(), ["draft of ada", ["ada"]]);
+  assert.deepEqual(tab.shown(), NOTHING);
+  assert.doesNotMatch([...stored.values()].join(), /bob/);
+});
+
+test("an ended login's text waits for its account, and is erased when somebody else logs in", async () => {
+  const tab = open("one");
+  await tab.logIn(ADA);
+  const { key } = tab.write("ada");
+  write("room", "ada's room");
+  await tab.hearEnd();
   const again = open("one");
+  await again.logIn(ADA);
   assert.deepEqual(again.shown(), ["draft of ada", ["ada"]]);
-  await again.world.settle();
-  assert.equal(again.world.request.headers["Idempotency-Key"], key);
-  again.world.request.answer(201, { ID: 3 });
-  await again.world.settle();
+  assert.equal(again.chat.entries[0].key, key);
+  await again.hearEnd();
   await again.logIn(BOB);
-  assert.deepEqual(again.shown(), ["draft of bob", ["bob"]]);
+  assert.doesNotMatch([...stored.values()].join(), /ada/);
+});
+
+test("a tab that has not heard of a logout stores nothing more of the account, and erases no guest's later draft", async () => {
+  const [one, two] = [open("one"), open("two")];
+  for (const each of [one, two]) await each.logIn(ADA);
+  await one.logOut();
+  two.write("ada");
+  assert.doesNotMatch([...stored.values()].join(), /ada/);
+  writeDraft(0, "2027//thread-5", "guest");
+  await two.hearEnd();
+  assert.equal(readDraft(0, "2027//thread-5"), "guest");
+});
+
+test("a logout asks about drafts, edits and unsent messages, and waits for the answer", async () => {
+  const tab = open("one");
+  await tab.logIn(ADA);
+  const run = async (answer) => {
+    const done = [];
+    const ask = async (_, { explain }) => done.push(explain.replace(/.*: |[\u2066-\u2069]/g, "")) && answer;
+    await logOut({ store: tab.store, chat: { logout: () => done.push("out") }, ask });
+    return done;
+  };
+  writeEdit(ADA.ID, "untouched", { id: 3, text: "a", original: "a" });
+  assert.deepEqual(await run(false), ["out"]);
+  writeDraft(ADA.ID, "board//thread-5", "secret");
+  writeEdit(ADA.ID, "hall", { id: 3, text: "b", original: "a" });
+  tab.chat.send({ room: "ops", text: "unsent" });
+  assert.deepEqual(await run(false), ["board, ops and hall"]);
+  assert.deepEqual(await run(true), ["board, ops and hall", "out"]);
 });
 
 test("a login that merely ended leaves everything where it was, also after a reload", async () => {
@@ -93,12 +135,11 @@ test("what a guest has written goes with whoever logs in, and stays his", async 
   await tab.logIn(ADA);
   assert.deepEqual(tab.shown(), ["draft of guest", ["guest"]]);
   writeDraft(tab.store.owner, "r", readDraft(tab.store.owner, "r"));
+  // Neither of two drafts is lost.
+  write("draft.r", "later");
+  assert.deepEqual(tab.shown(), ["draft of guest\nlater", ["guest"]]);
   await tab.logOut();
   assert.deepEqual(tab.shown(), NOTHING);
-  // Neither of two drafts is lost.
-  writeDraft(0, "r", "later");
-  await tab.logIn(ADA);
-  assert.deepEqual(tab.shown(), ["draft of guest\nlater", ["guest"]]);
 });
 
 test("what a closed tab has left is not taken over for somebody who has logged out meanwhile", async () => {
@@ -126,7 +167,7 @@ test("who logs out in one tab has done so in all", async () => {
   await two.hearEnd();
   for (const each of [one, two]) assert.deepEqual(each.shown(), NOTHING);
   await two.logIn(ADA);
-  assert.deepEqual(two.shown(), ["draft of ada", ["ada"]]);
+  assert.deepEqual(two.shown(), NOTHING);
 });
 
 test("a tab that hears of a logout with the storage as it was before does not undo it", async () => {

@@ -5,6 +5,7 @@ import { test } from "node:test";
 
 import { pollView } from "../../web/polls/card.js";
 import { Votes } from "../../web/polls/votes.js";
+import { eraseAll } from "../../web/state/erasing.js";
 
 const valuesIn = (view) => (Array.isArray(view) ? view.flatMap(valuesIn) : view?.strings ? valuesIn(view.values) : [view]);
 
@@ -31,6 +32,7 @@ function offline(t, { isFull = false } = {}) {
   const stored = new Map();
   const setItem = (name, value) => (isFull ? assert.fail("full") : stored.set(name, value));
   globalThis.localStorage = { getItem: (name) => stored.get(name) ?? null, setItem, removeItem: (name) => stored.delete(name) };
+  Object.defineProperties(localStorage, { length: { get: () => stored.size }, key: { value: (n) => [...stored.keys()][n] } });
   t.mock.timers.enable({ apis: ["setTimeout", "Date"] });
   return { problem: OFFLINE, sent: [], stored };
 }
@@ -55,7 +57,7 @@ test("a waiting vote is not sent for another account, and is gone after a logout
   await own.votes.cast("hall", POLL, "1️⃣", true);
   net.problem = null;
   await tab(net, 2).listeners.hello();
-  own.listeners.logout();
+  eraseAll();
   assert.deepEqual([net.sent, net.stored.size], [[], 0]);
 });
 

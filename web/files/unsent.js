@@ -61,6 +61,13 @@ export class UnsentFiles {
     });
     // An upload counts only for the account that made it.
     store.on("owner", () => this.#uploads.forEach((upload) => upload.reset()));
+    let owner = store.owner;
+    store.on("erased", () => {
+      // A guest's files pass to the account that logs in.
+      if (owner) this.#unstoredDrafts.clear();
+      this.#sweep(owner ? 0 : YOUNG_MS);
+      owner = store.owner;
+    });
     this.#io.changed();
     this.#sweep();
   }
@@ -152,7 +159,7 @@ export class UnsentFiles {
     return new Set([...stored(DRAFT_FILES), ...this.#unstoredDrafts.values(), ...posts].flat().map(({ Local }) => Local));
   }
 
-  async #sweep() {
+  async #sweep(youngMs = YOUNG_MS) {
     const used = this.#inUse();
     for (const [id, upload] of this.#uploads) {
       if (used.has(id)) continue;
@@ -162,7 +169,7 @@ export class UnsentFiles {
       this.#blobs.remove(id);
     }
     for (const id of (await this.#blobs.ids()) ?? []) {
-      if (!used.has(id) && Date.now() - parseInt(id, 10) > YOUNG_MS) this.#blobs.remove(id);
+      if (!used.has(id) && Date.now() - parseInt(id, 10) >= youngMs) this.#blobs.remove(id);
     }
   }
 }

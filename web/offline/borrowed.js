@@ -1,7 +1,7 @@
 // The choice that this browser keeps nothing beyond its open tabs, not even the login. It belongs to the browser, and
 // outlasts a logout. state/storage.js then stores in the tab.
 
-import { forgetTab, isBorrowed, names, read, storedAs, write } from "../state/storage.js";
+import { isBorrowed, names, read, storedAs, write, writerOf } from "../state/storage.js";
 import { browserTabs } from "../state/tab.js";
 import { t } from "../text/i18n.js";
 import { html } from "../ui/render.js";
@@ -13,15 +13,12 @@ const COOKIE = "raft-chat-borrowed"; // makes the server send login cookies that
 const TAB = storedAs(BORROWED); // the name to which all tabs answer, and the key that marks a tab through a reload
 const RETRY_MS = 2000;
 
-/** Returns the account whose unsent work a stored value is, or 0. @param {string} name */
-const writerOf = (name) => Number(/^(?:draft|edit|reply|attached|changes)\.(\d+)\b/.exec(name)?.[1] ?? read(name, {}).owner ?? 0);
-
 /** Returns the checkbox. @param {Pick<App, "store" | "chat">} app */
 export function borrowedSwitch({ store, chat }) {
   const choose = (/** @type {{ target: HTMLInputElement }} */ { target }) => {
     write(BORROWED, target.checked || null);
     // Writing moves a value. What other accounts have left may be that of the device's owner.
-    for (const name of names("")) if ([0, store.account?.ID].includes(writerOf(name))) write(name, read(name, null));
+    for (const name of names("")) if ([0, store.account?.ID].includes(writerOf(name, read(name, null)))) write(name, read(name, null));
     // The other place that has this checkbox must follow too.
     store.changed("team");
     // This replaces the login's cookie. If it fails, the next visit still ends the login.
@@ -58,13 +55,6 @@ function followChoice({ store }) {
   store.on("team", follow);
   addEventListener("storage", ({ key }) => key === storedAs(BORROWED) && follow());
   addEventListener("beforeunload", (event) => isBorrowed() && store.outbox.size && event.preventDefault());
-
-  let { owner } = store;
-  store.on("owner", () => {
-    // Later, because composers store their drafts on this topic.
-    if (owner) queueMicrotask(forgetTab);
-    ({ owner } = store);
-  });
 }
 
 /** Calls `start`, unless this is a borrowed browser whose last tab was closed without a logout. @param {App} app @param {() => void} start */

@@ -3,6 +3,7 @@
 import { backToRoom } from "../frame/log-out.js";
 import { borrowedSwitch } from "../offline/borrowed.js";
 import { slots } from "../slots.js";
+import { roomsWithUnsent } from "../state/erasing.js";
 import { logo, teamName } from "../team/brand.js";
 import { setupHint } from "../team/setup-hint.js";
 import { sentences, t, tx } from "../text/i18n.js";
@@ -23,7 +24,7 @@ const ABOUT_ACCOUNTS = {
 const FIRST = t("You are on the server's own machine, so you can create the administrator, who then adds everyone else.");
 const BARRED = t("Log in to read and write messages.");
 const FORGOT = t("Forgot your password, or never had one? Ask an administrator for a link to your account.");
-const KEPT = t("Your drafts are kept, and unsent messages go out when you log in.");
+const KEPT = t("Drafts and unsent messages of the last login wait in this browser. They are erased if somebody else logs in.");
 
 const OWN_NAME = { ...NAME, autocomplete: "username" };
 
@@ -48,7 +49,7 @@ export class AccountPage {
     this.#own = new LazyPage(async () => new (await import("./own-account.js")).OwnAccount(app, draw), draw);
     preload(app, () => store.account && this.#own.load());
     store.on("account", draw);
-    store.on("team", draw);
+    for (const topic of ["team", "identified", "erased"]) store.on(topic, draw);
     store.on("people", () => store.shown === "account" && draw());
     store.on("connection", () => store.ended && draw());
   }
@@ -105,10 +106,23 @@ export class AccountPage {
 
   #notice() {
     const { ended, barred, guestAdmin, other, connection, mayCreateFirstAdmin } = this.#app.store;
-    if (ended) return sentences(endedText(ended, other && connection.node?.host), KEPT);
+    if (ended) return endedText(ended, other && connection.node?.host);
     if (!barred || mayCreateFirstAdmin) return "";
     if (guestAdmin !== "elsewhere") return BARRED;
     return sentences(t("This chat needs an account, and has no administrator yet."), FIRST_ADMIN);
+  }
+
+  // A login that has ended by itself gave no chance to ask about unsent text.
+  #keptView() {
+    const { store, ask } = this.#app;
+    const erase = async () => {
+      const options = { explain: t("This cannot be undone."), yes: t("Erase"), danger: true };
+      if (!(await ask(t("Erase the unsent text?"), options)) || store.account) return;
+      store.changed("logout");
+    };
+    return !store.account && !store.isUnidentified && store.owner > 0 && roomsWithUnsent(store.owner).length > 0 && html`
+      <p class="help" id="account-kept">${KEPT}</p>
+      <button id="account-erase" type="button" @click=${erase}>${t("Erase them now")}</button>`;
   }
 
   #guestView() {
@@ -137,6 +151,7 @@ export class AccountPage {
       ${logo(store)}
       <h2 ?hidden=${registers}>${tx("Welcome to {team}", { team: html`<bdi>${teamName(store)}</bdi>` })}</h2>
       <p class=${ended ? "status-line bad" : "help"} id="account-status" role="status">${this.#notice()}</p>
+      ${this.#keptView()}
       <div class="form" ?hidden=${registers} @input=${() => (this.#chosen = login)}>
         ${provider?.button(this.#signOn)}
         ${provider?.isOnly

@@ -30,7 +30,6 @@ export class Votes {
     app.chat.on("hello", this.#send);
     app.store.on("connection", this.#send);
     app.store.on("owner", () => (this.#unstored = this.#sent = []));
-    app.store.on("logout", () => write("votes", null));
   }
 
   /** Oldest first. Tabs share them, so that none sends a vote that another has replaced. @returns {Vote[]} */

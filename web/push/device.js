@@ -91,7 +91,7 @@ export class Device {
     this.#sent.at = 0;
     if (!byLogout || !read(HOLDER, 0)) return;
     write(HOLDER, null); // At once, so that no tab tells of a loss.
-    await this.#inTurn((browser) => this.#release(browser)).catch(() => {});
+    await this.#inTurn((browser) => Promise.all([this.#release(browser), browser.withdraw(() => true)])).catch(() => {});
   }
 
   /** @param {Note} note */

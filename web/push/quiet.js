@@ -42,7 +42,6 @@ export class Quiet {
     this.#chat = chat;
     chat.onFrame("settings", "Settings", (frame) => "RoomName" in frame || this.#take(frame.Settings));
     store.on("account", () => this.#tell());
-    store.on("logout", () => write("quiet", null));
   }
 
   /** @returns {Settings} */

@@ -123,7 +123,6 @@ export class SearchPage {
     store.on("connection", () => store.state === "live" && finder.problem && this.#retry());
     // The quick switcher may hand over a search while this page is shown.
     store.on("chosen", () => this.#isShown && this.#handover.search && this.enter());
-    store.on("logout", () => keep(store, EMPTY));
     let account = store.account?.ID;
     store.on("account", () => {
       if (account === store.account?.ID) return;

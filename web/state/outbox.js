@@ -18,7 +18,7 @@ export class StoredOutbox {
   #order = 0;
 
   // tab: this tab's name, the same after a reload. owner: the account's ID, or 0 for a guest. Everyone sees guests'
-  // entries; another account's are neither seen nor removed.
+  // entries; another account's are not seen.
   constructor(tab, owner = 0) {
     this.#tab = tab;
     this.owner = owner;

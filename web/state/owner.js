@@ -1,6 +1,7 @@
 // Whose drafts and unsent messages the page shows: the last account's, until it logs out. An expired login changes
-// nothing. An account's are kept for it alone; a guest's pass to the account that logs in.
+// nothing. An account's are erased when it logs out or another logs in; a guest's pass to the account that logs in.
 
+import { eraseAll, eraseOthers } from "./erasing.js";
 import { read, write } from "./storage.js";
 
 // The account's ID, for all tabs; 0: a guest's.
@@ -30,23 +31,28 @@ export class Owner {
     if (!this.#store.account) this.changed();
   }
 
-  // The user has logged out.
+  // The user has logged out, or gives up what an ended login has left.
   leave() {
     write("owner", 0);
     this.#become(0);
+    eraseAll();
+    this.#store.changed("erased");
   }
 
   #become(owner) {
     const [store, chat, outbox] = [this.#store, this.#chat, this.#outbox];
     if (owner === store.owner) return;
     const isGuests = !store.owner;
-    if (isGuests) outbox.owner = owner;
-    for (const entry of chat.entries) outbox.save(entry);
-    // The previous owner's entries stay in storage; only the page forgets them.
     outbox.owner = owner;
-    if (!isGuests) for (const { key } of chat.entries) chat.discard(key);
+    for (const entry of chat.entries) {
+      if (isGuests) outbox.save(entry);
+      else chat.discard(entry.key);
+    }
     const known = new Set(chat.entries.map(({ key }) => key));
     chat.adopt(outbox.load().filter(({ key }) => !known.has(key)));
     store.setOwner(owner);
+    // Last, because composers store their drafts on that topic.
+    eraseOthers(owner, !isGuests);
+    store.changed("erased");
   }
 }

@@ -16,14 +16,9 @@ const keysIn = (storage) => Array.from({ length: storage?.length ?? 0 }, (_, n) 
 
 export const isBorrowed = () => read("borrowed", false);
 
-// Removes all that this tab alone has stored.
-export function forgetTab() {
-  try {
-    for (const key of keysIn(sessionStorage)) if (key.startsWith(IN_TAB)) sessionStorage.removeItem(key);
-  } catch {
-    // Nothing was stored.
-  }
-}
+// The ID of the account that a value belongs to; 0: a guest, or nobody in particular.
+export const writerOf = (name, value) =>
+  Number(/^(?:(?:draft|edit|reply)\.(?=\d+\/[^/])|(?:attached|changes|rooms\.seen)\.)(\d+)/.exec(name)?.[1] ?? value?.owner ?? 0);
 
 // The raw text, for detecting changes; null if there is none.
 export function readText(name) {
@@ -43,6 +38,9 @@ export function read(name, fallback) {
 }
 
 export function write(name, value) {
+  // A tab that has not yet heard of a logout must not bring back what was erased.
+  const writer = value === null ? 0 : writerOf(name, value);
+  if (writer && writer !== read("owner", writer)) return false;
   try {
     const places = [[localStorage, PREFIX + name], [globalThis.sessionStorage, IN_TAB + name]];
     const [[storage, key], [other, otherKey]] = isBorrowed() && !LASTING.test(name) ? places.reverse() : places;

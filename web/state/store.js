@@ -77,6 +77,7 @@ export class Store {
   // - unlisted (room): the room list no longer has it; cached: see room-cache.js
   // - resolved (room): the open room exists under this similar name
   // - sidebar, header, rows, thread-shown: see slots.js
+  // - erased: what a former owner had in the browser's storage is gone
   // - logout: the user logged out; chosen: the user chose a room or page, perhaps the current one
   on(topic, listener) {
     this.#listeners.set(topic, [...(this.#listeners.get(topic) ?? []), listener]);

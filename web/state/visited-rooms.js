@@ -17,5 +17,5 @@ export function visitedRooms({ owner }) {
 export function noteVisits(store) {
   const note = () => store.room && write(KEY, { owner: store.owner, rooms: [...new Set([store.room, ...visitedRooms(store)])].slice(0, KEPT_MAX) });
   store.on("room", note);
-  store.on("owner", () => (store.owner ? note() : write(KEY, null)));
+  store.on("owner", () => store.owner && note());
 }
