@@ -60,13 +60,13 @@ def test_conversations_are_answered_in_place_and_leave_when_done(morning, node):
     assert morning.last("general").items() >= {"Thread": morning.question, "ThreadOnly": True}.items()
     room.evaluate("card => card.scrollIntoView()")
     room.get_by_role("textbox", name="Reply to Bob in #general").press_sequentially("Se")
-    morning.say("general", "@Ada and this")
+    newer = morning.say("general", "@Ada and this")
     expect(room).to_contain_text("2 new")
     expect(room.locator(".text", has_text="and this")).to_be_in_viewport()
     page.keyboard.type("en\n")
     expect(room.locator("[data-id] .text")).to_have_text(["@Ada look", "@Ada and this", "Seen"])
     assert morning.last("general")["ReplyTo"] == mention
-    wait_for("an answer reads", lambda: unread(ada) == [lunch])
+    wait_for("an answer reads", lambda: unread(ada) == [newer, lunch])
 
     # What arrives moves no conversation, and takes no keystroke.
     direct.get_by_role("textbox").press_sequentially("At ")
@@ -100,6 +100,32 @@ def test_the_inbox_and_the_open_room_share_one_draft(morning):
     expect(page.locator("#message")).to_have_value("a whole thought")
 
 
+def test_an_answer_and_mark_all_as_read_close_only_what_they_are_about(morning, node):
+    page, ada = morning.page, morning.ada
+    register(node, "Cy")
+    cy = device(node, "Cy")
+    morning.say("news", "for nobody")
+    ada("PUT", "/me/rooms/news", Joined=True)
+    asked = [morning.say("ops", "@Ada sign?"), cy("POST", "/rooms/ops", Message="@Ada pay?").json()["ID"]]
+    morning.say("ops", "for nobody")
+    asked.append(morning.reply("@Ada when?"))
+    asked.append(cy("POST", "/rooms/general", Message="@Ada?", ReplyTo=morning.question, ThreadOnly=True).json()["ID"])
+    asked.append(morning.say(morning.direct, "Lunch?"))
+    open_page(page, "inbox")
+    for card in map(morning.card, ("ops", "Thread in general")):
+        card.get_by_role("textbox").press_sequentially("Yes\n")
+        expect(card.locator("[data-id] .text").last).to_have_text("Yes")
+    assert unread(ada) == asked[::-1]
+
+    page.click("#inbox-read")
+    wait_for("the inbox is read", lambda: unread(ada) == [])
+    rooms = {room["Name"]: room["Unread"] for room in ada("GET", "/me/rooms").json()}
+    assert (rooms["news"], rooms["ops"]) == (1, 3)
+    page.locator("#inbox-note").get_by_role("button", name="Undo").click()
+    wait_for("all is unread again", lambda: unread(ada) == asked[::-1])
+    expect(page.locator(".conversation")).to_have_count(3)
+
+
 @pytest.mark.sampled(group="short")
 def test_an_answer_leaves_a_folded_mention_unread(morning):
     page, ada = morning.page, morning.ada
@@ -110,11 +136,10 @@ def test_an_answer_leaves_a_folded_mention_unread(morning):
     room.get_by_role("textbox").press_sequentially("Later\n")
     expect(room.locator("[data-id] .text").last).to_have_text("Later")
     thread.get_by_role("textbox").press_sequentially("Later\n")
-    expect(page.locator("#confirm")).to_contain_text("Reply before reading?")
-    page.click("#confirm-no")
+    expect(thread.locator("[data-id] .text").last).to_have_text("Later")
     assert unread(ada) == ids[::-1]
-    thread.get_by_role("button", name="Show 3 earlier messages").click()
-    expect(thread.locator(".text")).to_have_count(12)
+    thread.get_by_role("button", name="Show 4 earlier messages").click()
+    expect(thread.locator(".text")).to_have_count(13)
 
 
 @pytest.mark.sampled(group="short")

@@ -131,7 +131,6 @@ def test_the_inbox_lists_counts_and_marks_without_a_request_for_each_message(
     page.click("#inbox-read")
     expect(page.get_by_text("Nothing new for you")).to_be_visible()
     expect_inbox(page, 0)
-    expect(page.locator("#rooms .has-unread")).to_have_count(0)
 
     open_room(page, "ops")
     choose(page.locator("#log .message", has_text="one more"), "Mark as unread")

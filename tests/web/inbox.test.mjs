@@ -5,7 +5,8 @@ import { test } from "node:test";
 
 import { badgeCount, isBold } from "../../web/frame/rooms.js";
 import { urgentCount } from "../../web/frame/tab.js";
-import { byUrgency, conversationsOf, leadOf } from "../../web/inbox/conversations.js";
+import { answeredUpTo, byUrgency, conversationsOf, hasSeveralAskers, leadOf } from "../../web/inbox/conversations.js";
+import { finishAll } from "../../web/inbox/finishing.js";
 import { Listing } from "../../web/inbox/listing.js";
 import { Attention, IDLE_MS } from "../../web/state/attention.js";
 import { Inbox } from "../../web/state/inbox.js";
@@ -178,4 +179,29 @@ test("without a stream, the inbox counts what the server lists of a muted room, 
   store.rooms.get("r").notify = "nothing";
   store.changed("rooms");
   assert.deepEqual([...store.inboxRooms], [["muted", 1]]);
+});
+
+test("an answer in the inbox closes no request of somebody else", () => {
+  const unread = ["ann", "ann", "bob", "cy"].map((user, n) => ({ Post: ID(3 + n, user), Reason: "mention" }));
+  const upTo = (...places) => answeredUpTo(unread, places.map((n) => unread[n].Post));
+  assert.deepEqual([upTo(3), upTo(0), upTo(1), upTo(3, 1), upTo(3, 2, 1)], [0, 3, 4, 4, 6]);
+  assert.equal(hasSeveralAskers(unread), true);
+  assert.equal(hasSeveralAskers([...unread.slice(0, 2), { ...unread[2], Reason: "reply" }]), false);
+});
+
+test("marking all as read covers what was shown at the click, and one undo brings back all that was marked", async () => {
+  const [log, problem] = [[], new Error("no leader")];
+  const cards = [5, 6, 7, 8].map((lastShownID) => ({
+    lastShownID,
+    async finish(last) {
+      if (last === 7) throw problem;
+      cards[1].lastShownID = 9; // It arrives meanwhile.
+      log.push(last);
+      return { undo: async () => log.push(-last) };
+    },
+  }));
+  const finished = await finishAll(cards);
+  assert.deepEqual([finished.count, finished.problem], [2, problem]);
+  await finished.undo();
+  assert.deepEqual(log, [5, 6, -6, -5]);
 });

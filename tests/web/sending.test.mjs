@@ -16,11 +16,11 @@ test("a wide @ becomes a mention only where it names somebody", () => {
 });
 
 test("the page asks before an unknown command, and before many are notified", async () => {
-  const questions = async (text, Count, { isInRoom = true, state = "live", hasUnseen = false } = {}) => {
-    const [asked, place] = [[], { room: "ops", thread: Number(!isInRoom), hasUnseen }];
+  const questions = async (text, Count, { isInRoom = true, state = "live" } = {}) => {
+    const asked = [];
     const app = { ask: async (question) => !asked.push(question), chat: { roomPeople: async () => ({ Count }) }, store: { state, rooms: new Map() } };
-    assert.equal(await mayPost(app, place, text, isInRoom), !asked.length);
-    assert.ok(needsCheck(place, text) || !asked.length);
+    assert.equal(await mayPost(app, "ops", text, isInRoom), !asked.length);
+    assert.ok(needsCheck(text) || !asked.length);
     return asked.join();
   };
   assert.equal(await questions("/dm @a the offer"), "Send “/dm” as a message?");
@@ -28,7 +28,6 @@ test("the page asks before an unknown command, and before many are notified", as
   assert.equal(await questions("@here", 2, { state: "closed" }), "Notify everybody in this room?");
   for (const [text, count] of [["/etc/hosts is wrong", 11], ["@all", 10], ["`@all` @a", 11]]) assert.equal(await questions(text, count), "");
   assert.equal(await questions("@all", 11, { isInRoom: false }), "");
-  assert.equal(await questions("yes", 2, { isInRoom: false, hasUnseen: true }), "Reply before reading?");
 });
 
 test("addresses without a scheme are links", () => {

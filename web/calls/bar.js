@@ -10,7 +10,7 @@ import { isMac } from "../ui/keys.js";
 import { html, keyed } from "../ui/render.js";
 import { showDevices } from "./devices.js";
 import { cameraOffIcon, enlargeIcon, hangUpIcon, mutedIcon, screenIcon, shrinkIcon, warningIcon } from "./icons.js";
-import { singleClick } from "./single-click.js";
+import { singleClick } from "../ui/single-click.js";
 import { connectionText, connectionWarning } from "./words.js";
 
 /** @typedef {import("./engine/call.js").Call} Call */

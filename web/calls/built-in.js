@@ -12,7 +12,7 @@ import { readAnsweredLines } from "./answered.js";
 import { leaveForLastPage } from "./engine/reload.js";
 import { mountIncoming } from "./incoming.js";
 import { lineCard, namesText } from "./line.js";
-import { singleClick } from "./single-click.js";
+import { singleClick } from "../ui/single-click.js";
 
 /** @typedef {import("../protocol.js").Message} Message */
 

@@ -13,7 +13,7 @@ import { t, tn } from "../text/i18n.js";
 import { copyText } from "../ui/copy.js";
 import { element, soon } from "../ui/element.js";
 import { html, render } from "../ui/render.js";
-import { messagesOf, startOf } from "./conversations.js";
+import { answeredUpTo, hasSeveralAskers, messagesOf, startOf } from "./conversations.js";
 
 const SHOWN_MAX = 8; // messages; earlier ones are folded
 const TOPICS = ["saved", "threads", "ephemeral", "rows", "linked", "people", "presence", "rooms"];
@@ -40,6 +40,8 @@ export class CardBody {
   #inUse = {};
   /** @type {Set<number>} */
   #seen = new Set();
+  /** @type {Message[]} The items that the user has replied to. */
+  #parents = [];
   #onScreen = new IntersectionObserver((entries) => this.#noteSeen(entries));
   #lifetime = new AbortController();
   #cleanups;
@@ -59,7 +61,7 @@ export class CardBody {
     this.#composer = new Composer(form, app, this.#timeline, {
       prefix: `${this.#card.id}-`,
       answers: () => (this.#card.isWhole ? null : this.#card.lastItem.Post),
-      onSend: () => this.#answered(),
+      onSend: (/** @type {number | undefined} */ replyTo) => this.#answered(replyTo),
     });
     this.#actions = this.#messageActions();
     this.#draw();
@@ -107,13 +109,18 @@ export class CardBody {
   #noteSeen(entries) {
     for (const { target, isIntersecting } of entries) if (isIntersecting) this.#seen.add(Number(target.getAttribute("data-id")));
     const isUnseen = (/** @type {Item} */ { Post, Reason }) => Reason !== "reply" && !this.#seen.has(Post.ID);
-    this.#timeline.hasUnseen = !this.#host.isComplete() || this.#card.unread.some(isUnseen);
+    const { unread, isWhole } = this.#card;
+    this.#timeline.keepsUnread = !this.#host.isComplete() || unread.some(isUnseen) || (isWhole && hasSeveralAskers(unread));
   }
 
-  #answered() {
-    this.#card.isAnswered = true;
+  /** @param {number} [replyTo] */
+  #answered(replyTo) {
+    const card = this.#card;
+    card.isAnswered = true;
     this.#noteSeen(this.#onScreen.takeRecords()); // A mention may have come since the last frame.
-    if (!this.#timeline.hasUnseen) this.#card.finish(this.#card.lastItem.Post.ID).catch(this.#host.fail);
+    this.#parents.push(...card.unread.map(({ Post }) => Post).filter(({ ID }) => ID === replyTo));
+    const last = card.isWhole ? card.lastItem.Post.ID : answeredUpTo(card.unread, this.#parents);
+    if (last && !this.#timeline.keepsUnread) this.#host.answered(card, last);
   }
 
   #draw() {

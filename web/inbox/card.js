@@ -11,6 +11,7 @@ import { guestTag } from "../ui/guest-tag.js";
 import { icon } from "../ui/icons.js";
 import { authorView } from "../ui/person-name.js";
 import { html, render } from "../ui/render.js";
+import { singleClick } from "../ui/single-click.js";
 import { CardBody } from "./card-body.js";
 import { leadOf } from "./conversations.js";
 
@@ -24,7 +25,7 @@ const EXCERPT_MAX = 160; // characters
  * @property {(item: Item) => boolean} isUnread
  * @property {() => boolean} isComplete No older unread items are left to load.
  * @property {(card: Card) => void} done
- * @property {(problem: unknown) => void} fail
+ * @property {(card: Card, last: number) => void} answered Its items up to that ID are done, and the card stays.
  * @property {(text: string) => void} say
  */
 
@@ -78,8 +79,8 @@ export class Card {
    * Marks the card's messages as read, but not the others of their room. Throws Problem.
    * @returns {Promise<{ text: string, undo?: () => Promise<unknown> }>} What to tell the user.
    */
-  async finish(last = this.#body?.lastShownID ?? this.lastItem.Post.ID) {
-    const [{ store, inbox }, { room }, items] = [this.#app, this.conversation, this.unread];
+  async finish(last = this.lastShownID) {
+    const [{ store, inbox }, { room }, items] = [this.#app, this.conversation, this.unread.filter(({ Post }) => Post.ID <= last)];
     const { unread, some, doneID } = roomOf(store, room);
     if (this.isWhole || (unread <= items.length && !some)) return { text: t("Marked as read."), undo: this.#markRead(last) };
     const text = t("Done. The room stays unread.");
@@ -123,6 +124,10 @@ export class Card {
     return roomOf(this.#app.store, room)[this.isWhole ? "unread" : "mentions"] > this.unread.length;
   }
 
+  get lastShownID() {
+    return this.#body?.lastShownID ?? this.lastItem.Post.ID;
+  }
+
   get lastItem() {
     return /** @type {Item} */ (this.conversation.items.at(-1));
   }
@@ -160,7 +165,7 @@ export class Card {
       </small>
       ${(unread.length > 0 || this.isAnswered) && html`
         <button class="done" type="button" title=${t("Mark these messages as read")} aria-describedby=${this.id}
-          @click=${() => this.#host.done(this)}>${icon("check")}<span>${t("Done")}</span></button>`}
+          @click=${singleClick(() => this.#host.done(this))}>${icon("check")}<span>${t("Done")}</span></button>`}
     </header>${this.#body?.root}`, this.root);
   }
 }

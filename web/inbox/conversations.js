@@ -60,3 +60,16 @@ export function messagesOf(items, loaded, start, belongs) {
   for (const message of loaded.slice(first)) if (byID.has(message.ID) || belongs(message)) byID.set(message.ID, message);
   return [...byID.values()].sort((a, b) => a.ID - b.ID);
 }
+
+/** Whether several people wait for the user in these messages. @param {Item[]} unread */
+export const hasSeveralAskers = (unread) => new Set(unread.filter(({ Reason }) => Reason !== "reply").map(({ Post }) => Post.User)).size > 1;
+
+/**
+ * The ID up to which a room's items are answered, or 0. An answer to a message covers its author's earlier ones too.
+ * A room has one mark, so an item stays for as long as an older one waits.
+ * @param {Item[]} unread Ascending. @param {Message[]} answered
+ */
+export function answeredUpTo(unread, answered) {
+  const waiting = unread.findIndex(({ Post }) => !answered.some(({ ID, User }) => User === Post.User && ID >= Post.ID));
+  return (waiting < 0 ? unread : unread.slice(0, waiting)).at(-1)?.Post.ID ?? 0;
+}

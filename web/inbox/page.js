@@ -3,13 +3,14 @@
 import { NEXT_UNREAD_KEYS, nextPlace, goToNextUnread } from "../room/next-unread.js";
 import { coalesced } from "../state/coalesce.js";
 import { isUnsupported } from "../state/room-changes.js";
-import { t, tc, tx } from "../text/i18n.js";
+import { t, tc, tn, tx } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
 import { Card } from "./card.js";
 import { byUrgency, conversationsOf } from "./conversations.js";
+import { finishAll } from "./finishing.js";
 import { Listing } from "./listing.js";
 
 const STEP = 25; // conversations
@@ -29,6 +30,7 @@ export class InboxPage {
   #limit = 0;
   #waitingCount = 0; // conversations without a card
   #isLoaded = false;
+  #isMarking = false;
   #onlyUnread = true;
   #error = "";
   /** @type {{ text: string, undo?: () => Promise<unknown> } | null} */
@@ -42,7 +44,7 @@ export class InboxPage {
     isUnread: ({ Read, RoomName, Post }) => !Read && !this.#app.threads.isRead(RoomName, Post),
     isComplete: () => !this.#listing?.next || (!this.#onlyUnread && !this.#app.inbox.mayHaveBefore(this.#listing.next)),
     done: (card) => this.#done(card),
-    fail: (problem) => this.#fail(problem),
+    answered: (card, last) => card.finish(last).then((note) => note.undo && this.#say(note), (problem) => this.#fail(problem)),
     say: (text) => this.#say({ text }),
   };
 
@@ -149,14 +151,22 @@ export class InboxPage {
     [...this.#cards.values()][at]?.focus();
   }
 
-  // What has arrived since the list was read stays unread.
+  get #unreadCards() {
+    return [...this.#cards.values()].filter(({ unread }) => unread.length);
+  }
+
   async #markAllRead() {
-    try {
-      await this.#app.inbox.markAllRead(this.#listing?.index ?? 0);
-      if (this.#listing) this.enter();
-    } catch (problem) {
-      this.#fail(problem);
-    }
+    const cards = this.#unreadCards;
+    if (!cards.length || this.#isMarking) return;
+    this.#isMarking = true;
+    const { count, undo, problem } = await finishAll(cards);
+    this.#isMarking = false;
+    if (!this.#listing) return;
+    for (const card of cards) card.isAnswered = false;
+    const text = tn("{count} conversation was marked as read.", "{count} conversations were marked as read.", count);
+    [this.#note, this.#error] = [count ? { text, undo } : null, ""];
+    if (problem) this.#fail(problem);
+    this.#update();
   }
 
   /** @param {KeyboardEvent} event */
@@ -192,8 +202,8 @@ export class InboxPage {
       <div role="group" aria-label=${t("Show")}>${filter("inbox-unread", tc("conversations", "Unread"), true)}${filter("inbox-all", tc("conversations", "All"), false)}</div>
       <button id="to-mentions" type="button" aria-haspopup="dialog" aria-label=${t("Search mentions")} title=${t("Search mentions")}
         @click=${this.#app.showMentions}>${icon("at")}</button>
-      <button id="inbox-read" type="button" title=${t("In all rooms and threads")} aria-disabled=${!this.#isLoaded}
-        @click=${() => this.#isLoaded && this.#markAllRead()}>${icon("check")}${t("Mark all as read")}</button>
+      <button id="inbox-read" type="button" title=${t("Only the conversations that are shown here")} aria-disabled=${!this.#unreadCards.length}
+        @click=${() => this.#markAllRead()}>${icon("check")}${t("Mark all as read")}</button>
     </div>`;
   }
 

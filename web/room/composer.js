@@ -18,6 +18,7 @@ import { element, soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { isComposed } from "../ui/keys.js";
 import { html, render } from "../ui/render.js";
+import { offerUndo } from "../ui/snackbar.js";
 import { mayPost, needsCheck, withNarrowMentions } from "../writing/before-sending.js";
 import { withClosedFence } from "../writing/code.js";
 import { asTyped, chosenDialect, dialectNamed, forEditing } from "../writing/dialect.js";
@@ -75,8 +76,8 @@ export class Composer {
   #persistTimer = 0;
 
   // Becomes the last child of `parent`. `prefix` keeps its element IDs apart from another composer's.
-  // answers(): the message that a text replies to unless the user chooses one, or null. onSend(): a text is on its way.
-  constructor(parent, app, timeline, { prefix = "", answers = () => /** @type {any} */ (null), onSend = () => {} } = {}) {
+  // answers(): the message that a text replies to unless the user chooses one, or null. onSend(replyTo): a text is on its way.
+  constructor(parent, app, timeline, { prefix = "", answers = () => /** @type {any} */ (null), onSend = (/** @type {any} */ _) => {} } = {}) {
     this.#app = app;
     this.#answers = answers;
     this.#onSend = onSend;
@@ -200,6 +201,18 @@ export class Composer {
     this.#edit = null;
     this.#showText();
     if (!this.#touch.matches) this.focus();
+  }
+
+  #cancelEdit() {
+    const [edit, owner, place] = [this.#edit, this.#owner, this.#place];
+    this.endEdit();
+    if (isUnchanged(edit)) return;
+    offerUndo(t("Your changes were discarded."), () => {
+      if (owner !== this.#owner || place !== this.#place || this.#lifetime.signal.aborted) return void writeEdit(owner, place, edit);
+      this.#edit ??= edit;
+      this.#showText();
+      this.focus();
+    });
   }
 
   async #mayLeaveEdit() {
@@ -364,7 +377,7 @@ export class Composer {
             ? t("Editing message")
             : /* Translators: {mark} is * or ** */ t("Editing message (bold is {mark}text{mark} here)", { mark: this.#dialect.bold })}</span>
           <button id="${prefix}editing-no" type="button" aria-keyshortcuts="Escape" title=${t("Esc")}
-            @click=${() => this.endEdit()}>${t("Cancel")}</button>
+            @click=${() => this.#cancelEdit()}>${t("Cancel")}</button>
         </p>
         ${!this.#edit && this.tray.view()}
         ${this.#toolbar.view(this.#text, () => this.#markdown)}
@@ -479,7 +492,7 @@ export class Composer {
     // Few touch keyboards have Shift+Enter: there Enter begins a line, and the button sends.
     if (key === "Enter" && (this.#touch.matches || this.#writing.isInFence) && !event.ctrlKey && !event.metaKey) return;
     if (key === "Enter") this.#submit();
-    else if (key === "Escape" && this.#edit) this.endEdit();
+    else if (key === "Escape" && this.#edit) this.#cancelEdit();
     else if (key === "Escape" && this.#reply) this.#setReply(null);
     else if (key !== "ArrowUp" || event.altKey || this.#draft || this.#edit || !this.#editLast()) return;
     event.preventDefault();
@@ -531,7 +544,7 @@ export class Composer {
     if (isThreadGone) return this.showError(t("Not sent: this thread no longer exists."));
     if (this.#edit) this.#save();
     else if ((!text.trim() && this.tray.isEmpty) || !(this.#store.account || this.#acceptGuestName())) return;
-    else if (needsCheck(this.#timeline, text) || this.#commands.mayBeCall(this.#draft)) this.#call(text);
+    else if (needsCheck(text) || this.#commands.mayBeCall(this.#draft)) this.#call(text);
     else this.#send(text);
   }
 
@@ -557,7 +570,7 @@ export class Composer {
       const run = !isCommand && this.#store.account && pageCommandIn(typed);
       if (run) return run(this.#draftRemover(owner, place, draft), destination);
       const isInRoom = !this.#timeline.thread || this.#isShared;
-      if (!isCommand && isHere() && !(await mayPost(this.#app, this.#timeline, text, isInRoom))) return;
+      if (!isCommand && isHere() && !(await mayPost(this.#app, this.#room, text, isInRoom))) return;
       if (!isHere()) return isCommand && this.#draftRemover(owner, place, draft)();
       // Meanwhile the user may have typed on.
       const rest = this.#draft.startsWith(draft) ? this.#draft.slice(draft.length) : this.#draft;
@@ -581,7 +594,7 @@ export class Composer {
     if (pageCommandIn(text)) return this.#submit();
     const post = { ...this.#destination, text: text.trim() && text, ...this.#partMembers() };
     const [local, removeText] = [unsent.draft(place), this.#draftRemover(owner, place, this.#draft)];
-    if (needsCheck(this.#timeline, text) && !(await mayPost(app, this.#timeline, text, !post.threadOnly))) return;
+    if (needsCheck(text) && !(await mayPost(app, this.#room, text, !post.threadOnly))) return;
     const done = () => {
       unsent.setDraft(place, unsent.draft(place).filter((file) => !local.some(({ Local }) => Local === file.Local)));
       removeText();
@@ -622,7 +635,7 @@ export class Composer {
     this.#showText();
     this.#session.send(text.trim() && text, this.#room, members, this.#timeline);
     this.#outsiders.check(this.#room, text);
-    this.#onSend();
+    this.#onSend(members.replyTo);
   }
 
   #partMembers() {

@@ -92,15 +92,6 @@ export class Inbox {
     return [...this.#items.values()].filter(({ room }) => room === name).map(({ message }) => message);
   }
 
-  /** Marks all rooms and threads as read. Throws Problem. @param {number} upTo A log index. */
-  async markAllRead(upTo) {
-    await this.#chat.markAllRead({ upTo });
-    // Otherwise the stream tells.
-    if (this.#store.connection.name === "open") return;
-    this.#threads.allRead(upTo);
-    this.#loadRooms();
-  }
-
   /** Marks a room's items as read up to an ID, but not the room. Throws Problem. @param {string} room @param {number} id */
   async markDone(room, id) {
     await this.#chat.markDone(room, id);

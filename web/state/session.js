@@ -393,7 +393,8 @@ export class Session {
 
   // more: any of replyTo, thread, threadOnly, files. `timeline` scrolls to the new message.
   send(text, room = this.#store.room, more = {}, timeline = this.#store.timeline) {
-    this.#chat.send({ room, user: this.#store.name, text, ...(more.replyTo && { keepUnreadAfter: LATE_REPLY_MS, requireThread: more.threadOnly }), ...more });
+    const reply = more.replyTo && { keepUnreadAfter: more.threadOnly && timeline.keepsUnread ? 0 : LATE_REPLY_MS, requireThread: more.threadOnly };
+    this.#chat.send({ room, user: this.#store.name, text, ...reply, ...more });
     if (room === timeline.room) timeline.toEnd();
   }
 

@@ -17,7 +17,7 @@ export class Timeline {
   /** @type {import("./room-cache.js").Place | null} */
   place = null; // where the view stands; the view sets it
   divider = null; // the line "New" goes after this ID, which may be 0; null: no line
-  hasUnseen = false; // something for the user is unread and was not on screen; the view sets it
+  keepsUnread = false; // a reply must not mark the thread as read, as when a mention was not on screen; the view sets it
   marks = []; // breaks in the history: { after: ID, text }
   following = true; // the view is at the end and stays there
   below = 0; // how many messages arrived below the view

@@ -53,7 +53,7 @@ export class Unseen {
     const isHeld = missed <= wanted;
     this.#furthest = isHeld && !loading ? wanted : 0;
     const mention = this.#mentionStop(meant, isHeld);
-    this.#timeline.hasUnseen = mention !== null;
+    this.#timeline.keepsUnread = mention !== null;
     this.#next = mention ?? this.#threadStop(first, last);
     return isHeld ? missed - 1 : wanted;
   }

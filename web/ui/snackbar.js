@@ -1,5 +1,6 @@
 // Confirms for some seconds what was done, if nothing else on the page shows it.
 
+import { t } from "../text/i18n.js";
 import { html, render } from "./render.js";
 
 const SHOWN_MS = 8000;
@@ -19,3 +20,6 @@ export function snackbar(text, action) {
   clearTimeout(timer);
   timer = setTimeout(hideSnackbar, SHOWN_MS);
 }
+
+/** @param {string} text What was done. @param {() => unknown} undo */
+export const offerUndo = (text, undo) => snackbar(text, { label: t("Undo"), run: undo });

@@ -25,29 +25,20 @@ export function withNarrowMentions(text) {
 /** @param {string} text */
 const groupIn = (text) => people.size > MANY && mentionedIn(text).find((name) => name === "all" || name === "here");
 
-/** @typedef {{ room: string, thread: number, hasUnseen: boolean }} Place A timeline. */
-
-/** The cluster takes a reply as a sign that its thread was read. @param {Place} place */
-const readsUnseen = ({ thread, hasUnseen }) => thread > 0 && hasUnseen;
-
-/** False if `mayPost` would ask nothing. @param {Place} place @param {string} text */
-export const needsCheck = (place, text) => CALL.test(text) || readsUnseen(place) || Boolean(groupIn(text));
+/** False if `mayPost` would ask nothing. @param {string} text */
+export const needsCheck = (text) => CALL.test(text) || Boolean(groupIn(text));
 
 /**
  * Resolves to whether the text, which is no bot's command, is to be posted.
- * @param {import("../app.js").App} app @param {Place} place @param {string} text
+ * @param {import("../app.js").App} app @param {string} room @param {string} text
  * @param {boolean} isInRoom It does not stay in a thread, where a group reaches only the followers.
  */
-export async function mayPost(app, place, text, isInRoom) {
-  const [{ room }, command] = [place, CALL.exec(text)?.[1]];
+export async function mayPost(app, room, text, isInRoom) {
+  const command = CALL.exec(text)?.[1];
   if (command) {
     const explain = t("There is no such command here. Everybody in the room would see the whole text.");
     const question = t("Send “{command}” as a message?", { command: command.slice(0, 40) });
     if (!(await app.ask(question, { explain, yes: t("Send as a message"), danger: true }))) return false;
-  }
-  if (!isInRoom && readsUnseen(place)) {
-    const explain = t("This thread has something for you that you have not seen. Your reply marks it as read.");
-    if (!(await app.ask(t("Reply before reading?"), { explain, yes: t("Reply") }))) return false;
   }
   const group = isInRoom && !app.store.rooms.get(room)?.direct && groupIn(text);
   return !group || mayNotify(app, room, group);
