@@ -1927,6 +1927,7 @@ export type RoomPrivacy = {
   Name: string;
   Private: boolean;
   Role?: "member" | "owner";
+  Kept?: number;
 };
 
 export type RoomReminder = {

@@ -78,6 +78,7 @@ def test_whoever_tries_a_message_again_or_discards_it_stays_in_the_log(page: Pag
     expect(failed).to_be_focused()
     failed.get_by_role("button", name="Discard").focus()
     page.keyboard.press("Enter")
+    page.press("#confirm-yes", "Enter")
     expect(failed).to_have_count(0)
     expect(page.locator("#scroll")).to_be_focused()
 

@@ -54,6 +54,7 @@ def test_a_post_that_is_refused_stays_with_its_reason_until_it_is_sent_or_discar
     page.reload()
     expect(page.locator(".pending.failed .text")).to_have_text(["one", "two"])
     page.locator(".pending", has_text="two").get_by_role("button", name="Discard").click()
+    page.click("#confirm-yes")
     expect(page.locator(".pending .text")).to_have_text(["one"])
     page.get_by_role("button", name="Try again").click()
     expect(page.locator(".pending.failed")).to_have_count(1)
@@ -75,6 +76,8 @@ def test_what_waits_to_be_sent_can_be_taken_back_with_a_word_that_it_may_have_go
     expect(waits).to_have_count(2)
     # What was never tried has not got through.
     waits.filter(has_text="two").get_by_role("button", name="Discard").click()
+    expect(page.locator("#confirm-explain")).to_have_text("This cannot be undone.")
+    page.click("#confirm-yes")
     expect(waits).to_have_count(1)
     waits.get_by_role("button", name="Discard").click()
     page.locator("#confirm-yes").click()

@@ -199,4 +199,5 @@ def test_avatar_logo_and_files_after_a_failover(new_context: NewContext, new_clu
     looks_right(page)
     open_page(page, "profile")
     page.get_by_role("button", name="Remove picture").click()
+    page.click("#confirm-yes")
     expect(page.locator("#account-facts .avatar")).to_have_css("background-image", "none")

@@ -52,6 +52,7 @@ def test_an_administrator_and_a_colleague_get_in(new_context: NewContext, new_cl
     expect(ada.locator("#team-keep")).not_to_be_checked()
     assert node.get("/team/profile").json()["KeepOnDevices"] is False
     ada.get_by_role("button", name="Revoke").click()
+    ada.click("#confirm-yes")
     expect(ada.locator("#invites li")).to_have_count(0)
     ada.get_by_role("button", name="Invite people").click()
     ada.get_by_label("Number of people").select_option("1")

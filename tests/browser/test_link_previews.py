@@ -80,6 +80,7 @@ def test_writer_sees_and_removes_previews_and_no_browser_contacts_the_site(new_c
     row.focus()
     row.locator("[data-act=more]").press("Enter")
     page.get_by_role("menuitem", name="Remove preview").press("Enter")
+    page.press("#confirm-yes", "Enter")
     expect(reader.locator(cards)).to_have_text([MARKUP, TITLE])
     assert all(url.startswith(node.url) and "spy" not in url for url in requested)
     assert {headers["User-Agent"].partition("/")[0] for headers in site.headers} == {"raft-chat"}

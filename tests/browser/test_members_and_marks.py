@@ -47,6 +47,7 @@ def test_members_open_page_offers_only_what_the_switches_allow(new_context, node
     expect(bob.locator("#my-invites li")).to_contain_text("0 of 1 joined")
     looks_right(bob)
     bob.get_by_role("button", name="Revoke").click()
+    bob.click("#confirm-yes")
     expect(bob.locator("#my-invites li")).to_have_count(0)
 
     for page, name, file in (ada, "emoji", "queen.png"), (bob, "my-emoji", "pawn-up.png"):

@@ -5,6 +5,7 @@ import { sizeText } from "../text/units.js";
 import { hasMouse } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
+import { offerUndo } from "../ui/snackbar.js";
 import { fileButton, unsentCard } from "./cards.js";
 import { chooseFiles } from "./choose.js";
 import { shownName } from "./kinds.js";
@@ -79,7 +80,11 @@ export class Tray {
     const { unsent } = this.#files;
     const [place, owner] = [this.#place(), unsent.owner];
     const isShown = () => form.isConnected && place === this.#place() && owner === unsent.owner;
-    const attach = (blob, more) => unsent.setDraft(place, [...unsent.draft(place, owner), unsent.add(blob, more, owner)], owner);
+    const attach = (blob, more) => {
+      // Its account has logged out meanwhile.
+      if (owner && owner !== unsent.owner) return;
+      unsent.setDraft(place, [...unsent.draft(place, owner), unsent.add(blob, more, owner)], owner);
+    };
     const send = (blob, more) => {
       attach(blob, more);
       if (isShown()) form.requestSubmit();
@@ -107,6 +112,13 @@ export class Tray {
     };
     const describe = () => this.#files.describe(file, upload.thumbnail, (Alt) => replace({ ...file, Alt }));
     const toggle = () => replace(this.#files.unsent.add(upload.located, { ...file, KeepsLocation: !file.KeepsLocation }));
+    // A recording or a pasted picture exists nowhere else.
+    const remove = async () => {
+      const { attach } = this.pinned();
+      replace();
+      const blob = await upload.original;
+      if (blob) offerUndo(t("{file} was removed.", { file: shownName(file) }), () => attach(blob, file));
+    };
     return unsentCard(file, upload, html`
       ${upload.located && html`
         <button class="icon-button alt-text ${file.KeepsLocation && "given"}" type="button"
@@ -116,6 +128,6 @@ export class Tray {
         <button class="icon-button alt-text ${file.Alt && "given"}" type="button" aria-haspopup="dialog"
           aria-label=${t("Alt text of {file}", { file: shownName(file) })} title=${file.Alt ?? t("Add a description")}
           @click=${describe}>${/* Translators: A tiny button: at most four letters. */ tc("alternative text", "Alt")}</button>`}
-      ${fileButton("close", t("Remove {file}", { file: shownName(file) }), () => replace())}`);
+      ${fileButton("close", t("Remove {file}", { file: shownName(file) }), remove)}`);
   }
 }

@@ -10,6 +10,7 @@ import { errorText } from "../text/words.js";
 import { briefText, hasMouse, permalink, soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed, render } from "../ui/render.js";
+import { mayLeave } from "./leaving.js";
 import { addDialog, roomSearch } from "./parts.js";
 import { roomIconName, roomOf, titleOf, titleSorter } from "./rooms.js";
 
@@ -31,6 +32,7 @@ export function mountBrowse(app) {
     search(text);
   };
   const toggle = async (name) => {
+    if (roomOf(store, name).joined && !(await mayLeave(app, name))) return;
     const change = roomOf(store, name).joined ? { Joined: false, Starred: false } : { Joined: true };
     problem = await session.setRoom(name, change).then(() => "", errorText);
     drawSoon();

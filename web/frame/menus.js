@@ -3,10 +3,11 @@
 import { slots } from "../slots.js";
 import { t, tc } from "../text/i18n.js";
 import { isNarrow } from "../ui/element.js";
-import { isExternal } from "../ui/external.js";
 import { byName } from "../text/names.js";
 import { errorText } from "../text/words.js";
 import { showMenu } from "../ui/menu.js";
+import { mayLeave } from "./leaving.js";
+import { markReadWithUndo } from "./marking-read.js";
 import { goTo } from "./parts.js";
 import { hasUnread, isMuted, roomOf, titleOf } from "./rooms.js";
 
@@ -33,7 +34,7 @@ async function attempt(app, work) {
 const changeRoom = (app, name, change) => attempt(app, app.session.setRoom(name, change));
 
 export function showRoomMenu(app, opener, name) {
-  const { store, session, notifier } = app;
+  const { store, notifier } = app;
   const room = roomOf(store, name);
   const setting = (change) => () => changeRoom(app, name, change);
   const level = ([Notify, label, icon]) => ({
@@ -70,7 +71,7 @@ export function showRoomMenu(app, opener, name) {
   const actions = (place) => slots.roomActions.all(name).flat().filter((item) => item && item.place === place);
   const rare = () => [people, store.account && !room.archived && topic, ...actions()];
   show(!store.rooms.has(name) ? [settings] : [
-    hasUnread(room) && { label: t("Mark as read"), icon: "check", run: () => attempt(app, session.markRead(name)) },
+    hasUnread(room) && { label: t("Mark as read"), icon: "check", run: () => markReadWithUndo(app, name) },
     { label: room.starred ? t("Remove star") : tc("verb", "Star"), icon: "star", run: setting({ Starred: !room.starred }) },
     ...actions("top"),
     { label: t("Notifications"), icon: isMuted(room) ? "bell-off" : "bell", run: () => showMenu(opener, notify) },
@@ -81,17 +82,11 @@ export function showRoomMenu(app, opener, name) {
   ]);
 }
 
-const LEAVING = { explain: t("You cannot read it again until an administrator adds you."), yes: t("Leave"), danger: true };
-
 async function leave(app, name) {
-  const { store, chat, ask } = app;
+  const { store, chat } = app;
+  if (!(await mayLeave(app, name))) return;
   if (roomOf(store, name).role && !roomOf(store, name).direct) {
-    const explain = t("This room is private. You cannot read it again until an owner adds you.");
-    const question = t("Leave {room}?", { room: titleOf(store, name) });
-    if (!(await ask(question, { explain, yes: t("Leave"), danger: true })) || !store.account) return;
-    if (!(await attempt(app, chat.removeMember({ room: name, user: store.account.User })))) return;
-  } else if (isExternal(store.account) && !roomOf(store, name).direct && !(await ask(t("Leave {room}?", { room: titleOf(store, name) }), LEAVING))) {
-    return;
+    if (!store.account || !(await attempt(app, chat.removeMember({ room: name, user: store.account.User })))) return;
   } else if (!(await changeRoom(app, name, { Joined: false, Starred: false }))) {
     return;
   }

@@ -6,6 +6,7 @@ import { setOverlay } from "../ui/back.js";
 import { iconButton } from "../ui/controls.js";
 import { icon } from "../ui/icons.js";
 import { html, render } from "../ui/render.js";
+import { hideSnackbar } from "../ui/snackbar.js";
 
 // Returns `setDrawer(open)`.
 export function mountShell({ store, find }) {
@@ -53,5 +54,7 @@ export function mountNotice({ store, find }) {
     render(text && html`<p>${text}${dismiss}</p>`, find("notice"));
   };
   store.on("room", () => notice(""));
+  // The next person at this browser must not see it, nor use its "Undo".
+  store.on("owner", hideSnackbar);
   return notice;
 }

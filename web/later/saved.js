@@ -6,7 +6,7 @@ import { t } from "../text/i18n.js";
 import { permalink } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
-import { hideSnackbar, snackbar } from "../ui/snackbar.js";
+import { hideSnackbar, offerUndo } from "../ui/snackbar.js";
 
 const LOOK_MS = 60_000;
 
@@ -84,7 +84,7 @@ export class SavedList {
     const error = await this.#app.saved.set(result.RoomName, result.Post.ID, on);
     if (error) this.#app.notice(error);
     // An old message is hard to find again.
-    else if (!on && this.#isShown) snackbar(t("Removed from saved."), { label: t("Undo"), run: () => this.#set(result, true) });
+    else if (!on && this.#isShown) offerUndo(t("Removed from saved."), () => this.#set(result, true));
   }
 
   async #more() {

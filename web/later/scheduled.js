@@ -75,8 +75,9 @@ export class ScheduledList {
   async #remove({ ID, Kind, Message, Repeat }) {
     const app = this.#app;
     const explain = sentences(Message && t("“{text}”", { text: excerpt({ Message }, 200) }), t("This cannot be undone."));
-    const question = Repeat ? t("Delete this reminder and all its repetitions?") : t("Delete this scheduled message?");
-    if ((Repeat || Kind === "message") && !(await app.ask(question, { explain, yes: t("Delete"), danger: true }))) return;
+    const single = Kind === "message" ? t("Delete this scheduled message?") : t("Delete this reminder?");
+    const question = Repeat ? t("Delete this reminder and all its repetitions?") : single;
+    if (!(await app.ask(question, { explain, yes: t("Delete"), danger: true }))) return;
     this.#report(app.chat.deleteScheduled(ID), t("Deleted."));
   }
 

@@ -11,7 +11,7 @@ import { ENGLISH_EXAMPLES, parseReminder, splitRoom } from "../text/reminder.js"
 import { loadGrammar } from "../text/time-tables/index.js";
 import { inMinutes, quickTimes } from "../text/times.js";
 import { whenText } from "../text/when-text.js";
-import { hideSnackbar, snackbar } from "../ui/snackbar.js";
+import { snackbar } from "../ui/snackbar.js";
 import { chosenDialect, dialectNamed, forEditing } from "../writing/dialect.js";
 import { RepeatFields } from "./repeat.js";
 import { repeatText } from "./repeat-text.js";
@@ -19,8 +19,6 @@ import { repeatText } from "./repeat-text.js";
 /** @typedef {import("../app.js").App} App */
 /** @typedef {import("../protocol.js").Scheduled} Item */
 
-/** @type {unknown} */
-let unsubscribe;
 /** @type {import("../text/time-grammar.js").TimeGrammar | undefined} */
 let grammar;
 
@@ -46,8 +44,6 @@ async function once(state, attempt) {
 
 /** @param {App} app @param {string} text */
 function confirm(app, text) {
-  // The next person at this browser must not see it.
-  unsubscribe ??= app.store.on("owner", hideSnackbar);
   app.store.changed("scheduled");
   snackbar(text, { label: t("Show"), run: () => app.store.changed("show-scheduled") });
 }

@@ -47,7 +47,10 @@ export function mountLinks(app) {
   slots.messageActions.add((room, message) => [
     message.LinkPreview && messageRights(store, { Guest: false, ...message }).edit && {
       label: t("Remove preview"), icon: "close",
-      run: () => chat.removeLinkPreview({ room, id: message.ID }).catch((problem) => app.notice(errorText(problem))),
+      run: async () => {
+        if (!(await app.ask(t("Remove the preview?"), { explain: t("This cannot be undone."), yes: t("Remove"), danger: true }))) return;
+        await chat.removeLinkPreview({ room, id: message.ID }).catch((problem) => app.notice(errorText(problem)));
+      },
     },
   ]);
   slots.setupQuestions.add({

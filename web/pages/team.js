@@ -66,7 +66,7 @@ export class TeamPage {
     return html`
       <div class="section-head">
         <div class="who profile">${logo(store)}<h2><bdi>${teamName(store)}</bdi></h2></div>
-        <div class="buttons">${pictureButtons(form, { noun: "logo", isSet: store.team.Logo, crop: false, save })}</div>
+        <div class="buttons">${pictureButtons(form, { noun: "logo", isSet: store.team.Logo, crop: false, save, ask: this.#app.ask })}</div>
       </div>
       <section>
         ${form.view(rename, html`

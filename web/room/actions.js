@@ -217,8 +217,7 @@ export class MessageActions {
 
   async discard({ key, state, unsure }) {
     const { ask, chat } = this.#app;
-    const explain = t("It may already have been sent. If so, it stays in the room.");
-    const isSure = state !== "sending" || !unsure;
-    if (isSure || (await ask(t("Discard this message?"), { explain, yes: t("Discard"), danger: true }))) chat.discard(key);
+    const explain = state === "sending" && unsure ? t("It may already have been sent. If so, it stays in the room.") : t("This cannot be undone.");
+    if (await ask(t("Discard this message?"), { explain, yes: t("Discard"), danger: true })) chat.discard(key);
   }
 }

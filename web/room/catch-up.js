@@ -1,5 +1,6 @@
 // The bar at the top of a room or thread that leads to what the reader has not seen.
 
+import { markReadWithUndo } from "../frame/marking-read.js";
 import { newText } from "../frame/rooms.js";
 import { t } from "../text/i18n.js";
 import { html } from "../ui/render.js";
@@ -12,8 +13,9 @@ const LABELS = { mention: t("Jump to your mention"), skipped: t("Jump to unread"
  * @param {import("../state/unseen.js").Stop | null} stop
  * @param {(id: number) => void} show Scrolls to a message.
  */
-export function catchUpView({ store, session, beside, threads, chat }, timeline, stop, show) {
+export function catchUpView(app, timeline, stop, show) {
   if (!stop) return null;
+  const { store, beside, chat } = app;
   const { room, thread } = timeline;
   const { unread = 0, some = false } = (!thread && stop.kind !== "thread" && store.rooms.get(room)) || {};
   // The button is about to be removed.
@@ -22,7 +24,7 @@ export function catchUpView({ store, session, beside, threads, chat }, timeline,
     run();
   };
   const go = () => (stop.kind === "thread" ? beside.open(stop.id) : show(stop.id));
-  const markRead = () => (thread ? threads.read(room, thread, chat.position ?? timeline.window.last, true) : session.markRead(room));
+  const markRead = () => markReadWithUndo(app, room, thread, chat.position ?? timeline.window.last);
   return html`<div class="catch-up" role="group" aria-label=${t("Unread messages")}>
     ${unread > 0 && html`<span>${newText(unread, some)}</span>`}
     <button type="button" @click=${leaving(go)}>${LABELS[stop.kind]}</button>

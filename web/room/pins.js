@@ -7,6 +7,7 @@ import { iconButton } from "../ui/controls.js";
 import { briefText, element, fullText } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed, render } from "../ui/render.js";
+import { offerUndo } from "../ui/snackbar.js";
 import { savedView, saveLabel } from "./conversation.js";
 import { messageContent } from "./rows.js";
 import { keepingFocus } from "./walk.js";
@@ -82,8 +83,11 @@ export class PinsView {
   }
 
   async #unpin(id) {
-    const { session, store } = this.#app;
-    this.#error = await session.conversation.pin(store.room, id, false);
+    const { session, store, notice } = this.#app;
+    const { room } = store;
+    this.#error = await session.conversation.pin(room, id, false);
+    // An old message is hard to find again.
+    if (!this.#error) offerUndo(t("The message was unpinned."), async () => notice(await session.conversation.pin(room, id, true)));
     this.#draw();
   }
 }

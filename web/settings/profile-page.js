@@ -49,7 +49,7 @@ export class ProfilePage {
         <div class="buttons">
           <button class="yes" id="to-edit-profile" type="button" aria-haspopup="dialog" @click=${editProfile}>${t("Edit profile")}</button>
           <button type="button" aria-haspopup="dialog" @click=${editStatus}>${t("Set a status")}</button>
-          ${pictureButtons(this.#form, { noun: "picture", isSet: files.avatars.has(User), crop: true, save })}
+          ${pictureButtons(this.#form, { noun: "picture", isSet: files.avatars.has(User), crop: true, save, ask: this.#app.ask })}
         </div>
       </div>
       ${this.#form.status()}

@@ -89,6 +89,8 @@ export class InviteList {
       ...sortedNames(Rooms).map((room) => isolated(`#${room}`)),
     ];
     const revoke = async () => {
+      const options = { explain: t("Whoever has not used it yet needs a new one."), yes: action, danger: true };
+      if (State === "valid" && !(await this.#app.ask(t("Revoke this invite link?"), options))) return;
       await this.#form.run(() => this.#app.chat.team.revoke(ID), t("The link no longer works."));
       this.enter();
     };

@@ -6,6 +6,7 @@ import { clock, playerView } from "../files/player.js";
 import { t } from "../text/i18n.js";
 import { icon } from "../ui/icons.js";
 import { html } from "../ui/render.js";
+import { offerUndo } from "../ui/snackbar.js";
 import { BYTES_PER_SECOND_MAX, record } from "./recorder.js";
 import { measure } from "./waveform.js";
 
@@ -82,7 +83,9 @@ export class VoiceNote {
     take.stop.abort();
     const file = await take.file;
     URL.revokeObjectURL(take.url);
-    if (file && fate !== "discard") take.draft[fate](file, take.sound);
+    if (!file) return;
+    if (fate === "discard") offerUndo(t("The recording was discarded."), () => take.draft.attach(file, take.sound));
+    else take.draft[fate](file, take.sound);
   }
 
   /** Returns what the dialog shows now, and its main button. @param {Take} take */
