@@ -143,7 +143,7 @@ def live(day: Day) -> None:
     day.ask("bob", f"PUT /me/saved/hall/{root}")
     day.ask("bob", f"PUT /me/threads/hall/{root}", Following=False)
     day.ask("bob", "PUT /me/settings", QuietFrom="19:00", QuietTo="07:00")
-    day.ask("ada", "POST /me/read", UpTo=root + 4)
+    day.ask("ada", "POST /me/read")
     day.ask("ada", "PUT /rooms/vault", Private=True)
     day.ask("ada", "PUT /rooms/vault/topic", Topic="only for members")
     day.ask("ada", "PUT /rooms/vault/members/bob", Role="member")
@@ -195,6 +195,7 @@ def live(day: Day) -> None:
     day.open("removals", "ada", "removals=true")
     day.ask("ada", "DELETE /rooms/hall")
     day.open("retention", "ada", "retention=true")
+    day.ask("ada", "PUT /rooms/attic", Create=True)
     last = day.ask("ada", "POST /rooms/attic", Message="dust")["ID"]
     day.ask("ada", "PUT /rooms/attic/retention", MaxMessages=1)
     day.commit(remove_room(b"attic", last))
