@@ -790,6 +790,11 @@ export class Calls {
     return this.#call("DELETE", `team/grants/${part(id)}`);
   }
 
+  /** Lets a grant work again that a reset has suspended. @param {string} id Of one of `grants`. */
+  confirmGrant(id) {
+    return this.#call("POST", `team/grants/${part(id)}/confirm`);
+  }
+
   /** The private rooms that `deleteUser` would remove. @param {string} user */
   soleRooms(user) {
     return this.#call("GET", `${userPath(user)}/sole-rooms`);

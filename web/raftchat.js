@@ -718,10 +718,10 @@ export class RaftChat extends Calls {
   }
 
   // Resolves to the account. Reconnects the stream and retries posts that needed a login. Throws Problem.
-  // code: of its second factor. Or only passkey: the browser's answer to `beginPasskeyLogin`.
+  // code: of its second factor. Or passkey, also alone: the browser's answer to `beginPasskeyLogin`.
   async login({ user, password, code = "", passkey = null }) {
-    if (passkey) return this.#logIn("login/passkey", { Credential: passkey });
-    return this.#logIn("login", { User: user, Password: password, Code: code || undefined });
+    if (passkey && !password) return this.#logIn("login/passkey", { Credential: passkey });
+    return this.#logIn("login", { User: user, Password: password, Code: code || undefined, Passkey: passkey ?? undefined });
   }
 
   // Chooses a password with a reset link, or the code at its end, and logs in like `login`. All other sessions end.

@@ -7,6 +7,7 @@ from datetime import date, timedelta
 import pytest
 from playwright.sync_api import expect
 
+from raftchat.client import SyncClient
 from tests.browser.failing_hosts import chromium_page
 from tests.browser.looks import PHONE, looks_right
 from tests.support.browser.page import enter, log_in, open_main_menu, open_page, open_room, room_link, visit_as
@@ -99,6 +100,39 @@ def test_a_passkey_from_one_node_logs_in_at_another_until_it_is_removed(three_no
     page.get_by_role("button", name="Log in with a passkey").click()
     expect(page.locator("#passkey-login-status")).to_contain_text("Perhaps it was removed")
     assert len(set(codes)) == 10
+
+
+@pytest.mark.sampled(group="medium")
+def test_after_a_reset_the_owner_gets_in_by_password_and_passkey_and_sorts_out_the_hooks(node, new_context):
+    ada, page = closed_team(node), new_context().pages[0]
+    add_authenticator(page)
+    submit_login(page, by_name(node), "bob")
+    is_in(page, "bob")
+    for label in ("Builds", "Spy"):
+        ask(node, token_of(node, "bob"), "POST", "/rooms/general/hooks", {"Label": label})
+    open_page(page, "two-step")
+    confirm(page, "#add-passkey")
+    keep_codes(page)
+    with SyncClient(node.url, token=ada) as admin:
+        admin.set_password("bob", PASSWORD)
+
+    page.goto(f"{by_name(node)}/#//account")
+    page.get_by_role("button", name="Log in with a passkey").click()
+    expect(page.locator("#passkey-login-status")).to_contain_text("new password first")
+    submit_login(page, by_name(node), "bob")
+    expect(page.get_by_label("Code")).to_be_focused()
+    page.get_by_role("button", name="Log in with a passkey").click()
+    expect(page.locator("#grants-suspended li")).to_have_count(2)
+    page.set_viewport_size(PHONE)
+    looks_right(page)
+    page.get_by_role("button", name='Confirm Incoming hook "Builds"').click()
+    expect(page.locator("#grants-list li")).to_have_count(1)
+    page.get_by_role("button", name='Revoke Incoming hook "Spy"').click()
+    page.click("#confirm-yes")
+    expect(page.locator("#grants-suspended")).to_have_count(0)
+    assert [(each["Label"], each["Status"]) for each in ask(node, ada, "GET", "/rooms/general/hooks")] == [
+        ("Builds", "active")
+    ]
 
 
 @needs_internet

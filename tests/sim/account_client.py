@@ -15,7 +15,7 @@ from raftchat.chat.accounts.reset_links import RevokeLink, create_link
 from raftchat.chat.commands import Command, remove_room
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.access_commands import RoomRole
-from tests.support.chat.identity_commands import about_externals, about_factors
+from tests.support.chat.identity_commands import about_externals, about_factors, about_suspensions
 from tests.support.reference_log.log import pack
 
 from .client import Client
@@ -142,6 +142,8 @@ class AccountClient(Client):
             # The team is open, so only a disabled account becomes external.
             identity = about_externals(self._random, state, account, by, self._any_room())
             commands += self._random.sample(identity + about_factors(self._random, state, account, by), 4)
+            if state.level >= 7:
+                commands.append(self._random.choice(about_suspensions(self._random, state, account, by)))
             commands += (create_link(account, secret.hex(), 1 << 50, by), RevokeLink(account, *by).command())
         return self._random.choice(commands)
 

@@ -48,6 +48,7 @@ const CALLS = [
   ["pushSettings", [], "GET /team/push"],
   ["setPushSettings", [{ on: false }], 'PUT /team/push {"On":false}'],
   ["grants", [{ user: "a b" }], "GET /users/a%20b/grants"],
+  ["confirmGrant", ["hook-7"], "POST /team/grants/hook-7/confirm"],
   ["revokeGrant", ["hook-7"], "DELETE /team/grants/hook-7"],
   ["soleRooms", ["a b"], "GET /users/a%20b/sole-rooms"],
   ["userHooks", ["a b"], "GET /users/a%20b/hooks"],

@@ -83,6 +83,12 @@ export class AccountPage {
     });
   }
 
+  // After a reset, a passkey counts only beside the new password.
+  #acceptedPassword() {
+    const { user, password } = this.#app.find(this.#login.id).elements;
+    return this.#needsCode ? { user: cleanName(user.value), password: password.value } : {};
+  }
+
   async #enter(credentials) {
     await this.#app.chat.login(credentials).catch((problem) => {
       // The field must be there to show the refusal.
@@ -145,7 +151,7 @@ export class AccountPage {
         ${login.submitButton(t("Log in"))}
         ${login.status()}
       `)}
-      ${factor?.button(this.#passkey, (proof) => this.#enter(proof), this.#needsCode)}
+      ${factor?.button(this.#passkey, (proof) => this.#enter({ ...this.#acceptedPassword(), ...proof }), this.#needsCode)}
       ${slots.forgottenPasswords.first() ?? html`<p class="help" id="login-forgot">${FORGOT}</p>`}`;
     return html`
       ${logo(store)}

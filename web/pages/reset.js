@@ -72,7 +72,8 @@ export class ResetPage {
     // The back button must not lead to a spent link.
     updateEntry({}, permalink(read("room", "general")));
     dispatchEvent(new HashChangeEvent("hashchange"));
-    showGrants(this.#app, undefined, "reset");
+    // people/index.js asks about suspended ones.
+    if (!this.#app.store.account?.SuspendedGrants) showGrants(this.#app, undefined, "reset");
     return true;
   }
 

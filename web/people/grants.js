@@ -10,6 +10,7 @@ import { html, keyed } from "../ui/render.js";
 /** @typedef {import("../app.js").App} App */
 
 const ABOUT = t("Revoke anything that an intruder or a former member could still use. For a bot that you still need, create new tokens instead, and check its request URLs.");
+const ABOUT_SUSPENDED = t("A password reset suspended these, because an intruder could have set them up. Confirm the ones that you recognize, and revoke the others.");
 const UNLISTED = t("The tokens and invites that this account created could not be listed, and may still work.");
 const REVOKED = new Map([
   ["account", t("The account is disabled. Check the access that it has given, too.")],
@@ -31,9 +32,12 @@ export async function foresee(app, user, change, title = /* Translators: A list 
   /** @type {Grant[] | null} An older node cannot list them, and the change must work all the same. */
   const before = await app.chat.grants({ user, language }).catch(() => null);
   // leaver.js lists the hooks.
-  const stopped = before?.filter(({ Kind, StoppedBy }) => Kind !== "hook" && StoppedBy.includes(change));
+  const stopped = before?.filter(({ Kind, StoppedBy }) => (Kind !== "hook" || change === "reset") && StoppedBy.includes(change));
+  const described = (/** @type {boolean} */ suspends) =>
+    (stopped ?? []).filter((each) => suspends === (change === "reset" && Boolean(each.SuspendedByReset))).map((each) => each.Description);
+  const losses = html`${lossView(title, described(false))}${lossView(t("These are suspended until their owner confirms them:"), described(true))}`;
   return {
-    notice: stopped ? lossView(title, stopped.map((each) => each.Description)) : html`<p class="help">${UNLISTED}</p>`,
+    notice: stopped ? losses : html`<p class="help">${UNLISTED}</p>`,
     after: () => showGrants(app, user, change, before ?? []),
   };
 }
@@ -95,6 +99,31 @@ class GrantsDialog {
     }, grants.map(({ Kind }) => REVOKED.get(Kind)).find(Boolean) ?? t("Revoked."));
   }
 
+  /** @param {Grant[]} grants */
+  #confirm(grants) {
+    return this.#form.run(async () => {
+      for (const grant of grants) {
+        await this.#app.chat.confirmGrant(grant.ID);
+        grant.Suspended = false;
+      }
+      this.#app.store.changed("grants");
+    }, t("Confirmed."));
+  }
+
+  /** @param {Grant[]} grants */
+  #rows(grants) {
+    return keyed(grants, (/** @type {Grant} */ { ID }) => ID, (/** @type {Grant} */ each) => this.#row(each));
+  }
+
+  /** @param {Grant[]} grants */
+  #suspendedView(grants) {
+    return html`<p class="help" id="grants-about">${ABOUT_SUSPENDED}</p>
+      <ul class="entries sessions" id="grants-suspended">${this.#rows(grants)}</ul>
+      ${grants.length > 1 && html`<div class="buttons">
+        <button id="grants-confirm" type="button" @click=${() => this.#confirm(grants)}>${t("Confirm all")}</button>
+      </div>`}`;
+  }
+
   /** @param {Grant} grant */
   #row(grant) {
     const { Kind, Description, CreatedAt } = grant;
@@ -103,25 +132,28 @@ class GrantsDialog {
       : [t("Revoke"), /* Translators: For screen readers. The placeholder describes a token, link or hook. */ t("Revoke {description}", { description: Description })];
     return html`<li>
       <div><bdi>${Description}</bdi>${CreatedAt && html`<small>${momentText(new Date(CreatedAt))}</small>`}</div>
+      ${grant.Suspended && html`<button type="button" aria-label=${t("Confirm {description}", { description: Description })}
+        @click=${() => this.#confirm([grant])}>${t("Confirm")}</button>`}
       <button type="button" aria-label=${label} @click=${() => this.#revoke(verb, [grant])}>${verb}</button>
     </li>`;
   }
 
   #view() {
-    const [grants, secrets] = [this.#grants, this.#grants.filter(({ Kind, Orphaned }) => Kind !== "account" && !Orphaned)];
-    const about = grants.length ? sentences(this.#isLeft && /* Translators: Said of the tokens and invites below. */ t("These still work."), ABOUT) : t("There are no tokens or invites.");
-    const rows = keyed(grants, (/** @type {Grant} */ { ID }) => ID, (/** @type {Grant} */ each) => this.#row(each));
+    const [suspended, grants] = [this.#grants.filter((each) => each.Suspended), this.#grants.filter((each) => !each.Suspended)];
+    const secrets = grants.filter(({ Kind, Orphaned }) => Kind !== "account" && !Orphaned);
+    const about = grants.length ? sentences((this.#isLeft || suspended.length > 0) && /* Translators: Said of the tokens and invites below. */ t("These still work."), ABOUT) : t("There are no tokens or invites.");
     const title = this.#user ? tx("Tokens and invites created by {user}", { user: html`<bdi>${this.#user}</bdi>` }) : t("Tokens and invites you created");
     return html`${this.#dialog.heading(title)}
       <div class="form">
-        <p class="help" id="grants-about">${about}</p>
+        ${suspended.length > 0 && this.#suspendedView(suspended)}
+        ${(grants.length > 0 || !suspended.length) && html`<p class="help" id=${suspended.length ? null : "grants-about"}>${about}</p>`}
         ${this.#form.status()}
         ${secrets.length > 1 && html`<div class="buttons">
           <button id="grants-end" type="button" @click=${() => this.#revoke(t("Revoke"), secrets)}>
             ${secrets.length < grants.length ? tn("Revoke {count} of these…", "Revoke {count} of these…", secrets.length) : t("Revoke all")}
           </button>
         </div>`}
-        <ul class="entries sessions" id="grants-list">${rows}</ul>
+        <ul class="entries sessions" id="grants-list">${this.#rows(grants)}</ul>
       </div>`;
   }
 }

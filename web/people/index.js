@@ -13,6 +13,19 @@ import { partnerView } from "./partner.js";
 import { mountWelcome } from "./welcome.js";
 import { mountZoneOffer } from "./zone-offer.js";
 
+/** Once for each login and visit. @param {import("../app.js").App} app */
+function askAboutSuspendedGrants(app) {
+  let hasAsked = false;
+  app.store.on("account", () => {
+    const { account } = app.store;
+    if (!account) hasAsked = false;
+    if (hasAsked || !account?.SuspendedGrants || account.FactorRequired) return;
+    hasAsked = true;
+    // If this fails, the security alert says where to look.
+    import("./grants.js").then(({ showGrants }) => showGrants(app)).catch(console.error);
+  });
+}
+
 /** @param {import("../app.js").App} app */
 export function mountPeople(app) {
   const { store } = app;
@@ -22,6 +35,7 @@ export function mountPeople(app) {
   app.editProfile = () => useForm((show) => show());
   app.editStatus = () => useStatus(({ showStatus }) => showStatus(app));
   followOwnRole(app);
+  askAboutSuspendedGrants(app);
 
   slots.pages.add({
     name: "people", title: t("People"), preloads: true,

@@ -45,6 +45,7 @@ const WORDINGS = {
   session: ({ actor, of }) => tx("{actor} created an API token for {user}.", { actor, user: of }),
   revoke: ({ actor, of }) => tx("{actor} ended logins or tokens of {user}.", { actor, user: of }),
   "end token (.+)": ({ matched }) => tx("These API tokens were ended: {tokens}.", { tokens: matched }),
+  "confirm grant (\\S+)": ({ actor, matched }) => tx("{actor} confirmed {grant}, which a reset had suspended.", { actor, grant: matched }),
   "change profile": ({ actor, of }) => tx("{actor} asked to change the profile of {user}.", { actor, user: of }),
   "remove avatar": ({ actor, of }) => tx("{actor} asked to remove the picture of {user}.", { actor, user: of }),
   "create reset link": ({ actor, of }) => tx("{actor} created a reset link for {user}.", { actor, user: of }),

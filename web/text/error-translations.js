@@ -30,6 +30,7 @@ const COMPLETE = {
   last_factor: t("Your team requires two-step login. Add another method before you remove this one."),
   totp_not_begun: t("The setup of this authenticator app has expired. Start again."),
   passkeys_unavailable: t("Passkeys need HTTPS and a host name. An IP address does not work."),
+  passkey_suspended: t("Your password was reset. Log in with the new password first, and then use this passkey."),
   passkey_exists: t("This passkey is already registered."),
   passkey_not_found: t("This passkey no longer exists."),
   session_not_found: t("This login or token has already ended."),

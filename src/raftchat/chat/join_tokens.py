@@ -10,7 +10,9 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
+from raftchat.chat.accounts import suspensions
 from raftchat.chat.accounts.account_commands import Requester
+from raftchat.chat.accounts.accounts import AccountReset
 from raftchat.chat.audit.record import AuditRecord
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
@@ -123,6 +125,14 @@ class JoinTokens(Part):
                 by = "" if maker is None else maker.name
                 state.audit.join(AuditRecord(entry.index, entry.time_ms, by, given.address, "admit member", of))
         return None
+
+    @on(AccountReset)
+    def _forget_reset(self, state: ChatState, reset: AccountReset) -> None:
+        """A thief's server would get the whole chat."""
+        if state.level >= suspensions.LEVEL:
+            self.tokens = {
+                digest: each for digest, each in self.tokens.items() if each.by != reset.account or each.node
+            }
 
     @on(TimeSetBack)
     def _move_times(self, state: ChatState, back: TimeSetBack) -> None:

@@ -14,7 +14,8 @@ from typing import TYPE_CHECKING
 import orjson
 
 from raftchat.chat.accounts.accounts import Account, Session
-from raftchat.chat.accounts.logins import lacks_factor, login_of
+from raftchat.chat.accounts.grant_kinds import GrantKind
+from raftchat.chat.accounts.logins import is_suspended, lacks_factor, login_of
 from raftchat.chat.commands import KIND_POST
 from raftchat.chat.entries import Entry
 from raftchat.chat.messages.keys import META_SIZE_BYTES
@@ -131,7 +132,7 @@ def _judge(state: ChatState, principal: int, key: bytes, time_ms: int) -> _Verdi
 
 
 def _judge_session(state: ChatState, session: Session | None, key: bytes, time_ms: int, manages: bool) -> _Verdict:
-    if session is None or login_of(session) is None:
+    if session is None or login_of(session) is None or is_suspended(state, session):
         return "token_invalid"
     account = session.account
     if state.accounts.session_ended((account.id, session.id), time_ms) or account.has_ended(time_ms):
@@ -170,6 +171,8 @@ def _hook_refusal(state: ChatState, id: int, key: bytes) -> str | None:
         return "hook_not_found"
     if key in state.trash.rooms:
         return "room_in_trash"
+    if state.suspensions.has(GrantKind.HOOK, id):
+        return "account_disabled"
     creator = state.accounts.by_id.get(hook.by)
     is_out = creator is not None and (creator.disabled or creator.is_external)
     return "account_disabled" if is_out or _hidden(state, creator, key) else None

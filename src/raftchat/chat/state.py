@@ -26,6 +26,7 @@ from raftchat.chat.accounts.renewals import Renewals
 from raftchat.chat.accounts.reset_links import ResetLinks
 from raftchat.chat.accounts.sign_on import SignOn
 from raftchat.chat.accounts.status_ends import StatusEnds
+from raftchat.chat.accounts.suspensions import Suspensions
 from raftchat.chat.accounts.writing import Writing
 from raftchat.chat.attention.done_marks import DoneMarks
 from raftchat.chat.attention.preferences import Preferences
@@ -181,6 +182,7 @@ class ChatState:
     built_in_calls: BuiltInCalls
     bucket: Bucket
     expired_rooms: ExpiredRooms
+    suspensions: Suspensions
 
     def __init__(self) -> None:
         self.applied_index = 0

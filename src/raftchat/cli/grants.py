@@ -26,7 +26,8 @@ def fetch(url: str, name: str | None) -> Grants:
 
 
 def line(grant: dict[str, Any]) -> str:
-    return f"{grant['ID']!s:<16} {str(grant['CreatedAt'] or '-')[:10]:<10}  {grant['Description']}"
+    text = f"{grant['ID']!s:<16} {str(grant['CreatedAt'] or '-')[:10]:<10}  {grant['Description']}"
+    return text + " (to be confirmed)" * bool(grant.get("Suspended"))
 
 
 @contextlib.contextmanager
@@ -51,8 +52,17 @@ def reported(
         grants = [grant for grant in grants if grant["Kind"] != "hook"]
     if without_passkeys:  # The block has removed them, which the change alone would not.
         grants = [grant for grant in grants if grant["Kind"] != "passkey"]
-    _show(heading, [grant for grant in grants if change in grant["StoppedBy"]])
-    left = [grant for grant in grants if change not in grant["StoppedBy"]]
+    stopped = [grant for grant in grants if change in grant["StoppedBy"]]
+    suspended = [grant for grant in stopped if change == "reset" and grant.get("SuspendedByReset")]
+    _show(heading, [grant for grant in stopped if grant not in suspended])
+    if suspended:
+        _show(
+            "The reset suspends these, until their owner confirms them:", [g | {"Suspended": False} for g in suspended]
+        )
+        output.say("The owner is asked at the next login. You can also run `raft-chat user confirm ID`.", err=True)
+        if any(grant["Kind"] == "sign-on" for grant in suspended):
+            output.say("Somebody who may use no password needs a reset link to confirm a sign-on.", err=True)
+    left = [grant for grant in grants if grant not in stopped and not grant.get("Suspended")]
     accounts = [grant for grant in left if grant["Kind"] == "account"]
     shown = accounts if change == "delete" else accounts[:_ACCOUNTS_SHOWN]
     _show("Accounts that were let in (`raft-chat user revoke ID` disables one):", shown)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from contextlib import nullcontext
 from typing import Any
 from urllib.parse import quote, urlencode, urlsplit
@@ -39,6 +40,7 @@ Examples:
   raft-chat user reset bob
   raft-chat user reset alice --factors
   raft-chat user grants bob
+  raft-chat user confirm hook-4711
   raft-chat user revoke hook-4711
   raft-chat user delete bob
   raft-chat user password
@@ -265,15 +267,30 @@ def revoke(url: str, ids: tuple[str, ...]) -> None:
 
     An API token may not do this. If one ID fails, the others are still revoked.
     """
+    _change_grants(url, ids, "DELETE", "", lambda id: _REVOKED.get(id.rpartition("-")[0], "revoked."))
+
+
+@user.command(epilog=example("raft-chat user confirm hook-4711 mail-17"), short_help="Resume what a reset suspended.")
+@api.url_option
+@click.argument("ids", metavar="ID...", nargs=-1, required=True)
+def confirm(url: str, ids: tuple[str, ...]) -> None:
+    """Let grants work again that a reset has suspended. `user grants` lists them.
+
+    Confirm only what its owner knows: the rest may be a thief's. An API token may not do this.
+    """
+    _change_grants(url, ids, "POST", "/confirm", lambda id: "confirmed.")
+
+
+def _change_grants(url: str, ids: tuple[str, ...], method: str, suffix: str, done: Callable[[str], str]) -> None:
     has_failed = False
     for id in ids:
         try:
-            api.send(url, f"/team/grants/{quote(id, safe='', errors='replace')}", "DELETE")
+            api.send(url, f"/team/grants/{quote(id, safe='', errors='replace')}{suffix}", method)
         except api.RequestFailed as error:
             output.echo(f"Error: {id}: {error}", err=True, is_bad=True)
             has_failed = True
         else:
-            output.echo(f"{id} is {_REVOKED.get(id.rpartition('-')[0], 'revoked.')}")
+            output.echo(f"{id} is {done(id)}")
     if has_failed:
         raise SystemExit(RUNTIME)
 
@@ -305,8 +322,8 @@ def role(url: str, name: str, role: str, until: str | None) -> None:
 def reset(url: str, name: str, password_file: str | None, factors: bool) -> None:
     """Set a new password for NAME, and end all its sessions.
 
-    The command lists what else stops, and what goes on working. If no administrator can log in, run it as root on any
-    server.
+    What a thief could have set up, such as hooks, passkeys or a mail address, is suspended until NAME confirms it. The
+    command lists it. If no administrator can log in, run it as root on any server.
     """
     with api.exit_on_error(), lookalikes.hints(url, user=name):
         if factors:
@@ -320,7 +337,9 @@ def reset(url: str, name: str, password_file: str | None, factors: bool) -> None
             if factors:
                 _remove_factors(url, name)
             elif _has_factor(url, name):
-                output.echo("A login still needs the second factor. If that is lost too, add --factors.", err=True)
+                output.say(
+                    "A login still needs the second factor. If that is lost or a thief's, add --factors.", err=True
+                )
 
 
 def _require_other_account(url: str, name: str) -> None:

@@ -41,13 +41,14 @@ class Grant:
     """The changes of the account after which it does not work: `reset`, `demote`, `disable`, `delete`."""
     orphaned: bool
     """Its maker is unknown or deleted, so it is listed with every administrator."""
+    suspended: bool = False
+    """A reset has suspended it, until `confirm_grant`."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Grant:
         created_at = datetime.fromisoformat(value["CreatedAt"]) if value["CreatedAt"] else None
-        return cls(
-            value["ID"], value["Kind"], value["Description"], created_at, tuple(value["StoppedBy"]), value["Orphaned"]
-        )
+        facts = created_at, tuple(value["StoppedBy"]), value["Orphaned"], value.get("Suspended", False)
+        return cls(value["ID"], value["Kind"], value["Description"], *facts)
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,6 +103,10 @@ class PeopleCalls(Connection):
     async def revoke_grant(self, grant_id: str) -> None:
         """End one of `grants`. A bot loses its tokens, and an account is disabled. It needs `login`."""
         await self._request("DELETE", f"/team/grants/{quote(grant_id, safe='')}")
+
+    async def confirm_grant(self, grant_id: str) -> None:
+        """Let one of `grants` work again after a reset has suspended it. It needs `login`."""
+        await self._request("POST", f"/team/grants/{quote(grant_id, safe='')}/confirm")
 
     async def sole_rooms(self, user: str) -> tuple[SoleRoom, ...]:
         """The private rooms that `delete_user` would remove. For administrators."""

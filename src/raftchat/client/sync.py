@@ -354,6 +354,7 @@ class SyncClient:
     find_people = _call(Client.find_people)
     all_people = _call(Client.all_people)
     grants = _call(Client.grants)
+    confirm_grant = _call(Client.confirm_grant)
     revoke_grant = _call(Client.revoke_grant)
     sole_rooms = _call(Client.sole_rooms)
     user_hooks = _call(Client.user_hooks)

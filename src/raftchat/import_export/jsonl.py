@@ -91,6 +91,7 @@ class JsonlReader:
             person.until_ms = max(1, _ms(line["Until"])) if line.get("Until") else 0
             person.factors = dict(line["Factors"]) if line.get("Factors") else None
             person.sections, person.mail = line.get("Sections"), line.get("Mail")
+            person.suspended = line.get("Suspended")
             person.types_slack_marks = line.get("Marks") == "slack"
             person.password_hash = text(line.get("PasswordHash"))
             person.avatar = _file(line["Avatar"]) if line.get("Avatar") else None

@@ -59,6 +59,7 @@ from raftchat.import_export.pushes import add_push_policy
 from raftchat.import_export.reserved_names import ReservedNames
 from raftchat.import_export.staging import Staging
 from raftchat.import_export.stand_ins import StandIns
+from raftchat.import_export.suspensions import add_suspensions
 from raftchat.import_export.team_name import main_team
 
 Ref = tuple[int, str]
@@ -553,6 +554,9 @@ class Roster:
         for account, factors in self._factors:
             if why := add_factors(log, account, factors):
                 self._lose(f"second factor: {why}", account.name)
+        for source, person in self._staging.items(Person):
+            if person.suspended and (source, person.name) in self.accounts:
+                add_suspensions(log, self.accounts[source, person.name], person.suspended)
         for key, room in self._settings.items():
             if room != settings.DEFAULT:
                 log.append(settings.ChangeSettings(*room).command(key), "title, archive or announcements", key.decode())

@@ -10,7 +10,7 @@ from raftchat.personal_data.subject import Row, Rows, Subject, filled, time_text
 EXPORTED_FIELDS = (
     *("Role", "Until", "Disabled", "DisplayName", "Title", "Status", "StatusUntil", "Email", "TimeZone", "QuietFrom"),
     *("QuietTo", "QuietDays", "PausedUntil", "Keywords", "Notify", "NameInMuted", "Sound", "Language"),
-    *("BrowserLanguage", "Marks", "Sections"),
+    *("BrowserLanguage", "Marks", "Sections", "Suspended"),
 )
 """The fields of an export's line that are taken over. They are listed, so that a new secret does not slip in."""
 

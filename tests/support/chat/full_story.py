@@ -73,7 +73,7 @@ from tests.support.chat.account_story import DAY_MS
 from tests.support.chat.assistant_commands import about_assistants
 from tests.support.chat.bucket_commands import about_bucket
 from tests.support.chat.call_commands import about_calls
-from tests.support.chat.identity_commands import about_externals, about_factors
+from tests.support.chat.identity_commands import about_externals, about_factors, about_suspensions
 from tests.support.chat.mail_commands import about_mail
 from tests.support.chat.random_story import ROOMS, TEXT, URL, Story
 
@@ -151,6 +151,7 @@ class FullStory(Story):
         groups += [self._votes] * (level >= polls.LEVEL)
         groups += [self._audit, self._assistants, self._assistants] * (level >= 5)
         groups += [self._sections] * (level >= sections.LEVEL)
+        groups += [lambda: about_suspensions(random, self.state, self.account, self.by)] * 2 * (level >= 7)
         groups += [self._mail] * 4 * (level >= 6)
         groups += [lambda: about_calls(random, self.state, self.account, self.key)] * (level >= 6)
         groups += [lambda: about_bucket(random, self.state)] * 2 * (level >= 6)

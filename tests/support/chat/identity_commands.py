@@ -1,9 +1,10 @@
 """Random commands about external people and second factors, for the random story and the simulator."""
 
 from raftchat.chat.accounts import account_commands as accounts
-from raftchat.chat.accounts import alerts, externals
+from raftchat.chat.accounts import alerts, externals, suspensions
 from raftchat.chat.accounts import factor_commands as factor
 from raftchat.chat.accounts.account_commands import Role
+from raftchat.chat.accounts.grant_kinds import GrantKind
 
 
 def about_externals(random, state, account, by, key):
@@ -45,3 +46,15 @@ def about_factors(random, state, account, by):
         *[alerts.AlertPosted(pick([*state.alerts.pending] or [1]))] * 2,
     ]
     return [each.command() for each in found]
+
+
+def about_suspensions(random, state, account, by):
+    pick = random.choice
+    own = [(GrantKind.HOOK, hook.id) for hook in state.hooks.by_id.values()]
+    own += [(GrantKind.SIGN_ON, id) for id in state.sign_on.identities]
+    grant = pick([*state.suspensions.owners] or [(pick([*GrantKind]), account)])
+    return [
+        accounts.set_password(account, "reset hash", if_password=None, by=by),
+        suspensions.ConfirmGrant(grant, pick((account, by.account)), "::1").command(),
+        suspensions.ImportSuspension(pick(own or [grant]), account).command(),
+    ]

@@ -62,3 +62,12 @@ def test_a_damaged_factor_stops_the_import_instead_of_leaving_the_password_alone
     account = {"Account": "ada", "PasswordHash": "hash", "Factors": {"TOTP": "not base32"}}
     with pytest.raises(BadExport, match="second factors of ada"):
         Outcome(tmp_path, ("jsonl", lines(tmp_path / "own.jsonl", {"Export": 1}, account)))
+
+
+def test_grants_that_a_reset_suspended_stay_suspended_through_an_import(tmp_path):
+    passkeys = [{"ID": id, "PublicKey": "key", "Site": "localhost", "Label": ""} for id in ("own", "thiefs")]
+    suspended = {"Mail": True, "SignOn": True, "Passkeys": ["thiefs"]}
+    account = {"Account": "ada", "PasswordHash": "hash", "Factors": {"Passkeys": passkeys}, "Suspended": suspended}
+    account |= {"Mail": {"Confirmed": "thief@example.org"}, "SignOn": {"Issuer": "https://a.example", "Subject": "1"}}
+    out = Outcome(tmp_path, ("jsonl", lines(tmp_path / "own.jsonl", {"Export": 1}, account)))
+    assert out.accounts["ada"]["Suspended"] == suspended

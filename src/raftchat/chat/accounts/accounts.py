@@ -185,6 +185,10 @@ class AccountReset(NamedTuple):
 
     account: int
     entry: Entry
+    mailed_to: str = ""
+    """The address that got the reset link."""
+    is_self_service: bool = False
+    """No administrator had a part in it: the owner asked for the link."""
 
 
 class Means(StrEnum):

@@ -48,6 +48,8 @@ class Alert(StrEnum):
     """Only administrators get this alert. From feature level 6 on."""
     SUSPENDED = "disable by sign-on"
     """The provider kept refusing the person. Only administrators get this alert. From feature level 6 on."""
+    GRANTS_SUSPENDED = "suspend grants"
+    """By a reset. From feature level 7 on."""
 
 
 class Alerting(NamedTuple):

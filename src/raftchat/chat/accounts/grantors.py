@@ -20,6 +20,7 @@ from raftchat.chat.accounts.accounts import (
     Means,
     Session,
 )
+from raftchat.chat.accounts.grant_kinds import GrantKind
 from raftchat.chat.audit.audit import LISTED_MAX
 from raftchat.chat.audit.record import AuditRecord
 from raftchat.chat.bots.request_urls import HttpSet
@@ -189,6 +190,7 @@ class Grantors(Part):
         grantor."""
         if given.bot in state.bot_endpoints.by_bot:
             return
+        state.suspensions.lift(GrantKind.REQUEST_URLS, given.bot)
         if kept := [made for made in self._rows.get(given.bot, ()) if made.means is not Means.REQUEST_URLS]:
             self._rows[given.bot] = kept
         else:

@@ -1,4 +1,4 @@
-"""Checks what a session needs besides a valid token: a parent login that has not ended, and a second factor.
+"""Checks what a session needs besides a valid token: a parent login that lasts, a second factor, no suspension.
 
 `server/core/services/web_sessions.py` explains page sessions.
 """
@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.accounts.factor_commands import Required
+from raftchat.chat.accounts.grant_kinds import GrantKind
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
@@ -27,6 +28,11 @@ def login_of(session: Session) -> Session | None:
     if session.kind is not SessionKind.LOGIN or not session.label.startswith(_LABEL):
         return session
     return session.account.sessions.get(int(session.label.removeprefix(_LABEL)))
+
+
+def is_suspended(state: ChatState, session: Session) -> bool:
+    """Whether the session is an API token that does not work for now."""
+    return session.kind is SessionKind.API and state.suspensions.has(GrantKind.TOKEN, session.id)
 
 
 def lacks_factor(state: ChatState, session: Session) -> bool:

@@ -216,7 +216,7 @@ class ResetLinks(Part):
         _audit(state, entry, link.by, address, "log in by reset link", link.account, is_own=link.is_own)
         if state.level >= GRANTORS_LEVEL:
             state.tell(Granted(link.account, Means.RESET_LINK, link.by, entry))
-            state.tell(AccountReset(link.account, entry))
+            state.tell(AccountReset(link.account, entry, link.mailed_to, link.is_own))
         if link.mailed_to:
             state.tell(EmailProved(link.account, link.mailed_to, entry))
         return state.accounts.by_id[link.account]

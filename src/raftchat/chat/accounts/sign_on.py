@@ -27,6 +27,7 @@ from raftchat.chat.accounts.account_commands import (
 )
 from raftchat.chat.accounts.accounts import Account, AccountDisabled, AccountEnabled, AdminGained, AdminLost, Session
 from raftchat.chat.accounts.alerts import Alert, Alerting
+from raftchat.chat.accounts.grant_kinds import GrantKind
 from raftchat.chat.accounts.profiles import SetProfile
 from raftchat.chat.accounts.reset_links import NewLogin
 from raftchat.chat.audit.record import AuditRecord
@@ -185,6 +186,8 @@ class SignOn(Part):
 
     def update(self, state: ChatState, entry: Entry, id: int, name: str, email: str, role: Role | None) -> None:
         """Take over what the provider says about a linked account between two sign-ons."""
+        if state.suspensions.has(GrantKind.SIGN_ON, id):
+            return  # The person may be a thief.
         account = state.accounts.by_id[id]
         self._set_profile(state, entry, id, name, email)
         if _set_role(state, entry, account, role):
@@ -260,6 +263,7 @@ class SignOn(Part):
             elif given.tells_admins:
                 state.tell(Alerting(account.id, Alert.SIGNED_UP, entry, person.address, person.email or person.subject))
             self.barred -= {_digest(issuer, person.subject) for issuer in (person.issuer, person.former_issuer)}
+        state.suspensions.lift(GrantKind.SIGN_ON, account.id)
         before = self._drop(account.id) or Identity(person.issuer, person.subject)
         login = _begin_or_extend(state, entry, given, account)
         logins = (*(id for id in before.logins if id in account.sessions and id != login), login)
@@ -283,6 +287,8 @@ class SignOn(Part):
     def _enter(self, state: ChatState, entry: Entry, given: Arriving, known: Account | None) -> Account | str:
         """The account that the person gets into, or a refusal code if nothing was changed."""
         accounts = state.accounts
+        if known is not None and isinstance(given, LogIn) and state.suspensions.has(GrantKind.SIGN_ON, known.id):
+            return "sign_on_suspended"
         if known is not None and known.disabled:
             # An external person's access has rules of its own, so only an administrator gives it back.
             may_return = isinstance(given, LogIn) and known.id in self.suspended and not known.is_external
@@ -345,6 +351,7 @@ class SignOn(Part):
 
     def _unlink(self, state: ChatState, entry: Entry, account: int) -> None:
         self._bar_if_external(state, account)
+        state.suspensions.lift(GrantKind.SIGN_ON, account)
         if (identity := self._drop(account)) is not None:
             state.accounts.apply(entry, Revoke(account, list(identity.logins), **requester(None)))
 

@@ -33,6 +33,7 @@ from raftchat.chat.accounts.accounts import (
     Session,
     SessionsRevoked,
 )
+from raftchat.chat.accounts.grant_kinds import GrantKind
 from raftchat.chat.accounts.names import guards
 from raftchat.chat.audit.record import AuditRecord, Values
 from raftchat.chat.bots.options import Options, OptionsSet
@@ -138,7 +139,7 @@ class Bot:
 
     @property
     def session(self) -> Session | None:
-        """That of its token. None while it is disabled or has no tokens. New tokens and enabling begin another."""
+        """That of its token. None while it is disabled or suspended, or has no tokens. Each return begins another."""
         return next(iter(self.account.sessions.values()), None)
 
 
@@ -213,7 +214,7 @@ class Bots(Part):
             self._set_options(state, bot, given.options)
         if given.http is not None:
             state.tell(HttpSet(bot.id, entry.index, given.http, has_new_tokens=True))
-        self._begin_session(state, entry, bot)
+        self.begin_session(state, entry, bot)
         self._record(state, entry, given, bot, "create bot")
         return None
 
@@ -231,6 +232,7 @@ class Bots(Part):
         if given.tokens is not None:
             accounts.end_sessions(bot.account)
             self._set_tokens(bot, given.tokens)
+            state.suspensions.lift(GrantKind.BOT, bot.id)
             done.append("new tokens")
         elif given.http is not None:
             done.append("set request URLs")
@@ -243,7 +245,7 @@ class Bots(Part):
             done.append(act.act)
             if given.disabled:
                 state.tell(AccountDisabled(bot.id))
-        self._begin_session(state, entry, bot)
+        self.begin_session(state, entry, bot)
         if done:
             self._record(state, entry, given, bot, " and ".join(done))
 
@@ -262,9 +264,10 @@ class Bots(Part):
         state.audit.append(AuditRecord(entry.index, entry.time_ms, by, given.address, what, bot.account.name, values))
         self._journal.note(BotChanged(bot.id))
 
-    def _begin_session(self, state: ChatState, entry: Entry, bot: Bot) -> None:
+    def begin_session(self, state: ChatState, entry: Entry, bot: Bot) -> None:
         """If it should have one, and has none."""
-        if bot.tokens is None or bot.account.disabled or bot.session is not None:
+        is_out = bot.account.disabled or state.suspensions.has(GrantKind.BOT, bot.id)
+        if bot.tokens is None or is_out or bot.session is not None:
             return
         if (digest := bytes.fromhex(bot.tokens.token)) not in state.accounts.sessions:
             session = Session(entry.index, bot.account, digest, SessionKind.API, "bot", None, entry.time_ms, NEVER_MS)
@@ -297,7 +300,7 @@ class Bots(Part):
     @on(AccountEnabled)
     def _resume(self, state: ChatState, enabled: AccountEnabled) -> None:
         if (bot := self.by_id.get(enabled.account)) is not None:
-            self._begin_session(state, enabled.entry, bot)
+            self.begin_session(state, enabled.entry, bot)
 
     @on(SessionsRevoked)
     def _forget_revoked(self, state: ChatState, revoked: SessionsRevoked) -> None:

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 from msgspec import convert
 
 from raftchat.chat.accounts.account_commands import LOOPBACK
+from raftchat.chat.accounts.grant_kinds import GrantKind
 from raftchat.chat.addresses import target_of
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
@@ -137,7 +138,9 @@ class Hooks(Part):
             case CreateHook() if given.by in accounts.by_id or accounts.may_administer(given.by):
                 return self._create(entry, given, state.access)
             case TakeHook() if accounts.may_administer(given.by):
-                return self._take(entry.key, given, state.access)
+                if refusal := self._take(entry.key, given, state.access):
+                    return refusal
+                state.suspensions.lift(GrantKind.HOOK, given.id)
             case AllowTargets() if accounts.may_administer(given.by):
                 self.allowed = given.allowed
             case SwitchOutgoing() if accounts.may_administer(given.by):

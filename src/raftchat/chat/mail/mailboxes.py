@@ -10,7 +10,10 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
+from raftchat.chat.accounts import suspensions
+from raftchat.chat.accounts.accounts import AccountReset
 from raftchat.chat.accounts.alerts import Alert, Alerting
+from raftchat.chat.accounts.grant_kinds import GrantKind
 from raftchat.chat.accounts.profiles import EmailChanged, EmailProved
 from raftchat.chat.audit.record import AuditRecord
 from raftchat.chat.entries import Entry
@@ -114,21 +117,24 @@ class Mailboxes(Part):
         return self.by_account.get(account, NO_MAILBOX)
 
     def reachable(self, state: ChatState, account: int) -> str:
-        """Return the confirmed address of an enabled account, or an empty string."""
+        """Return the confirmed address of an enabled account, unless it is suspended. Or else an empty string."""
         found = state.accounts.by_id.get(account)
-        return self.of(account).address if found is not None and not found.disabled else ""
+        is_out = found is None or found.disabled or state.suspensions.has(GrantKind.MAIL, account)
+        return "" if is_out else self.of(account).address
 
     def of_administrators(self, state: ChatState) -> dict[int, str]:
         """Return the administrators' confirmed addresses by account. There are none while mail is off."""
         if not state.mail_settings.is_on:
             return {}
-        accounts = state.accounts.by_id
-        return {id: each.address for id, each in self.by_account.items() if each.address and accounts[id].is_admin}
+        admins = (id for id in self.by_account if state.accounts.by_id[id].is_admin)
+        return {id: address for id in admins if (address := self.reachable(state, id))}
 
     def takes_verified(self, state: ChatState, account: int, email: str) -> bool:
         """Whether `NoteVerified` would confirm this address."""
         own = self.of(account)
         is_open = state.mail_settings.is_on and not (own.address or own.is_removed)
+        if state.suspensions.has(GrantKind.SIGN_ON, account):
+            return False
         return is_open and bool(email) and email == state.profiles.of(account).email
 
     def change(self, account: int, **fields: Any) -> None:
@@ -151,7 +157,7 @@ class Mailboxes(Part):
             case NoteVerified() if self.takes_verified(state, account.id, given.email):
                 # Somebody who was here before mail was set up has not asked for any.
                 is_new = account.id > state.mail_settings.first_index or account.id in self.by_account
-                self._set_address(account.id, given.email, entry)
+                self._set_address(state, account.id, given.email, entry)
                 self.change(account.id, wants_missed=is_new and self.of(account.id).wants_missed)
             case SetMissed() if given.is_on != self.of(account.id).wants_missed:
                 self.change(account.id, wants_missed=given.is_on, mailed_id=entry.index)
@@ -167,8 +173,9 @@ class Mailboxes(Part):
         if own.unconfirmed.expires_ms <= entry.time_ms:
             return "mail_link_expired"
         self.change(given.account, unconfirmed=None, error="")
+        state.suspensions.lift(GrantKind.MAIL, given.account)
         if (new := own.unconfirmed.address) != own.address:
-            self._set_address(given.account, new, entry)
+            self._set_address(state, given.account, new, entry)
             state.tell(Alerting(given.account, Alert.MAIL_CONFIRMED, entry, given.address, new))
             _audit(state, entry, given.account, given.address, "confirm mail address", given.account)
             if own.address:
@@ -187,13 +194,20 @@ class Mailboxes(Part):
                 state.tell(AddressLeft(given.account, former, entry))
         return None
 
-    def _set_address(self, account: int, address: str, entry: Entry) -> None:
+    def _set_address(self, state: ChatState, account: int, address: str, entry: Entry) -> None:
+        state.suspensions.lift(GrantKind.MAIL, account)
         self.change(account, address=address, is_removed=False, mailed_id=entry.index, error="")
 
     @on(EmailProved)
     def _confirm_proved(self, state: ChatState, proved: EmailProved) -> None:
-        if not self.of(proved.account).address:
-            self._set_address(proved.account, proved.email, proved.entry)
+        if not self.of(proved.account).address or state.suspensions.has(GrantKind.MAIL, proved.account):
+            self._set_address(state, proved.account, proved.email, proved.entry)
+
+    @on(AccountReset)
+    def _end_link_of_thief(self, state: ChatState, reset: AccountReset) -> None:
+        """The owner could be lured into opening it."""
+        if state.level >= suspensions.LEVEL:
+            self.change(reset.account, unconfirmed=None)
 
     @on(EmailChanged)
     def _forget_former(self, state: ChatState, changed: EmailChanged) -> None:

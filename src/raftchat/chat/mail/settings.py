@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import msgspec
 
 from raftchat.chat.accounts.alerts import Alert, Alerting
+from raftchat.chat.accounts.grant_kinds import MAIL_SERVER_ID, GrantKind
 from raftchat.chat.audit.record import AuditRecord, Values
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART, Exported, Restored, TeamExported, TurnedOn
@@ -99,7 +100,7 @@ class MailSettings(Part):
 
     @command(KIND_MAIL_SETTINGS, since_level=LEVEL, may_change_rights=False)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
-        given, before = SettingsAct.parse(entry), self.current
+        given = SettingsAct.parse(entry)
         if state.accounts.session_ended(given.session, entry.time_ms):
             return "token_invalid"
         if not state.accounts.may_administer(given.by):
@@ -107,24 +108,32 @@ class MailSettings(Part):
         after = Settings()
         if isinstance(given, SetMail):
             changes = {name: value for name in Settings._fields if (value := getattr(given, name)) is not None}
-            after = before._replace(**changes)
+            after = self.current._replace(**changes)
             if not (after.url and after.sender and after.chat_url) or (after.is_on and not after.secret):
                 return "mail_off"  # Somebody has just removed the server.
             self._note_who(state, entry, given, after)
             if given.salt and not self.salt:
                 self.salt, self.first_index = given.salt, entry.index
-        self.current = after
+        self._change(state, entry, after)
+        name = state.accounts.by_id[given.by].name if given.by in state.accounts.by_id else ""
+        what, values = ("set mail", _shown(after)) if after.url else ("remove mail server", {})
+        state.audit.append(AuditRecord(entry.index, entry.time_ms, name, given.address, what, after.url, values))
+        return None
+
+    def switch(self, state: ChatState, entry: Entry, *, is_on: bool) -> None:
+        """Turn mail on or off. It must be set up."""
+        self._change(state, entry, self.current._replace(is_on=is_on))
+
+    def _change(self, state: ChatState, entry: Entry, after: Settings) -> None:
+        before, self.current = self.current, after
         if after.is_on and not before.is_on:
             self.on_index = entry.index
         if after.is_on != before.is_on:
             self._journal.note(MailSwitched())
         if after.is_on or not after.url:
+            state.suspensions.lift(GrantKind.MAIL_SERVER, MAIL_SERVER_ID)
             state.tell(TurnedOn("mail"))
         state.tell(MailSettingsChanged(before))
-        name = state.accounts.by_id[given.by].name if given.by in state.accounts.by_id else ""
-        what, values = ("set mail", _shown(after)) if after.url else ("remove mail server", {})
-        state.audit.append(AuditRecord(entry.index, entry.time_ms, name, given.address, what, after.url, values))
-        return None
 
     def _note_who(self, state: ChatState, entry: Entry, given: SetMail, after: Settings) -> None:
         """The server and the links' address both see reset links, so all administrators hear of a new one."""

@@ -17,6 +17,7 @@ from typing import NamedTuple
 from starlette.types import Scope
 
 from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.accounts.logins import is_suspended
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.local_clients import place_of
 from raftchat.server.core.http.body import client_state
@@ -45,6 +46,10 @@ SESSION = "raftchat.session"
 """The ASGI scope's key for the request's Session, which is None for a guest."""
 _BEARER = b"bearer "
 _GUEST = sha256(GUEST).digest()
+_SUSPENDED = (
+    "This token is suspended since its maker's password was reset, until an administrator confirms it with"
+    " `raft-chat user confirm`."
+)
 
 
 class Credential(NamedTuple):
@@ -169,7 +174,10 @@ async def identify(
     if session is None and live_session(services, credential, before_factor=True):
         raise Problem("factor_required")
     if session is None:
-        raise token_invalid(credential, next(_stored_sessions(services, credential), None))
+        stored = next(_stored_sessions(services, credential), None)
+        if stored is not None and is_suspended(services.replica.state, stored):
+            raise Problem("token_invalid", _SUSPENDED)
+        raise token_invalid(credential, stored)
     return session
 
 
@@ -210,7 +218,7 @@ def token_invalid(credential: Credential | None = None, ended: Session | None = 
     detail = "This token is unknown here, has expired or was revoked. Log in."
     if credential is not None and credential.is_bots:
         detail = (
-            "This bot's token is unknown here or was revoked, or the bot is disabled."
+            "This bot's token is unknown here or was revoked, or the bot is disabled or suspended."
             " `raft-chat bot new-tokens NAME` replaces its tokens."
         )
     return Problem("token_invalid", detail, headers=forget_cookies(credential, ended))

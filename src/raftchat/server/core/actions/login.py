@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
 from raftchat.chat.accounts.accounts import Account, Session
+from raftchat.chat.accounts.grant_kinds import GrantKind
 from raftchat.chat.accounts.reset_links import NewLogin, use_link
+from raftchat.chat.accounts.suspensions import ConfirmGrant
 from raftchat.chat.team.commands import code_digest
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.commits import commit_account_change
@@ -24,6 +27,10 @@ _LABEL_MAX_CHARACTERS = 100
 
 declare("reset_link_invalid", Kind(403, False, "This link is incomplete, used or revoked. Ask for a new one."))
 declare("reset_link_expired", Kind(403, False, "This link has expired. Ask an administrator for a new one."))
+declare(
+    "passkey_suspended",
+    Kind(401, False, "The account's password was reset. Log in with the new one, and this passkey as second factor."),
+)
 declare(
     "passwords_off",
     Kind(403, False, "Only administrators and external people have passwords here. Use single sign-on."),
@@ -57,9 +64,22 @@ async def log_in(
         raise Problem("passwords_off")
     proved = await pass_second_factor(services, caller, account, factor)
     try:
-        return await _begin(services, account, label, password_id, proved=proved)
+        login = await _begin(services, account, label, password_id, proved=proved)
     except Problem as problem:
         raise attempt.failed() if problem.code == "password_changed" else problem from None
+    await _confirm_used_passkey(services, caller, login.session, factor)
+    return login
+
+
+async def _confirm_used_passkey(services: Services, caller: Caller, login: Session, factor: SecondFactor) -> None:
+    """A suspended passkey that came with the new password or a reset link is the owner's."""
+    state, account = services.replica.state, login.account
+    used = factor.passkey and factor.passkey[1].get("id")
+    for passkey in state.factors.of(account.id).passkeys:
+        if passkey.credential.id == used and state.suspensions.has(GrantKind.PASSKEY, passkey.id):
+            command = ConfirmGrant((GrantKind.PASSKEY, passkey.id), *caller.acting_as(account.id)).command()
+            with suppress(Problem):  # The login counts all the same, and can confirm it.
+                await commit_account_change(services, login, command)
 
 
 async def log_in_by_passkey(
@@ -72,6 +92,8 @@ async def log_in_by_passkey(
     account, password_id = assertion.account, assertion.account.password_id
     if not may_use_password(services, account):
         raise Problem("passwords_off")
+    if services.replica.state.suspensions.has(GrantKind.PASSKEY, assertion.passkey.id):
+        raise Problem("passkey_suspended")
     await spend_assertion(services, caller, assertion)
     return await _begin(services, account, label, password_id, proved=True)
 
@@ -98,6 +120,7 @@ async def log_in_by_link(
     session = account.sessions.get(await commit_account_change(services, None, command))
     if session is None:
         raise Problem("reset_link_invalid", "The password was set, but somebody else ended the login at once.")
+    await _confirm_used_passkey(services, caller, session, factor)
     return Login(token, session)
 
 

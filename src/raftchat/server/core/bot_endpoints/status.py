@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from raftchat.chat.accounts.grant_kinds import GrantKind
 from raftchat.chat.bots.bot_endpoints import Endpoint
 from raftchat.server.core.bot_endpoints.secrets import SigningSecrets
 from raftchat.server.core.services.services import Services
@@ -13,7 +14,7 @@ STATES = {
     "untried": "it has had no request yet",
     "unverified": "its URL for events has not passed the check",
     "failing": "its last request failed",
-    "suspended": "it is disabled, or needs new tokens",
+    "suspended": "it is disabled, needs new tokens, or has not been confirmed since its maker was reset",
     "socket": "it has a socket of Socket Mode, which goes first",
     "not_allowed": "an origin is not on the allow list of outgoing hooks",
     "off": "outgoing hooks are off",
@@ -40,6 +41,10 @@ def missing_origins(services: Services, endpoint: Endpoint) -> list[str]:
 def obstacle(services: Services, endpoint: Endpoint) -> Status | None:
     """Return why requests to this bot are paused, or None."""
     state = services.replica.state
+    for kind in (GrantKind.BOT, GrantKind.REQUEST_URLS):
+        if state.suspensions.has(kind, endpoint.bot):
+            remedy = f"`raft-chat user confirm {kind}-{endpoint.bot}`"
+            return Status("suspended", f"Its maker's password was reset. It is not called until {remedy}.")
     if state.bots.by_id[endpoint.bot].session is None:
         return Status("suspended", "It is not called while it is disabled or needs new tokens.")
     if (place := state.bot_places.by_bot.get(endpoint.bot)) is not None and place.holder:

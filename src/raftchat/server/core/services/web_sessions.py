@@ -8,7 +8,7 @@ other login can have such a label: theirs are printable, and a no-break space is
 from __future__ import annotations
 
 from raftchat.chat.accounts.accounts import Account, Session
-from raftchat.chat.accounts.logins import lacks_factor, login_of
+from raftchat.chat.accounts.logins import is_suspended, lacks_factor, login_of
 from raftchat.server.core.services.applying.replica import Replica
 
 
@@ -28,11 +28,12 @@ def end_of(session: Session) -> int:
 
 
 def is_alive(replica: Replica, session: Session) -> bool:
-    """Whether the session has neither expired nor been revoked."""
+    """Whether the session has not expired, and is neither revoked nor suspended."""
     return (
         end_of(session) > replica.log_time_ms
         and replica.state.accounts.is_active(session)
         and login_of(session) is not None
+        and not is_suspended(replica.state, session)
     )
 
 

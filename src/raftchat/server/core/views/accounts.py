@@ -107,11 +107,21 @@ StartRoom = Annotated[
 ]
 
 
+SuspendedGrants = Annotated[
+    int | UnsetType, Rule("Only for a login, if a reset has suspended some of `GET /me/grants`: how many.")
+]
+
+
+def suspended_grants_of(state: ChatState, session: Session) -> int | UnsetType:
+    return (session.kind is SessionKind.LOGIN and state.suspensions.count_for(state, session.account)) or UNSET
+
+
 class Me(AccountShape):
     session: SessionShape
     until: EndOfAccess = UNSET
     factor_required: FactorRequired = UNSET
     start_room: StartRoom = UNSET
+    suspended_grants: SuspendedGrants = UNSET
 
 
 def start_room_of(state: ChatState, session: Session) -> str | UnsetType:
@@ -133,6 +143,7 @@ def me_of(state: ChatState, session: Session) -> Me:
         until=end_of_access(session.account.until_ms),
         factor_required=lacks_factor(state, session) or UNSET,
         start_room=start_room_of(state, session),
+        suspended_grants=suspended_grants_of(state, login),
     )
 
 

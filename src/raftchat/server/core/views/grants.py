@@ -9,8 +9,10 @@ from collections.abc import Iterator, Sequence
 from enum import StrEnum
 from typing import Annotated
 
+from raftchat.chat.accounts import suspensions
 from raftchat.chat.accounts.account_commands import GRANTORS_LEVEL, LOCAL_ADMIN, LOOPBACK, Role, SessionKind
 from raftchat.chat.accounts.accounts import Account, Means
+from raftchat.chat.accounts.grant_kinds import MAIL_SERVER_ID, GrantKind
 from raftchat.chat.accounts.grantors import Made, token_of
 from raftchat.chat.state import ChatState
 from raftchat.common.units import rfc3339
@@ -18,20 +20,6 @@ from raftchat.languages.catalog import ENGLISH, Catalog
 from raftchat.server.core.http import api
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.views import grant_descriptions as described
-
-
-class GrantKind(StrEnum):
-    TOKEN = "token"
-    INVITE = "invite"
-    RESET_LINK = "reset-link"
-    HOOK = "hook"
-    BOT = "bot"
-    REQUEST_URLS = "request-urls"
-    SIGN_ON = "sign-on"
-    ACCOUNT = "account"
-    PASSKEY = "passkey"
-    MAIL = "mail"
-    MAIL_SERVER = "mail-server"
 
 
 class AccountChange(StrEnum):
@@ -51,6 +39,8 @@ class Grant(Shape):
     created_at: Annotated[api.Time | None, Rule("null for a reset link, sign-on and mail.")]
     stopped_by: Annotated[Sequence[AccountChange], Rule("After these changes of the account it does not work.")]
     orphaned: Annotated[bool, Rule("Its maker is unknown or deleted, so it is listed with every administrator.")]
+    suspended: Annotated[bool, Rule("A reset has suspended it. It works again once it is confirmed.")] = False
+    suspended_by_reset: Annotated[bool, Rule("An administrator's reset suspends it, and does not end it.")] = False
 
 
 def grants_of(
@@ -60,14 +50,24 @@ def grants_of(
     grants = [*_sign_on(catalog, state, account, now_ms, only_own), *_own(catalog, state, account, now_ms)]
     grants += _mail(catalog, state, account)
     grants += _invites(catalog, state, account, now_ms, only_own)
+    grants += _passkeys(catalog, state, account)
     if not only_own:
         grants += (
             *_links(catalog, state, account, now_ms),
             *_for_others(catalog, state, account, now_ms),
-            *_passkeys(catalog, state, account),
             *_mail_server(catalog, state, account),
         )
+    for grant in grants:
+        _note_suspension(state, grant)
+    grants = [grant for grant in grants if not only_own or grant.kind is not GrantKind.PASSKEY or grant.suspended]
     return sorted(grants, key=lambda grant: (grant.kind is not GrantKind.ACCOUNT, grant.created_at or ""), reverse=True)
+
+
+def _note_suspension(state: ChatState, grant: Grant) -> None:
+    grant.suspended = state.suspensions.has(grant.kind, int(grant.id.rpartition("-")[2]))
+    is_spared = grant.orphaned or grant.kind is GrantKind.ACCOUNT or state.level < suspensions.LEVEL
+    if not is_spared and AccountChange.RESET not in grant.stopped_by:
+        grant.suspended_by_reset, grant.stopped_by = True, (AccountChange.RESET, *grant.stopped_by)
 
 
 def _grant(
@@ -91,15 +91,17 @@ def _sign_on(catalog: Catalog, state: ChatState, account: Account, now_ms: float
         return
     links = state.reset_links
     digests = (digest for digest, link in links.links.items() if link.account == account.id)
-    if account.password_hash or (not only_own and any(not links.refusal(state.accounts, d, now_ms) for d in digests)):
+    has_link = not only_own and any(not links.refusal(state.accounts, digest, now_ms) for digest in digests)
+    if account.password_hash or has_link or state.suspensions.has(GrantKind.SIGN_ON, account.id):
         name = identity.subject + (f" ({identity.email})" if identity.email else "")
         text = catalog.t("Sign-on as {identity}", identity=name)
         yield _grant(GrantKind.SIGN_ON, account.id, text, None, _LEAVING)
 
 
 def _mail(catalog: Catalog, state: ChatState, account: Account) -> Iterator[Grant]:
-    """A confirmed address gets reset links, so a thief's outlasts a reset."""
-    if (address := state.mailboxes.reachable(state, account.id)) and account.password_hash:
+    """A confirmed address gets reset links, and the messages that the account has missed."""
+    is_way_in = account.password_hash or state.suspensions.has(GrantKind.MAIL, account.id)
+    if (address := state.mailboxes.of(account.id).address) and is_way_in and not account.disabled:
         text = catalog.t("Mail address {email}, which can reset the password", email=address)
         yield _grant(GrantKind.MAIL, account.id, text, None, _LEAVING)
 
@@ -114,11 +116,11 @@ def _mail_server(catalog: Catalog, state: ChatState, account: Account) -> Iterat
             "Mail server {server}, with links to {address}", server=settings.url, address=settings.chat_url
         )
         note = "" if account.id in makers else " " + catalog.t("(maker deleted)")
-        yield _grant(GrantKind.MAIL_SERVER, 1, text + note, None, orphaned=bool(note))
+        yield _grant(GrantKind.MAIL_SERVER, MAIL_SERVER_ID, text + note, None, orphaned=bool(note))
 
 
 def _passkeys(catalog: Catalog, state: ChatState, account: Account) -> Iterator[Grant]:
-    """A passkey logs in without the password, so a thief's outlasts a reset."""
+    """A passkey logs in without the password."""
     for passkey in () if account.disabled else state.factors.of(account.id).passkeys:
         text = described.passkey(catalog, passkey.credential.label)
         yield _grant(GrantKind.PASSKEY, passkey.id, text, passkey.created_ms, _LEAVING)

@@ -12,6 +12,7 @@ import orjson
 from starlette.requests import Request
 from starlette.responses import Response
 
+from raftchat.chat.accounts.grant_kinds import GrantKind
 from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.chat.errors import Refused
 from raftchat.chat.hooks.registry import Hook
@@ -27,7 +28,7 @@ from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.body import read_body
 from raftchat.server.core.http.idempotency import idempotency_key, key_parameter
-from raftchat.server.core.http.problems import KINDS, Problem, refused_body
+from raftchat.server.core.http.problems import KINDS, Kind, Problem, declare, refused_body
 from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.slack_ts import parent_of
@@ -46,6 +47,8 @@ from raftchat.slack_text.markdown import shortened
 from raftchat.slack_text.mrkdwn import string_of
 
 HOOK_ID = api.path("id", api.INDEX | api.ID)
+
+declare("hook_suspended", Kind(403, False, "The hook's creator has not confirmed it since their password was reset."))
 
 _NAME_SIZE_MAX_BYTES = 100
 _SLACK_TS = re.compile(r"[0-9]{10}\.[0-9]{6}")
@@ -224,6 +227,9 @@ def _active_hook(services: Services, request: Request) -> Hook:
         raise Problem("hook_off", f"This hook is off, because the chat was restored from a backup. {advice}")
     if hook.key in services.replica.state.trash.rooms:
         raise Problem("room_in_trash")
+    if services.replica.state.suspensions.has(GrantKind.HOOK, hook.id):
+        advice = f"They can confirm it under Settings › Account, or with `raft-chat user confirm hook-{hook.id}`."
+        raise Problem("hook_suspended", f"This hook is suspended, because its creator's password was reset. {advice}")
     if hook_status(services, hook) != "active":
         raise Problem("account_disabled", _REASONS["account_disabled"])
     return hook

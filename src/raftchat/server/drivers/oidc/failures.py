@@ -12,6 +12,10 @@ declare("sign_on_invalid", Kind(403, False, "The provider's answer was not accep
 declare("sign_on_not_admitted", Kind(403, False, "The person is in no admitted group or domain."))
 declare("sign_on_other_person", Kind(403, False, "The person at the provider does not belong to this account."))
 declare("sign_on_external", Kind(403, False, "The person seems to be an external one, and gets no member's account."))
+declare(
+    "sign_on_suspended",
+    Kind(403, False, "The account was reset. Log in with its new password or a reset link, and confirm the sign-on."),
+)
 declare("sign_on_unavailable", Kind(503, True, "The provider is down, slow or misconfigured. The node's log says why."))
 
 _QUOTED_MAX_CHARACTERS = 200

@@ -1,4 +1,4 @@
-"""Lists what an account made that gives access (`views/grants.py`), and revokes one of these by the usual command."""
+"""Lists what an account made that gives access (`views/grants.py`), and confirms or revokes one of these."""
 
 from __future__ import annotations
 
@@ -8,8 +8,10 @@ from starlette.responses import Response
 from raftchat.chat.accounts import account_commands as commands
 from raftchat.chat.accounts.account_commands import GRANTORS_LEVEL, By, SessionKind
 from raftchat.chat.accounts.factor_commands import RemovePasskey
+from raftchat.chat.accounts.grant_kinds import MAIL_SERVER_ID, GrantKind
 from raftchat.chat.accounts.reset_links import RevokeLink
 from raftchat.chat.accounts.sign_on import unlink
+from raftchat.chat.accounts.suspensions import ConfirmGrant
 from raftchat.chat.bots.bots import ChangeBot
 from raftchat.chat.bots.request_urls import Http, RequestUrls
 from raftchat.chat.commands import Command
@@ -29,13 +31,14 @@ from raftchat.server.core.http import api
 from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.services.services import Services
-from raftchat.server.core.views.grants import Grant, GrantKind, grants_of
+from raftchat.server.core.views.grants import Grant, grants_of
 from raftchat.server.drivers.routes.request import own_session, settle_read
 from raftchat.server.drivers.routes.user_admin import admin_and_account
 
 declare("grant_not_found", Kind(404, False, "There is no grant with this ID. It may have ended already."))
 
 _GRANTS = api.answer(api.array(Grant), "Newest first, and accounts last")
+_ID = api.path("id", {"type": "string"}, "The grant's ID.")
 _LANGUAGE = api.query("language", {"type": "string"}, "The language of `Description`, such as `de`. Else English.")
 
 
@@ -55,10 +58,10 @@ async def _get_own(services: Services, request: Request) -> Response:
     await settle_read(services, request)
     only_own = not session.account.is_admin
     grants = grants_of(replica.state, session.account, replica.log_time_ms, only_own=only_own, catalog=catalog)
-    kept = {GrantKind.PASSKEY}  # Removing one's own passkey takes the password.
+    kept = {GrantKind.PASSKEY}  # Removing one's own passkey takes the password, unless it may be a thief's.
     if only_own and services.config.oidc_disable_leavers:
         kept.add(GrantKind.SIGN_ON)
-    return json_response(services, [grant for grant in grants if grant.kind not in kept])
+    return json_response(services, [grant for grant in grants if grant.kind not in kept or grant.suspended])
 
 
 @api.Route(
@@ -91,21 +94,55 @@ async def _get_grants(services: Services, request: Request) -> Response:
         " revoke any grant, also after its maker was deleted. A bot loses its tokens or its request URLs, and an"
         " account is disabled."
     ),
-    parameters=[api.path("id", {"type": "string"}, "The grant's ID.")],
+    parameters=[_ID],
 )
 async def _revoke(services: Services, request: Request) -> Response:
+    caller = caller_of(request.scope)
+    command = await _revocation(services, caller, *await _asked_for(services, request))
+    await commit_account_change(services, caller.session, command)
+    return no_content(services)
+
+
+@api.Route(
+    "POST /team/grants/{id}/confirm",
+    "confirmGrant",
+    "Confirm a grant that a reset has suspended",
+    answers=api.COMMITTED,
+    errors=(400, 401, 403, 404, 409, 503, 507),
+    description=(
+        "It then works again. An API token may not do this. Members confirm their own hooks, passkeys, mail address and"
+        " sign-on, and administrators any grant."
+    ),
+    parameters=[_ID],
+)
+async def _confirm(services: Services, request: Request) -> Response:
+    caller = caller_of(request.scope)
+    by, kind, id = await _asked_for(services, request)
+    if by is None:
+        by = caller.acting_as(own_session(request).account.id)
+    await commit_account_change(services, caller.session, ConfirmGrant((kind, id), *by).command())
+    return no_content(services)
+
+
+async def _asked_for(services: Services, request: Request) -> tuple[By | None, GrantKind, int]:
+    """Return the administrator, or None if the path's grant is the caller's own, and the grant. Raises Problem."""
     caller, id, replica = caller_of(request.scope), request.path_params["id"], services.replica
     refuse_api_token(session := caller.session)
     await services.wait_current()
     own = [] if session is None else grants_of(replica.state, session.account, replica.log_time_ms, only_own=True)
-    by = None if any(grant.id == id for grant in own) else administrator(services, caller)
     kind, _, number = id.rpartition("-")
-    command = await _revocation(services, caller, by, kind, whole_number(number) or 0)
-    await commit_account_change(services, session, command)
-    return no_content(services)
+    # A passkey is listed only while it is suspended, and its confirmation may be repeated.
+    passkeys = () if session is None else replica.state.factors.of(session.account.id).passkeys
+    is_own = any(grant.id == id for grant in own) or (
+        request.method == "POST" and any(id == f"{GrantKind.PASSKEY}-{each.id}" for each in passkeys)
+    )
+    by = None if is_own else administrator(services, caller)
+    if kind not in tuple(GrantKind):
+        raise Problem("grant_not_found")
+    return by, GrantKind(kind), whole_number(number) or 0
 
 
-async def _revocation(services: Services, caller: Caller, by: By | None, kind: str, id: int) -> Command:
+async def _revocation(services: Services, caller: Caller, by: By | None, kind: GrantKind, id: int) -> Command:
     """`by`: None if the grant is the caller's own. Raises Problem."""
     state = services.replica.state
     match kind:
@@ -121,7 +158,8 @@ async def _revocation(services: Services, caller: Caller, by: By | None, kind: s
             if by is None and not (account := state.accounts.by_id[id]).is_admin:
                 if not may_use_password(services, account):
                     raise Problem("passwords_off", "Sign-on is your only way in. Ask an administrator for a link.")
-                if services.config.oidc_disable_leavers:  # Or a leaver could keep the account, with its password.
+                # A leaver could keep the account, with its password. But a suspended sign-on may be a thief's.
+                if services.config.oidc_disable_leavers and not state.suspensions.has(GrantKind.SIGN_ON, id):
                     raise Problem("admin_only", "With --oidc-disable-leavers, only administrators unlink a sign-on.")
                 await services.require_level(GRANTORS_LEVEL)
             return unlink(id, by or caller.acting_as(id))
@@ -132,11 +170,13 @@ async def _revocation(services: Services, caller: Caller, by: By | None, kind: s
             return RevokeLink(id, *by).command()
         case GrantKind.MAIL if state.mailboxes.of(id).address:
             return RemoveAddress(id, *(by or caller.acting_as(id))).command()
-        case GrantKind.MAIL_SERVER if by and id == 1 and state.mail_settings.current.url:
+        case GrantKind.MAIL_SERVER if by and id == MAIL_SERVER_ID and state.mail_settings.current.url:
             return RemoveMail(**commands.requester(by)).command()
-        case GrantKind.PASSKEY if by:
+        case GrantKind.PASSKEY:
             for owner, own in state.factors.by_account.items():
                 if any(passkey.id == id for passkey in own.passkeys):
+                    if by is None:
+                        return RemovePasskey(owner, caller.host, id).command()
                     if owner == by.account:
                         raise Problem("own_factors")
                     return RemovePasskey(owner, by.address, id, by.account).command()

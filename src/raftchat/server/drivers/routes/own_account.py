@@ -55,14 +55,16 @@ from raftchat.server.core.views.accounts import (
     FactorRequired,
     Me,
     StartRoom,
+    SuspendedGrants,
     Token,
     UserName,
     me_of,
     start_room_of,
+    suspended_grants_of,
 )
 from raftchat.server.drivers.routes.end_of_access import checked_end_ms
 from raftchat.server.drivers.routes.request import own_session, settle_read
-from raftchat.server.drivers.routes.second_factor import FactorCode, second_factor
+from raftchat.server.drivers.routes.second_factor import FactorCode, OptionalPasskey, second_factor
 from raftchat.server.drivers.routes.team.closing import Closing
 from raftchat.server.drivers.routes.team.links import LinkCode, has_code, register_by_link, require_valid
 
@@ -88,6 +90,7 @@ class Credentials(Shape):
     user: UserName
     password: TypedPassword
     code: FactorCode = None
+    passkey: OptionalPasskey = None
 
 
 class NewPassword(Shape):
@@ -100,6 +103,7 @@ class Login(AccountShape):
     expires_at: api.Time
     factor_required: FactorRequired = UNSET
     start_room: StartRoom = UNSET
+    suspended_grants: SuspendedGrants = UNSET
 
 
 class _Registrations(Feature):
@@ -183,13 +187,13 @@ def _registrar(services: Services, request: Request, role: Role) -> By | None:
     "login",
     "Log in",
     answers=api.answer(Login),
-    errors=(400, 401, 403, 413, 415, 422, 429, 503, 507),
+    errors=(400, 401, 403, 409, 413, 415, 422, 429, 503, 507),
     description=lambda config: (
         f"The token is valid on every node, for {config.session_age_ms // 86_400_000} days. The answer also sets a"
         " cookie. A wrong name and a wrong password get the same answer after the same time: 401 `login_failed`."
         f" An account has at most {SESSIONS_MAX} logins; one more ends the one that would expire first. The label"
         " of the login is the readable part of the first 100 characters of `User-Agent`. With the right password, an"
-        " account that has a second factor gets 401 `code_required` unless the body has `Code`."
+        " account that has a second factor gets 401 `code_required` unless the body has `Code` or `Passkey`."
     ),
     body=api.json_body(Credentials),
     access=api.Access.LOGIN,
@@ -198,7 +202,7 @@ def _registrar(services: Services, request: Request, role: Role) -> By | None:
 async def _login(services: Services, request: Request) -> Response:
     config = services.config
     credentials, agent = await read_shape(request, config, Credentials), request.headers.get("user-agent", "")
-    factor = second_factor(services, request, credentials.code)
+    factor = second_factor(services, request, credentials.code, credentials.passkey)
     login = await log_in(services, caller_of(request.scope), credentials.user, credentials.password, agent, factor)
     return logged_in(services, request, login)
 
@@ -211,6 +215,7 @@ def logged_in(services: Services, request: Request, login: tuple[str, Session]) 
     value = Login.of(session.account, token=token, expires_at=rfc3339(session.expires_ms).decode())
     value.factor_required = lacks_factor(services.replica.state, session) or UNSET
     value.start_room = start_room_of(services.replica.state, session)
+    value.suspended_grants = suspended_grants_of(services.replica.state, session)
     return json_response(services, value, headers=cookies)
 
 

@@ -73,7 +73,7 @@ def _response(services: Services, account: Account, status: int = 200) -> Respon
     shown = MyMail(
         state.mail_settings.is_on,
         is_delayed(state, services.config, now_ms),
-        own.address,
+        state.mailboxes.reachable(state, account.id),
         own.unconfirmed.address if own.unconfirmed and own.unconfirmed.expires_ms > now_ms else "",
         state.profiles.of(account.id).email,
         _needs_password(services, account),

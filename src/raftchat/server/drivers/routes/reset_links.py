@@ -109,8 +109,9 @@ async def _check(services: Services, request: Request) -> Response:
     answers=api.answer(Login),
     errors=(400, 401, 403, 409, 413, 415, 422, 429, 503, 507),
     description=(
-        "It works once, and answers as `POST /login`. All earlier logins and API tokens of the account end. A second"
-        " factor stays, and is needed here too (401 `code_required`)."
+        "It works once, and answers as `POST /login`. All earlier logins and API tokens of the account end, and its"
+        " other grants are suspended (`GET /me/grants`). A second factor stays, and is needed here too (401"
+        " `code_required`)."
     ),
     body=api.json_body(Reset),
     access=api.Access.LOGIN,

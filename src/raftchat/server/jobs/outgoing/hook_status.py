@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.accounts.grant_kinds import GrantKind
 from raftchat.chat.addresses import target_of
 from raftchat.chat.hooks.registry import Hook
 from raftchat.server.core.services.services import Services
 
 STATUSES = {
     "active": "it works",
-    "suspended": "its creator is disabled or external, or cannot see the room",
+    "suspended": "its creator is disabled or external, cannot see the room, or has not confirmed it since a reset",
     "off": "hooks are off after a restore, or outgoing ones were turned off",
     "not_allowed": "its origin was taken off the allow list",
     "stopped": "its receiver answered 410, or failed for days",
@@ -29,6 +30,7 @@ def hook_status(services: Services, hook: Hook) -> str:
     """One of STATUSES. A hook works only while it is `active`."""
     hooks, session = services.replica.state.hooks, session_for(services, hook)
     is_out = session is not None and (session.account.disabled or session.account.is_external)
+    is_out = is_out or services.replica.state.suspensions.has(GrantKind.HOOK, hook.id)
     if is_out or services.visibility.is_hidden(session, hook.key):
         return "suspended"
     if not hook.url:

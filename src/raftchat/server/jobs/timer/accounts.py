@@ -39,6 +39,12 @@ def alert_text(pending: Pending, words: Markdown) -> str:
             name=detail,
             address=address,
         )
+    if pending.alert is Alert.GRANTS_SUSPENDED:
+        return "🔐 " + words.t(
+            "Your password was reset. An intruder could have set up things like webhooks, passkeys or a mail address,"
+            " so yours are suspended. Confirm those that you know under Settings › Account. If somebody else was in"
+            " your account, also check Settings › Two-step login, and replace your recovery codes."
+        )
     has_new_codes = pending.alert is Alert.TOTP_ADDED and detail
     return "🔐 " + sentences(
         _event_text(pending.alert, detail, words),
@@ -168,6 +174,11 @@ class AccountDuties:
         if pending.alert is Alert.ENTRIES_LOST:  # Administrators have a notice of their own.
             people = [id for id, each in accounts.items() if not (each.is_admin or each.is_bot or each.disabled)]
             return people, partial(_loss_text, int(pending.detail))
+        state = self._services.replica.state
+        if pending.alert is Alert.GRANTS_SUSPENDED and not state.suspensions.count_for(
+            state, accounts[pending.account]
+        ):
+            return [], partial(alert_text, pending)
         if pending.alert not in (Alert.SIGNED_UP, Alert.SUSPENDED, Alert.MAIL_SERVER_SET):
             return [pending.account], partial(alert_text, pending)
         admins = [id for id, account in accounts.items() if account.is_admin and not account.disabled]

@@ -11,6 +11,7 @@ import pytest
 from click.testing import CliRunner, Result
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, record
+from raftchat.chat.accounts.grant_kinds import GrantKind
 from raftchat.chat.audit.audit import LISTED_MAX
 from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
@@ -84,7 +85,10 @@ class Team:
                 "link": guest.post("/login/reset/check", json={"Code": link}).is_success,
                 "incoming": guest.post(incoming, json={"text": "alert"}).is_success,
                 "outgoing": any(hook["Status"] != "suspended" for hook in ok(self.root.get("/rooms/quiet/hooks"))),
-                "sign-on": any(not state.accounts.by_id[id].disabled for id in state.sign_on.identities),
+                "sign-on": any(
+                    not (state.accounts.by_id[id].disabled or state.suspensions.has(GrantKind.SIGN_ON, id))
+                    for id in state.sign_on.identities
+                ),
             }
             return {name for name in works if works[name]}
 
@@ -136,6 +140,50 @@ def test_each_grant_ends_or_is_listed(team: Team, change: str, act: Any, left: s
     for id in listed:
         ok(team.root.delete(f"/team/grants/{id}"))
     assert working() == set()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("level", [7])
+@pytest.mark.parametrize(
+    "act", [lambda t: t.root.put("/users/ann/password", json={"Password": PASSWORD}), reset_by_link]
+)
+def test_reset_suspends_all_but_accounts_until_the_owner_confirms(team: Team, act: Any) -> None:
+    working = team.make_everything()
+    foreseen = {grant["ID"] for grant in team.grants() if grant["SuspendedByReset"]}
+    ok(act(team))
+    assert working() == {"account"}
+    assert ok(team.ann.post("/login", json={"User": "ann", "Password": PASSWORD}))["SuspendedGrants"] == 5
+    assert {grant["ID"] for grant in ok(team.ann.get("/me/grants")) if grant["Suspended"]} == foreseen
+    for id in foreseen:
+        assert code_of(team.bob.post(f"/team/grants/{id}/confirm")) == "admin_only"
+        ok(team.ann.post(f"/team/grants/{id}/confirm"))
+    assert working() == OF_PERSON
+    assert "SuspendedGrants" not in ok(team.ann.get("/me"))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("level", [7])
+def test_reset_command_lists_what_it_suspends_and_confirm_resumes_it(team: Team, tmp_path: Path) -> None:
+    working = team.make_everything()
+    (tmp_path / "new").write_text(PASSWORD)
+    told = team.cli("user", "reset", "ann", "--password-file", str(tmp_path / "new")).stderr
+    assert "Outgoing hook in quiet" in told.partition("The reset suspends")[2]
+    assert "Still working" not in told
+    lines = team.cli("user", "grants", "ann").stdout.splitlines()
+    team.cli("user", "confirm", *(line.split()[0] for line in lines if line.endswith("(to be confirmed)")))
+    assert working() == OF_PERSON
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("level", [7])
+def test_deleting_a_reset_account_leaves_its_bot_suspended_until_new_tokens(team: Team) -> None:
+    working = team.make_everything()
+    ok(team.root.put("/users/ann/password", json={"Password": PASSWORD}))
+    ok(team.root.delete("/users/ann"))
+    ok(team.root.post("/users/deploy/enable"))
+    assert working() == {"account"}
+    token = ok(team.root.post("/team/bots/deploy/tokens"))["Token"]
+    ok(team.guest.get("/me", headers={"Authorization": f"Bearer {token}"}))
 
 
 def test_token_for_another_shows_to_them_and_in_the_audit_log(team: Team) -> None:

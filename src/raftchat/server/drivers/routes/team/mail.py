@@ -242,7 +242,7 @@ async def _test_mail(services: Services, request: Request) -> Response:
     test = await read_shape(request, services.config, MailTest, is_optional=True)
     if not state.mail_settings.is_on:
         raise Problem("mail_off")
-    own = state.mailboxes.of(by.account).address or state.profiles.of(by.account).email
+    own = state.mailboxes.reachable(state, by.account) or state.profiles.of(by.account).email
     if not (to := given(test.to) or own):
         raise Problem("to_missing", "You have no address here, so say where the test mail goes.", kind="invalid_body")
     await load_smtp()
