@@ -21,7 +21,7 @@ const usesText = (count) => tn("{count} person", "{count} people", count);
 const MEMBER_LIFETIMES = { "1h": lifetimeText(1, "hour"), "1d": lifetimeText(1, "day"), "7d": lifetimeText(7, "day"), "30d": lifetimeText(30, "day") };
 const LIFETIMES = { ...MEMBER_LIFETIMES, "365d": lifetimeText(1, "year") };
 const MEMBER_USES = { 1: usesText(1), 5: usesText(5), 25: usesText(25) };
-const USES = { 0: t("No limit"), ...MEMBER_USES, 100: usesText(100) };
+const USES = { 0: t("No limit, or 1 person with a private room"), ...MEMBER_USES, 100: usesText(100) };
 const ADDRESS = {
   name: "address",
   label: t("Address of this chat"),

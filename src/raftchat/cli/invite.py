@@ -43,7 +43,11 @@ def invite() -> None:
 @click.option("--mail", "by_mail", is_flag=True, help="Mail each ADDRESS its own invite, instead of printing a link.")
 @click.option("--language", metavar="TAG", help="Of the mails, such as de.  [default: your own, else English]")
 @click.option("--expires-in", help="Lifetime, such as 30d.  [default: 7d]")
-@click.option("--uses", type=Number(1), help="How many accounts the link may create.  [default: no limit]")
+@click.option(
+    "--uses",
+    type=Number(1),
+    help="How many accounts the link may create.  [default: 1 with --external or a private room, else no limit]",
+)
 @click.option(
     "--room", "rooms", multiple=True, help="New accounts join this room, even a private one. May be repeated."
 )
@@ -91,6 +95,8 @@ def create(
     if qr and not is_local:
         segno.make_qr(made["URL"]).terminal(sys.stderr, compact=True)
     output.echo(f"Invite {made['ID']} lasts until {made['ExpiresAt']}. Its link is shown only once.", err=True)
+    if uses is None and made.get("Uses") == 1:
+        output.echo("It is for one person. For more, give --uses.", err=True)
     if is_local:
         advice = "For others, start the node with --host 0.0.0.0, and give its address on the network as --address."
         output.echo(f"The link works only on this computer{', so it has no QR code' * qr}. {advice}", err=True)

@@ -135,7 +135,8 @@ class TeamCalls(Connection):
     ) -> Invite:
         """`expires_in`: seconds, or a text such as "30d". A retry may leave another invite whose link nobody has.
 
-        `external`: its accounts see only `rooms`, and are disabled at `until`.
+        `external`: its accounts see only `rooms`, and are disabled at `until`. Without `uses`, an invite for external
+        people or a private room works once.
         """
         body = invite_body(expires_in, uses, rooms, external, until)
         invite = Invite.from_json((await self._request("POST", "/invites", json=body)).json())

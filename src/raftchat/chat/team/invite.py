@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import TYPE_CHECKING, NamedTuple
 
 from raftchat.chat.accounts.accounts import Accounts
@@ -11,6 +12,8 @@ from raftchat.chat.team.member_rights import is_full_member
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
+LEVEL = 7
+"""From here on, an invite ends when somebody who came by it is disabled or deleted, and sign-on gives its rooms."""
 INVITES_MAX, OLD_INVITES_MAX = 20_000, 1_000
 """Valid at a time."""
 INVITES_KEPT = 1_000
@@ -28,6 +31,11 @@ def member_may_add_to(state: ChatState, account: int, room: str) -> bool:
     """Whether a member may bring people into this room: it is public, or they own it."""
     key = room.encode()
     return key not in state.access.rooms or state.access.role(key, account) is RoomRole.OWNER
+
+
+def is_confidential(state: ChatState, rooms: Iterable[str], *, external: bool) -> bool:
+    """Whether such an invite is for one person, unless more are asked for."""
+    return external or any(room.encode() in state.access.rooms for room in rooms)
 
 
 class Invite(NamedTuple):

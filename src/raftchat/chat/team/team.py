@@ -6,6 +6,7 @@ different values would diverge.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -64,7 +65,9 @@ from raftchat.chat.team.invite import (
     MEMBER_USES_MAX,
     OLD_INVITES_MAX,
     Invite,
+    is_confidential,
 )
+from raftchat.chat.team.invite import LEVEL as INVITES_LEVEL
 from raftchat.chat.team.member_rights import SwitchesSet
 
 if TYPE_CHECKING:
@@ -91,6 +94,8 @@ class Team(Part):
         """Creates the first administrator, and is worthless afterwards. It is not hashed, as every node prints it."""
         self.invites: dict[str, Invite] = {}
         """By the digest of the code, oldest first."""
+        self.came_by: dict[int, int] = {}
+        """By account: the ID of its invite, if that had uses left."""
 
     def __bool__(self) -> bool:
         """Whether there is anything to put into a snapshot."""
@@ -109,6 +114,29 @@ class Team(Part):
             self.invites[given.digest] = self.invites[given.digest]._replace(uses=1, mailed_to=to)
         return refusal
 
+    def spend(self, state: ChatState, digest: str, account: int) -> Invite:
+        """Count a new account's use of the invite. Returns the invite as it was."""
+        invite = self.invites[digest]
+        self.invites[digest] = invite._replace(used=invite.used + 1, mailed_to="")
+        if state.level >= INVITES_LEVEL and invite.used + 1 != invite.uses:
+            self.came_by[account] = invite.id
+        return invite
+
+    def admit(self, state: ChatState, entry: Entry, invite: Invite, address: str) -> None:
+        """Give the account that this entry has created the invite's rooms, and record who let it in."""
+        account = state.accounts.by_id[entry.index]
+        _join_rooms(state, entry, invite, account)
+        what, values = f"register by invite {invite.id}", _role_values(invite)
+        # No allowance may drop the record of who let somebody in.
+        _audit(state, entry, invite.by, address, what, account.name, values, by_member=invite.by_member, is_kept=True)
+        state.tell(Granted(account.id, Means.INVITED, invite.by, entry))
+
+    def _use_up(self, id: int | None) -> None:
+        """Allow the invite no further use. If it has had none, allow one."""
+        for digest, each in self.invites.items():
+            if each.id == id:
+                self.invites[digest] = each._replace(uses=max(1, each.used))
+
     def _act(self, state: ChatState, entry: Entry, given: TeamAct) -> str | None:
         if isinstance(given, ByAdmin) and not (state.accounts.may_administer(given.by) or _member_may(state, given)):
             return "forbidden"
@@ -123,6 +151,22 @@ class Team(Part):
     @on(LevelRaised)
     def _keep_setup_code(self, state: ChatState, raised: LevelRaised) -> None:
         self.setup_code = self.setup_code or raised.setup_code
+        if raised.before < INVITES_LEVEL <= state.level:
+            self._limit_older_invites(state, raised.entry.time_ms)
+
+    def _limit_older_invites(self, state: ChatState, now_ms: int) -> None:
+        """Apply the rules of INVITES_LEVEL to the invites from before. The audit log tells who came by which."""
+        valid = {each.id: each for each in self.invites.values() if not each.refusal(state.accounts, now_ms)}
+        for invite in valid.values():
+            if not invite.uses and is_confidential(state, invite.rooms, external=invite.external):
+                self._use_up(invite.id)
+        for record in state.audit.records(min(valid)) if valid else ():
+            if (found := re.match(r"register by invite (\d+)", record.what)) and (id := int(found[1])) in valid:
+                # An account's ID is the index of the entry that registered it.
+                if (account := state.accounts.by_id.get(record.id)) is None or account.disabled:
+                    self._use_up(id)
+                else:
+                    self.came_by[account.id] = id
 
     @on(Requesting)
     def _refuse_if_closed(self, state: ChatState, requesting: Requesting) -> None:
@@ -149,10 +193,13 @@ class Team(Part):
 
     @on(AccountDisabled)
     def _forget_disabled(self, state: ChatState, event: AccountDisabled) -> None:
+        """The person still has the link by which they came, and must not return by it."""
+        self._use_up(self.came_by.pop(event.account, None))
         self._revoke_unallowed(state)
 
     @on(AccountDeleted)
     def _forget_deleted(self, state: ChatState, event: AccountDeleted) -> None:
+        self._use_up(self.came_by.pop(event.account, None))
         self._revoke_unallowed(state)
 
     @on(RoleSet)
@@ -219,11 +266,13 @@ class Team(Part):
             "Invites": [(digest, *each.stored()) for digest, each in self.invites.items()],
             # An open team must give the same bytes as on nodes of feature level 2.
             **({"Closed": True} if self.closed else {}),
+            **({"CameBy": sorted(self.came_by.items())} if self.came_by else {}),
         }
 
     def load(self, value: Any, state: ChatState) -> None:
         self.name, self.setup_code = convert(value["Name"], str), convert(value["Setup"], str)
         self.closed = convert(value.get("Closed", False), bool)
+        self.came_by = dict(convert(value.get("CameBy", []), list[tuple[int, int]]))
         self.invites = {convert(digest, str): convert(members, Invite) for digest, *members in value["Invites"]}
 
 
@@ -353,7 +402,7 @@ def _accept(state: ChatState, entry: Entry, given: AcceptInvite) -> str | None:
     if refusal := invite.refusal(accounts, entry.time_ms) or accounts.apply(entry, given.register):
         return refusal
     account = accounts.by_id[entry.index]
-    state.team.invites[given.digest] = invite._replace(used=invite.used + 1, mailed_to="")
+    state.team.spend(state, given.digest, account.id)
     if invite.mailed_to:
         own, invites = invite.mailed_to.casefold(), state.team.invites.items()
         state.team.invites = {digest: each for digest, each in invites if each.mailed_to.casefold() != own}
@@ -362,11 +411,7 @@ def _accept(state: ChatState, entry: Entry, given: AcceptInvite) -> str | None:
     if invite.external:
         account.role = Role.EXTERNAL
         state.tell(RoleSet(account.id, invite.until_ms))
-    _join_rooms(state, entry, invite, account)
-    what, values = f"register by invite {invite.id}", _role_values(invite)
-    # No allowance may drop the record of who let somebody in.
-    _audit(state, entry, invite.by, given.address, what, account.name, values, by_member=invite.by_member, is_kept=True)
-    state.tell(Granted(account.id, Means.INVITED, invite.by, entry))
+    state.team.admit(state, entry, invite, given.address)
     return None
 
 

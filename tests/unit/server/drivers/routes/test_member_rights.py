@@ -180,7 +180,7 @@ def test_members_invite_opens_a_private_room_only_while_they_own_it(club):
     club.let_in("bob", token=club.cat)
     assert outcome(club.wish(club.bob, Rooms=["vault"])) == "room_not_found"
     club.let_in("bob", "owner", club.cat)
-    code = club.code(club.bob, Rooms=["vault", "chess"])
+    code = club.code(club.bob, Rooms=["vault", "chess"], Uses=2)
     assert club.post(club.join("dan", code)).is_success
     club.let_in("bob", token=club.cat)
     assert club.ask("POST", "/team/check", body={"Invite": code}).json()["Rooms"] == ["chess"]

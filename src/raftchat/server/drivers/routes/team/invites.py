@@ -22,6 +22,7 @@ from raftchat.chat.team.invite import (
     MEMBER_LIFETIME_MS,
     MEMBER_USES_MAX,
     Invite,
+    is_confidential,
     member_may_add_to,
 )
 from raftchat.common.units import format_duration
@@ -97,7 +98,9 @@ WebAddress = Annotated[
 class InviteWish(Shape):
     address: WebAddress = UNSET
     lifetime_ms: Annotated[LifetimeMs, Rule(f"Missing: {_LIFETIME_DAYS}d.")] = field(default=None, name="ExpiresIn")
-    uses: Annotated[_Uses, Rule(code="uses_invalid")] = None
+    uses: Annotated[
+        _Uses, Rule("Missing or null: 1 for external people or private rooms, else no limit.", code="uses_invalid")
+    ] = None
     rooms: Annotated[list[str] | None, ROOMS, _JOINED] = None
     role: Annotated[
         _Role,
@@ -198,8 +201,9 @@ async def _get_invites(services: Services, request: Request) -> Response:
     description=(
         f"{_WHO} An API token may not do this. The link is shown only once. It begins with `Address`."
         " Without that field, it begins with the request's `Host`, or with the first of `--public-urls` if that"
-        f" option lists only other hosts. A restore revokes it. At most {INVITES_MAX:,} are valid at a time (409"
-        f" `too_many_invites`). {_MEMBER_BOUNDS} Without `Uses`, it gets that many. Its private rooms must be ones that"
+        f" option lists only other hosts. A restore revokes it, and disabling or deleting an account"
+        f" that it created uses it up. At most {INVITES_MAX:,} are valid at a time (409"
+        f" `too_many_invites`). {_MEMBER_BOUNDS} Its private rooms must be ones that"
         " the member owns. With `Mail`, no link is shown, so using one confirms its address. You get a direct message"
         " about each address that the mail server refuses."
     ),
@@ -223,7 +227,8 @@ async def _create_invite(services: Services, request: Request) -> Response:
         return await _mail_invites(services, request, wish, one)
     code = commands.new_code(services.random_bytes)
     url = f"{wish.address}/#//invite/{code}"
-    uses = wish.uses or (MEMBER_USES_MAX if is_member else 0)
+    is_for_one = is_confidential(services.replica.state, wish.rooms or (), external=is_external)
+    uses = wish.uses or (1 if is_for_one else MEMBER_USES_MAX if is_member else 0)
     command = commands.invite(code, lifetime_ms, uses, wish.rooms or [], by, external=is_external, until_ms=until_ms)
     await commit_account_change(services, session_of(request.scope), command)
     invite = services.replica.state.team.invites.get(commands.code_digest(code))
