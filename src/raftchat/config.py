@@ -389,6 +389,8 @@ class Config:
     """One request to the provider of single sign-on may take this long."""
     oidc_login_age_ms: int = 86_400_000
     """A login through the provider ends after this time, unless it is renewed there."""
+    oidc_token_age_ms: int = 7 * 86_400_000
+    """API tokens, assistants and outgoing hooks are suspended this long after the provider last confirmed a person."""
     oidc_issuer: str = ""
     """The OpenID Connect provider. Empty: there is no single sign-on."""
     oidc_former_issuer: str = ""
@@ -404,7 +406,7 @@ class Config:
     oidc_no_offline_access: bool = False
     """A sign-on does not add the scope `offline_access` by itself."""
     oidc_disable_leavers: bool = False
-    """An account is disabled when the provider keeps refusing its person."""
+    """An account is disabled also when the provider keeps refusing its refresh token."""
     oidc_username_claim: str = "preferred_username"
     """The claim that names a new account."""
     oidc_name_claim: str = "name"
@@ -415,6 +417,8 @@ class Config:
     """Their people are admitted."""
     oidc_allowed_domains: Sequence[str] = ()
     """People with a verified address there are admitted."""
+    oidc_allow_everybody: bool = False
+    """Everybody whom the provider logs in gets an account, also in a closed team."""
     oidc_admin_group: str = ""
     """Its people are the administrators. Empty: the provider has no say in roles."""
     oidc_only: bool = False

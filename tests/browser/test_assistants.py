@@ -203,7 +203,9 @@ def test_single_sign_on_in_a_popup_returns_to_a_long_request_also_after_a_cancel
     (tmp_path / "secret").write_text(SECRET)
     client = ("--oidc-client-id", "chat", "--oidc-client-secret-file", str(tmp_path / "secret"))
     with serving() as provider:
-        node = new_cluster(1, "--auth", "required", "--oidc-issuer", provider.issuer, *client).start()[1]
+        node = new_cluster(
+            1, "--auth", "required", "--oidc-issuer", provider.issuer, "--oidc-allow-everybody", *client
+        ).start()[1]
         register(node, "ada", Role="admin")
         ask(node, token_of(node, "ada"), "PUT", "/team/assistants", {"OAuth": True})
         with httpx2.Client(base_url=node.url, timeout=30) as http:

@@ -138,7 +138,7 @@ def test_single_sign_on_returns_to_the_links_of_mails(
     (tmp_path / "secret").write_text(SECRET)
     client = ("--oidc-client-id", "chat", "--oidc-client-secret-file", str(tmp_path / "secret"))
     with serving() as provider:
-        node = new_cluster(1, "--oidc-issuer", provider.issuer, *client).start()[1]
+        node = new_cluster(1, "--oidc-issuer", provider.issuer, "--oidc-allow-everybody", *client).start()[1]
         register(node, "ada", Role="admin")
         ada = device(node, "ada")
         ada("PUT", "/team/mail", **server.settings() | {"Address": node.url})

@@ -321,7 +321,6 @@ def test_without_passwords_the_login_page_has_one_button_and_a_way_for_administr
     client = ("--oidc-client-id", "chat", "--oidc-client-secret-file", str(tmp_path / "secret"))
     with serving() as provider:
         node = new_cluster(1, "--auth", "required", "--oidc-issuer", provider.issuer, *client, "--oidc-only").start()[1]
-    assert "Everybody whom the provider logs in" in node.output.read_text()
     register(node, "root", Role="admin")
     page = new_context(viewport={"width": 1440, "height": 900}, color_scheme="dark").pages[0]
     page.goto(node.url)
@@ -343,5 +342,5 @@ def test_without_passwords_the_login_page_has_one_button_and_a_way_for_administr
     expect(room_link(page, "vault")).to_be_visible()
     open_main_menu(page)
     page.click("#to-invite")
-    expect(page.get_by_role("dialog")).to_contain_text("The link leads to single sign-on")
-    expect(page.get_by_role("checkbox", name="vault")).to_have_count(0)
+    expect(page.get_by_role("dialog")).to_contain_text("use single sign-on")
+    expect(page.get_by_role("checkbox", name="vault")).to_be_visible()

@@ -29,7 +29,7 @@ const ALLOWED = {
   codes: /^allowed/,
 };
 const TROUBLE = {
-  suspended: t("Paused: the account that added this webhook is disabled, or has not confirmed it since a password reset."),
+  suspended: t("Paused: the account that added this webhook is disabled, has not confirmed it since a password reset, or has to sign on again."),
   off: t("Webhooks are off, as they are after a restore. An administrator can turn them on."),
   not_allowed: t("Paused: this receiver is no longer allowed."),
   stopped: tc("state of a hook", "Stopped."),

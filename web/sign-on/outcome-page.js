@@ -15,6 +15,7 @@ const TEXTS = new Map(Object.entries({
   sign_on_invalid: sentences(t("The response from your login provider was not accepted."), SEE_LOG),
   sign_on_other_person: t("The identity that you used at your login provider does not belong to this account."),
   sign_on_not_admitted: t("Your login provider knows you, but you are not admitted to this chat. Ask an administrator."),
+  sign_on_invite_required: t("This chat is only for invited people. Ask an administrator for an invite link, and sign on from there."),
   sign_on_external: t("You seem to be an external person in this chat, so log in with your password. If you have none, or you belong to the team, ask an administrator for an invite."),
   sign_on_suspended: t("Your account was reset. Log in with the new password and confirm your sign-on, or ask an administrator for a reset link."),
   sign_on_return_invalid: t("The link that you followed leads away from this chat."),
@@ -78,7 +79,7 @@ export class OutcomePage {
     const known = TEXTS.get(code) ?? errorText({ code });
     const text = typeof known === "string" ? known : sentences(t("Something went wrong."), SEE_LOG);
     const isExternal = code === "sign_on_external";
-    const mayRetry = !isExternal && code !== "sign_on_suspended" && !code.startsWith("invite_"); // without a new invite, they would be refused again
+    const mayRetry = !isExternal && code !== "sign_on_suspended" && !code.includes("invite_"); // without a new invite, they would be refused again
     const way = isExternal ? t("Log in with a password") : t("Back");
     return html`
       <h2>${t("Single sign-on failed")}</h2>

@@ -133,7 +133,7 @@ function fieldsView(form, store, mail, inviteExternal, close) {
   const [provider] = slots.loginProviders.items;
   return html`
     <p class="help">${provider?.isOnly
-      ? t("The link leads to single sign-on, which alone decides who gets in. Add people to private rooms once they have joined.")
+      ? t("People open the link, use single sign-on, and see all public rooms.")
       : t("People open the link, choose a name and a password, and see all public rooms.")}${" "}
       <a href="#//team" ?hidden=${isMember} @click=${close}>${t("Choose the rooms in which they start")}</a></p>
     <button id="to-invite-external" type="button" ?hidden=${isMember} @click=${inviteExternal}>${t("Invite an external person instead")}</button>
@@ -143,8 +143,8 @@ function fieldsView(form, store, mail, inviteExternal, close) {
     ${!mail.isFilled && LOOPBACK.test(ownAddress().hostname) && form.labelled(ADDRESS, ({ id, invalid, noteID }) => html`
       <input id=${id} name="address" type="url" required value=${ownAddress().href} aria-invalid=${invalid}
         aria-describedby=${noteID} />`)}
-    ${rooms.length > 0 && !provider?.isOnly && html`<fieldset class="invite-rooms">
-      <legend>${provider ? t("Also add them to private rooms, unless they join by single sign-on") : t("Also add them to private rooms")}</legend>
+    ${rooms.length > 0 && html`<fieldset class="invite-rooms">
+      <legend>${t("Also add them to private rooms")}</legend>
       ${keyed(sortedNames(rooms), String, (name) => checkbox(ROOM + name, name))}
     </fieldset>`}`;
 }

@@ -20,6 +20,7 @@ from raftchat.chat.accounts.assistants import Assistants
 from raftchat.chat.accounts.externals import Externals
 from raftchat.chat.accounts.factors import Factors
 from raftchat.chat.accounts.grantors import Grantors
+from raftchat.chat.accounts.lapses import Lapses
 from raftchat.chat.accounts.profiles import Profiles
 from raftchat.chat.accounts.purges import Purges
 from raftchat.chat.accounts.renewals import Renewals
@@ -183,6 +184,7 @@ class ChatState:
     bucket: Bucket
     expired_rooms: ExpiredRooms
     suspensions: Suspensions
+    lapses: Lapses
 
     def __init__(self) -> None:
         self.applied_index = 0

@@ -79,8 +79,13 @@ def sign_on_options(function: F) -> F:
             option(
                 "--oidc-allowed-domains",
                 type=Names(),
-                help="Admit the people with a verified e-mail address in one of these domains. Without groups and"
-                " domains, everybody whom the provider logs in gets an account.",
+                help="Admit the people with a verified e-mail address in one of these domains.",
+            ),
+            option(
+                "--oidc-allow-everybody",
+                is_flag=True,
+                help="Give an account to everybody whom the provider logs in. Without this, groups or domains, a"
+                " newcomer to a closed team needs an invite.",
             ),
             option(
                 "--oidc-admin-group",
@@ -111,10 +116,18 @@ def sign_on_options(function: F) -> F:
                 help="How long a login lasts after the provider has last confirmed the person.",
             ),
             option(
+                "--oidc-token-age",
+                "oidc_token_age_ms",
+                type=Age(),
+                default=format_duration(defaults.oidc_token_age_ms),
+                help="How long the API tokens, assistants and outgoing hooks of somebody without a password work after"
+                " the provider has last confirmed the person. Their next sign-on resumes them.",
+            ),
+            option(
                 "--oidc-disable-leavers",
                 is_flag=True,
-                help="Disable an account, which ends its API tokens, if the provider refuses its refresh token or no"
-                " longer admits its person until --oidc-login-age is over. A later sign-on enables it again.",
+                help="Disable an account also if the provider refuses its refresh token until --oidc-login-age is over,"
+                " and not only if its person has left the allowed groups. Refresh tokens must then not expire.",
             ),
             option(
                 "--oidc-former-issuer",
@@ -137,6 +150,10 @@ def settings_of(options: Mapping[str, Any]) -> dict[str, Any]:
         raise click.UsageError(f"single sign-on also needs {' and '.join(missing)}")
     if given.get("oidc_login_age_ms", _LOGIN_AGE_MIN_MS) < _LOGIN_AGE_MIN_MS:
         raise click.UsageError("--oidc-login-age must be at least 1m")
+    if given.get("oidc_token_age_ms", _LOGIN_AGE_MIN_MS) < _LOGIN_AGE_MIN_MS:
+        raise click.UsageError("--oidc-token-age must be at least 1m")
+    if given.get("oidc_allow_everybody") and given.keys() & {"oidc_allowed_groups", "oidc_allowed_domains"}:
+        raise click.UsageError("give either --oidc-allow-everybody, or allowed groups and domains")
     if given.get("oidc_disable_leavers") and given.get("oidc_no_offline_access"):
         raise click.UsageError("--oidc-disable-leavers needs refresh tokens, so leave out --oidc-no-offline-access")
     if given:
@@ -147,7 +164,7 @@ def settings_of(options: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def check_sign_on(config: Config) -> None:
-    """Warn of a provider that admits everybody, and of a world-readable secret. Raises NodeFailed without a secret."""
+    """Warn of a world-readable secret. Raises NodeFailed without a secret."""
     if not config.oidc_issuer:
         return
     try:
@@ -159,10 +176,4 @@ def check_sign_on(config: Config) -> None:
     if secret.stat().st_mode & stat.S_IROTH and all(each.stat().st_mode & stat.S_IXOTH for each in secret.parents):
         log.warning(
             "Every user of this machine can read --oidc-client-secret-file: %s", permissions.to_close(str(secret))
-        )
-    if not config.oidc_allowed_groups and not config.oidc_allowed_domains:
-        log.warning(
-            "Everybody whom the provider logs in gets an account here. With a public provider such as Google, that is"
-            " anybody: set --oidc-allowed-domains or --oidc-allowed-groups",
-            extra={"issuer": config.oidc_issuer},
         )

@@ -153,8 +153,9 @@ def _sign_on_digest(config: Config) -> str:
         for name, value in dataclasses.asdict(config).items()
         if name.startswith("oidc_") and name not in _LOCAL_SIGN_ON_OPTIONS
     }
-    if not config.oidc_disable_leavers:
-        del options["oidc_disable_leavers"]  # 0.5.0 lacks it, and must get the same digest.
+    for name in ("oidc_disable_leavers", "oidc_allow_everybody", "oidc_token_age_ms"):
+        if options[name] == getattr(Config(), name):
+            del options[name]  # An earlier release lacks it, and must get the same digest.
     return xxhash.xxh32_hexdigest(msgspec.json.encode(options))
 
 

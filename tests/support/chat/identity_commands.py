@@ -1,7 +1,7 @@
 """Random commands about external people and second factors, for the random story and the simulator."""
 
 from raftchat.chat.accounts import account_commands as accounts
-from raftchat.chat.accounts import alerts, externals, suspensions
+from raftchat.chat.accounts import alerts, externals, lapses, suspensions
 from raftchat.chat.accounts import factor_commands as factor
 from raftchat.chat.accounts.account_commands import Role
 from raftchat.chat.accounts.grant_kinds import GrantKind
@@ -56,5 +56,6 @@ def about_suspensions(random, state, account, by):
     return [
         accounts.set_password(account, "reset hash", if_password=None, by=by),
         suspensions.ConfirmGrant(grant, pick((account, by.account)), "::1").command(),
+        lapses.Lapse(pick([*state.lapses.vouched_ms] or [account]), pick((0, state.applied_time_ms))).command(),
         suspensions.ImportSuspension(pick(own or [grant]), account).command(),
     ]

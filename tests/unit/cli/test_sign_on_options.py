@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import tempfile
-from dataclasses import replace
 from pathlib import Path
 
 import click
@@ -47,6 +46,8 @@ def test_flags_environment_and_file_set_it(tmp_path: Path, monkeypatch: pytest.M
         ([*NEEDED, "--oidc-issuer", "https://example.org/.well-known/openid-configuration"], "is not an issuer"),
         ([*NEEDED, "--oidc-allowed-groups", ""], "has an empty name"),
         ([*NEEDED, "--oidc-login-age", "0"], "at least 1m"),
+        ([*NEEDED, "--oidc-token-age", "0"], "at least 1m"),
+        ([*NEEDED, "--oidc-allow-everybody", "--oidc-allowed-groups", "staff"], "give either"),
         ([*NEEDED, "--oidc-disable-leavers", "--oidc-no-offline-access"], "needs refresh tokens"),
     ],
 )
@@ -55,17 +56,13 @@ def test_incomplete_or_unsafe_options_are_refused(arguments: list[str], message:
         config_of(*arguments)
 
 
-def test_node_needs_its_secret_and_warns_if_everybody_is_admitted(
-    tmp_path: Path, caplog: pytest.LogCaptureFixture
-) -> None:
+def test_node_needs_its_secret(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
     config = config_of(*NEEDED, "--oidc-client-secret-file", str(tmp_path / "secret"))
     with pytest.raises(NodeFailed, match="--oidc-client-secret-file"):
         check_sign_on(config)
     (tmp_path / "secret").write_text("secret\n")
-    check_sign_on(replace(config, oidc_allowed_domains=["example.org"]))
-    assert not caplog.text
     check_sign_on(config)
-    assert "Everybody whom the provider logs in gets an account" in caplog.text
+    assert not caplog.text
 
 
 @pytest.mark.parametrize(("mode", "is_told"), [(0o644, True), (0o640, False)])

@@ -143,7 +143,7 @@ NO_SETTINGS = """
 
     Record Note Delete BeginSession Revoke EndAccess SetUp CreateInvite RevokeInvite AcceptInvite LogIn Continue
     LinkByCode Unlink Bar BeginTotp ConfirmTotp RemoveTotp AddPasskey RemovePasskey SetRecoveryCodes SetLoginCode
-    ConfirmGrant ImportSuspension
+    ConfirmGrant ImportSuspension Lapse
     RemoveFactors ProveTotp ProveCode ProvePasskey GiveConsent IssueTokens EndReplayed SetKey AddDevice RemoveDevice
     SetPassword NoteProgress WarnDevices Change Cancel Stop Plan Fail
     Message.PreviewRequested EndPreviewRequest SetMail.salt SetMail.secret ExpireRecords

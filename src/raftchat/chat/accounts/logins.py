@@ -31,8 +31,10 @@ def login_of(session: Session) -> Session | None:
 
 
 def is_suspended(state: ChatState, session: Session) -> bool:
-    """Whether the session is an API token that does not work for now."""
-    return session.kind is SessionKind.API and state.suspensions.has(GrantKind.TOKEN, session.id)
+    """Whether the session is an API token that a reset or a lapse of single sign-on has suspended."""
+    return session.kind is SessionKind.API and (
+        session.account.id in state.lapses.lapsed or state.suspensions.has(GrantKind.TOKEN, session.id)
+    )
 
 
 def lacks_factor(state: ChatState, session: Session) -> bool:

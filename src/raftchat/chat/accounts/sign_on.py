@@ -47,6 +47,7 @@ from raftchat.chat.events import (
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
 from raftchat.chat.part import Part, command, on
+from raftchat.chat.team.invite import LEVEL as INVITES_LEVEL
 from raftchat.chat.values import Digest, Filled, Omittable, Positive, Requested, Value
 
 if TYPE_CHECKING:
@@ -97,7 +98,8 @@ class LogIn(Arriving, tag="login"):
     tells_admins: bool = False
     """Whether to tell the administrators of the new account, which may be an external person's second one."""
     invite: Omittable[Digest] = None
-    """The digest of an administrator's invite for members. One use of it lets in a person who seems to be external."""
+    """The digest of an invite for members, of which the new account takes one use. Only an administrator's lets in a
+    person who seems to be external. Below feature level 7, it must be an administrator's, and gives no rooms."""
 
 
 class Continue(Arriving, tag="continue"):
@@ -188,6 +190,7 @@ class SignOn(Part):
         """Take over what the provider says about a linked account between two sign-ons."""
         if state.suspensions.has(GrantKind.SIGN_ON, id):
             return  # The person may be a thief.
+        state.lapses.note_vouched(state, id, entry.time_ms)
         account = state.accounts.by_id[id]
         self._set_profile(state, entry, id, name, email)
         if _set_role(state, entry, account, role):
@@ -264,6 +267,7 @@ class SignOn(Part):
                 state.tell(Alerting(account.id, Alert.SIGNED_UP, entry, person.address, person.email or person.subject))
             self.barred -= {_digest(issuer, person.subject) for issuer in (person.issuer, person.former_issuer)}
         state.suspensions.lift(GrantKind.SIGN_ON, account.id)
+        state.lapses.note_vouched(state, account.id, entry.time_ms)
         before = self._drop(account.id) or Identity(person.issuer, person.subject)
         login = _begin_or_extend(state, entry, given, account)
         logins = (*(id for id in before.logins if id in account.sessions and id != login), login)
@@ -321,17 +325,21 @@ class SignOn(Part):
 
     def _register(self, state: ChatState, entry: Entry, given: LogIn, new: NewAccount) -> str | None:
         """Create a member's account. Returns a refusal code if nothing was changed."""
-        invites, digest = state.team.invites, given.invite
+        invites, digest, is_barred = state.team.invites, given.invite, self.is_barred(given.person)
+        needs_administrators = is_barred or state.level < INVITES_LEVEL
         if digest is None:
-            refusal = "sign_on_external" if self.is_barred(given.person) else None
-        elif digest not in invites or invites[digest].external or invites[digest].by_member:
+            refusal = "sign_on_external" if is_barred else None
+        elif digest not in invites or invites[digest].external or (invites[digest].by_member and needs_administrators):
             refusal = "sign_on_external"
         else:
             refusal = invites[digest].refusal(state.accounts, entry.time_ms)
         registration = Register(new.user, new.guards, "", Role.MEMBER, **requester(None))
-        if (refusal := refusal or state.accounts.apply(entry, registration)) is None and digest is not None:
-            invites[digest] = invites[digest]._replace(used=invites[digest].used + 1, mailed_to="")
-        return refusal
+        if (refusal := refusal or state.accounts.apply(entry, registration)) is not None or digest is None:
+            return refusal
+        invite = state.team.spend(state, digest, entry.index)
+        if state.level >= INVITES_LEVEL:
+            state.team.admit(state, entry, invite, given.person.address)
+        return None
 
     def _remember(self, attempt: str, time_ms: int) -> None:
         for old in list(takewhile(lambda each: self._attempts[each] + ATTEMPT_MEMORY_MS < time_ms, self._attempts)):
@@ -352,6 +360,7 @@ class SignOn(Part):
     def _unlink(self, state: ChatState, entry: Entry, account: int) -> None:
         self._bar_if_external(state, account)
         state.suspensions.lift(GrantKind.SIGN_ON, account)
+        state.lapses.note_unlinked(state, entry, account)
         if (identity := self._drop(account)) is not None:
             state.accounts.apply(entry, Revoke(account, list(identity.logins), **requester(None)))
 

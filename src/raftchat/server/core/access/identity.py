@@ -46,6 +46,7 @@ SESSION = "raftchat.session"
 """The ASGI scope's key for the request's Session, which is None for a guest."""
 _BEARER = b"bearer "
 _GUEST = sha256(GUEST).digest()
+_LAPSED = "This token is suspended until its owner logs in by single sign-on again."
 _SUSPENDED = (
     "This token is suspended since its maker's password was reset, until an administrator confirms it with"
     " `raft-chat user confirm`."
@@ -176,7 +177,8 @@ async def identify(
     if session is None:
         stored = next(_stored_sessions(services, credential), None)
         if stored is not None and is_suspended(services.replica.state, stored):
-            raise Problem("token_invalid", _SUSPENDED)
+            is_lapsed = stored.account.id in services.replica.state.lapses.lapsed
+            raise Problem("token_invalid", _LAPSED if is_lapsed else _SUSPENDED)
         raise token_invalid(credential, stored)
     return session
 

@@ -63,6 +63,19 @@ class Person:
     def is_in_allowed_group(self) -> bool:
         return any(group in self._groups for group in self._config.oidc_allowed_groups)
 
+    @property
+    def is_admitted_by_rule(self) -> bool:
+        """Whether `require_admitted` has more to go by than that the provider knows the person."""
+        config = self._config
+        has_rule = config.oidc_allowed_groups or config.oidc_allowed_domains or config.oidc_allow_everybody
+        return bool(has_rule) or self.role is Role.ADMIN
+
+    @property
+    def has_claims_of_rule(self) -> bool:
+        """Whether the claims can tell a leaver. Some providers leave the groups out when they refresh a token."""
+        config = self._config
+        return bool(self.has_groups_claim if config.oidc_allowed_groups else self.email)
+
     def require_admitted(self) -> None:
         """One group or one domain is enough. Raises Failed `sign_on_not_admitted`."""
         config, reasons = self._config, []

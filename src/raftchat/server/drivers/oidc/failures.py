@@ -10,6 +10,10 @@ declare("sign_on_expired", Kind(403, False, "This sign-on took too long, is fini
 declare("sign_on_refused", Kind(403, False, "The provider did not log the person in. The node's log has its reason."))
 declare("sign_on_invalid", Kind(403, False, "The provider's answer was not accepted. The node's log says why."))
 declare("sign_on_not_admitted", Kind(403, False, "The person is in no admitted group or domain."))
+declare(
+    "sign_on_invite_required",
+    Kind(403, False, "The team is closed. Sign on from an invite link, or admit people with `--oidc-allowed-groups`."),
+)
 declare("sign_on_other_person", Kind(403, False, "The person at the provider does not belong to this account."))
 declare("sign_on_external", Kind(403, False, "The person seems to be an external one, and gets no member's account."))
 declare(

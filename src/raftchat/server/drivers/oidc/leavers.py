@@ -1,12 +1,15 @@
-"""Tells a leaver from an outage, and tells the administrators of one who still has a password or an API token."""
+"""Tells a leaver from an outage, suspends a leaver's API tokens, and tells the administrators what is left."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 
 from raftchat.chat.accounts.account_commands import SessionKind
+from raftchat.chat.accounts.lapses import Lapse
 from raftchat.chat.accounts.renewals import Renewal
 from raftchat.chat.conversation.escaping import as_text
+from raftchat.server.core.access.commits import commit_change
+from raftchat.server.core.access.login_methods import has_password_login
 from raftchat.server.core.actions.system_account import encode_notice, post_once, sender_account
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.translation import Markdown, load_catalog_for
@@ -51,6 +54,21 @@ class Refusals:
         self._first = {account: first for account, first in self._first.items() if account in renewals}
 
 
+async def lapse(services: Services, account: int) -> None:
+    """Suspend the account's API tokens, assistants and outgoing hooks until its next sign-on. Raises Problem."""
+    if (vouched_ms := services.replica.state.lapses.vouched_ms.get(account)) is not None:
+        await commit_change(services, Lapse(account, vouched_ms).command())
+
+
+def next_unvouched(services: Services) -> int | None:
+    """Return an account that has only single sign-on, and that the provider has not confirmed for too long."""
+    state, config = services.replica.state, services.config
+    # While a login lasts, no page asks its person to sign on again.
+    before_ms = services.replica.log_time_ms - max(config.oidc_token_age_ms, config.oidc_login_age_ms)
+    overdue = (id for id, vouched_ms in state.lapses.vouched_ms.items() if vouched_ms <= before_ms)
+    return next((id for id in overdue if not has_password_login(services, state.accounts.by_id[id])), None)
+
+
 async def tell_of_leaver(services: Services, account_id: int, revision: int) -> None:
     """Notify the administrators if the account still has a password or an API token. Raises Problem.
 
@@ -60,7 +78,8 @@ async def tell_of_leaver(services: Services, account_id: int, revision: int) -> 
     account = state.accounts.by_id.get(account_id)
     if account is None or account.disabled:
         return
-    if not (account.password_hash or any(each.kind is SessionKind.API for each in account.sessions.values())):
+    has_token = any(each.kind is SessionKind.API for each in account.sessions.values())
+    if not (account.password_hash or (has_token and account_id not in state.lapses.lapsed)):
         return
     sender = await sender_account(services)
     for admin in [each.id for each in state.accounts.by_id.values() if each.is_admin and not each.disabled]:

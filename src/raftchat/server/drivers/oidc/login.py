@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import logging
+from contextlib import suppress
 from typing import NamedTuple
 
 from raftchat.chat.accounts import names, renewals, sign_on
 from raftchat.chat.accounts.account_commands import Role
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.state import ChatState
+from raftchat.chat.team.invite import LEVEL as INVITES_LEVEL
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.actions.login import new_login
@@ -19,6 +21,7 @@ from raftchat.server.drivers.oidc.attempt import Attempt, Purpose
 from raftchat.server.drivers.oidc.claims import Person
 from raftchat.server.drivers.oidc.externals import may_be_external, refusal_for_likeness
 from raftchat.server.drivers.oidc.failures import Failed, quoted, unavailable
+from raftchat.server.drivers.oidc.leavers import lapse
 
 log = logging.getLogger(__name__)
 
@@ -38,7 +41,6 @@ async def enter(
 ) -> Entered:
     """Raises Problem as a commit does."""
     config = services.config
-    person.require_admitted()
     token, login = new_login(services, label, config.oidc_login_age_ms, proved=attempt.proved)
     arrival = sign_on.Arrival(
         issuer=config.oidc_issuer,
@@ -53,6 +55,12 @@ async def enter(
     )
     # The account, the login or the link may just have been created through another node.
     await services.wait_current()
+    try:
+        person.require_admitted()
+    except Failed:
+        with suppress(Problem):  # The person is to hear of the refusal.
+            await lapse(services, services.replica.state.sign_on.account_of(arrival) or 0)
+        raise
     is_name_taken = False
     try:
         if attempt.reset_link:
@@ -98,17 +106,20 @@ async def _register(services: Services, arrival: sign_on.Arrival, person: Person
     state = services.replica.state
     _require_newcomer(state, arrival)
     refusal = refusal_for_likeness(state, person)
-    if refusal is not None and not invite:
+    known = state.team.invites.get(invite)
+    if refusal is not None and (not invite or (known is not None and known.by_member)):
         raise refusal
-    if overrules := bool(invite) and (refusal is not None or state.sign_on.is_barred(arrival)):
+    seems_external = refusal is not None or state.sign_on.is_barred(arrival)
+    if overrules := bool(invite) and seems_external:
         await services.require_level(sign_on.EXTERNALS_LEVEL)
+    uses_invite = overrules if seems_external else await _uses_invite(services, person, invite)
     tells_admins = overrules or may_be_external(state, person)
     for tried, name in enumerate(person.account_names()):
         if state.accounts.is_taken(name):
             continue
         try:
             new = sign_on.NewAccount(name, names.guards(name))
-            command = sign_on.LogIn(arrival, new, tells_admins, invite if overrules else None).command()
+            command = sign_on.LogIn(arrival, new, tells_admins, invite if uses_invite else None).command()
             await commit_account_change(services, None, command)
         except Problem as problem:
             if problem.code != "name_taken":  # Somebody else was quicker.
@@ -116,6 +127,26 @@ async def _register(services: Services, arrival: sign_on.Arrival, person: Person
         else:
             return tried > 0
     raise AssertionError("there is no last name")
+
+
+async def _uses_invite(services: Services, person: Person, digest: str) -> bool:
+    """Whether a newcomer comes by the invite. Raises Problem if they need one, and this is none."""
+    state = services.replica.state
+    invite = state.team.invites.get(digest)
+    if invite is None or invite.external:
+        refusal: str | None = "invite_invalid" if digest and invite is None else "sign_on_invite_required"
+    else:
+        refusal = invite.refusal(state.accounts, services.replica.log_time_ms)
+    if services.auth != "required" or person.is_admitted_by_rule:
+        return refusal is None and state.level >= INVITES_LEVEL
+    if refusal is not None:
+        raise Failed(
+            refusal,
+            f"{quoted(person.email or person.name)} (sub {quoted(person.subject)}) has no account and no valid invite."
+            " Invite them, or set --oidc-allowed-groups, --oidc-allowed-domains or --oidc-allow-everybody",
+        )
+    await services.require_level(INVITES_LEVEL if invite and invite.by_member else sign_on.EXTERNALS_LEVEL)
+    return True
 
 
 def _require_newcomer(state: ChatState, arrival: sign_on.Arrival) -> None:

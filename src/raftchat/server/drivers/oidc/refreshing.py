@@ -1,8 +1,9 @@
 """On the leader, uses each refresh token periodically, so the provider confirms its person (`renewals.py`).
 
 A failure ends no login. It only leaves the login to expire, so a mistake at the provider logs nobody out at once.
-With `--oidc-disable-leavers`, a token is used also without a login and after a refusal. If the refusals last until the
-last confirmation has run out, the account is disabled.
+A token is used also without a login. If its person is no longer admitted, the account lapses (`lapses.py`), and if
+that lasts until the last confirmation has run out, it is disabled. A refused token may merely have expired, so that
+disables the account only with `--oidc-disable-leavers`.
 """
 
 from __future__ import annotations
@@ -10,7 +11,7 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 
 from raftchat.chat.accounts.renewals import Confirm, Drop, OfRenewal, Renewal, Rotate, Suspend
 from raftchat.chat.rate_limit import RateLimit
@@ -22,7 +23,7 @@ from raftchat.server.core.services.job_failures import JobFailures, Work
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.oidc.claims import Person
 from raftchat.server.drivers.oidc.failures import Failed, invalid, unavailable
-from raftchat.server.drivers.oidc.leavers import Refusals, tell_of_leaver
+from raftchat.server.drivers.oidc.leavers import Refusals, lapse, next_unvouched, tell_of_leaver
 from raftchat.server.drivers.oidc.provider import Claims, Provider, refresh_token_in
 from raftchat.server.drivers.oidc.vault import Secret, Vault
 
@@ -69,6 +70,9 @@ class Refreshing:
                     await self._try(account)
 
         await asyncio.gather(*(work() for _ in due[:_AT_ONCE]))
+        with suppress(Problem):  # The next round finds it again.
+            while self._provider and self._leads and (account := next_unvouched(self._services)):
+                await lapse(self._services, account)
 
     @property
     def _leads(self) -> bool:
@@ -78,7 +82,7 @@ class Refreshing:
     def _is_watched(self, account: int) -> bool:
         """Whether the account is to be disabled when its person leaves."""
         state = self._services.replica.state
-        return self._services.config.oidc_disable_leavers and state.renewals.can_outlast_logins(state, account)
+        return state.renewals.can_outlast_logins(state, account)
 
     async def _try(self, account: int) -> None:
         services, is_repeat = self._services, False
@@ -130,13 +134,16 @@ class Refreshing:
             person = self._admitted(claims, secret)
         except Failed as failed:
             is_first = not self._refusals.has(account, renewal)
-            if self._is_watched(account) and failed.code != "sign_on_unavailable":
+            is_out, is_strict = failed.code == "sign_on_not_admitted", services.config.oidc_disable_leavers
+            if is_certain := is_out and claims is not None and Person(claims, services.config).has_claims_of_rule:
+                await lapse(services, account)
+            if self._is_watched(account) and (is_out or is_strict) and failed.code != "sign_on_unavailable":
                 # With nobody else to compare, an error that may be the client's or the provider's must not count.
-                is_about_person = failed.code in _FINAL or claims is not None
+                is_about_person = is_certain or (is_strict and (failed.code in _FINAL or claims is not None))
                 await self._follow_refusal(account, revision, failed, is_singled_out or (is_alone and is_about_person))
-            elif failed.code in _FINAL:
+            elif failed.code in _FINAL or not (has_login or failed.code == "sign_on_unavailable"):
                 await self._commit(Drop(account, revision))
-            if failed.code == "sign_on_not_admitted" and is_first:  # A refused token may merely have expired.
+            if is_out and is_first:  # A refused token may merely have expired.
                 await tell_of_leaver(services, account, revision)
             raise
         self._refusals.note_confirmation(until_ms)

@@ -161,6 +161,8 @@ async def _revocation(services: Services, caller: Caller, by: By | None, kind: G
                 # A leaver could keep the account, with its password. But a suspended sign-on may be a thief's.
                 if services.config.oidc_disable_leavers and not state.suspensions.has(GrantKind.SIGN_ON, id):
                     raise Problem("admin_only", "With --oidc-disable-leavers, only administrators unlink a sign-on.")
+                if id in state.lapses.lapsed:
+                    raise Problem("admin_only", "Single sign-on no longer admits you. Ask an administrator.")
                 await services.require_level(GRANTORS_LEVEL)
             return unlink(id, by or caller.acting_as(id))
         case GrantKind.INVITE if invite := next((each for each in state.team.invites.values() if each.id == id), None):

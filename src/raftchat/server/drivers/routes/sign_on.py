@@ -76,7 +76,10 @@ class NewSignOn(Shape):
     code: Annotated[str, Rule("For `link`: the end of a reset link.")] = ""
     invite: Annotated[
         str,
-        Rule("For `login`: the end of an administrator's invite for members. One use overrules `sign_on_external`."),
+        Rule(
+            "For `login`: the end of an invite for members. A new account takes one use, and joins its rooms. An"
+            " administrator's overrules `sign_on_external`."
+        ),
     ] = ""
     factor_code: FactorCode = None
     passkey: OptionalPasskey = None

@@ -11,7 +11,7 @@ from raftchat.server.core.services.services import Services
 
 STATUSES = {
     "active": "it works",
-    "suspended": "its creator is disabled or external, cannot see the room, or has not confirmed it since a reset",
+    "suspended": "its creator is disabled or external, cannot see the room, or must confirm it or sign on again",
     "off": "hooks are off after a restore, or outgoing ones were turned off",
     "not_allowed": "its origin was taken off the allow list",
     "stopped": "its receiver answered 410, or failed for days",
@@ -35,6 +35,8 @@ def hook_status(services: Services, hook: Hook) -> str:
         return "suspended"
     if not hook.url:
         return "off" if hook.stopped else "active"
+    if hook.by in services.replica.state.lapses.lapsed:
+        return "suspended"
     if hooks.epoch != services.replica.epoch:
         return "off"
     if target_of(hook.url).origin not in hooks.allowed:

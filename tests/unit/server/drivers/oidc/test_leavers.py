@@ -1,4 +1,4 @@
-"""`--oidc-disable-leavers` disables the account of a person whom the provider keeps refusing, and nobody else's."""
+"""A person whom the provider keeps refusing loses their API tokens, and nobody else does."""
 
 from __future__ import annotations
 
@@ -82,7 +82,7 @@ def test_leaver_without_a_login_loses_api_tokens_after_a_day(new_company: NewCom
     company.go_by(1)
     LEAVING[how](company.provider)
     company.go_by(1, 11, 11)
-    assert who(company.script) == "ann"
+    assert who(company.script) == (None if how == "left the group" else "ann")
     company.go_by(1.1)
     assert (who(company.script), who(company.ada)) == (None, "ada")
     assert sum("The account ann was disabled" in each for each in company.told()) == 1
@@ -95,6 +95,57 @@ def test_account_stays_enabled_without_the_option_or_the_feature_level(new_compa
     del company.provider.refresh_tokens["ann"]
     company.go_by(1, 12, 12)
     assert (who(company.ann), who(company.script)) == (None, "ann")
+
+
+def test_person_who_left_the_group_loses_api_tokens_at_once_and_the_account_a_day_later(
+    new_company: NewCompany,
+) -> None:
+    company = new_company(oidc_disable_leavers=False)
+    company.ann.post("/logout").raise_for_status()
+    company.go_by(1)
+    LEAVING["left the group"](company.provider)
+    company.go_by(1)
+    assert "single sign-on again" in company.script.get("/me").json()["detail"]
+    company.go_by(12, 12)
+    assert company.ada.get("/users/ann").json()["Disabled"]
+
+
+def test_tokens_and_outgoing_hooks_rest_from_a_week_without_confirmation_until_a_sign_on(
+    new_company: NewCompany,
+) -> None:
+    company = new_company(oidc_disable_leavers=False)
+    company.ada.put("/hooks/outgoing", json={"Allowed": ["http://127.0.0.1:9"]}).raise_for_status()
+    company.ada.post("/rooms/ops", json={"Message": "hello"}).raise_for_status()
+    for body in ({}, {"Target": "http://127.0.0.1:9"}):
+        company.ann.post("/rooms/ops/hooks", json=body).raise_for_status()
+
+    def seen() -> list[Any]:
+        return [who(company.script), *(each["Status"] for each in company.ada.get("/rooms/ops/hooks").json())]
+
+    del company.provider.refresh_tokens["ann"]
+    company.go_by(*[20] * 8)
+    assert seen() == ["ann", "active", "active"]
+    company.go_by(9)
+    assert seen() == [None, "active", "suspended"]
+    company.sign_on("ann")
+    assert seen() == ["ann", "active", "active"]
+
+
+def test_refused_sign_on_suspends_api_tokens_and_unlinking_does_not_bring_them_back(new_company: NewCompany) -> None:
+    company = new_company(oidc_disable_leavers=False)
+    office = company.office
+    assert code_of(office.sign_on(office.browser(), "ann", user_info={"groups": []})) == "sign_on_not_admitted"
+    assert who(company.script) is None
+    company.ada.delete("/users/ann/sign-on").raise_for_status()
+    assert who(company.script) is None
+
+
+def test_provider_that_refreshes_without_groups_costs_nobody_a_token(new_company: NewCompany) -> None:
+    company = new_company(oidc_disable_leavers=False)
+    for claims in company.provider.people.values():
+        del claims["groups"]
+    company.go_by(1, 12, 12, 12)
+    assert who(company.script) == "ann"
 
 
 def test_provider_that_refuses_everybody_is_a_health_problem_and_disables_nobody(new_company: NewCompany) -> None:

@@ -211,7 +211,7 @@ def test_a_public_room_is_lost_with_each_of_its_ends(company, loss):
 
 
 def test_a_provider_does_not_make_an_external_person_a_member(new_company):
-    company = new_company(oidc_admin_group="admins")
+    company = new_company(oidc_admin_group="admins", oidc_allow_everybody=True)
     name = who(company.office.person("e7e"))
     company.must("PUT", f"/users/{name}/role", company.ada, EXTERNAL)
     assert {who(company.office.person("e7e", groups=groups), "Role") for groups in ([], ["admins"])} == {"external"}

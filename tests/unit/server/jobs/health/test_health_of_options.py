@@ -53,9 +53,10 @@ def test_changed_oidc_issuer_is_a_problem_unless_former_issuer_is_set_or_few_use
 @pytest.mark.parametrize(
     ("options", "is_told"),
     [
-        (sign_on_at(GOOGLE), True),
+        (sign_on_at(GOOGLE, oidc_allow_everybody=True), True),
+        (sign_on_at(GOOGLE), False),
         (sign_on_at(GOOGLE, oidc_allowed_domains=["example.org"]), False),
-        (sign_on_at(NEW), False),
+        (sign_on_at(NEW, oidc_allow_everybody=True), False),
     ],
 )
 def test_closed_team_reports_a_public_provider_that_admits_everybody(team_with, options, is_told):

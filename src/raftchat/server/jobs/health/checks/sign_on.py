@@ -40,13 +40,13 @@ def _strangers(facts: Facts) -> Iterator[Finding]:
     config = facts.config
     is_closed = facts.state.team.closed or config.auth == "required"
     host = urlsplit(config.oidc_issuer).hostname
-    if is_closed and host in _PUBLIC_PROVIDERS and not (config.oidc_allowed_domains or config.oidc_allowed_groups):
+    if is_closed and host in _PUBLIC_PROVIDERS and config.oidc_allow_everybody:
         yield Finding(
             "sign_on_admits_all",
             0,
             f"The chat is closed to guests, but anybody with an account at {host} gets in by single sign-on.",
-            "Give all nodes `--oidc-allowed-domains` or `--oidc-allowed-groups`, and run `raft-chat restart`. Then "
-            "look for strangers in `raft-chat user list`.",
+            "On all nodes, replace `--oidc-allow-everybody` with `--oidc-allowed-domains` or `--oidc-allowed-groups`, "
+            "and run `raft-chat restart`. Then look for strangers in `raft-chat user list`.",
         )
 
 
@@ -60,8 +60,8 @@ def _unchecked(facts: Facts) -> Iterator[Finding]:
         yield Finding(
             "sign_on_unchecked",
             0,
-            "Without a refresh token, the provider cannot be asked whether these people have left, and their passwords "
-            f"or API tokens would go on working: {listed(names)}",
+            "Without a refresh token, the provider cannot be asked whether these people have left, so their accounts "
+            f"would stay enabled: {listed(names)}",
             "Ask them to log out and sign on once, or disable those who have left. If that does not help, allow the "
             "client the scope `offline_access` at the provider.",
         )
