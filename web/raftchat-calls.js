@@ -760,9 +760,9 @@ export class Calls {
     return this.#call("GET", userPath(user));
   }
 
-  /** @param {{ user: string, password: string, role?: "admin" | "member" }} account */
-  createUser({ user, password, role }) {
-    return this.#call("POST", "users", { User: user, Password: password, Role: role });
+  /** @param {{ user: string, password: string, role?: "admin" | "member" | "external", until?: Date }} account */
+  createUser({ user, password, role, until }) {
+    return this.#call("POST", "users", { User: user, Password: password, Role: role, Until: until });
   }
 
   /** @param {string} user */
@@ -815,7 +815,10 @@ export class Calls {
     return this.#call("POST", `${userPath(user)}/enable`);
   }
 
-  /** @param {string} user @param {"admin" | "member" | "external"} role @param {{ until?: Date }} [options] */
+  /**
+   * An external account keeps its end, unless `until` is another one or null.
+   * @param {string} user @param {"admin" | "member" | "external"} role @param {{ until?: Date | null }} [options]
+   */
   setRole(user, role, { until } = {}) {
     return this.#call("PUT", `${userPath(user)}/role`, { Role: role, Until: until });
   }
@@ -1039,7 +1042,7 @@ export class Calls {
   }
 
   /**
-   * { RecoveryCodes }, which replace the earlier ones. With `keepRecoveryCodes`, unused ones stay, and the list is empty.
+   * { RecoveryCodes }, which is empty if the account has unused ones. With `keepRecoveryCodes: false`, it replaces them.
    * @param {string} code @param {{ keepRecoveryCodes?: boolean }} [options]
    */
   confirmTotp(code, { keepRecoveryCodes } = {}) {

@@ -123,7 +123,7 @@ export class FactorDialogs {
             { link: (/** @type {unknown} */ content) => html`<a href=${URI}>${content}</a>` })}</p>
           ${copyField("totp-secret", tc("secret for an authenticator app", "Key"), Secret)}
           ${form.field({ ...CODE, label: t("The app’s code"), hint: "" })}`,
-        send: ({ code }) => this.#app.chat.confirmTotp(code, { keepRecoveryCodes: true }),
+        send: ({ code }) => this.#app.chat.confirmTotp(code),
         done: ({ RecoveryCodes }) => (RecoveryCodes.length
           ? this.#finish(t("The app is set up."), RecoveryCodes)
           : this.#finish(t("The app is set up. Your recovery codes still work."))),

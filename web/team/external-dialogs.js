@@ -132,7 +132,7 @@ export function editExternal(app, { User: user, Role, Until, Rooms = [], RoomsIn
     send: async (values) => {
       const wanted = roomsIn(values);
       // An unchanged day keeps its hour, and may have passed.
-      if (Role !== "external" || values.until !== dayBefore(Until)) await chat.setRole(user, "external", { until: endOf(values.until) });
+      if (Role !== "external" || values.until !== dayBefore(Until)) await chat.setRole(user, "external", { until: endOf(values.until) ?? null });
       try {
         for (const room of open) {
           if (wanted.includes(room) === Rooms.includes(room)) continue;

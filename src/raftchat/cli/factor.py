@@ -36,21 +36,23 @@ def factor() -> None:
 @factor.command("add-app", epilog=example("raft-chat factor add-app"))
 @api.url_option
 @password_option()
-@click.option("--keep-recovery-codes", "keeps", is_flag=True, help="Keep your unused recovery codes, if you have any.")
+@click.option(
+    "--keep-recovery-codes/--new-recovery-codes",
+    "keeps",
+    default=True,
+    help="Whether your unused recovery codes stay valid.  [default: keep]",
+)
 def add_app(url: str, password_file: str | None, keeps: bool) -> None:
     """Set up an authenticator app (TOTP) for your account.
 
-    It shows the secret, reads the app's first code from standard input, and prints new recovery codes. These
-    replace any earlier ones, and the app replaces an earlier app.
+    It shows the secret, reads the app's first code from standard input, and prints recovery codes if you have
+    none. The app replaces an earlier app.
     """
     password = read_password(password_file)
     with api.exit_on_error():
-        own = api.require_object(url, api.ask(url, "/me/factors"), "TOTP", "RecoveryCodesLeft")
+        own = api.require_object(url, api.ask(url, "/me/factors"), "TOTP")
         if own["TOTP"]:
             output.echo("The new app replaces the one that is set up.", err=True)
-        if own["RecoveryCodesLeft"] and not keeps:
-            output.echo("This ends the recovery codes that you have saved. To keep them, press Ctrl-C", err=True)
-            output.echo("and add --keep-recovery-codes.", err=True)
         begun = api.require_object(url, api.send(url, "/me/totp", "POST", {"Password": password}), "Secret", "URI")
         if sys.stderr.isatty():
             segno.make_qr(str(begun["URI"])).terminal(sys.stderr, compact=True)
@@ -67,7 +69,7 @@ def _confirm(url: str, keeps: bool) -> object:
     """Asks again after a wrong code, since a new start would need a new secret in the app."""
     while True:
         try:
-            body = {"Code": click.prompt("The app's code", err=True)} | ({"KeepRecoveryCodes": True} if keeps else {})
+            body = {"Code": click.prompt("The app's code", err=True), "KeepRecoveryCodes": keeps}
             return api.send(url, "/me/totp", "PUT", body)
         except api.RequestFailed as error:
             if error.code != "code_wrong":

@@ -12,7 +12,7 @@ import segno
 from raftchat.cli import api, lookalikes, output
 from raftchat.cli.api import example
 from raftchat.cli.param_types import Number
-from raftchat.cli.until import end_text, until_option
+from raftchat.cli.until import NEVER, end_text, until_option
 from raftchat.console import terminal
 from raftchat.peers.listen import is_loopback
 
@@ -75,7 +75,7 @@ def create(
     if external and not rooms:
         raise click.UsageError("--external needs --room: its accounts see only these rooms.")
     if external:
-        body |= {"Role": "external", "Until": until}
+        body |= {"Role": "external", "Until": None if until == NEVER else until}
     if by_mail != bool(recipients) or (language and not by_mail):
         raise click.UsageError("to mail invites, give --mail and one or more addresses.")
     if by_mail and (uses not in (None, 1) or address or qr):

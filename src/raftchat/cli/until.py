@@ -8,6 +8,7 @@ from datetime import datetime, timedelta
 
 import click
 
+NEVER = "never"
 _DAY = r"\d{4}-?(?:\d\d-?\d\d|W\d\d-?\d)"
 _DAY_OR_TIME = re.compile(rf"{_DAY}(?P<time>[^\d+-]\d.*)?")
 """Python would also read a week as its Monday, and the offset in 2030-03-31+02:00 as two o'clock."""
@@ -15,12 +16,12 @@ _DAY_OR_TIME = re.compile(rf"{_DAY}(?P<time>[^\d+-]\d.*)?")
 
 def _as_time(ctx: click.Context, param: click.Parameter, text: str | None) -> str | None:
     """A day is included, and both forms are in this machine's time zone unless they name one."""
-    if text is None:
-        return None
+    if text is None or text == NEVER:
+        return text
     if found := _DAY_OR_TIME.fullmatch(text):
         with contextlib.suppress(ValueError, OverflowError):
             return (datetime.fromisoformat(text) + timedelta(days=not found["time"])).astimezone().isoformat()
-    raise click.BadParameter("give a day such as 2030-03-31, or a time such as 2030-03-31T18:00")
+    raise click.BadParameter("give a day such as 2030-03-31, a time such as 2030-03-31T18:00, or never")
 
 
 def end_text(until: str | None) -> str:
@@ -35,5 +36,5 @@ def end_text(until: str | None) -> str:
 
 
 until_option = click.option(
-    "--until", metavar="DAY", callback=_as_time, help="The last day of an external person's access, or a time."
+    "--until", metavar="DAY", callback=_as_time, help="The last day of an external person's access, a time, or never."
 )

@@ -12,7 +12,7 @@ import click
 from raftchat.cli import api, grants, lookalikes, output
 from raftchat.cli.api import example
 from raftchat.cli.secrets import password_option, read_password, try_password
-from raftchat.cli.until import end_text, until_option
+from raftchat.cli.until import NEVER, end_text, until_option
 from raftchat.config import Config
 from raftchat.console import terminal
 from raftchat.console.exits import RUNTIME
@@ -304,12 +304,24 @@ def role(url: str, name: str, role: str, until: str | None) -> None:
     """Make NAME an administrator, a member, or external.
 
     An external person keeps their private rooms, and loses the public ones: `room add-person` gives one back.
+    Their last day stays, unless you give --until.
     """
     report = nullcontext() if role == "admin" else grants.reported(url, name, "demote")
     with api.exit_on_error(), lookalikes.hints(url, user=name), report:
-        api.send(url, f"{api.user_path(name)}/role", "PUT", {"Role": role} | ({"Until": until} if until else {}))
+        body = {"Role": role, **({"Until": None if until == NEVER else until} if until else {})}
+        api.send(url, f"{api.user_path(name)}/role", "PUT", body)
+        if role == "external" and until in (None, NEVER):
+            until = _end_of(url, name)
         end = f", {end_text(until)}" if role == "external" else ""
         output.echo(f"{name} is {_ROLES[role]}{end}.")
+
+
+def _end_of(url: str, name: str) -> str | None:
+    """None if the account has no end, or that cannot be asked, as after making one's own account external."""
+    try:
+        return api.require_object(url, api.ask(url, api.user_path(name))).get("Until")
+    except api.RequestFailed:
+        return None
 
 
 @user.command(

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Any
+from typing import Any, Literal
 
 from raftchat.client.connection import Connection, authorization, names, only_given
 from raftchat.client.errors import Problem, Refused
@@ -170,9 +170,11 @@ class AccountCalls(Connection):
         """For administrators."""
         return Account.from_json(await self._get(user_path(user)))
 
-    async def create_user(self, user: str, password: str, *, role: str | None = None) -> Account:
-        """Create an account for somebody else, who would use `register`. `role`: as for `set_role`."""
-        body = only_given({"User": user, "Password": password, "Role": role})
+    async def create_user(
+        self, user: str, password: str, *, role: str | None = None, until: datetime | None = None
+    ) -> Account:
+        """Create an account for somebody else, who would use `register`. The rest is as for `set_role`."""
+        body = only_given({"User": user, "Password": password, "Role": role, "Until": until and until.isoformat()})
         return Account.from_json((await self._request("POST", "/users", json=body)).json())
 
     async def delete_user(self, user: str) -> None:
@@ -187,9 +189,14 @@ class AccountCalls(Connection):
         """For administrators."""
         await self._request("POST", f"{user_path(user)}/enable")
 
-    async def set_role(self, user: str, role: str, *, until: datetime | None = None) -> None:
-        """`admin`, `member` or `external`. An external account is disabled at `until`. For administrators."""
-        body = only_given({"Role": role, "Until": until and until.isoformat()})
+    async def set_role(self, user: str, role: str, *, until: datetime | Literal["never"] | None = None) -> None:
+        """`admin`, `member` or `external`. For administrators.
+
+        An external account is disabled at `until`. Without that, it keeps the end that it has.
+        """
+        body: dict[str, str | None] = {"Role": role}
+        if until is not None:
+            body["Until"] = None if until == "never" else until.isoformat()
         await self._request("PUT", f"{user_path(user)}/role", json=body)
 
     async def set_password(self, user: str, password: str) -> None:

@@ -63,12 +63,12 @@ class FactorCalls(Connection):
         value = (await self._request("POST", "/me/totp", json={"Password": password})).json()
         return TotpSecret(value["Secret"], value["URI"])
 
-    async def confirm_totp(self, code: str, *, keep_recovery_codes: bool = False) -> tuple[str, ...]:
+    async def confirm_totp(self, code: str, *, keep_recovery_codes: bool = True) -> tuple[str, ...]:
         """Turn the app on with its first code. Returns new recovery codes, which no node shows again.
 
-        They replace the earlier ones. With `keep_recovery_codes`, unused ones stay instead, and the result is empty.
+        If the account has unused ones, these stay and the result is empty, unless `keep_recovery_codes` is false.
         """
-        body = {"Code": code} | ({"KeepRecoveryCodes": True} if keep_recovery_codes else {})
+        body = {"Code": code, "KeepRecoveryCodes": keep_recovery_codes}
         answer = await self._request("PUT", "/me/totp", json=body, idempotent=False)
         return tuple(answer.json()["RecoveryCodes"])
 

@@ -56,7 +56,7 @@ SETTINGS = {
     "Register.hash": (LACKS, Reported("field user.password")),
     "Disable Enable": both(Brought("accounts/gone/Disabled")),
     "AddToRoom RemoveFromRoom": both(Brought("accounts/yan/Role", "external")),
-    "SetRole.until_ms": (Brought("accounts/yan/Until", LATE), LACKS),
+    "Register.until_ms SetRole.until_ms": (Brought("accounts/yan/Until", LATE), LACKS),
     "ImportFactor.recovery,secret,credential": (Reported("second factor"), LACKS),
     "Import.issuer,subject": (LACKS, Reported("account of single sign-on")),
     "SetProfile.display_name": both(Brought("accounts/zoe/DisplayName")),

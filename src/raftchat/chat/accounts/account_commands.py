@@ -27,6 +27,7 @@ IMPORT_ADDRESS = "import"
 DIGEST_SIZE_BYTES = 32
 READ_ONLY_LEVEL = 3
 """The feature level that a read-only session needs."""
+REGISTER_UNTIL_LEVEL = 7
 GRANTORS_LEVEL = 4
 """From this feature level on, grantors are recorded (`grantors.py`), and a reset ends what its account made for
 others."""
@@ -69,6 +70,8 @@ class Register(AccountAct, tag="register"):
     guards: Annotated[tuple[str, ...], Meta(min_length=1)]
     hash: str
     role: Role
+    until_ms: Natural = 0
+    """As in `SetRole`. It needs REGISTER_UNTIL_LEVEL."""
 
 
 class Record(AccountAct, tag="record"):
@@ -124,14 +127,16 @@ def requester(by: By | None) -> dict[str, Any]:
     return {"by": None, "address": ""} if by is None else {"by": by.account, "address": by.address}
 
 
-def registration(name: str, password_hash: str, role: Role, by: By | None) -> Register:
+def registration(name: str, password_hash: str, role: Role, by: By | None, until_ms: int = 0) -> Register:
     """It carries the name's skeletons, so that nodes with different Unicode versions do not diverge."""
-    return Register(name, tuple(guards(name)), password_hash, role, **requester(by))
+    return Register(name, tuple(guards(name)), password_hash, role, until_ms, **requester(by))
 
 
-def register(name: str, password_hash: str, role: Role = Role.MEMBER, by: By | None = None) -> Command:
+def register(
+    name: str, password_hash: str, role: Role = Role.MEMBER, by: By | None = None, until_ms: int = 0
+) -> Command:
     """Create an account. Has no effect if the name, or a confusable one, is taken."""
-    return registration(name, password_hash, role, by).command()
+    return registration(name, password_hash, role, by, until_ms).command()
 
 
 def set_password(

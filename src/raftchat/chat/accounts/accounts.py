@@ -261,6 +261,8 @@ def _values_of(given: AccountAct, entry: Entry) -> Values:
             return given.values
         case SetRole(role=Role.EXTERNAL):
             return {"Role": given.role.value, "Until": time_value(given.until_ms)}
+        case Register() if given.until_ms:
+            return {"Role": given.role.value, "Until": time_value(given.until_ms)}
         case Register() | SetRole():
             return {"Role": given.role.value}
         case BeginSession():
@@ -421,7 +423,7 @@ class Accounts(Part):
         admins = self.admins
         refusal = self.apply(entry, given)
         if isinstance(given, Register | SetRole) and refusal is None:
-            state.tell(RoleSet(account, given.until_ms if isinstance(given, SetRole) else 0))
+            state.tell(RoleSet(account, given.until_ms))
         if self.admins < admins:
             state.tell(AdminLost(entry))
         elif self.admins > admins:

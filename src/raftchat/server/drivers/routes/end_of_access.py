@@ -1,4 +1,4 @@
-"""The field `Until` beside the role `external`, which a change of role and an invite share."""
+"""The field `Until` beside the role `external`, which a new account, a change of role and an invite share."""
 
 from __future__ import annotations
 
@@ -12,7 +12,8 @@ from raftchat.server.core.http.shape import Rule
 from raftchat.server.core.http.times import FUTURE, time_ms_of
 from raftchat.server.core.services.services import Services
 
-Until = Annotated[str | None, Rule(f"For the role `external`: when the account is disabled. null: never. {FUTURE}")]
+ABOUT_UNTIL = f"For the role `external`: when the account is disabled. null: never. {FUTURE}"
+Until = Annotated[str | None, Rule(ABOUT_UNTIL)]
 
 
 async def checked_end_ms(services: Services, session: Session | None, role: Role, until: str | None = None) -> int:

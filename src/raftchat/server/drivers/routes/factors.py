@@ -50,8 +50,8 @@ class TotpSecret(Shape, kw_only=True):
 class TotpCode(Shape):
     code: TypedCode
     keep_recovery_codes: Annotated[
-        bool, Rule("If the account has unused recovery codes, they stay valid, and the answer has no new ones.")
-    ] = False
+        bool, Rule("Unused recovery codes stay valid, and the answer then has no new ones. False replaces them.")
+    ] = True
 
 
 RecoveryList = Annotated[list[str], Rule("Each works once as `Code` of `POST /login`. They are shown only once.")]
@@ -158,7 +158,7 @@ async def _begin_totp(services: Services, request: Request) -> Response:
     answers=api.answer(ConfirmedTotp),
     errors=CHANGE_ERRORS,
     description=(
-        "It replaces an earlier app and, without `KeepRecoveryCodes`, earlier recovery codes."
+        "It replaces an earlier app."
         f" {FIRST_FACTOR} {TELLS_OWNER} From then on"
         f" `POST /login` needs `Code`. Each code works once. After {FREE_GUESSES_MAX} wrong ones in a row, each further"
         " one waits longer, from a minute to an hour (429 `too_many_codes`)."

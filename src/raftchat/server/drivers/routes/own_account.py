@@ -14,7 +14,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.accounts import account_commands as commands
-from raftchat.chat.accounts.account_commands import By, Role
+from raftchat.chat.accounts.account_commands import REGISTER_UNTIL_LEVEL, By, Role
 from raftchat.chat.accounts.accounts import SESSIONS_MAX, Session
 from raftchat.chat.accounts.logins import lacks_factor, login_of
 from raftchat.chat.accounts.names import check_account_name
@@ -62,7 +62,7 @@ from raftchat.server.core.views.accounts import (
     start_room_of,
     suspended_grants_of,
 )
-from raftchat.server.drivers.routes.end_of_access import checked_end_ms
+from raftchat.server.drivers.routes.end_of_access import Until, checked_end_ms
 from raftchat.server.drivers.routes.request import own_session, settle_read
 from raftchat.server.drivers.routes.second_factor import FactorCode, OptionalPasskey, second_factor
 from raftchat.server.drivers.routes.team.closing import Closing
@@ -80,6 +80,7 @@ class NewAccount(Shape):
     user: Annotated[UserName, Rule(check=check_name)]
     password: ChosenPassword
     role: Role = Role.MEMBER
+    until: Until = None
 
     extra_schema: ClassVar[Json] = {
         "description": "`Closed` counts only with `Setup`. Then the account is created and the team closed, or neither."
@@ -138,6 +139,10 @@ async def _register(services: Services, request: Request) -> Response:
     if services.config.oidc_only and role is Role.MEMBER and not has_code(body):
         raise Problem("passwords_off")
     if has_code(body):
+        if new.until is not None:
+            raise Problem(
+                "until_invalid", "The link decides when the access ends. Leave Until out.", kind="invalid_body"
+            )
         invite = await require_valid(services, body)
         # Links are exempt from `--registrations`, since a whole office may come from one address. But in an open team
         # a stranger can become a member, and could then invite themselves without end.
@@ -145,14 +150,15 @@ async def _register(services: Services, request: Request) -> Response:
         with _Registrations.of(services).limit.one(request.scope.get("client") if is_limited else None):
             return _created(services, await register_by_link(services, request.scope, body, invite, name, password))
     by = _registrar(services, request, role)
-    await checked_end_ms(services, session_of(request.scope), role)
+    if until_ms := await checked_end_ms(services, session_of(request.scope), role, new.until):
+        await services.require_level(REGISTER_UNTIL_LEVEL)
     if by is None:
         services.post_limit.check(request.scope.get("client"), session_of(request.scope))
     if services.replica.state.accounts.is_taken(name):
         raise name_taken(services, name)
     with _Registrations.of(services).limit.one(request.scope.get("client") if by is None else None):
         password_hash = await services.passwords.hash(password)
-        command = commands.register(name, password_hash, role, by)
+        command = commands.register(name, password_hash, role, by, until_ms)
         index = await commit_account_change(services, session_of(request.scope), command)
     return _created(services, index)
 

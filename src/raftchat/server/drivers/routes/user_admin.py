@@ -27,12 +27,12 @@ from raftchat.server.core.http.passwords import ChosenPassword
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.query import user_of_segment
 from raftchat.server.core.http.security import Headers
-from raftchat.server.core.http.shape import Rule, Shape
+from raftchat.server.core.http.shape import Rule, Shape, given
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.web_sessions import listed
 from raftchat.server.core.views.accounts import AccountShape, EndOfAccess, end_of_access
 from raftchat.server.drivers.routes.directory import CONTAINS, find_accounts
-from raftchat.server.drivers.routes.end_of_access import Until, checked_end_ms
+from raftchat.server.drivers.routes.end_of_access import ABOUT_UNTIL, Until, checked_end_ms
 from raftchat.server.drivers.routes.request import query_of
 
 _ACT_ERRORS = (400, 401, 403, 404, 409, 503, 507)
@@ -60,7 +60,7 @@ class AccountWithSessions(AccountShape):
 
 class NewRole(Shape):
     role: Role
-    until: Until = None
+    until: Annotated[Until | UnsetType, Rule(f"{ABOUT_UNTIL} Missing: an external account keeps its end.")] = UNSET
 
 
 class Password(Shape):
@@ -213,7 +213,9 @@ async def _set_role(services: Services, request: Request) -> Response:
     by, account = await admin_and_account(services, request)
     if new.role is Role.ADMIN:
         require_password_login(by, caller_of(request.scope))
-    until_ms = await checked_end_ms(services, session_of(request.scope), new.role, new.until)
+    until_ms = await checked_end_ms(services, session_of(request.scope), new.role, given(new.until))
+    if new.role is Role.EXTERNAL and new.until is UNSET:
+        until_ms = account.until_ms
     return await _commit(services, request, commands.set_role(account.id, new.role, by, until_ms))
 
 

@@ -97,7 +97,7 @@ def test_an_invite_gives_the_role_its_rooms_and_its_end(company):
     assert company.must("GET", "/audit", company.ada)[-1]["What"] == "disable at end of access"
     assert company.code_of("POST", "/users/eve/enable", company.ada) == "access_ended"
     company.must("PUT", "/rooms/other/people/eve", company.ada)
-    company.must("PUT", "/users/eve/role", company.ada, EXTERNAL)
+    company.must("PUT", "/users/eve/role", company.ada, EXTERNAL | {"Until": None})
     company.must("POST", "/users/eve/enable", company.ada)
     assert company.must("GET", "/rooms", company.login("eve")) == ["launch", "other"]
 
@@ -265,5 +265,4 @@ def test_the_command_line(company, monkeypatch):
         for rooms in ([], ["--room", "hlal"])
     ] == [2, 1]
     assert "hall (external, until 2035-0" in invoke("invite", "list", "--url", company.origin).output
-    assert "with no last day" in invoke("user", "role", "bob", "external", "--url", company.origin).output
     assert invoke("invite", "create", "--until", "2035-03-31", "--url", company.origin).exit_code == 2

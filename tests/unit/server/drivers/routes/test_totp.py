@@ -141,14 +141,15 @@ def test_the_only_administrator_gets_back_in_on_the_nodes_machine(new_company, m
 
 
 @pytest.mark.slow
-def test_the_command_line_takes_each_kind_of_code(company, tmp_path):
+def test_the_command_line_takes_each_kind_of_code(new_company, tmp_path):
+    company = new_company(level=5)
     (tmp_path / "password").write_text(PASSWORD)
     arguments = "token", "login", "bob", "--url", company.origin, "--password-file", str(tmp_path / "password")
-    company.add_passkey(company.bob)
+    recovery = company.add_passkey(company.bob).added["RecoveryCodes"]
     refused = invoke(*arguments)
     assert (refused.exit_code, "give --code" in refused.output) == (1, True)
     one_time = company.must("POST", "/me/login-code", company.bob, PROOF)["Code"]
-    secret, recovery = company.add_app(company.bob)
+    secret, _ = company.add_app(company.bob)
     tried = (one_time, one_time, app_code(secret, 1), recovery[0])
     assert [invoke(*arguments, "--code", code).exit_code for code in tried] == [0, 1, 0, 0]
 
@@ -190,7 +191,8 @@ def test_adding_an_app_keeps_the_saved_recovery_codes_or_says_that_they_ended(ne
     company = new_company(level=5)
     saved = company.add_passkey(company.bob).added["RecoveryCodes"]
     secret = company.must("POST", "/me/totp", company.bob, PROOF)["Secret"]
-    answer = company.must("PUT", "/me/totp", company.bob, {"Code": app_code(secret), "KeepRecoveryCodes": keeps})
+    body = {"Code": app_code(secret)} | ({} if keeps else {"KeepRecoveryCodes": False})
+    answer = company.must("PUT", "/me/totp", company.bob, body)
     assert (len(answer["RecoveryCodes"]), answer["EndedRecoveryCodes"]) == ((0, 0) if keeps else (10, 10))
     assert ("recovery codes no longer work" in company.alerts(company.bob)[-1]) is not keeps
     assert company.refusal("bob", Code=saved[0]) == (None if keeps else "code_wrong")
@@ -202,16 +204,17 @@ def test_a_first_factor_gets_recovery_codes_also_if_it_asks_to_keep_them(company
     assert company.refusal("bob", Code=answer["RecoveryCodes"][0]) is None
 
 
-def test_the_command_line_warns_before_it_ends_saved_recovery_codes(new_company, tmp_path, monkeypatch):
+def test_command_keeps_saved_recovery_codes_unless_new_ones_are_asked_for(new_company, tmp_path, monkeypatch):
     company = new_company(level=5)
     saved, bob = company.add_passkey(company.bob).added["RecoveryCodes"], company.state.accounts.named("bob").id
     (tmp_path / "password").write_text(PASSWORD)
     monkeypatch.setenv("RAFTCHAT_TOKEN", company.bob)
     monkeypatch.setattr("click.prompt", lambda *_, **__: app_code(company.state.factors.of(bob).unconfirmed.secret))
     command = "factor", "add-app", "--url", company.origin, "--password-file", str(tmp_path / "password")
-    assert "still work" in invoke(*command, "--keep-recovery-codes").output
+    assert "still work" in invoke(*command).output
     assert company.refusal("bob", Code=saved[0]) is None
-    assert "This ends the recovery codes" in invoke(*command).output.partition("Key:")[0]
+    assert "Keep these recovery codes" in invoke(*command, "--new-recovery-codes").output
+    assert company.refusal("bob", Code=saved[1]) == "code_wrong"
 
 
 def test_the_uri_percent_encodes_the_names_of_team_and_person():
