@@ -765,9 +765,9 @@ export class Calls {
     return this.#call("POST", "users", { User: user, Password: password, Role: role, Until: until });
   }
 
-  /** @param {string} user */
-  deleteUser(user) {
-    return this.#call("DELETE", userPath(user));
+  /** `deleteRooms`: also if that erases some of `soleRooms`. @param {string} user @param {{ deleteRooms?: boolean }} [options] */
+  deleteUser(user, { deleteRooms } = {}) {
+    return this.#call("DELETE", userPath(user), undefined, { delete_rooms: deleteRooms });
   }
 
   /** @param {string} user */

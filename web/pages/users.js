@@ -84,7 +84,7 @@ const actions = (chat, user) => ({
     question: t("Delete the account of {user}?", { user }),
     explain: t("This cannot be undone. Their messages stay, but private rooms with no other member are deleted. Anyone can then take the name."),
     danger: true,
-    prepare: () => deleting(chat, user, () => chat.deleteUser(user)),
+    prepare: () => deleting(chat, user, () => chat.deleteUser(user, { deleteRooms: true })),
     done: t("The account of {user} was deleted.", { user }),
   },
 });

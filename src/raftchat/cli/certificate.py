@@ -10,7 +10,7 @@ import click
 
 from raftchat.cli import api, output
 from raftchat.cli.api import example
-from raftchat.cli.grants import is_interactive
+from raftchat.cli.consent import is_interactive
 from raftchat.console import terminal
 from raftchat.console.exits import RUNTIME
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import shlex
-import sys
 from collections.abc import Iterator
 from typing import Any
 
@@ -13,10 +12,6 @@ from raftchat.cli import api, output
 Grants = list[dict[str, Any]]
 _ACCOUNTS_SHOWN = 10
 """Whoever founded the team has let everybody in."""
-
-
-def is_interactive() -> bool:
-    return all(stream is not None and stream.isatty() for stream in (sys.stdin, sys.stdout, sys.stderr))
 
 
 def fetch(url: str, name: str | None) -> Grants:

@@ -63,6 +63,7 @@ Exit codes: 0 done, 2 wrong usage, 3 cannot read or write, 4 the copy is corrupt
     "previous directory is kept. Needs root.",
 )
 @click.option("--alone", is_flag=True, help="With --installed: make this node the only member.")
+@click.option("--yes", is_flag=True, help="With --installed: do not ask if other members still serve the chat.")
 @new_id_option
 @new_cluster_option
 @option(
@@ -97,6 +98,7 @@ def restore(
     source: str,
     installed: bool,
     alone: bool,
+    yes: bool,
     node_id: int,
     cluster: list[str],
     data_dir: str | None,
@@ -130,7 +132,7 @@ def restore(
     )
     with (
         output.exit_on_error(),
-        nullcontext(target) if service is None else service.replacing() as directory,
+        nullcontext(target) if service is None else service.replacing(yes=yes) as directory,
         output.progress(f"Restoring {source}") as on_progress,
     ):
         made = restore_directory(

@@ -17,7 +17,7 @@ from raftchat.backup.backup import LOST_AND_FOUND
 from raftchat.backup.revived_rights import revived
 from raftchat.backup.rotation import LATEST
 from raftchat.cli import installed, output, systemd
-from raftchat.cli.grants import is_interactive
+from raftchat.cli.consent import require_consent
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.peer_access import known_options, security_of, views_of
 from raftchat.cli.stopped_node import start_service
@@ -109,11 +109,11 @@ class InstalledRestore:
         return max(map(id_gap.used_id_in, (directory, str(systemd.BACKUPS / LATEST))))
 
     @contextlib.contextmanager
-    def replacing(self) -> Iterator[str]:
+    def replacing(self, *, yes: bool) -> Iterator[str]:
         """Yield where to restore to. Only if the block succeeds does that become the node's data directory."""
         directory, user = self._directory, systemd.account()
         self._require_stopped()
-        self._warn_if_chat_serves()
+        self._ask_if_chat_serves(yes)
         names = set(os.listdir(directory)) - {LOST_AND_FOUND} if directory.exists() else set()
         is_mounted = os.path.ismount(directory)
         if is_mounted and names and identity.RESTORING not in names:
@@ -158,7 +158,7 @@ class InstalledRestore:
             except BlockingIOError:
                 raise StorageError("the node is running: first run `systemctl stop raft-chat` on each server") from None
 
-    def _warn_if_chat_serves(self) -> None:
+    def _ask_if_chat_serves(self, yes: bool) -> None:
         """Warn if another member still has a leader, and on a terminal ask whether to continue. Raises Abort."""
         try:
             security = security_of(self._url, known_options(str(self._directory), self.node, {}))
@@ -169,8 +169,8 @@ class InstalledRestore:
         for place, view in views_of(places, self.node.id, security).items():
             if has_leader(view) and view.cluster_id in (self._source_id, self._replaced_id):
                 output.say(f"{place} {_STILL_SERVES}", err=True)
-                if is_interactive():
-                    click.confirm("Restore all the same?", abort=True, err=True)
+                if not yes:
+                    require_consent("Restore all the same?")
                 return
 
     def revived(self, last_index: int) -> list[str]:

@@ -11,6 +11,7 @@ import click
 
 from raftchat.cli import api, grants, lookalikes, output
 from raftchat.cli.api import example
+from raftchat.cli.consent import require_consent
 from raftchat.cli.secrets import password_option, read_password, try_password
 from raftchat.cli.until import NEVER, end_text, until_option
 from raftchat.config import Config
@@ -198,12 +199,12 @@ def enable(url: str, name: str) -> None:
 @click.argument("name")
 @take_hooks_option
 @click.option("--dry-run", is_flag=True, help="Only show what would be deleted or stop working.")
-@click.option("--yes", is_flag=True, help="Do not ask, even on a terminal.")
+@click.option("--yes", is_flag=True, help="Delete its rooms and hooks without asking.")
 def delete(url: str, name: str, take_hooks: bool, dry_run: bool, yes: bool) -> None:
     """Delete the account of NAME permanently. Anybody may then take the name.
 
     Its messages stay, without an owner. Its hooks are deleted, and so are private rooms that have no other member. The
-    command names them, and on a terminal it asks first.
+    command names them and asks first. Without a terminal, it then needs --yes.
     """
     path = api.user_path(name)
     with api.exit_on_error(), lookalikes.hints(url, user=name):
@@ -214,9 +215,9 @@ def delete(url: str, name: str, take_hooks: bool, dry_run: bool, yes: bool) -> N
             output.echo(f"Deleting {name} also deletes:", err=True)
             for loss in losses:
                 output.echo(f"  {loss}", err=True)
-            if not (yes or dry_run) and grants.is_interactive():
+            if not (yes or dry_run):
                 output.echo("To keep a room, add a member to it. To keep hooks, use --take-hooks.", err=True)
-                click.confirm("Delete for good?", abort=True, err=True)
+                require_consent("Delete for good?")
         with grants.reported(url, name, "delete", "Would stop:" if dry_run else "Stopped:"):
             if dry_run:
                 output.echo("Nothing was changed.")
@@ -224,7 +225,7 @@ def delete(url: str, name: str, take_hooks: bool, dry_run: bool, yes: bool) -> N
             for hook in taken:
                 api.send(url, f"{path}/hooks/{hook['ID']}/take-over", "POST")
                 output.echo(f"The {_hook_text(hook)} is yours now.")
-            api.send(url, path, "DELETE")
+            api.send(url, path + "?delete_rooms=true" * (yes or bool(losses)), "DELETE")
             output.echo(f"{name} has no account any more.")
 
 

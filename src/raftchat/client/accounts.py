@@ -177,9 +177,9 @@ class AccountCalls(Connection):
         body = only_given({"User": user, "Password": password, "Role": role, "Until": until and until.isoformat()})
         return Account.from_json((await self._request("POST", "/users", json=body)).json())
 
-    async def delete_user(self, user: str) -> None:
-        """For administrators."""
-        await self._request("DELETE", user_path(user))
+    async def delete_user(self, user: str, *, delete_rooms: bool = False) -> None:
+        """For administrators. `delete_rooms`: also if that erases private rooms, which `sole_rooms` lists."""
+        await self._request("DELETE", user_path(user), params=only_given({"delete_rooms": delete_rooms or None}))
 
     async def disable_user(self, user: str) -> None:
         """End all sessions of an account, and refuse new logins. For administrators."""

@@ -76,7 +76,7 @@ class SharedCluster:
             return False
         with httpx2.Client(base_url=node.url, verify=NO_TLS, timeout=30) as guest:
             for account in state.accounts.by_id.values():
-                guest.delete(f"/users/{quote(account.name, safe='')}")
+                guest.delete(f"/users/{quote(account.name, safe='')}?delete_rooms=true")
             for room in rooms:
                 guest.delete(path := f"/rooms/{quote(room, safe='')}")
                 if room in state.access.rooms:

@@ -14,7 +14,7 @@ import pytest
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import Role
 from raftchat.chat.feature_level import raise_level
-from raftchat.cli import installed, peer_access, restore_installed, systemd
+from raftchat.cli import installed, peer_access, systemd
 from raftchat.config import FEATURE_LEVEL
 from raftchat.datadir import hard_state, identity, saved_options
 from raftchat.datadir.cluster_view import ClusterView, Standing
@@ -263,12 +263,11 @@ def test_restore_lists_rights_that_were_revoked_after_the_backup(source: str) ->
     assert "since then" not in restore("monday --installed"), "the directory is another cluster's now"
 
 
-@pytest.mark.parametrize("is_interactive", [False, True])
-def test_restore_warns_if_the_majority_still_serves_and_prompts_on_a_terminal(monkeypatch, is_interactive) -> None:
+@pytest.mark.parametrize("yes", [False, True])
+def test_restore_needs_consent_while_the_majority_still_serves(monkeypatch, yes) -> None:
     own = identity_of(systemd.DATA)
     systemd.DATA.rename("copy")
     view = ClusterView(own.cluster_id, own.epoch, 1, URLS, "", standing=Standing(1, 1, False, True))
     monkeypatch.setattr(peer_access, "survey", lambda places, *_: {places[0]: view})
-    monkeypatch.setattr(restore_installed, "is_interactive", lambda: is_interactive)
-    assert "still serves the chat" in restore("copy --installed", code=int(is_interactive))
-    assert systemd.DATA.exists() != is_interactive
+    assert "still serves the chat" in restore("copy --installed" + " --yes" * yes, code=int(not yes))
+    assert systemd.DATA.exists() == yes

@@ -22,7 +22,7 @@ from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.hooks.incoming import HOOK_ID
-from raftchat.server.drivers.routes.user_admin import admin_and_account
+from raftchat.server.drivers.routes.user_admin import admin_and_account, sole_rooms
 
 _ERRORS = (400, 401, 403, 404, 409, 503, 507)
 
@@ -52,11 +52,9 @@ class SoleRoom(Shape):
 async def _get_sole_rooms(services: Services, request: Request) -> Response:
     _, account = await admin_and_account(services, request)
     state = services.replica.state
-    keys = [key for key in state.access.of(account.id) if len(state.access.rooms[key].members) == 1]
     rooms = [
-        SoleRoom(room.name, room.count, key in state.directs.people)
-        for key in sorted(keys + state.trash.only_of(account.id))
-        if (room := state.listed_room(key)) is not None
+        SoleRoom(each.name, each.count, each.name.encode() in state.directs.people)
+        for each in sole_rooms(state, account)
     ]
     return json_response(services, rooms)
 

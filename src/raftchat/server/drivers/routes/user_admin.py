@@ -16,6 +16,7 @@ from raftchat.chat.accounts import account_commands as commands
 from raftchat.chat.accounts.account_commands import By, Role
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.commands import Command
+from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import ChatState
 from raftchat.server.core.access.administration import administrator, require_password_login, settled_administrator
 from raftchat.server.core.access.commits import commit_account_change
@@ -24,7 +25,7 @@ from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.passwords import ChosenPassword
-from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.http.query import user_of_segment
 from raftchat.server.core.http.security import Headers
 from raftchat.server.core.http.shape import Rule, Shape, given
@@ -34,6 +35,8 @@ from raftchat.server.core.views.accounts import AccountShape, EndOfAccess, end_o
 from raftchat.server.drivers.routes.directory import CONTAINS, find_accounts
 from raftchat.server.drivers.routes.end_of_access import ABOUT_UNTIL, Until, checked_end_ms
 from raftchat.server.drivers.routes.request import query_of
+
+declare("has_sole_rooms", Kind(409, False, "Private rooms would be erased with this account: see `delete_rooms`."))
 
 _ACT_ERRORS = (400, 401, 403, 404, 409, 503, 507)
 _GRANTS = "`GET /users/{user}/grants` tells what else stops, and what goes on working."
@@ -129,12 +132,39 @@ async def _get_user(services: Services, request: Request) -> Response:
         " nobody: later owners of the name cannot edit them. The account leaves its private rooms. Rooms"
         f" without another member are removed (`GET /users/{{user}}/sole-rooms`). {_GRANTS}"
     ),
+    parameters=[
+        api.flag(
+            "delete_rooms",
+            "`true`: also if that erases private rooms with messages, which otherwise gets 409 `has_sole_rooms`."
+            " The account's notes and direct rooms need no such consent.",
+        )
+    ],
 )
 async def _delete_user(services: Services, request: Request) -> Response:
     by, account = await admin_and_account(services, request)
     if account.role is Role.ADMIN:
         require_password_login(by, caller_of(request.scope))
+    if not query_of(services, request).flag("delete_rooms", strict=True):
+        await services.wait_current()
+        _require_no_sole_rooms(services.replica.state, account)
     return await _commit(services, request, commands.delete(account.id, by))
+
+
+def sole_rooms(state: ChatState, account: Account) -> list[Room]:
+    """The rooms that deleting the account removes, in order of name."""
+    keys = [key for key in state.access.of(account.id) if len(state.access.rooms[key].members) == 1]
+    rooms = map(state.listed_room, sorted(keys + state.trash.only_of(account.id)))
+    return [room for room in rooms if room is not None]
+
+
+def _require_no_sole_rooms(state: ChatState, account: Account) -> None:
+    rooms = sole_rooms(state, account)
+    if names := [room.name for room in rooms if room.count and room.name.encode() not in state.directs.people]:
+        raise Problem(
+            "has_sole_rooms",
+            f"Deleting {account.name} erases private rooms without another member: {', '.join(names[:10])}"
+            f"{', …' * (len(names) > 10)}. Add a member to keep one, or ask with delete_rooms=true.",
+        )
 
 
 def _shown(services: Services, account: Account) -> AccountWithSessions:

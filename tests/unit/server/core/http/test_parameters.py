@@ -41,7 +41,7 @@ def test_what_is_not_there_is_not_there_whatever_is_asked(shared: Worker) -> Non
 
 
 def test_names_of_accounts_and_rooms_are_no_paths(shared: Worker) -> None:
-    for path in ("/users/retention", "/rooms/retention/members/zoe"):
+    for path in ("/users/retention/messages", "/rooms/retention/members/zoe"):
         response = shared.client.delete(f"{path}?dry_run=true")
         assert "It takes none." in refused(response)
     assert shared.client.delete("/rooms/retention?dry_run=true").status_code == 200

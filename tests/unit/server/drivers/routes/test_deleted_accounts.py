@@ -15,7 +15,7 @@ from tests.unit.server.posting import delete, edit, page, posted
 
 
 def remove(worker: Worker, name: str, token: str) -> httpx2.Response:
-    return worker.client.delete(f"/users/{name}", headers=bearer(token))
+    return worker.client.delete(f"/users/{name}?delete_rooms=true", headers=bearer(token))
 
 
 def test_whoever_registers_the_name_later_does_not_own_what_was_said_under_it(worker: Worker) -> None:

@@ -329,7 +329,7 @@ def test_enable_command_lists_the_sign_on_that_comes_back(team: Team) -> None:
 
 
 @pytest.mark.slow
-def test_delete_command_names_rooms_and_asks_only_a_person(team: Team, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_deleting_an_account_erases_its_rooms_only_with_consent(team: Team, monkeypatch: pytest.MonkeyPatch) -> None:
     for room in ("plans", "shared"):
         ok(team.bob.put(f"/rooms/{room}", json={"Private": True}))
         ok(team.bob.post(f"/rooms/{room}", json={"Message": "hello"}))
@@ -337,9 +337,11 @@ def test_delete_command_names_rooms_and_asks_only_a_person(team: Team, monkeypat
     hook = ok(team.bob.post("/rooms/ops/hooks", json={"Label": "CI"}))["URL"]
     assert "(CI) in ops" in team.cli("user", "delete", "bob", "--dry-run").stderr
     with monkeypatch.context() as patch:
-        patch.setattr("raftchat.cli.grants.is_interactive", lambda: True)
+        patch.setattr("raftchat.cli.consent.is_interactive", lambda: True)
         team.cli("user", "delete", "bob", stdin="\n", exit_code=1)
-    result = team.cli("user", "delete", "bob", "--take-hooks")
+    assert "add --yes" in team.cli("user", "delete", "bob", "--take-hooks", exit_code=1).stderr
+    assert code_of(team.root.delete("/users/bob")) == "has_sole_rooms"
+    result = team.cli("user", "delete", "bob", "--take-hooks", "--yes")
     assert "plans (1 message)" in result.stderr
     assert "shared" not in result.stderr
     assert team.guest.post(hook, json={"text": "alert"}).is_success
