@@ -320,6 +320,7 @@ export type Answers = {
     "team/certificates/order": null;
     "team/certificates/replace": null;
     "team/check": LinkFacts;
+    "team/grants/{}/confirm": null;
     "team/health/dismiss": Dismissal;
     "team/mail/links": MailedLinks;
     "team/mail/test": MailTested;
@@ -915,6 +916,8 @@ export type Grant = {
   CreatedAt: string | null;
   StoppedBy: ("delete" | "demote" | "disable" | "reset")[];
   Orphaned: boolean;
+  Suspended?: boolean;
+  SuspendedByReset?: boolean;
 };
 
 export type GrantedTurn = {
@@ -1168,6 +1171,7 @@ export type Login = {
   ExpiresAt: string;
   FactorRequired?: boolean;
   StartRoom?: string;
+  SuspendedGrants?: number;
 };
 
 export type LoginCode = {
@@ -1208,6 +1212,7 @@ export type Me = {
   Until?: string;
   FactorRequired?: boolean;
   StartRoom?: string;
+  SuspendedGrants?: number;
 };
 
 export type Member = {

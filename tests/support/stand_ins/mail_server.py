@@ -36,6 +36,12 @@ class Received:
         return self.links[0].rpartition("/")[2]
 
 
+class _Session(SMTP):
+    async def smtp_DATA(self, arg: str) -> None:
+        self.event_handler.on_data()
+        await super().smtp_DATA(arg)
+
+
 class MailServer:
     """With a `certificate` it offers STARTTLS, or with `smtps` speaks only TLS. It demands a login."""
 
@@ -47,6 +53,9 @@ class MailServer:
         """By recipient or sender: the refusal. `hang` never answers."""
         self.password, self.logins = PASSWORD, 0
         self.on_login: Callable[[], object] = lambda: None
+        self.on_recipient: Callable[[], object] = lambda: None
+        self.on_data: Callable[[], object] = lambda: None
+        """Called before the client is asked for a mail's text."""
         self.on_mail: Callable[[], object] = lambda: None
         """Called after a mail is kept, before the client hears that."""
         self._tls, self._smtps = None, smtps
@@ -100,7 +109,9 @@ class MailServer:
     def _session(self) -> SMTP:
         starttls = None if self._smtps else self._tls
         options = {"auth_require_tls": starttls is not None, "authenticator": self._log_in}
-        self._sessions.append(SMTP(self, hostname="mail.example.org", tls_context=starttls, loop=self._loop, **options))
+        self._sessions.append(
+            _Session(self, hostname="mail.example.org", tls_context=starttls, loop=self._loop, **options)
+        )
         return self._sessions[-1]
 
     def _log_in(self, server, session, envelope, mechanism, given) -> AuthResult:
@@ -118,6 +129,7 @@ class MailServer:
 
     async def handle_RCPT(self, server, session, envelope, address, options) -> str:
         self.asked.append(address)
+        self.on_recipient()
         if self.answers.get(address) == "hang":
             await asyncio.Future()
         envelope.rcpt_tos.append(address)

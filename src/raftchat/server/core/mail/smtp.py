@@ -48,6 +48,8 @@ class Connection:
         self._client: aiosmtplib.SMTP | None = None
         self._secrets: list[str] = []
         self._recipient = ""
+        self.awaits_message = False
+        """`begin` has succeeded, so only `send` or `close` can follow."""
 
     @property
     def is_open(self) -> bool:
@@ -106,22 +108,40 @@ class Connection:
             # It may take logins only with TLS, and has no certificate for localhost.
             await client.starttls(validate_certs=False)
 
-    async def send(self, to: str, message: bytes) -> None:
-        """Return once the server has taken the mail. Raises NotSent."""
+    async def begin(self, to: str) -> None:
+        """Return once the server waits for a mail's text, which a slow one may take minutes to do. Raises NotSent."""
         assert self._client is not None
         if not (recipient := on_the_wire(to)):
             raise NotSent(Result.UNDELIVERABLE, "Mail cannot be sent to an address of this form.")
         self._recipient = recipient
         async with self._step(Result.UNAVAILABLE):
-            await self._client.mail(on_the_wire(self.settings.sender))
+            # A bounce must not bring a reset link or a private message back to the sender's mailbox.
+            options = ["RET=HDRS"] if self._client.supports_extension("dsn") else []
+            await self._client.mail(on_the_wire(self.settings.sender), options=options)
         # A server may hang or hang up on one address, which must not hold up the others.
         async with self._step(Result.DEFERRED):
             await self._client.rcpt(recipient)
-            await self._client.data(message)
+            await self._expect(b"DATA", aiosmtplib.SMTPStatus.start_input)
+        self.awaits_message = True
+
+    async def send(self, message: bytes) -> None:
+        """Return once the server has taken the mail. Its lines must end with CRLF. Raises NotSent."""
+        async with self._step(Result.DEFERRED):
+            if self._client is None or self._client.protocol is None:
+                raise ConnectionError
+            self._client.protocol.write(re.sub(rb"(?m)^\.", b"..", message))
+            await self._expect(b".", aiosmtplib.SMTPStatus.completed)
+        self.awaits_message = False
+
+    async def _expect(self, line: bytes, code: int) -> None:
+        assert self._client is not None
+        if (answer := await self._client.execute_command(line)).code != code:
+            raise aiosmtplib.SMTPDataError(answer.code, answer.message)
 
     def close(self) -> None:
         if (client := self._client) is not None:
-            if client.transport is not None and client.is_connected and client.protocol is not None:
+            # Only the end of the connection withdraws a mail that was begun.
+            if client.is_connected and client.protocol is not None and not self.awaits_message:
                 client.protocol.write(b"QUIT\r\n")
             client.close()
         self._client = None
@@ -184,7 +204,8 @@ async def send_now(services: Services, document: Document, to: str, key: str, ti
     try:
         async with calling("mail server", timeout_s):
             await connection.open()
-            await connection.send(to, mime.encode(services.replica.state, document, to, key, services.time_ms()))
+            await connection.begin(to)
+            await connection.send(mime.encode(services.replica.state, document, to, key, services.time_ms()))
     except Failed as failure:
         raise NotSent(Result.UNAVAILABLE, str(failure)) from None
     finally:

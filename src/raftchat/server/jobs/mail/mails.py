@@ -171,7 +171,9 @@ class Mails(Kind[Delivery]):
 
     def _end(self, delivery: Delivery, result: Result, error: str = "") -> None:
         delivery.outcome = Outcome(delivery.mail.id, result, error)
-        if (connection := delivery.connection) is not None and connection.is_open:
+        if (connection := delivery.connection) is not None and connection.awaits_message:
+            connection.close()
+        elif connection is not None and connection.is_open:
             self._idle.append((connection, self._services.clock_s()))
         delivery.connection = None
         counters, now_s = self._services.counters, self._services.clock_s()
@@ -219,7 +221,7 @@ class Mails(Kind[Delivery]):
         return (1, None) if delivery.outcome else (0, 1)
 
     async def prepare(self, delivery: Delivery) -> None:
-        """Log in now, so that a message which is deleted while a slow server greets is not mailed."""
+        """Do all the waiting for the server now, so that a message which is deleted meanwhile is not mailed."""
         from raftchat.server.core.mail.smtp import NotSent
 
         try:
@@ -227,6 +229,7 @@ class Mails(Kind[Delivery]):
                 self._end(delivery, Result.DROPPED)
             elif delivery.connection is None or not delivery.connection.is_open:
                 delivery.connection = await self._connect()
+                await delivery.connection.begin(delivery.mail.to)
         except NotSent as failure:
             self._end(delivery, failure.result, str(failure))
         except Exception as error:
@@ -262,7 +265,7 @@ class Mails(Kind[Delivery]):
 
         if delivery.connection is not None:
             try:
-                await delivery.connection.send(delivery.mail.to, body)
+                await delivery.connection.send(body)
                 self._end(delivery, Result.SENT)
             except NotSent as failure:
                 self._end(delivery, failure.result, str(failure))

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from http.client import responses
@@ -46,6 +46,10 @@ class Answer(NamedTuple):
     timed_out: bool = False
 
 
+class Outdated(Exception):
+    """The request was not sent, because it may have lost its reason while the connection was made."""
+
+
 class Pool:
     """Connections that wait a moment for the next request. A TLS handshake costs several times as much as a push."""
 
@@ -64,11 +68,13 @@ class Pool:
 
     def keep(self, target: Target, allowed: Sequence[str], connection: Connection) -> bool:
         """False if it cannot be used again."""
-        if not connection.recycle():
-            return False
+        if is_reusable := connection.recycle():
+            self.add(target, allowed, connection)
+        return is_reusable
+
+    def add(self, target: Target, allowed: Sequence[str], connection: Connection) -> None:
         timer = asyncio.get_running_loop().call_later(_IDLE_S, self._close_oldest, target.origin)
         self._idle.setdefault(target.origin, []).append((connection, list(allowed), timer))
-        return True
 
     def _close_oldest(self, origin: str) -> None:
         connection, _, timer = self._idle[origin].pop(0)
@@ -91,22 +97,28 @@ async def post(
     reads_reason: bool = False,
     reads_body: bool = False,
     pool: Pool | None = None,
+    keeps_connection: bool = True,
+    is_outdated: Callable[[], bool] = lambda: False,
     timeout_s: float | None = None,
 ) -> Answer:
-    """`reads_reason`: the error of a refusal quotes the beginning of its body. `pool`: keeps the connection."""
-    was_sent = False
+    """`reads_reason`: the error of a refusal quotes the beginning of its body.
+
+    `pool` may have a connection, and with `keeps_connection` gets it back. If `is_outdated()` once a new one is made,
+    the pool gets it unused, and Outdated is raised.
+    """
+    was_sent, keeper = False, pool if keeps_connection else None
 
     async def ask(connection: Connection) -> Answer:
         nonlocal was_sent
         was_sent, is_kept = True, False
         try:
-            closing = [("Connection", "close")] if pool is None else []
+            closing = [("Connection", "close")] if keeper is None else []
             answer = _answer_of(await connection.ask("POST", target, [*closing, *headers], body))
             if reads_reason and answer.error and (reason := await _reason(connection, target, answer)):
                 return answer._replace(error=f"{answer.error} It said: {reason}")
             if reads_body:
                 answer = answer._replace(body=await _body(connection))
-            is_kept = pool is not None and not answer.error and pool.keep(target, allowed, connection)
+            is_kept = keeper is not None and not answer.error and keeper.keep(target, allowed, connection)
             return answer
         finally:
             if not is_kept:
@@ -119,7 +131,11 @@ async def post(
             if pool is not None and (idle := pool.take(target, allowed)) is not None:
                 with suppress(ConnectionError, h11.RemoteProtocolError):  # The server may just have closed it.
                     return await ask(idle)
-            return await ask(await connect(config, target, partial(may_connect, allowed, target)))
+            connection = await connect(config, target, partial(may_connect, allowed, target))
+            if pool is not None and is_outdated():
+                pool.add(target, allowed, connection)
+                raise Outdated
+            return await ask(connection)
     except InternalAddress as address:
         return Answer(
             0, f"The name leads to {address}. An administrator has to allow this internal address.", was_sent=False

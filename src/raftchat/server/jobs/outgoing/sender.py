@@ -21,7 +21,7 @@ from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services
 from raftchat.server.jobs.outgoing import request
-from raftchat.server.jobs.outgoing.kind import Attempt, Kind, R, Report, Verdict
+from raftchat.server.jobs.outgoing.kind import Attempt, Kind, Post, R, Report, Verdict
 
 log = logging.getLogger(__name__)
 
@@ -187,7 +187,10 @@ class _Lane(Generic[R]):
             self._record(run, Attempt(message, time_ms, 1, 0, "It was skipped after an internal error."))
             run.cursor = max(run.cursor, message)
             return 0
-        answer, verdict = await kind.exchange(run.receiver, message, partial(self._post, url), headers, body)
+        try:
+            answer, verdict = await kind.exchange(run.receiver, message, self._post_to(url), headers, body)
+        except request.Outdated:
+            return 0  # The next step chooses and writes the request anew, and finds the connection ready.
         attempts = run.last.attempts + 1 if run.last is not None and run.last.message == message else 1
         self._record(run, Attempt(message, time_ms, attempts, answer.status, answer.error))
         if verdict is Verdict.NEXT:
@@ -198,11 +201,27 @@ class _Lane(Generic[R]):
             log.warning("An outgoing %s is stopped: %s", kind.name, answer.error, extra={kind.name: run.receiver.id})
         return min(pause_s(attempts, answer.retry_after_s), max(kind.pause_max_s(attempts), answer.retry_after_s))
 
-    async def _post(self, url: str, headers: request.Headers, body: bytes) -> request.Answer:
-        kind = self._kind
-        pool = self.pool if kind.keeps_connections else None
-        given = self._services.config, target_of(url), kind.allowed(), headers, body
-        return await request.post(*given, reads_reason=kind.reads_reasons, reads_body=kind.reads_bodies, pool=pool)
+    def _post_to(self, url: str) -> Post:
+        """Return the `Post` of one attempt, whose first request was just written.
+
+        That request raises Outdated if a command, such as a deletion, is applied while a slow server is connected to.
+        """
+        kind, replica = self._kind, self._services.replica
+        written_at: int | None = replica.state.rare_commands
+
+        async def post(headers: request.Headers, body: bytes) -> request.Answer:
+            nonlocal written_at
+            commands, written_at = written_at, None
+            return await request.post(
+                *(self._services.config, target_of(url), kind.allowed(), headers, body),
+                reads_reason=kind.reads_reasons,
+                reads_body=kind.reads_bodies,
+                pool=self.pool,
+                keeps_connection=kind.keeps_connections,
+                is_outdated=lambda: commands not in (None, replica.state.rare_commands),
+            )
+
+        return post
 
     @staticmethod
     def _record(run: _Run[R], attempt: Attempt) -> None:

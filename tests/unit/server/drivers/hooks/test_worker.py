@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 import re
+import threading
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
@@ -22,7 +23,7 @@ from raftchat.chat.state import ChatState
 from raftchat.client import Client, SyncClient
 from raftchat.server.core.views.slack_ts import ts_of
 from raftchat.server.drivers.slack.shapes import time_ms_of
-from raftchat.server.jobs.outgoing import sender
+from raftchat.server.jobs.outgoing import request, sender
 from tests.support.bots import bot_client, make_bot
 from tests.support.server.hooks import Office
 from tests.support.server.late_previews import LINK, previews_after
@@ -186,6 +187,27 @@ def test_matching_messages_are_sent_signed_and_in_order(office: Office) -> None:
     assert path == "/secret?a=b"
     served = office.ask("GET", "/rooms/ops").json()[-1]
     assert Webhook(hook["Secret"]).verify(body, headers) == {"RoomName": "ops", "Post": served}
+
+
+def test_message_that_is_deleted_or_edited_while_the_receiver_is_connected_to_is_not_sent_as_it_was(
+    office: Office, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    connect, waiting, may_connect = request.connect, [], threading.Event()
+
+    async def slow_connect(*given: Any) -> Any:
+        waiting.append(1)
+        await asyncio.to_thread(may_connect.wait, 30)
+        return await connect(*given)
+
+    monkeypatch.setattr(request, "connect", slow_connect)
+    office.outgoing()
+    deleted, edited = (office.post(office.yan, "a secret", "ops").json()["ID"] for _ in range(2))
+    wait_for("the leader connects", lambda: waiting)
+    office.ask("DELETE", f"/rooms/ops/messages/{deleted}", office.yan).raise_for_status()
+    office.ask("PATCH", f"/rooms/ops/messages/{edited}", office.yan, {"Message": "kept"}).raise_for_status()
+    may_connect.set()
+    assert wait_for("a request", lambda: office.receiver.texts) == ["kept"]
+    assert len(waiting) == 1, "the connection is used all the same"
 
 
 @pytest.mark.slow

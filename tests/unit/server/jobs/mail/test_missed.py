@@ -61,7 +61,8 @@ def test_messages_that_keep_coming_put_the_mail_off_for_at_most_a_second_delay(m
     assert quoted(mailed.server.take(YAN)) == ["@yan 3"]
 
 
-def test_message_that_is_read_deleted_or_taken_away_while_the_server_greets_is_not_mailed(mailed: Mailed):
+@pytest.mark.parametrize("step", ["on_login", "on_recipient", "on_data"])
+def test_message_that_is_read_deleted_or_taken_away_while_the_server_is_slow_is_not_mailed(mailed: Mailed, step: str):
     read, deleted = (mailed.write(mailed.zoe, f"@yan {room}", room) for room in ("read", "deleted"))
     mailed.write(mailed.zoe, "@yan lost", NAME)
     edited = mailed.write(mailed.zoe, "@yan a secret")
@@ -72,9 +73,20 @@ def test_message_that_is_read_deleted_or_taken_away_while_the_server_greets_is_n
         mailed.take_out("yan").raise_for_status()
         mailed.ask("PATCH", f"/rooms/a/messages/{edited}", mailed.zoe, {"Message": "@yan kept"}).raise_for_status()
 
-    mailed.server.on_login = meanwhile
+    setattr(mailed.server, step, meanwhile)
     mailed.wait(DELAY_S)
     assert quoted(mailed.server.take(YAN)) == ["@yan kept"]
+
+
+def test_mail_whose_only_message_is_deleted_after_its_envelope_is_withdrawn_and_the_next_goes(mailed: Mailed):
+    deleted = mailed.write(mailed.zoe, "@yan a secret")
+    mailed.server.on_data = lambda: mailed.ask("DELETE", f"/rooms/a/messages/{deleted}", mailed.zoe)
+    mailed.wait(DELAY_S)
+    mailed.settle()
+    assert (mailed.server.asked, mailed.server.mails) == ([YAN], [])
+    mailed.write(mailed.zoe, "@yan " + "." * 200)
+    mailed.wait(DELAY_S)
+    assert "." * 200 in mailed.server.take(YAN).text
 
 
 def test_mail_waits_for_the_end_of_a_pause(mailed: Mailed):
