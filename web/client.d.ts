@@ -133,7 +133,7 @@ export type OutgoingMessage = {
   files?: readonly (StoredFile | string)[];
   /** A bot's buttons and menus. */
   layout?: readonly object[];
-  /** A reply to a deleted message fails with `message_not_found`, instead of going to the room. */
+  /** Makes a node of 0.6.0 refuse a reply to a deleted message, as later ones always do. */
   requireThread?: boolean;
   /** A reply does not mark its thread as read. */
   keepUnread?: boolean;

@@ -841,7 +841,7 @@ export class RaftChat extends Calls {
   // Queues a post and retries it until a node accepts or refuses it; see the event "outbox". Returns the entry.
   // Before `start`, awaiting the entry tries to post it for up to a minute. It throws nothing: `state` tells the outcome.
   // message: { room, text, user: optional when logged in, replyTo: an ID, threadOnly, files, layout, linkPreview: a token or a link }.
-  // requireThread: a reply to a deleted message fails with `message_not_found`, instead of going to the room.
+  // A reply to a deleted message fails with `message_not_found`; nodes of 0.6.0 need `requireThread` for that.
   // keepUnread: false makes a reply mark its thread as read. That is the default after a login, but not for a token.
   // keepUnreadAfter: a reply that is posted this many ms later, or more, does not mark its thread as read.
   // create: false refuses a post that would create its room. The entry keeps other members too.

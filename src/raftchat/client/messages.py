@@ -38,8 +38,6 @@ def _user_may_come_first(post: _F) -> _F:
 def warn_of_dropped_fields(headers: Mapping[str, str]) -> None:
     if "x-layout" in headers:
         log.warning("The message is shown without its layout: only a bot's token can post one.")
-    if "x-reply" in headers:
-        log.warning("The reply went to the room, because the message that it answers is not there.")
 
 
 _NO_EMOJI = "a reaction is an emoji, not its name, unless the team has an emoji of that name"
@@ -101,10 +99,11 @@ class MessageCalls(AddressCalls):
     ) -> Posted:
         """Post once, however many attempts it takes. A guest gives a name as `user`.
 
-        `room` may be `@bob` or `#general`: see `resolve_room`. A first post creates its room, unless `create` is False.
+        `room` may be `@bob` or `#general`: see `resolve_room`. In an open team, a first post creates its room,
+        unless `create` is False.
         With `thread_only`, a reply stays in its thread and does not make the room unread. `layout`: a bot's buttons.
         With `keep_unread=False`, a reply marks its thread as read for your account. That is the default after a login.
-        A reply to a deleted message goes to the room. With `require_thread`, it is refused with `message_not_found`.
+        A reply to a deleted message is refused with `message_not_found`; nodes of 0.6.0 need `require_thread` for that.
         `link_preview`: a token from `fetch_link_preview`. If it is stale, the message goes without a preview.
         Or a link of the text: then the message gets its preview a moment later.
         After Unknown, post again with its `key`. Raises ValueError unless a key has 1 to 255 visible ASCII characters.

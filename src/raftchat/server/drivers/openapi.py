@@ -240,8 +240,8 @@ _ORIGINS = {
     ),
     "Other origins, without accounts": (
         "While nobody can log in (`--auth open`, or no account), responses have `Access-Control-Allow-Origin: *`, and"
-        " scripts may read `Link`, `Location`, `Retry-After`, `X-Raft-Index`, and the warnings `X-Layout`,"
-        " `X-Link-Preview` and `X-Reply`. A preflight allows posts to rooms, as JSON and with an `Idempotency-Key`."
+        " scripts may read `Link`, `Location`, `Retry-After`, `X-Raft-Index`, and the warnings `X-Layout` and"
+        " `X-Link-Preview`. A preflight allows posts to rooms, as JSON and with an `Idempotency-Key`."
     ),
     "Other origins, with accounts": (
         "Once somebody can log in, pages of other origins may not read answers, change anything or open a WebSocket."

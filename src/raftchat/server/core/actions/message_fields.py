@@ -33,6 +33,7 @@ from raftchat.server.core.services.services import Services
 
 _LEVEL_WAIT_MS = 300
 """A new cluster reaches its level within this time. During an upgrade the post goes without members, as it used to."""
+_WITHOUT_PARENT = "To post in the room instead, leave out what names the thread."
 
 RESTRICTING = ("ReplyTo", "ThreadOnly", "RequireThread", "KeepUnread")
 """The fields of a post that must not be lost to a typo."""
@@ -103,7 +104,7 @@ def needs_preparing(body: Any) -> bool:
     """
     if type(body) is not dict:
         return False
-    if "ReplyTo" in body or has_awaited_members(body):
+    if "ReplyTo" in body or body.get("ThreadOnly") or has_awaited_members(body):
         return True
     return type(text := body.get("Message")) is str and may_mention(text)
 
@@ -142,7 +143,7 @@ def conversation_members(
         ):
             root = parent  # Below that level, a reply to an expired thread begins a new one. That one goes on.
         members = {"ReplyTo": parent, "Thread": root}
-        if body.get("ThreadOnly") is True:
+        if body.get("ThreadOnly"):
             if state.level < THREADS_LEVEL:
                 raise upgrade_pending()
             members["ThreadOnly"] = True
@@ -151,10 +152,10 @@ def conversation_members(
             members["KeepUnread"] = True
         with reading():
             Following.of(services).begin_to_reply(room, root)
-    elif parent is not None and body.get("RequireThread") is True:
-        if type(parent) is not int:
-            raise Problem("message_not_found", "ReplyTo must be a message's ID, as a number.")
-        raise message_not_found(room, parent)
+    elif type(parent) is int:
+        raise Problem("message_not_found", f"{message_not_found(room, parent).detail} {_WITHOUT_PARENT}")
+    elif parent is not None or body.get("ThreadOnly"):
+        raise Problem("message_not_found", f"A reply needs a message's ID in ReplyTo, as a number. {_WITHOUT_PARENT}")
     text = body.get("Message") if mentioning is None else mentioning
     # A longer text is about to be refused.
     if type(text) is str and "@" in text and len(text) <= services.config.message_size_max_bytes:

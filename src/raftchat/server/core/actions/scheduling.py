@@ -22,7 +22,6 @@ from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.rights import auth_open, require_all_rooms, require_room
 from raftchat.server.core.actions import posting
 from raftchat.server.core.actions.link_previews import within_file_limits
-from raftchat.server.core.actions.read_access import thread_of
 from raftchat.server.core.actions.writing import Writer, commit_keyed, logged_in
 from raftchat.server.core.files.storing import require_file_limits
 from raftchat.server.core.http.problems import Kind, Problem, declare, refused_body
@@ -187,9 +186,6 @@ def post_value_of(services: Services, item: Item, content: Content) -> bytes:
         raise Problem("account_disabled")
     if item.for_room:
         content = Content(_room_reminder(catalog_for(services.replica.state, account.id), content.message))
-    if content.reply_to and not thread_of(services, item.key, content.reply_to):
-        # As an ordinary message, it would reach people for whom it was not meant.
-        raise Problem("message_not_found", "The message that this replies to is gone.")
     require_file_limits(services, item.key, content.files)
     members = {"Files": content.files, "Scheduled": item.id}
     members |= {"Layout": content.layout, "Fallback": content.fallback, "Source": content.source}

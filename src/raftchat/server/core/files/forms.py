@@ -22,7 +22,7 @@ from raftchat.server.core.services.services import Services
 
 _PARTS_MAX = 100
 _HEADER_MAX_BYTES = 8192
-_TEXT_FIELDS = frozenset(("Message", "User", "ReplyTo", "RequireThread"))
+_TEXT_FIELDS = frozenset(("Message", "User", "ReplyTo", "ThreadOnly"))
 _FILE_FIELD = re.compile(r"|(file|attachment)s?[0-9]*(\[[0-9]*\])?", re.IGNORECASE)
 """A part without a file name is a file all the same if it has such a name, or none."""
 _FIELD_TYPES = frozenset((b"", b"text/plain", b"application/json"))

@@ -47,7 +47,7 @@ FORM: Json = {
         "Message": {"type": "string"},
         "User": {"type": "string"},
         "ReplyTo": {},
-        "RequireThread": {"description": "As in JSON. Any value but empty, `false` or `0` turns it on."},
+        "ThreadOnly": {"description": "As in JSON. Any value but empty, `false` or `0` turns it on."},
     },
     "description": (
         f"At most {ATTACHMENTS_MAX} files, together within `--max-upload`. A part is a file if it has `filename` or"

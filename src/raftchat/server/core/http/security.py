@@ -10,7 +10,7 @@ from collections.abc import Sequence
 
 Headers = list[tuple[bytes, bytes]]
 
-EXPOSED = b"Link, Location, Retry-After, X-Raft-Index, X-Layout, X-Link-Preview, X-Reply"
+EXPOSED = b"Link, Location, Retry-After, X-Raft-Index, X-Layout, X-Link-Preview"
 
 API_HEADERS: Headers = [
     (b"access-control-allow-origin", b"*"),

@@ -36,7 +36,7 @@ from raftchat.server.drivers.fast_path import permits
 from raftchat.server.drivers.fast_path._fast_posts import FastPosts, PostHead
 from raftchat.server.drivers.fast_path.cycle import NO_EVENT, Connection, FastCycle, lines
 from raftchat.server.drivers.fast_path.request_head_cache import RequestHeadCache
-from raftchat.server.drivers.post_warnings import post_warnings, reply_warning
+from raftchat.server.drivers.post_warnings import post_warnings
 
 _ANSWER = b"HTTP/1.1 201 Created\r\n%b%blocation: %b\r\nx-raft-index: %d\r\ncontent-length: %d\r\n%b\r\n%b"
 _CREATED = lines(CREATED)
@@ -108,8 +108,6 @@ class PostCycle(FastCycle):
         if value is None:
             self._in_task(self._prepare(writer, room, body))
         else:
-            if warning := reply_warning(body, value):
-                self._warning_lines = lines(warning)
             self._propose(writer.session, room, value)
 
     async def _prepare(self, writer: Writer, room: bytes, body: Any) -> None:

@@ -39,7 +39,6 @@ from raftchat.server.drivers.hooks.formats.gitlab import is_tag_event
 from raftchat.server.drivers.hooks.misdirected import refuse_misdirected
 from raftchat.server.drivers.hooks.payload import payload_of, refuse_dropped_restriction
 from raftchat.server.drivers.hooks.request_log import RequestLogs
-from raftchat.server.drivers.post_warnings import REPLY_HEADERS, posted_reply_warning
 from raftchat.server.drivers.slack.conversion import to_message
 from raftchat.server.jobs.outgoing.hook_status import hook_status, session_for
 from raftchat.slack_text.emoji_names import emoji_of
@@ -58,6 +57,7 @@ _REASONS = {
     "body_wrong_type": "The payload is not a JSON object.",
     "invalid_json": "The body is neither JSON nor a form with JSON in `payload`.",
     "body_unknown_member": "The payload asks for what a hook cannot do, such as a private message or a dry run.",
+    "message_not_found": "`thread_ts` or `thread_id` names no message of the hook's room.",
     "body_too_large": "The body is too large.",
     "not_found": f"After its secret, a hook's URL may have only /{', /'.join([_SLACK, *FORMATS])}.",
     "account_disabled": "The account that created this hook is disabled or external, or cannot see its room.",
@@ -67,11 +67,11 @@ _ANSWERS = {
     **api.answer(
         {"const": "ok"},
         "Committed, unless `wait` asks for Discord's JSON",
-        headers=REPLY_HEADERS,
+        headers=api.INDEX_HEADER,
         media_type="text/plain",
     ),
     **api.answer({"type": "string"}, "A forge's event that is not shown", status=202, media_type="text/plain"),
-    "204": api.COMMITTED["204"] | {"description": "Committed, with Discord's format", "headers": REPLY_HEADERS},
+    "204": api.COMMITTED["204"] | {"description": "Committed, with Discord's format"},
 }
 
 
@@ -151,24 +151,19 @@ async def _post(services: Services, request: Request) -> Response:
         return _text(services, f"Skipped: the chat does not show {what}.", 202)
     if format is None:
         await refuse_misdirected(services, hook, string_of(payload.get("channel")))
-    thread = request.query_params.get("thread_id", "") if format else string_of(payload.get("thread_ts"))
+    thread = request.query_params.get("thread_id") if format else payload.get("thread_ts")
     author = _author_of(services, request, hook, format, payload)
     body = {"User": author, "ReplyTo": _parent(services, hook, thread), "Message": message.markdown}
     if key is None and format and (delivery := delivery_of(request.headers)):
         # One event goes to several hooks under one ID, and GitLab gives it to the events that it causes too.
         key = digest_of(orjson.dumps([hook.secret, delivery, body])).hex().encode()
     posted = await post_as_hook(services, hook.key, body, message.mentions, _hook_member(hook, format, payload), key)
-    if warning := posted_reply_warning(services, hook.key, posted, is_reply=bool(thread)):
-        what = f"{what.removesuffix('.')}. It answers a message that is not there, so it went to the room."
     logs.note(hook.id, "repeated" if posted.before else "posted", what)
     if format is not DISCORD:
-        response = _text(services, "ok")  # Senders compare the body with exactly these two bytes.
-    elif request.query_params.get("wait", "").lower() in ("true", "1"):
-        response = json_response(services, message_object(posted, hook.id, author, message.markdown))
-    else:
-        response = no_content(services)
-    response.raw_headers += warning
-    return response
+        return _text(services, "ok")  # Senders compare the body with exactly these two bytes.
+    if request.query_params.get("wait", "").lower() in ("true", "1"):
+        return json_response(services, message_object(posted, hook.id, author, message.markdown))
+    return no_content(services)
 
 
 async def _read(
@@ -235,10 +230,15 @@ def _active_hook(services: Services, request: Request) -> Hook:
     return hook
 
 
-def _parent(services: Services, hook: Hook, thread_ts: str) -> int | None:
-    """`thread_ts`: as Slack's API gives it, or an ID, which may have a fraction."""
-    parent = parent_of(services.replica, hook.key, thread_ts) if _SLACK_TS.fullmatch(thread_ts) else None
-    return parent or whole_number(thread_ts.partition(".")[0])
+def _parent(services: Services, hook: Hook, given: Any) -> int | None:
+    """`given`: a `ts` as Slack's API gives it, or an ID, which may have a fraction. Raises Problem."""
+    if given in (None, ""):
+        return None
+    ts = string_of(given)
+    parent = parent_of(services.replica, hook.key, ts) if _SLACK_TS.fullmatch(ts) else None
+    if (parent := parent or whole_number(ts.partition(".")[0])) is None:
+        raise Problem("message_not_found", _REASONS["message_not_found"])
+    return parent
 
 
 def _author(services: Services, *candidates: str) -> str:
@@ -284,7 +284,7 @@ def _schemas(config: Config) -> Json:
         "username": "Missing: the hook's label. A name like an account's gets ` (hook)` appended.",
         "icon_emoji": "Becomes `Hook.Icon`.",
         "icon_url": "Becomes `Hook.IconURL`. The web client does not load it.",
-        "thread_ts": "The message to reply to: its ID, or its `ts` from Slack's API.",
+        "thread_ts": "The message to reply to: its ID, or its `ts` from Slack's API. If it is gone: 404.",
         "channel": (
             "A hook posts only to its room. A person gets 422 `channel_is_person`, unless the hook is in the direct"
             " room with that person. Another private room gets 422 `channel_is_private`. Any other name is ignored."

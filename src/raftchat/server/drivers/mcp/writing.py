@@ -58,7 +58,6 @@ async def _post(context: Context, wish: _Post, writer: Writer) -> Json:
     else:
         await reach_room(services, writer, room := await room_named(context, wish.room))
         body = {"ReplyTo": wish.reply_to, "ThreadOnly": wish.thread_only, "KeepUnread": wish.keep_unread}
-        body["RequireThread"] = True
     key = None if wish.key is UNSET else _own_key(context.session.account.id, wish.key)
     draft = Draft(wish.message, members={"ByAssistant": services.replica.state.level >= AUTHOR_MARKS_LEVEL})
     posted = await post_draft(services, writer, room, draft, body, key)

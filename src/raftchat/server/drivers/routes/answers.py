@@ -19,7 +19,7 @@ from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
-from raftchat.server.drivers.post_warnings import REPLY_HEADERS, REQUIRE_THREAD, posted_reply_warning
+from raftchat.server.drivers.post_warnings import REQUIRE_THREAD
 from raftchat.server.drivers.routes.message_by_id import MESSAGE_ID, message_in_path
 from raftchat.server.drivers.routes.request import addressed_room_of, destination_of
 
@@ -46,7 +46,7 @@ class AnswerPiece(Shape):
     "POST /rooms/{room}/answers",
     "startAnswer",
     "Begin a message that grows",
-    answers=api.answer(api.ref("Posted"), "Committed", status=201, headers=REPLY_HEADERS),
+    answers=api.answer(api.ref("Posted"), "Committed", status=201),
     errors=_ERRORS,
     description=(
         "For bots. It posts a message whose `Streaming` is `open`, and notifies as any other. Sockets with"
@@ -59,10 +59,9 @@ async def _start(services: Services, request: Request) -> Response:
     logged_in_bot(writer := admit(services, caller_of(request.scope)))
     key, room = _key(services, request), await destination_of(services, request)
     new = await read_shape(request, services.config, NewAnswer)
-    reply = {"ReplyTo": new.reply_to, "ThreadOnly": new.thread_only, "RequireThread": new.require_thread}
+    reply = {"ReplyTo": new.reply_to, "ThreadOnly": new.thread_only}
     posted = await start_answer(services, writer, room, reply, new.text, key)
-    warning = posted_reply_warning(services, room, posted, is_reply=new.reply_to is not None)
-    return json_response(services, {"ID": posted.id, "PostedAt": posted.posted_at.decode()}, 201, warning)
+    return json_response(services, {"ID": posted.id, "PostedAt": posted.posted_at.decode()}, 201)
 
 
 @api.Route(

@@ -17,10 +17,11 @@ def posted_schemas() -> dict[str, Json]:
     """The schemas of the members that a client may post."""
     return {
         "ReplyTo": {
-            "description": "The ID of the message that this answers, or of a thread whose first message is gone. Left"
-            " out unless it is in this room."
+            "description": "The ID of the message that this answers, or of a thread whose first message is gone."
+            " Anything else but null gets 404 `message_not_found`. If an earlier attempt had an unknown outcome, that"
+            " may still have posted the reply."
         },
-        "ThreadOnly": {"description": "`true`, with `ReplyTo`: the reply stays in its thread. Otherwise left out."},
+        "ThreadOnly": {"description": "`true`: the reply stays in its thread. Without `ReplyTo` it is refused."},
         "KeepUnread": {
             "description": "With `ThreadOnly`. `false`: the reply marks its whole thread as read for its author."
             " `true`: it does not. The default is `true` for API tokens and bots, and `false` for a login."

@@ -30,7 +30,7 @@ from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.services.room_addresses import find_room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.posted import CREATED, REPLAYED, created
-from raftchat.server.drivers.post_warnings import REPLY_HEADERS, REQUIRE_THREAD, post_warnings, reply_warning
+from raftchat.server.drivers.post_warnings import REQUIRE_THREAD, post_warnings
 from raftchat.server.drivers.routes.message_fields import (
     posted_schemas,
 )
@@ -55,15 +55,15 @@ def text_shape(config: Config) -> Json:
 
 @asynccontextmanager
 async def _form(
-    services: Services, scope: Scope, receive: Receive, boundary: bytes, body: dict[str, Any]
+    services: Services, scope: Scope, receive: Receive, boundary: bytes
 ) -> AsyncIterator[tuple[dict[str, Any], Sequence[IncomingFile]]]:
-    """A form as a `posting.Upload`. It puts the form's fields into `body`. Raises Problem, ClientGone."""
+    """A form as a `posting.Upload`. Raises Problem, ClientGone."""
     async with receiving(services, scope, receive, services.config.upload_max_bytes) as upload:
         fields = await read_form(upload, boundary, ATTACHMENTS_MAX, services.config.body_size_max_bytes)
         parent = fields.get("ReplyTo", "")
-        # Text that is no ID stays, so that it causes a warning or a refusal. A form spells null as text.
-        body.update(fields, ReplyTo=None if parent in ("", "null") else whole_number(parent) or parent)
-        body["RequireThread"] = fields.get("RequireThread", "").lower() not in ("", "false", "0")
+        # Text that is no ID stays, so that it is refused. A form spells null as text.
+        body: dict[str, Any] = {**fields, "ReplyTo": None if parent in ("", "null") else whole_number(parent) or parent}
+        body["ThreadOnly"] = fields.get("ThreadOnly", "").lower() not in ("", "false", "0")
         if session_of(scope) is None:
             body.setdefault("User", _NAMELESS)
         yield body, upload.files
@@ -78,7 +78,7 @@ async def _form(
         "Committed",
         status=201,
         headers={
-            **REPLY_HEADERS,
+            **api.INDEX_HEADER,
             "Location": {"schema": {"type": "string"}, "description": "Leads to the message."},
             "X-Link-Preview": {
                 "schema": {"const": "dropped"},
@@ -118,9 +118,8 @@ async def _post_message(services: Services, scope: Scope, receive: Receive, send
     key = idempotency_key(scope["headers"], services.config.key_size_max_bytes)
     if (boundary := form_boundary(scope)) is not None:
         room = await find_room_meant(services, writer.session, services.room_of_segment(segment))
-        fields: dict[str, Any] = {}
-        value = await posting.prepare_upload(services, writer, room, _form(services, scope, receive, boundary, fields))
-        warnings = reply_warning(fields, value)
+        value = await posting.prepare_upload(services, writer, room, _form(services, scope, receive, boundary))
+        warnings = []
         began_s = services.clock_s()  # The time of an upload says nothing about the node.
     else:
         body = await read_body(scope, receive, services.config.body_size_max_bytes)
@@ -145,16 +144,12 @@ async def _post_message(services: Services, scope: Scope, receive: Receive, send
 @api.schemas
 def _schemas(config: Config) -> Json:
     user = {"description": "Missing: the account's name. A guest has to give one."}
-    require_thread = {
-        "description": f"{REQUIRE_THREAD} If an earlier attempt had an unknown outcome, it may still have posted the"
-        " reply."
-    }
     return {
         "NewMessage": api.shape(
             {"Message": text_shape(config)},
             User=api.name_shape(config) | user,
             **posted_schemas(),
-            RequireThread=require_thread,
+            RequireThread={"description": REQUIRE_THREAD},
         ),
         "Posted": api.shape(
             {

@@ -24,7 +24,7 @@ from raftchat.server.core.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.core.http.problems import refused_body
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
-from raftchat.server.drivers.post_warnings import REPLY_HEADERS, REQUIRE_THREAD, posted_reply_warning
+from raftchat.server.drivers.post_warnings import REQUIRE_THREAD
 from raftchat.server.drivers.routes.message_by_id import MESSAGE_ID, message_in_path
 from raftchat.server.drivers.routes.request import destination_of, own_session
 
@@ -61,7 +61,7 @@ class PostedPoll(Shape):
     "POST /rooms/{room}/polls",
     "postPoll",
     "Post a poll",
-    answers=api.answer(PostedPoll, "Committed", status=201, headers=REPLY_HEADERS),
+    answers=api.answer(PostedPoll, "Committed", status=201),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description="For accounts. It posts a message with `Poll`, which cannot be edited. To vote, react with an option's"
     " `Emoji`. Unless the poll is `Multiple`, that takes back the account's vote for another option.",
@@ -80,10 +80,9 @@ async def _post_poll(services: Services, request: Request) -> Response:
     await services.wait_current()
     await services.require_level(polls.LEVEL)
     draft = Draft(polls.poll_text(poll), mentioning="", members={"Poll": poll.to_member()})
-    reply = {"ReplyTo": new.reply_to, "ThreadOnly": new.thread_only, "RequireThread": new.require_thread}
+    reply = {"ReplyTo": new.reply_to, "ThreadOnly": new.thread_only}
     posted = await post_draft(services, writer, room, draft, reply, key)
-    warning = posted_reply_warning(services, room, posted, is_reply=new.reply_to is not None)
-    return json_response(services, PostedPoll(posted.id), 201, warning)
+    return json_response(services, PostedPoll(posted.id), 201)
 
 
 @api.Route(

@@ -21,10 +21,8 @@ from raftchat.server.core.http.body import read_body
 from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.query import whole_number
-from raftchat.server.core.http.security import Headers
 from raftchat.server.core.services.bot_refusals import BotRefusals
 from raftchat.server.core.services.services import Services
-from raftchat.server.drivers.post_warnings import posted_reply_warning
 from raftchat.server.drivers.slack.calls import Call
 from raftchat.server.drivers.slack.drafts import linked_files, payload_of, required_draft
 from raftchat.server.drivers.slack.errors import SlackError, name_of
@@ -45,18 +43,18 @@ async def answer_response_url(services: Services, request: Request, name: str) -
         payload = json_of(await read_body(request.scope, request.receive, services.config.hook_body_size_max_bytes))
         if not isinstance(payload, dict):
             raise SlackError("invalid_payload")
-        warning = await respond(services, request.scope, name, payload)
+        await respond(services, request.scope, name, payload)
     except SlackError as error:
         return json_response(services, {"ok": False, "error": error.name}, 404 if error.name == "expired_url" else 400)
     except Problem as problem:
         headers = [header for header in problem.headers() if header[0] in (b"retry-after", b"connection")]
         return json_response(services, {"ok": False, "error": name_of(problem)}, problem.status, headers)
     # opsdroid fails on any type but this one and JSON.
-    return Response(b"ok", media_type="text/html", headers=text_headers([*api_headers(services), *warning]))
+    return Response(b"ok", media_type="text/html", headers=text_headers(api_headers(services)))
 
 
-async def respond(services: Services, scope: Scope, name: str, payload: Json) -> Headers:
-    """Act on a bot's answer with the bot's own rights, and return the headers that warn of a dropped reply.
+async def respond(services: Services, scope: Scope, name: str, payload: Json) -> None:
+    """Act on a bot's answer with the bot's own rights.
 
     `name`: the secret of a pass. Raises Problem or SlackError.
     """
@@ -64,7 +62,7 @@ async def respond(services: Services, scope: Scope, name: str, payload: Json) ->
     try:
         call = Call(services, scope, "", admit(services, Caller(session, scope.get("client"))), payload)
         call.refuse_dropped_restriction()
-        return await _respond(call, given, name)
+        await _respond(call, given, name)
     except (Problem, SlackError) as error:
         BotRefusals.of(services).note(session, "response_url", name_of(error), error.detail)
         raise
@@ -76,7 +74,7 @@ def _reply_pass(services: Services, name: str) -> tuple[Pass, Session]:
     return found
 
 
-async def _respond(call: Call, given: Pass, name: str) -> Headers:
+async def _respond(call: Call, given: Pass, name: str) -> None:
     services, room, (secret, _, original) = call.services, await call.reach(given.room.encode()), name.partition(".")
     message_id = whole_number(original)
     # The answers to one command share an ID, so that a later one can replace the one before.
@@ -86,20 +84,18 @@ async def _respond(call: Call, given: Pass, name: str) -> Headers:
     if deletes:
         await _withdraw(call, given, message_id, ephemeral)
         if not any(call.arguments.get(member) for member in ("text", "markdown_text", "blocks", "attachments")):
-            return []
+            return
     if replaces and message_id and stored_message(services, room, message_id) is not None:
         await update(call, room, message_id, is_whole=True)
-        return []
+        return
     draft = await required_draft(call, room, payload_of(call))
     thread = thread_members(call, room) or ({"ReplyTo": given.thread, "ThreadOnly": True} if given.thread else {})
     if call.text("response_type") == "in_channel":
         body = thread | {"Files": linked_files(call, room, draft)}
-        posted = await post_draft(services, call.writer, room, draft, body)
-        return posted_reply_warning(services, room, posted, is_reply=bool(thread))
-    if (person := services.replica.state.accounts.by_id.get(given.person)) is not None:
+        await post_draft(services, call.writer, room, draft, body)
+    elif (person := services.replica.state.accounts.by_id.get(given.person)) is not None:
         id = ephemeral if replaces or not original else ""
         await show_to(services, call.writer, room, person, draft, thread.get("ReplyTo", 0), id=id, replaces=replaces)
-    return []
 
 
 async def _withdraw(call: Call, given: Pass, message_id: int | None, ephemeral: str) -> None:

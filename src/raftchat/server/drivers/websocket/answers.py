@@ -16,7 +16,7 @@ from raftchat.ipc.outcome import Posted
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.fanout.hub import Sink, text_frame
 
-_ACK = b'{"Ack":%b,"ID":%d,"PostedAt":"%b"%b}'
+_ACK = b'{"Ack":%b,"ID":%d,"PostedAt":"%b"}'
 
 
 class Applied(Protocol):
@@ -42,10 +42,9 @@ class SocketAnswers:
         """The index up to which a resuming socket has its history. None once it gets live messages."""
         self._scheduled = False
 
-    def acknowledge(self, key: str | None, posted: Posted, *, is_reply_dropped: bool = False) -> None:
+    def acknowledge(self, key: str | None, posted: Posted) -> None:
         """Queue the `Ack` of a post that is committed and applied on this worker."""
-        warning = b',"ReplyDropped":true' if is_reply_dropped else b""
-        frame = text_frame(_ACK % (orjson.dumps(key), posted.id, posted.posted_at, warning))
+        frame = text_frame(_ACK % (orjson.dumps(key), posted.id, posted.posted_at))
         heappush(self._held, (posted.id, frame))
         self.held_bytes += len(frame)
         if not self._scheduled:

@@ -105,14 +105,10 @@ class HeartbeatFrame(Frame):
 
 
 class AckFrame(Frame):
-    meaning = (
-        "The post with this `Key` is committed. It comes after all messages with lower IDs. With `ReplyDropped`, a"
-        " reply went to the room, because the message that it answers is gone."
-    )
+    meaning = "The post with this `Key` is committed. It comes after all messages with lower IDs."
     ack: str | None
     id: int
     posted_at: api.Time
-    reply_dropped: bool | UnsetType = UNSET
 
 
 class FrameProblem(Shape):

@@ -27,7 +27,6 @@ from raftchat.server.core.http.problems import Problem, refused_name
 from raftchat.server.core.services.fanout.hub import Sink
 from raftchat.server.core.services.room_addresses import room_meant
 from raftchat.server.core.services.services import Services
-from raftchat.server.drivers.post_warnings import reply_warning
 from raftchat.server.drivers.websocket.answers import SocketAnswers
 from raftchat.server.drivers.websocket.socket_login import SocketLogin
 
@@ -152,7 +151,7 @@ class SocketPosts:
             room = room_meant(self._services.replica.state, post.writer.session, post.room)
             body = parsed(post.frame)
             value = await prepare_caught_up(self._services, post.writer, room, _without_room(body))
-            self._propose(post.writer, post.key, room, value, is_reply_dropped=bool(reply_warning(body, value)))
+            self._propose(post.writer, post.key, room, value)
         except Exception as error:
             self._end(post.key, self._services.faults.problem_of("checking a post", error))
 
@@ -174,12 +173,10 @@ class SocketPosts:
         self._waiting_bytes += size_bytes
         self._on_all_sockets.total += size_bytes
 
-    def _propose(
-        self, writer: Writer, key: str | None, room: bytes, value: bytes, *, is_reply_dropped: bool = False
-    ) -> None:
+    def _propose(self, writer: Writer, key: str | None, room: bytes, value: bytes) -> None:
         """Raises Problem `invalid_key`."""
         services = self._services
-        decided = partial(self._decided, key, services.clock_s(), is_reply_dropped)
+        decided = partial(self._decided, key, services.clock_s())
         principal = principal_of(services, writer.session)
         if key is None:
             services.link.propose(services.pack(KIND_POST, room, value, principal), decided)
@@ -250,14 +247,14 @@ class SocketPosts:
             outcome = Failure.UNKNOWN
         decided(outcome)
 
-    def _decided(self, key: str | None, began_s: float, is_reply_dropped: bool, outcome: Outcome) -> None:
+    def _decided(self, key: str | None, began_s: float, outcome: Outcome) -> None:
         self._pending -= 1
         self._has_capacity.set()
         if isinstance(outcome, Failure):
             self.answers.refuse(key, failed(self._services, outcome, keyed=key is not None))
             return
         self._services.counters.observe_post(self._services.clock_s() - began_s)
-        self.answers.acknowledge(key, outcome, is_reply_dropped=is_reply_dropped and not outcome.before)
+        self.answers.acknowledge(key, outcome)
 
 
 def _checked(key: str, size_max_bytes: int) -> bytes:

@@ -67,7 +67,7 @@ async def update(call: Call, room: bytes, message_id: int, *, is_whole: bool) ->
 async def share_linked(call: Call, room: bytes, message_id: int, draft: Draft) -> None:
     """An edit cannot add files, so those that it links to are posted in its thread."""
     if files := linked_files(call, room, draft):
-        body = {"ReplyTo": message_id, "ThreadOnly": True, "RequireThread": True, "Files": files}
+        body = {"ReplyTo": message_id, "ThreadOnly": True, "Files": files}
         await post_draft(call.services, call.writer, room, Draft(""), body)
 
 
@@ -93,8 +93,7 @@ def thread_members(call: Call, room: bytes) -> Json:
         return {}
     if (parent := parent_of(call.services.replica, room, ts)) is None:
         raise SlackError("thread_not_found")
-    # The parent may be deleted before the post is made.
-    return {"ReplyTo": parent, "ThreadOnly": not call.flag("reply_broadcast"), "RequireThread": True}
+    return {"ReplyTo": parent, "ThreadOnly": not call.flag("reply_broadcast")}
 
 
 def served_message(call: Call, room: bytes, message_id: int) -> Json | None:
