@@ -6,7 +6,7 @@ import { isExternal } from "../ui/external.js";
 import { retentionCalls } from "../state/lookups.js";
 import { memberMay } from "../state/member-rights.js";
 import { aboutText, loadRoomAccess, rights } from "../state/rights.js";
-import { roomLabel } from "../state/room-settings.js";
+import { mayCurate, roomLabel } from "../state/room-settings.js";
 import { defaultAgeText, ROOM_LIMITS } from "../text/policy.js";
 import { retentionText } from "../text/retention.js";
 import { sizeText } from "../text/units.js";
@@ -223,7 +223,7 @@ export class RoomSettings {
         : t("No title. The room is shown as {name}.", { name: this.room }),
         curates && button("name", title ? t("Edit title") : t("Add a title"), "", () => this.#app.editTitle(this.room)))}
       ${listed && account && section(t("Topic"), "topic", html`<bdi>${topic || t("What this room is about.")}</bdi>`,
-        !archived && button("topic", topic ? t("Edit topic") : t("Add a topic"), "", () => this.#app.editTopic(this.room)))}
+        mayCurate(this.#app.store, this.room) && button("topic", topic ? t("Edit topic") : t("Add a topic"), "", () => this.#app.editTopic(this.room)))}
       ${section(t("Who can see this room"), "privacy", (explains && (may.makePrivate || may.open)) || audience, html`
         <div class="buttons">
           ${may.isPrivate && !may.members && button("members", t("Members"), "", showMembers)}${privacy}

@@ -5,6 +5,7 @@ import { t, tc } from "../text/i18n.js";
 import { isNarrow } from "../ui/element.js";
 import { byName } from "../text/names.js";
 import { errorText } from "../text/words.js";
+import { mayCurate } from "../state/room-settings.js";
 import { showMenu } from "../ui/menu.js";
 import { mayLeave } from "./leaving.js";
 import { markReadWithUndo } from "./marking-read.js";
@@ -69,7 +70,7 @@ export function showRoomMenu(app, opener, name) {
     : { label: t("Join room"), icon: "plus", run: setting({ Joined: true }) };
   const close = room.direct && !hasUnread(room) && { label: t("Close conversation"), icon: "close", run: () => leave(app, name) };
   const actions = (place) => slots.roomActions.all(name).flat().filter((item) => item && item.place === place);
-  const rare = () => [people, store.account && !room.archived && topic, ...actions()];
+  const rare = () => [people, mayCurate(store, name) && topic, ...actions()];
   show(!store.rooms.has(name) ? [settings] : [
     hasUnread(room) && { label: t("Mark as read"), icon: "check", run: () => markReadWithUndo(app, name) },
     { label: room.starred ? t("Remove star") : tc("verb", "Star"), icon: "star", run: setting({ Starred: !room.starred }) },

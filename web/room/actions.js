@@ -8,6 +8,7 @@ import { asMention } from "../text/escaping.js";
 import { excerpt } from "../text/excerpt.js";
 import { t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
+import { mayCurate } from "../state/room-settings.js";
 import { hasMouse, permalink } from "../ui/element.js";
 import { showMenu } from "../ui/menu.js";
 import { reactionText, saveLabel } from "./conversation.js";
@@ -41,7 +42,10 @@ export class MessageActions {
     return Boolean(this.#composer) && !this.#isArchived;
   }
 
-  // Also to pin.
+  get mayPin() {
+    return mayCurate(this.#app.store, this.#timeline.room);
+  }
+
   get mayReact() {
     return this.hasAccount && !this.#isArchived;
   }

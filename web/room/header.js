@@ -4,6 +4,7 @@ import { goTo } from "../frame/parts.js";
 import { roomOf } from "../frame/rooms.js";
 import { slots } from "../slots.js";
 import { t } from "../text/i18n.js";
+import { mayCurate } from "../state/room-settings.js";
 import { html, memo } from "../ui/render.js";
 import { filesButton } from "./files.js";
 import { pinsButton } from "./pins.js";
@@ -18,7 +19,7 @@ export function addToHeader(app) {
     app.beside.open("files");
   };
   slots.headerTags.add((room) => retentionButton(app, room));
-  slots.headerNotes.add(({ topic, archived }) => topic && memo([topic, store.account, archived], () => topicView(app, topic)), 10);
+  slots.headerNotes.add(({ topic }) => topic && memo([topic, mayCurate(store, store.room)], () => topicView(app, topic)), 10);
   slots.headerButtons.add(() => [pinsButton(app), filesButton(app)], 90);
   slots.roomActions.add((room) => [{ label: t("Files"), icon: "file", place: "header", run: () => openFiles(room) }], 20);
 }
@@ -26,7 +27,7 @@ export function addToHeader(app) {
 /** @param {import("../app.js").App} app @param {string} topic */
 function topicView({ store, editTopic }, topic) {
   const linked = linkedText(topic);
-  const mayEdit = store.account && !roomOf(store, store.room).archived;
+  const mayEdit = mayCurate(store, store.room);
   // A button cannot hold links. The keyboard edits such a topic from the room's menu.
   const edit = (/** @type {{ target: Element }} */ { target }) => mayEdit && !target.closest("a") && editTopic(store.room);
   if (linked) return html`<span id="topic" dir="auto" title=${topic} @click=${edit}>${linked}</span>`;

@@ -3,6 +3,7 @@
 import { t } from "../text/i18n.js";
 import { isForeign } from "../ui/external.js";
 import { Pins } from "../state/pins.js";
+import { mayCurate } from "../state/room-settings.js";
 import { iconButton } from "../ui/controls.js";
 import { briefText, element, fullText } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
@@ -68,7 +69,7 @@ export class PinsView {
         ${messageContent(message, time, false, { me: store.name, rooms: store.rooms })}
         <p class="delivery">
           <button type="button" @click=${() => beside.showInRoom(ID)}>${t("Show in room")}</button>
-          <button type="button" ?hidden=${!store.account} @click=${() => this.#unpin(ID)}>${t("Unpin")}</button>
+          <button type="button" ?hidden=${!mayCurate(store, store.room)} @click=${() => this.#unpin(ID)}>${t("Unpin")}</button>
           <button type="button" ?hidden=${!store.account} @click=${() => this.#save(ID, !isSaved)}>
             ${saveLabel(isSaved)}
           </button>

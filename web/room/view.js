@@ -5,6 +5,7 @@ import { newText } from "../frame/rooms.js";
 import { attention } from "../state/attention.js";
 import { Unseen } from "../state/unseen.js";
 import { t, tx } from "../text/i18n.js";
+import { mayCurate } from "../state/room-settings.js";
 import { copyText } from "../ui/copy.js";
 import { element, soon } from "../ui/element.js";
 import { html, render } from "../ui/render.js";
@@ -428,7 +429,7 @@ export class RoomView {
   #onRooms() {
     const { size } = this.#store.rooms;
     const { archived = false, retention = null } = this.#store.rooms.get(this.#timeline.room) ?? {};
-    const settings = JSON.stringify([archived, retention]);
+    const settings = JSON.stringify([archived, retention, mayCurate(this.#store, this.#timeline.room)]);
     if (!this.#rows.length || this.#unseen.next || size !== this.#roomCount || settings !== this.#settings) this.#drawSoon();
     [this.#roomCount, this.#settings] = [size, settings];
   }

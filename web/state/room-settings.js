@@ -76,6 +76,10 @@ export function postRefusal({ rooms, account }, name, isReply) {
   return room?.announcements && !isReply && !mayBegin ? "announcements_only" : "";
 }
 
+/** Whether the account may change the room's topic and pins. @param {Store} store @param {string} name */
+export const mayCurate = (store, name) =>
+  Boolean(store.account) && !["room_archived", "announcements_only"].includes(postRefusal(store, name, false));
+
 /** @param {Store} store */
 const newRooms = ({ rooms }) =>
   [...rooms].filter(([, room]) => room.isNew && !room.joined && !room.archived).map(([name]) => name);

@@ -206,6 +206,8 @@ class Conversation(TablePart):
             return "message_not_found"
         if state.room_settings.is_archived(entry.key):
             return "room_archived"
+        if not isinstance(toggle, React) and state.room_settings.bars_curating(state, entry.key, toggle.session):
+            return "announcements_only"
         if self.is_done(entry.key, toggle):
             return None
         if isinstance(toggle, React) and toggle.open_at:

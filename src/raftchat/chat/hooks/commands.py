@@ -5,6 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
+from msgspec import field
+
+from raftchat.chat.addresses import target_of
+from raftchat.chat.audit.record import Values
 from raftchat.chat.commands import Command
 from raftchat.chat.values import Requested, decode, encode
 
@@ -14,13 +18,17 @@ LEVEL = 2
 """The feature level of both kinds."""
 TAKE_LEVEL = 3
 """Of the act `take`."""
+AUDIT_LEVEL = 7
+"""From this level on, the act itself records that an account has created, retried or removed its own hook."""
 
 OFF = -1
 """In place of the epoch in which outgoing hooks send."""
 
 
-class HookAct(Requested, tag_field="Act"):
+class HookAct(Requested, tag_field="Act", kw_only=True):
     kind = KIND_HOOK
+    address: str = field(name="From", default="")
+    """The requester's, for the audit log. From `AUDIT_LEVEL` on."""
 
 
 class CreateHook(HookAct, tag="create"):
@@ -81,17 +89,24 @@ class Progress(NamedTuple):
     deliveries: Sequence[Delivery]
 
 
-def create_hook(key: bytes, by: int, label: str, secret: str, url: str = "", word: str = "") -> Command:
-    """The arguments are the fields of `Hook`."""
-    return CreateHook(by, label, secret, url, word).command(key)
+def audited_values(url: str) -> Values:
+    """What the audit log keeps of a new hook. The path of a receiver's URL is often its password."""
+    return {"Outgoing": True, "Receiver": target_of(url).origin} if url else {"Outgoing": False}
 
 
-def remove_hook(key: bytes, hook: int) -> Command:
-    return RemoveHook(hook).command(key)
+def create_hook(
+    key: bytes, by: int, label: str, secret: str, url: str = "", word: str = "", *, address: str = ""
+) -> Command:
+    """The positional arguments are the fields of `Hook`."""
+    return CreateHook(by, label, secret, url, word, address=address).command(key)
 
 
-def retry_hook(key: bytes, hook: int) -> Command:
-    return RetryHook(hook).command(key)
+def remove_hook(key: bytes, hook: int, *, address: str = "") -> Command:
+    return RemoveHook(hook, address=address).command(key)
+
+
+def retry_hook(key: bytes, hook: int, *, address: str = "") -> Command:
+    return RetryHook(hook, address=address).command(key)
 
 
 def take_hook(key: bytes, hook: int, by: int) -> Command:

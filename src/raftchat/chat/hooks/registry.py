@@ -17,6 +17,7 @@ from msgspec import convert
 from raftchat.chat.accounts.account_commands import LOOPBACK
 from raftchat.chat.accounts.grant_kinds import GrantKind
 from raftchat.chat.addresses import target_of
+from raftchat.chat.audit.record import AuditRecord
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -31,6 +32,7 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.feature_level import LevelRaised
 from raftchat.chat.hooks.commands import (
+    AUDIT_LEVEL,
     KIND_DELIVERIES,
     KIND_HOOK,
     LEVEL,
@@ -43,6 +45,7 @@ from raftchat.chat.hooks.commands import (
     RetryHook,
     SwitchOutgoing,
     TakeHook,
+    audited_values,
     parse_progress,
 )
 from raftchat.chat.journal import Journal
@@ -132,6 +135,27 @@ class Hooks(Part):
         accounts, given = state.accounts, HookAct.parse(entry)
         if accounts.session_ended(given.session, entry.time_ms):
             return "token_invalid"
+        record = self._own_record(state, entry, given)
+        if (refusal := self._act(state, entry, given)) is None and record is not None:
+            state.audit.append(record, is_of_admin=False)
+        return refusal
+
+    def _own_record(self, state: ChatState, entry: Entry, given: HookAct) -> AuditRecord | None:
+        """Return the record of an account's act on its own hook. A manager's act is recorded by an entry before it."""
+        if state.level < AUDIT_LEVEL or given.session is None:
+            return None
+        by, room = state.accounts.by_id[given.session[0]], entry.key.decode()
+        record = AuditRecord(entry.index, entry.time_ms, by.name, given.address, "create hook", room, actor=by.id)
+        match given:
+            case CreateHook():
+                return record._replace(values=audited_values(given.url))
+            case RemoveHook() | RetryHook() if given.id in self.by_id and self.by_id[given.id].by == by.id:
+                what = "remove hook" if isinstance(given, RemoveHook) else "retry hook"
+                return record._replace(what=what, of=f"{room} {given.id}")
+        return None
+
+    def _act(self, state: ChatState, entry: Entry, given: HookAct) -> str | None:
+        accounts = state.accounts
         match given:
             case RemoveHook() | RetryHook():
                 return self._change(entry, given)

@@ -41,6 +41,7 @@ if TYPE_CHECKING:
 
 KIND_SETTINGS = 41
 LEVEL = 3
+_CURATING_LEVEL = 7
 TITLE_MAX_CHARACTERS = 80
 _CONTROL = re.compile("[\x00-\x1f\x7f-\x9f]")
 
@@ -167,6 +168,12 @@ class RoomSettings(Part):
         else:
             may = "Guest" not in members and may_announce(state, key, state.accounts.named(user))
         return None if may else "announcements_only"
+
+    def bars_curating(self, state: ChatState, key: bytes, session: tuple[int, int] | None) -> bool:
+        """Whether a command of this session has no effect on the topic and pins of an announcements-only room."""
+        if state.level < _CURATING_LEVEL or session is None or not self.get(key).announcements:
+            return False
+        return not may_announce(state, key, state.accounts.by_id.get(session[0]))
 
     def admits(self, state: ChatState, post: Entry) -> bool:
         """Judge a post to a restricted room that was just counted. One that is not admitted is deleted."""

@@ -102,6 +102,8 @@ class Topics(Part):
             return "room_not_found"
         if state.room_settings.is_archived(key):
             return "room_archived"
+        if state.room_settings.bars_curating(state, key, session):
+            return "announcements_only"
         if text != self.text(key):
             if self.has_old_limits and key not in self._of and len(self._of) >= TOPICS_MAX:
                 return "too_many_topics"

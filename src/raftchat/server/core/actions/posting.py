@@ -87,12 +87,12 @@ async def post_as_hook(
     `mentioning`: the part of the text that may mention somebody. `hook`: the message's member `Hook`.
     """
     refuse_account(services.replica.state, room)
-    members = conversation_members(services, None, room, body, mentioning)
+    members = conversation_members(services, None, room, body, mentioning) | {"Hook": hook}
     try:
-        value = post_value(body, services.config, members := members | {"Hook": hook})
+        value = post_value(body, services.config, members)
     except Refused as refused:
         raise refused_body(refused) from None
-    _require_admitted(services, room, body["User"], members)
+    value = _admitted_value(services, room, body, body["User"], members) or value
     return await commit(services, None, room, value, key, hook["ID"])
 
 
@@ -146,13 +146,18 @@ def _checked_value(
     if room in services.replica.state.room_settings.restricted:
         # With `--auth open` anybody may use an administrator's name.
         is_own_name = session is not None and session.account.name == body["User"]
-        user, state = body["User"] if is_own_name else "", services.replica.state
-        _require_admitted(services, room, user, members := members or {})
-        # Who may not begin a message must not get into the room by a reply.
-        as_first = {name: member for name, member in members.items() if name != "Thread"}
-        if state.room_settings.post_refusal(state, room, user, as_first) is not None:
-            value = post_value(body, services.config, {**members, "ThreadOnly": True})
+        return _admitted_value(services, room, body, body["User"] if is_own_name else "", members or {}) or value
     return value
+
+
+def _admitted_value(services: Services, room: bytes, body: Any, user: str, members: Members) -> bytes | None:
+    """Return the value of a reply that must stay in its thread, else None. Raises as `_require_admitted`."""
+    _require_admitted(services, room, user, members)
+    # Who may not begin a message must not get into the room by a reply.
+    state, as_first = services.replica.state, {name: member for name, member in members.items() if name != "Thread"}
+    if state.room_settings.post_refusal(state, room, user, as_first) is None:
+        return None
+    return post_value(body, services.config, {**members, "ThreadOnly": True})
 
 
 def require_may_post(services: Services, session: Session, room: bytes, thread: int) -> None:

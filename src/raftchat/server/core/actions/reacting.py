@@ -10,6 +10,7 @@ from raftchat.chat.team.emoji import name_in
 from raftchat.ipc.outcome import Failure, Posted
 from raftchat.server.core.access.commits import outcome_of
 from raftchat.server.core.access.rights import require_room
+from raftchat.server.core.actions.announcements import admit_curating
 from raftchat.server.core.actions.read_access import Message, find_message, stored_message
 from raftchat.server.core.actions.writing import Writer, logged_in, principal_of
 from raftchat.server.core.http.problems import Problem, failed_change, refused_command
@@ -84,7 +85,11 @@ async def pin(services: Services, writer: Writer, room: bytes, message_id: int, 
     """Pin a message, or unpin it. False: it was so already. Raises Problem."""
     session = logged_in(writer)
     found = await find_message(services, writer, room, message_id, level=commands.LEVEL)
-    return await _toggle(services, session, room, found, commands.Pin(message_id, session.account.id, on))
+    state, toggle = services.replica.state, commands.Pin(message_id, session.account.id, on)
+    if found and not state.room_settings.is_archived(room) and not state.conversation.is_done(room, toggle):
+        what = "pin message" if on else "unpin message"
+        await admit_curating(services, writer, room, what, f"{room.decode()} {message_id}")
+    return await _toggle(services, session, room, found, toggle)
 
 
 async def _toggle(services: Services, session: Session, room: bytes, found: Message | None, toggle: Toggle) -> bool:

@@ -14,6 +14,7 @@ from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.commits import commit_account_change, commit_change
 from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.rights import auth_open, require_all_rooms, require_room, require_unarchived
+from raftchat.server.core.actions.announcements import admit_curating
 from raftchat.server.core.actions.read_access import reach_room
 from raftchat.server.core.actions.writing import Writer, logged_in
 from raftchat.server.core.http.problems import Problem, refused_body
@@ -158,4 +159,5 @@ async def set_topic(services: Services, writer: Writer, room: bytes, text: str) 
     await reach_room(services, writer, room, level=topics.LEVEL)
     require_unarchived(services, room)
     if text != services.replica.state.topics.text(room):
+        await admit_curating(services, writer, room, "set topic", room.decode())
         await commit_account_change(services, session, command)

@@ -12,7 +12,7 @@ from starlette.responses import Response
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.addresses import URL_SIZE_MAX, target_of
 from raftchat.chat.errors import Refused
-from raftchat.chat.hooks.commands import LEVEL, create_hook, remove_hook, retry_hook
+from raftchat.chat.hooks.commands import AUDIT_LEVEL, LEVEL, audited_values, create_hook, remove_hook, retry_hook
 from raftchat.chat.hooks.registry import DELIVERIES_MAX, HOOKS_MAX, OUTGOING_MAX, OWN_HOOKS_MAX, ROOM_HOOKS_MAX, Hook
 from raftchat.chat.text import check_label
 from raftchat.config import Config
@@ -165,10 +165,11 @@ async def _create_hook(services: Services, request: Request) -> Response:
         raise Problem("address_not_allowed", f"An administrator has to allow {origin} first.")
     random = services.random_bytes(TOKEN_SIZE_BYTES)
     secret = SECRET_PREFIX + base64.b64encode(random).decode() if target else random.hex()
-    command = create_hook(key, by, label, secret if target else digest_of(secret.encode()).hex(), target, word)
+    stored = secret if target else digest_of(secret.encode()).hex()
+    command = create_hook(key, by, label, stored, target, word, address=_address(services, request))
     if session is None:  # Only an administrator's right lets a client without an account do this.
         manager = await room_manager(services, caller_of(request.scope), key)
-        await manager.audit(services, "create hook", key.decode(), {"Outgoing": bool(target)})
+        await manager.audit(services, "create hook", key.decode(), audited_values(target))
     hook_id = await commit_account_change(services, session, command)
     if (hook := services.replica.state.hooks.by_id.get(hook_id)) is None:
         raise Problem("room_private", "You lost access to the room while the hook was created.")
@@ -191,7 +192,8 @@ async def _create_hook(services: Services, request: Request) -> Response:
 )
 async def _remove_hook(services: Services, request: Request) -> Response:
     hook = await _managed(services, request, "remove hook")
-    await commit_account_change(services, session_of(request.scope), remove_hook(hook.key, hook.id))
+    command = remove_hook(hook.key, hook.id, address=_address(services, request))
+    await commit_account_change(services, session_of(request.scope), command)
     return no_content(services)
 
 
@@ -206,8 +208,14 @@ async def _remove_hook(services: Services, request: Request) -> Response:
 )
 async def _retry_hook(services: Services, request: Request) -> Response:
     hook = await _managed(services, request, "retry hook")
-    await commit_account_change(services, session_of(request.scope), retry_hook(hook.key, hook.id))
+    command = retry_hook(hook.key, hook.id, address=_address(services, request))
+    await commit_account_change(services, session_of(request.scope), command)
     return no_content(services)
+
+
+def _address(services: Services, request: Request) -> str:
+    """The client's address for the audit log, once all nodes know that field."""
+    return caller_of(request.scope).acting_as(0).address if services.replica.state.level >= AUDIT_LEVEL else ""
 
 
 def _base_url(services: Services, request: Request) -> str:
@@ -246,7 +254,7 @@ def _requester(services: Services, request: Request) -> int:
 
 
 async def _managed(services: Services, request: Request, what: str) -> Hook:
-    """The hook of the path, if the client may change it. Audits all but acts on one's own. Raises Problem."""
+    """The hook of the path, if the client may change it. Acts on one's own hook audit themselves. Raises Problem."""
     key, session = _key(services, request), session_of(request.scope)
     by = _requester(services, request)
     if (hook_id := whole_number(request.path_params["id"])) is None:

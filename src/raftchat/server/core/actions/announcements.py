@@ -1,0 +1,22 @@
+"""The topic and the pins of an announcements-only room speak for those who may post there."""
+
+from __future__ import annotations
+
+from raftchat.chat.rooms.settings import may_announce
+from raftchat.server.core.access.administration import Manager
+from raftchat.server.core.actions.writing import Writer, logged_in
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.services.services import Services
+
+
+async def admit_curating(services: Services, writer: Writer, room: bytes, what: str, of: str) -> None:
+    """Call before a topic or a pin changes. In such a room, it requires the right and adds an audit record.
+
+    Raises Problem `announcements_only`, and as `Manager.audit`.
+    """
+    state, session = services.replica.state, logged_in(writer)
+    if not state.room_settings.get(room).announcements:
+        return
+    if not may_announce(state, room, account := session.account):
+        raise Problem("announcements_only", "Only owners and administrators change the topic and the pins here.")
+    await Manager(writer.acting_as(account.id), None if account.is_admin else room, session).audit(services, what, of)
