@@ -67,7 +67,9 @@ def search(url: str, query: tuple[str, ...], limit: int, match: str, as_json: bo
 
 
 def _results(url: str, query: str, limit: int, match: str) -> Iterator[dict[str, Any]]:
-    given = {"q": query, "limit": limit, "utc_offset": time.localtime().tm_gmtoff // 60, "time_zone": _time_zone()}
+    given = {"q": query, "limit": limit}
+    if not _has_own_zone(url):
+        given |= {"utc_offset": time.localtime().tm_gmtoff // 60, "time_zone": _time_zone()}
     if match != "exact":
         _refuse_old_node(url)
         given["match"] = match
@@ -82,6 +84,16 @@ def _refuse_old_node(url: str) -> None:
     except api.RequestFailed as error:
         if error.code == "not_found":
             raise api.RequestFailed(f"the node at {url} is too old for --match") from None
+
+
+def _has_own_zone(url: str) -> bool:
+    """Whether the node goes by the account's time zone. A token that may not ask for it is taken to have one."""
+    if api.token() is None:
+        return False
+    try:
+        return bool(api.require_object(url, api.ask(api.over_http(url), "/me/settings")).get("TimeZone"))
+    except api.RequestFailed as error:
+        return error.code == "room_forbidden"
 
 
 def _time_zone() -> str:

@@ -35,7 +35,7 @@ class SearchCalls(AddressCalls):
         query: str,
         *,
         before: int | None = None,
-        utc_offset_minutes: int = 0,
+        utc_offset_minutes: int | None = None,
         time_zone: str | None = None,
         oldest_first: bool = False,
         match: Literal["exact", "similar", "fuzzy"] = "exact",
@@ -44,6 +44,7 @@ class SearchCalls(AddressCalls):
         """The messages that match, newest first, such as `'deploy* -staging from:zoe'`. `before`: only lower IDs.
 
         Dates are days in `time_zone`, such as "Europe/Berlin". A node that does not know it uses the offset.
+        Without both, they are days in the account's time zone.
         `oldest_first` turns the order around. `match="similar"` also finds other forms of the words and compounds with
         them, and `"fuzzy"` also allows a typo in each word. `link_titles` also searches the titles of link previews.
         """

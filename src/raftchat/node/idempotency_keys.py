@@ -137,9 +137,9 @@ class KeyTable:
         return Accepted(0, one.post_id, 0 if committed else self._log.term_at(one.post_id), one.time_ms)
 
     def in_known_form(self, records: Buffer, others: bytes) -> Buffer:
-        """Rewrite each key that was used before in its alternative form to that form.
+        """Rewrite each key under whose other form (`forms_of`) the same post was made before to that form.
 
-        A leader of any version then recognises it. `others`: the concatenated digests of the alternative forms, one per
+        A leader of any version then recognises it. `others`: the concatenated digests of the other forms, one per
         record. A very recent post through another node may not be in this log yet.
         """
         self.follow()
@@ -147,13 +147,14 @@ class KeyTable:
         if self._keys.are_new(found, others):
             return records
         metas = [meta for _, _, meta in found]
-        here = {meta[:KEY_SIZE_BYTES] for meta in metas}
+        here = set(metas)
         forms = [others[at : at + KEY_SIZE_BYTES] for at in range(0, len(others), KEY_SIZE_BYTES)]
         now_ms = self._log.last_time_ms
         for meta, other in zip(metas, forms, strict=True):
             as_other = other + meta[KEY_SIZE_BYTES:]
-            if other in here or (self._keys.find(as_other, now_ms) and not self._keys.find(meta, now_ms)):
-                here.discard(meta[:KEY_SIZE_BYTES])
+            known = self._keys.find(as_other, now_ms)
+            if as_other in here or (known and known.same and not self._keys.find(meta, now_ms)):
+                here.discard(meta)
                 records = bytes(records).replace(meta, as_other)
         return records
 

@@ -17,6 +17,8 @@ import xxhash
 from raftchat.chat.messages._keys import KeyRows
 from raftchat.config import Config
 
+OWNERS_LEVEL = 7
+"""From this feature level on, each account, hook and guest's name has keys of its own."""
 KEY_SIZE_BYTES = 16
 """Of a key's digest."""
 META_SIZE_BYTES = 24
@@ -44,7 +46,15 @@ def content_of(room: bytes, value: bytes) -> bytes:
 
 
 digest_of = xxhash.xxh3_128_digest
-"""Hashes the key exactly as sent. Every version does so, and therefore recognises the other versions' keys."""
+
+
+def forms_of(owner: bytes, key: bytes) -> tuple[bytes, bytes]:
+    """Return the key to store, and another form under which an earlier attempt may have stored it.
+
+    `owner`: whose key it is; empty for the cluster's own keys, and below `OWNERS_LEVEL`. The other form then lets a
+    retry cross the upgrade. Cython twin: `server/drivers/fast_path/_fast_posts.pyx`.
+    """
+    return (owner + bare(key), key) if owner else (key, other_form(key))
 
 
 def bare(key: bytes) -> bytes:

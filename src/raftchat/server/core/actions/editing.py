@@ -34,7 +34,7 @@ from raftchat.server.core.actions.read_access import (
     reach_message,
     stored_message,
 )
-from raftchat.server.core.actions.writing import Writer, failed, logged_in, principal_of, propose
+from raftchat.server.core.actions.writing import Writer, failed, key_owner, logged_in, principal_of, propose
 from raftchat.server.core.http.problems import Kind, Problem, declare, refused_body, refused_command
 from raftchat.server.core.services.services import Services
 
@@ -214,7 +214,8 @@ async def _commit(
         # Only the last change is known. An edit that another one has followed is as good as done.
         took_effect = last is not None and (last.entry >= posted.id if change.text else last.entry == posted.id)
 
-    outcome = await outcome_of(partial(propose, services, principal, key), command, check_effect)
+    owner = key_owner(services, session)
+    outcome = await outcome_of(partial(propose, services, principal, key, owner=owner), command, check_effect)
     if outcome is Failure.MESSAGE_NOT_FOUND:
         return None
     if isinstance(outcome, Failure):

@@ -49,7 +49,7 @@ from raftchat.server.core.actions.message_fields import (
     prepare_members,
     refuse_dropped_restriction,
 )
-from raftchat.server.core.actions.writing import Writer, failed, principal_of, propose
+from raftchat.server.core.actions.writing import Writer, failed, key_owner, principal_of, propose
 from raftchat.server.core.files.receiving import IncomingFile
 from raftchat.server.core.files.storing import require_file_limits, store_on_majority
 from raftchat.server.core.http.problems import Problem, refused_body
@@ -263,7 +263,8 @@ def _propose(
 ) -> Awaitable[Outcome]:
     state = services.replica.state
     principal = principals.encode(state, principals.Kind.HOOK, hook) if hook else principal_of(services, session)
-    return outcome_of(partial(propose, services, principal, key), Command(KIND_POST, room, value))
+    owner = key_owner(services, session, value, hook) if key else b""
+    return outcome_of(partial(propose, services, principal, key, owner=owner), Command(KIND_POST, room, value))
 
 
 def is_final(services: Services, room: bytes, outcome: Outcome) -> bool:

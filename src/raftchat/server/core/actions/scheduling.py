@@ -179,6 +179,16 @@ def may_see(rooms: frozenset[bytes] | None, item: Item) -> bool:
     return rooms is None or item.key in rooms
 
 
+def will_come(services: Services, item: Item) -> bool:
+    """Whether the writer of a room's reminder could post it at its time, by the rights of this moment."""
+    account = services.replica.state.accounts.by_id[item.account]
+    try:
+        posting.check_as(services, account, item.key, {"Message": "reminder"}, {})
+    except Problem:
+        return False
+    return not (account.disabled or account.has_ended(item.at_ms))
+
+
 def post_value_of(services: Services, item: Item, content: Content) -> bytes:
     """The record's value of a scheduled message, by the rights of this moment. Raises Problem."""
     account = services.replica.state.accounts.by_id[item.account]

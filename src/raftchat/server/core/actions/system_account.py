@@ -48,7 +48,6 @@ async def direct_room(services: Services, people: set[int]) -> bytes:
 async def post_once(services: Services, people: set[int], value: bytes, label: str) -> None:
     """Post in their direct room. A second call with the same `label` within a day posts nothing. Raises Problem."""
     room = await direct_room(services, people)
-    # All clients share the idempotency keys. The room's name is random, so nobody else can use this one up.
     key = b"%b/%b" % (room, label.encode())
     outcome = await outcome_of(partial(propose, services, b"", key), Command(KIND_POST, room, value))
     if isinstance(outcome, Failure) and outcome is not Failure.KEY_REUSED:

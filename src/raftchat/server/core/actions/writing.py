@@ -5,13 +5,14 @@ Does not know how keys are stored (`chat/messages/keys.py`).
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 
 from raftchat.chat import principals, values
 from raftchat.chat.accounts.account_commands import bind_to_session
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.commands import Command
-from raftchat.chat.messages.keys import digest_of, meta_of, other_form
+from raftchat.chat.messages.keys import OWNERS_LEVEL, digest_of, forms_of, meta_of
 from raftchat.chat.messages.message import repeatable
 from raftchat.chat.state import COMMANDS
 from raftchat.ipc.outcome import Failure, Outcome
@@ -20,6 +21,8 @@ from raftchat.server.core.access.commits import commit_account_change, outcome_o
 from raftchat.server.core.access.rights import login_required, require_writable
 from raftchat.server.core.http.problems import Kind, Problem, declare, failed_post, refused_command
 from raftchat.server.core.services.services import Services
+
+_USER = re.compile(rb'"User":"((?:[^"\\]|\\.)*+)","Message":')
 
 declare("bots_only", Kind(403, False, "Only a bot may do this."))
 
@@ -66,19 +69,34 @@ def principal_of(services: Services, session: Session | None) -> bytes:
     return principals.encode(state, principals.Kind.SESSION, session.id)
 
 
+def key_owner(services: Services, session: Session | None, value: bytes = b"", hook: int = 0) -> bytes:
+    """Return the `owner` of a client's idempotency key. `value`: of the record, which has a guest's name."""
+    if services.replica.state.level < OWNERS_LEVEL:
+        return b""
+    if session is not None:
+        return b"account %d\n" % session.account.id
+    return b"hook %d\n" % hook if hook else b"guest %b\n" % (found[1] if (found := _USER.search(value)) else b"")
+
+
 def propose(
-    services: Services, principal: bytes, key: bytes | None, command: Command, decided: Callable[[Outcome], None]
+    services: Services,
+    principal: bytes,
+    key: bytes | None,
+    command: Command,
+    decided: Callable[[Outcome], None],
+    owner: bytes = b"",
 ) -> None:
     """Add a checked command to the next batch.
 
     `principal`: by whose right (`chat/principals.py`); empty for the cluster's own. `key`: the idempotency key as the
-    client sent it.
+    client sent it. `owner`: from `key_owner`; empty for the cluster's own keys.
     """
     if key is None:
         services.link.propose(services.pack(*command, principal), decided)
     else:
-        meta = meta_of(key, command.key, repeatable(command.value)) + principal
-        services.link.propose(services.pack(*command, meta), decided, digest_of(other_form(key)))
+        stored, other = forms_of(owner, key)
+        meta = meta_of(stored, command.key, repeatable(command.value)) + principal
+        services.link.propose(services.pack(*command, meta), decided, digest_of(other))
 
 
 async def commit_keyed(services: Services, session: Session, command: Command, key: bytes | None) -> int:
@@ -89,10 +107,9 @@ async def commit_keyed(services: Services, session: Session, command: Command, k
     await services.require_level(COMMANDS[command.kind].since_level)
     # The key's digest leaves the session out: a client may repeat the request with its token for another node.
     bound = bind_to_session(command, session.account.id, session.id)
-    record = services.pack(*bound, meta_of(key, command.key, command.value))
-    outcome = await outcome_of(
-        lambda each, decided: services.link.propose(each, decided, digest_of(other_form(key))), record
-    )
+    stored, other = forms_of(key_owner(services, session), key)
+    record = services.pack(*bound, meta_of(stored, command.key, command.value))
+    outcome = await outcome_of(lambda each, decided: services.link.propose(each, decided, digest_of(other)), record)
     if isinstance(outcome, Failure):
         raise failed_post(outcome, keyed=True)
     await services.wait_applied(outcome.id)

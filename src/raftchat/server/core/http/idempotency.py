@@ -19,7 +19,8 @@ def key_parameter(config: Config) -> Json:
         "name": "Idempotency-Key",
         "in": "header",
         "description": (
-            "Makes it safe to repeat the request. Use a new key for each message.\n\n"
+            "Makes it safe to repeat the request. Use a new key for each message. Each account, hook and guest's name"
+            " has its own keys.\n\n"
             f"A key has 1 to {config.key_size_max_bytes} visible ASCII characters, with or without the quotes of a"
             " structured field. All requests with the same key and message make one post, on any node, and across"
             " leader changes, restarts and restores. A repeated request gets the same answer as the first, with the"

@@ -29,6 +29,7 @@ from raftchat.server.core.services.feature import Feature
 from raftchat.server.core.services.room_addresses import room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.page_cache import PageCache
+from raftchat.server.core.views.skipped_ids import kept_before
 
 log = logging.getLogger(__name__)
 
@@ -105,6 +106,14 @@ class Pages(Feature):
         event loop, so neither the state nor the view of the log changes. The selected messages can therefore be
         rendered, whatever is removed meanwhile.
         """
+        body, link = self._page(request, session)
+        if request.how == "after" and (kept := kept_before(self._services.replica, request.cursor)) is not None:
+            # A refusal would stop a program that polls for good, since its cursor could never move on.
+            reset = b'</rooms/%b?before=%d>; rel="reset"' % (quote(request.key, safe="").encode(), kept + 1)
+            link = b"%b, %b" % (link, reset) if link else reset
+        return body, link
+
+    def _page(self, request: PageRequest, session: Session | None) -> tuple[bytes, bytes]:
         services = self._services
         services.counters.pages += 1
         replica = services.replica

@@ -11,6 +11,7 @@ import orjson
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.compact_json import compact_json
 from raftchat.chat.messages.change_rows import Change
+from raftchat.chat.time_zones import zone_named
 from raftchat.search import query as language
 from raftchat.search.find import Found, Search
 from raftchat.search.oldest_first import OldestFirst
@@ -24,8 +25,11 @@ from raftchat.server.core.services.time_slices import TimeSlices
 _SHARES_MAX = 40
 
 
-def parse_search(services: Services, session: Session | None, text: str, zone: tzinfo, match: str) -> language.Query:
-    """`zone`: of its dates. Raises Problem `invalid_search`."""
+def parse_search(
+    services: Services, session: Session | None, text: str, zone: tzinfo | None, match: str
+) -> language.Query:
+    """`zone`: of its dates. None: the account's, or UTC. Raises Problem `invalid_search`."""
+    zone = zone or zone_named(services.replica.state.profiles.of(session.account.id).time_zone if session else "")
     try:
         account, people = session.account if session else None, services.visibility.people(session)
         return language.parse(text, services.replica.state, account, zone, people, match)

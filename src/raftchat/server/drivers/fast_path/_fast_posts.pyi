@@ -45,6 +45,7 @@ class Permit:
         hashed_start: bytes,
         *,
         principal: bytes,
+        key_owner: bytes,
         reply_flags: bytes,
         until_ms: float,
         must_catch_up: bool,

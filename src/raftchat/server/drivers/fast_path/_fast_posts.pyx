@@ -18,7 +18,7 @@ from raftchat.server.drivers.fast_path._fast_reads cimport PageHead
 from raftchat.server.drivers.fast_path._post_parser cimport Head, Span, parse_body, parse_head, split_command, write_text
 from raftchat.server.core.services.link._queues cimport Outbox
 
-from raftchat.chat.messages.keys import digest_of, other_form
+from raftchat.chat.messages.keys import bare, digest_of, other_form
 from raftchat.ipc.outcome import Posted
 
 cdef enum:
@@ -57,8 +57,17 @@ cdef inline size_t _decimal(uint64_t number, char *at) noexcept:
     return DIGITS_MAX - first
 
 
-cdef bytes _other_digest(bytes key):
-    """`digest_of(other_form(key))`."""
+cdef bytes _stored_digest(bytes owner, bytes key):
+    """`digest_of(forms_of(owner, key)[0])`."""
+    if not owner:
+        return digest_of(key)
+    return digest_of(owner + (bare(key) if PyBytes_AS_STRING(key)[0] == c'"' else key))
+
+
+cdef bytes _other_digest(bytes owner, bytes key):
+    """`digest_of(forms_of(owner, key)[1])`."""
+    if owner:
+        return digest_of(key)
     cdef size_t size = PyBytes_GET_SIZE(key)
     if memchr(PyBytes_AS_STRING(key), c'"', size) or memchr(PyBytes_AS_STRING(key), c"\\", size):
         return digest_of(other_form(key))
@@ -87,17 +96,19 @@ cdef class Permit:
     """The cached result of Python's checks, for all posts that differ only in text, idempotency key and `ReplyTo`."""
     cdef readonly object session
     cdef readonly bytes room
-    cdef bytes principal, reply_flags, value_start, hashed_start
+    cdef bytes principal, key_owner, reply_flags, value_start, hashed_start
     cdef double until_ms
     cdef bint must_catch_up, takes_mentions
 
     def __init__(
         self, session, bytes room not None, bytes value_start not None, bytes hashed_start not None, *,
-        bytes principal not None, bytes reply_flags not None, double until_ms, bint must_catch_up, bint takes_mentions
+        bytes principal not None, bytes key_owner not None, bytes reply_flags not None, double until_ms,
+        bint must_catch_up, bint takes_mentions
     ):
         self.session = session
         self.room = room
         self.principal = principal
+        self.key_owner = key_owner
         self.reply_flags = reply_flags
         self.value_start = value_start
         self.hashed_start = hashed_start
@@ -170,7 +181,7 @@ cdef class FastPost:
         record.meta_size = meta_size
         at = _put_bytes(at + HEADER_BYTES, permit.room)
         if self.key is not None:
-            digest, content = digest_of(self.key), self.content_digest()
+            digest, content = _stored_digest(permit.key_owner, self.key), self.content_digest()
             at = _put(_put(at, PyBytes_AS_STRING(digest), DIGEST_BYTES), <const char *>&content, sizeof(content))
         at = self.put_value(_put_bytes(at, permit.principal), self.value_start)
         memset(at, 0, -size & 7)
@@ -178,7 +189,7 @@ cdef class FastPost:
         return packed
 
     cdef bytes other_digest(self):
-        return NO_BYTES if self.key is None else _other_digest(self.key)
+        return NO_BYTES if self.key is None else _other_digest(self.permit.key_owner, self.key)
 
     cdef uint64_t content_digest(self) except? 0:
         """The second half of `meta_of`."""

@@ -21,7 +21,7 @@ from raftchat.server.core.actions.posting import (
     must_wait,
 )
 from raftchat.server.core.actions.read_access import thread_of
-from raftchat.server.core.actions.writing import admit, principal_of
+from raftchat.server.core.actions.writing import admit, key_owner, principal_of
 from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.applying.applied import Slice, Stage
@@ -75,6 +75,7 @@ def permit(
         value_start,
         content_of(room, repeatable(value)).removesuffix(_TEXT_END),
         principal=principal_of(services, session),
+        key_owner=key_owner(services, session, value),
         reply_flags=reply_flags,
         until_ms=inf if session is None else end_of(session),
         must_catch_up=parent > 0 or (session is None and services.watches_guests),

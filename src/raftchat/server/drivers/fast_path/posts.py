@@ -25,7 +25,7 @@ from raftchat.server.core.actions.posting import (
     must_wait,
     prepare_caught_up,
 )
-from raftchat.server.core.actions.writing import Writer, admit, failed, principal_of, propose
+from raftchat.server.core.actions.writing import Writer, admit, failed, key_owner, principal_of, propose
 from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.problems import no_leader
 from raftchat.server.core.http.trusted_proxies import ForwardedClient
@@ -118,7 +118,8 @@ class PostCycle(FastCycle):
     def _propose(self, session: Session | None, room: bytes, value: bytes) -> None:
         decided = partial(self.end, session, room, value, self._began_s)
         principal = principal_of(self._services, session)
-        propose(self._services, principal, self._key, Command(KIND_POST, room, value), decided)
+        owner = key_owner(self._services, session, value) if self._key else b""
+        propose(self._services, principal, self._key, Command(KIND_POST, room, value), decided, owner)
 
     def end(self, session: Session | None, room: bytes, value: bytes, began_s: float, outcome: Outcome) -> None:
         """Answer a post that was proposed with this record's `value`."""

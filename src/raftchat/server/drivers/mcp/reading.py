@@ -7,7 +7,6 @@ from typing import Annotated, Literal
 import orjson
 from msgspec import UNSET, Meta, UnsetType, field
 
-from raftchat.chat.time_zones import zone_named
 from raftchat.server.core.actions.read_access import message_not_found, reach_room
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
@@ -139,8 +138,7 @@ class _Inbox(Shape):
 async def _search(context: Context, wish: _Search) -> Json:
     services, session = context.services, context.session
     await services.wait_current()
-    zone = zone_named(services.replica.state.profiles.of(session.account.id).time_zone)
-    wanted = parse_search(services, session, wish.query, zone, wish.match)
+    wanted = parse_search(services, session, wish.query, None, wish.match)
     if wish.link_titles:
         wanted.include_link_titles()
     limit = min(wish.limit, LIMIT_MAX)

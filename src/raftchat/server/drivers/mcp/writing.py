@@ -70,7 +70,7 @@ async def _post(context: Context, wish: _Post, writer: Writer) -> Json:
 
 
 def _own_key(account: int, key: str) -> bytes:
-    """All clients share the cluster's keys, and the models of two people may well think of the same one."""
+    """A model's key may be any text. Below `OWNERS_LEVEL`, those of two people must not clash either."""
     return sha256(f"mcp {account} {key}".encode()).hexdigest()[:32].encode()
 
 

@@ -18,7 +18,8 @@ from raftchat.server.drivers.routes.message_fields import served_schemas
 
 _CURSORS = {
     "before": "The newest messages with a lower ID. There need not be a message with this ID.",
-    "after": "The oldest messages with a higher ID. There need not be a message with this ID.",
+    "after": "The oldest messages with a higher ID. There need not be a message with this ID. If a restore or `recover`"
+    " has lost it, `Link` also has `reset`, which leads to the last messages that were kept.",
     "around": "The page is centred on this ID, and includes that message if it exists.",
 }
 

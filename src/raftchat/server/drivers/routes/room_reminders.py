@@ -73,7 +73,10 @@ async def _add(services: Services, request: Request) -> Response:
     "The reminders that a room will get",
     answers=api.answer(api.array(RoomReminder), "In order of `ID`"),
     errors=(400, 401, 403, 404, 422, 503),
-    description="For accounts that may read the room, except external people.",
+    description=(
+        "For accounts that may read the room, except external people. A reminder is left out while whoever set it may"
+        " not post there."
+    ),
     parameters=api.CONSISTENCY,
 )
 async def _list(services: Services, request: Request) -> Response:
@@ -81,7 +84,8 @@ async def _list(services: Services, request: Request) -> Response:
     await reach_room(services, caller_of(request.scope), room, query_of(services, request))
     refuse_external(session)
     state = services.replica.state
-    return json_response(services, [_shown(state, item) for item in state.schedule.rows.reminders_for(room)])
+    coming = (item for item in state.schedule.rows.reminders_for(room) if scheduling.will_come(services, item))
+    return json_response(services, [_shown(state, item) for item in coming])
 
 
 @api.Route(

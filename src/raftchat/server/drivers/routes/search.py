@@ -84,7 +84,7 @@ def _paging(config: Config) -> list[Json]:
         _WORDS | {"required": True},
         _MATCH,
         api.flag("link_titles", "`true`: also search the titles of link previews."),
-        api.query("time_zone", {"type": "string"}, "For dates: a name such as Europe/Berlin."),
+        api.query("time_zone", {"type": "string"}, "For dates: a name such as Europe/Berlin. Default: the account's."),
         api.query("utc_offset", _OFFSET, "For dates, if `time_zone` is missing or unknown: minutes east of UTC."),
         *_paging(config),
     ],
@@ -92,7 +92,7 @@ def _paging(config: Config) -> list[Json]:
 async def _search(services: Services, request: Request) -> Response:
     session = session_of(request.scope)
     given = query_of(services, request)
-    text, zone = given.text("q", strict=True), _zone(given)
+    text, zone = given.text("q", strict=True), _given_zone(given)
     await services.wait_readable(given.local(), given.min_index())
     if text is None and services.visibility.sees(session, b"search"):
         return redirect_to_room(services, request, b"search")
@@ -165,7 +165,7 @@ async def _get_message_at(services: Services, request: Request) -> Response:
     return json_response(services, {"ID": ids[0] if ids else None})
 
 
-def _zone(given: Query) -> tzinfo:
+def _given_zone(given: Query) -> tzinfo | None:
     """A browser may know a newer zone than this machine does, so it also sends its offset."""
     offset = timedelta(minutes=_utc_offset(given))
     if name := given.text("time_zone"):
@@ -173,7 +173,7 @@ def _zone(given: Query) -> tzinfo:
             return zone_named(name)
         if given.text("utc_offset") is None:
             raise Problem("invalid_search", "time_zone must be the name of a time zone, such as Europe/Berlin.")
-    return timezone(max(-_OFFSET_MAX, min(offset, _OFFSET_MAX)))
+    return timezone(max(-_OFFSET_MAX, min(offset, _OFFSET_MAX))) if name or given.text("utc_offset") else None
 
 
 def _utc_offset(given: Query) -> int:

@@ -21,7 +21,7 @@ from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.rights import may_be_refused
 from raftchat.server.core.actions.message_fields import needs_preparing
 from raftchat.server.core.actions.posting import check, final_outcome, is_final, prepare_caught_up
-from raftchat.server.core.actions.writing import Writer, admit, failed, principal_of, propose
+from raftchat.server.core.actions.writing import Writer, admit, failed, key_owner, principal_of, propose
 from raftchat.server.core.http.idempotency import check_key
 from raftchat.server.core.http.problems import Problem, refused_name
 from raftchat.server.core.services.fanout.hub import Sink
@@ -183,7 +183,7 @@ class SocketPosts:
         else:
             command, idempotency = Command(KIND_POST, room, value), _checked(key, services.config.key_size_max_bytes)
             settle = partial(self._settle, writer.session, command, idempotency, decided)
-            propose(services, principal, idempotency, command, settle)
+            propose(services, principal, idempotency, command, settle, key_owner(services, writer.session, value))
 
     def _end(self, key: str | None, problem: Problem | None) -> None:
         """Finish a post without an outcome. `problem` is None if the socket is closed."""

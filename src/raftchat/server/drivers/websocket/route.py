@@ -60,9 +60,9 @@ def _parameters(config: Config) -> list[Json]:
         api.query(
             "epoch",
             api.INDEX,
-            "The cluster's epoch, which changes with a restore, or `0` if you do not know it. Give it with `since`, or"
-            " an ID of the old cluster may be taken for one of the new. With `epoch=0` alone, the stream sends `Hello`"
-            " and then new messages.",
+            "The cluster's epoch, which changes with a restore, or `0` if you do not know it. Without it, only"
+            " a `since` that was lost gets `Reset`, and the stream goes on with all later messages. With `epoch=0`"
+            " alone, the stream sends `Hello` and then new messages.",
         ),
         api.flag(
             "catch_up",

@@ -43,7 +43,9 @@ from raftchat.server.core.http.problems import Problem, no_leader, refused_name
 from raftchat.server.core.http.query import Query
 from raftchat.server.core.services.fanout.hub import Detail, Rooms
 from raftchat.server.core.services.room_addresses import room_meant
+from raftchat.server.core.services.search import reading
 from raftchat.server.core.services.services import Services
+from raftchat.server.core.views.skipped_ids import kept_before
 from raftchat.server.drivers.websocket.answers import SocketAnswers
 from raftchat.server.drivers.websocket.calls import BuiltInCallsFeed
 from raftchat.server.drivers.websocket.claims import ClaimFeed
@@ -150,9 +152,7 @@ class Stream:
         services = self._services
         socket: SocketProtocol = scope["extensions"][EXTENSION]
         since = options.since if options.since is not None and reset is None else services.replica.applied_index
-        state, epoch = services.replica.state, options.epoch or 0
-        kept_index = state.takeovers.kept.get(epoch, state.restores.kept.get(epoch) if options.catch_up else None)
-        if options.since is not None and kept_index is not None:
+        if options.since is not None and (kept_index := self._kept_index(options)) is not None:
             since = min(options.since, kept_index)  # The new epoch has nothing of the ended one beyond that.
         posts = SocketPosts(services, socket, login, scope.get("client"), self._waiting_bytes)
         with ExitStack() as cleanup:
@@ -304,7 +304,16 @@ class Stream:
             if options.since > committed:
                 return "ahead"
             await services.wait_applied(options.since)
-        return None
+        return None if self._kept_index(options) is None else "epoch"
+
+    def _kept_index(self, options: _StreamOptions) -> int | None:
+        """The last entry that the cluster still has of the ended epoch which `since` is from. Raises Problem."""
+        replica = self._services.replica
+        if not options.epoch:
+            with reading():
+                return kept_before(replica, options.since or 0)
+        restored = replica.state.restores.kept.get(options.epoch) if options.catch_up else None
+        return replica.state.takeovers.kept.get(options.epoch, restored)
 
     def _options(self, query: Query) -> _StreamOptions:
         rooms, since, epoch = self._rooms(query), query.position("since"), query.position("epoch")

@@ -49,7 +49,7 @@ class PostLink:
     def propose(self, record: bytes, resolve: Resolve, other: bytes = b"") -> None:
         """Propose an unstamped record. `resolve` is called exactly once, at the latest on timeout.
 
-        `other`: if the record has an idempotency key, the digest of its other form (`chat.keys.other_form`).
+        `other`: if the record has an idempotency key, the digest of its other form (`chat.keys.forms_of`).
         """
 
     def propose_next(
