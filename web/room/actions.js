@@ -160,7 +160,7 @@ export class MessageActions {
       // Translators: a verb
       { label: t("Forward"), icon: "forward", run: () => this.#forward(room, message) },
       hasMouse() ? copyText : copyLink,
-      this.mayReact && { label: Pinned ? t("Unpin") : /* Translators: a verb */ t("Pin"), icon: "pin", run: () => this.#togglePin(room, message) },
+      this.mayPin && { label: Pinned ? t("Unpin") : /* Translators: a verb */ t("Pin"), icon: "pin", run: () => this.#togglePin(room, message) },
       Reactions?.length && { label: t("Who reacted"), icon: "users", run: () => this.#showReactions(message, opener) },
       this.hasAccount && { label: t("About the author"), icon: "user", run: () => this.author(message, opener) },
     ];
