@@ -21,6 +21,7 @@ from tests.support.nodes import aged
 from tests.support.nodes.administrator import Admin
 from tests.support.nodes.cluster import Cluster, Node, command, new_key, raft_chat, tell_the_same
 from tests.support.nodes.disaster import join_again, lose_all_but, recover, require_left_behind
+from tests.support.nodes.people import asked
 from tests.support.stand_ins.hook_receiver import Receiver
 from tests.support.waiting import wait_for
 
@@ -59,8 +60,12 @@ def test_survivor_keeps_logins_hooks_and_streams_and_grows_to_three_again(cluste
         wait_for("health knows of that delivery", lambda: not admin.health()["Problems"], 30)
     assert len({each.headers["webhook-id"] for each in receiver.got if each.text == "kept"}) == 1
     assert survivor.texts("ops", after=lost_id, min_index=lost_id) == ["new"]
-    for rooms in (["ops"], []):
-        with SyncClient(survivor.url, token=admin.token) as chat, chat.stream(rooms, since=lost_id, epoch=1) as stream:
+    reset = asked(survivor, "GET", f"/rooms/ops?after={lost_id}", admin.token).links["reset"]["url"]
+    (kept,) = admin.ask("GET", reset)
+    assert "reset" not in asked(survivor, "GET", f"/rooms/ops?after={kept['ID']}", admin.token).links
+    for rooms, epoch in ((["ops"], 1), ([], 1), (["ops"], 0)):
+        chat = SyncClient(survivor.url, token=admin.token)
+        with chat, chat.stream(rooms, since=lost_id, epoch=epoch) as stream:
             assert isinstance(stream.next(20), Reset)
             while (arrival := stream.next(20)).room != "ops":
                 assert not rooms

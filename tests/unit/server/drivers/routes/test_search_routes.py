@@ -18,7 +18,7 @@ from click.testing import CliRunner
 from raftchat.chat.commands import RoomTrim, delete_message, trim_json, trim_rooms
 from raftchat.chat.feature_level import raise_level
 from raftchat.cli import main
-from raftchat.client import Client
+from raftchat.client import Client, SyncClient
 from raftchat.server.core.views import search as view
 from tests.support.server.fake_raft import TIME_MS, record
 from tests.support.server.people import FAST, member
@@ -110,6 +110,16 @@ def test_mentions(team: Team) -> None:
     team.ask("PATCH", f"/rooms/hall/messages/{named}", team.zoe, {"Message": "hi"}).raise_for_status()
     assert pages(team, team.bob, "/me/mentions") == [[everybody]]
     assert team.ask("GET", "/me/mentions").status_code == 401
+
+
+def test_dates_are_days_in_the_accounts_time_zone_unless_the_request_names_one(team: Team) -> None:
+    id = team.say("hall", "2023-11-14, 22:13 UTC")
+    team.ask("PUT", "/me/settings", team.bob, {"TimeZone": "Asia/Tokyo"}).raise_for_status()
+    for query in ("on:2023-11-15", "after:2023-11-14"):
+        assert pages(team, team.bob, q=query) == [[id]]
+        assert pages(team, team.bob, q=query, utc_offset=0) == pages(team, q=query) == [[]]
+    with SyncClient(f"http://127.0.0.1:{team.worker.port}", token=team.bob) as chat:
+        assert [found.message.id for found in chat.search("on:2023-11-15")] == [id]
 
 
 def test_dates(team: Team) -> None:

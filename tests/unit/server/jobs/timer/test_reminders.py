@@ -151,6 +151,7 @@ def test_rooms_reminder_is_posted_in_its_writers_name_until_they_lose_the_room(d
     post = desk.ask("GET", f"/rooms/{NAME}", desk.zoe).json()[-1]
     assert (post["User"], post["Mentions"], post["Message"].count("Reminder")) == ("yan", ["zoe"], 1)
     desk.take_out("yan")
+    assert desk.ask("GET", OF_ROOM, desk.zoe).json() == []
     desk.on_day(2)
     _, notice = desk.on_day(3)
     assert notice.startswith("**Stopped:** your reminder for #vault. That room is private")
@@ -185,6 +186,7 @@ def test_reminders_of_somebody_who_is_gone_are_not_posted(desk, end):
         assert desk.add(path).status_code == 201
     desk.commit(end(desk.account("yan"), ADMIN))
     desk.yan = ""
+    assert desk.ask("GET", OF_ROOM, desk.zoe).json() == []
     assert desk.on_day(1) == desk.ask("GET", OF_ROOM, desk.zoe).json() == []
     assert desk.state.schedule.rows.next_ms > day(1)
 
