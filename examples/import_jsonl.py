@@ -10,7 +10,8 @@ start. If the file has moved, pass that name as --name. Version 0.1.0 used the
 file name alone: resume such an import with --name history.jsonl.
 
 Lines of one room are posted in order. A line that cannot be posted is reported
-and skipped, and the exit code is 1.
+and skipped, and the exit code is 1. In a closed team the rooms must exist, or
+--create-rooms creates the missing ones as public rooms.
 
 Messages get the time of the import, and edited ones are posted with their last
 text. An account can post only under its own name, which is the default for
@@ -137,7 +138,7 @@ def name_of(path: Path) -> str:
     return str(path.resolve()) if path.is_file() else path.name
 
 
-async def import_file(chat: Client, path: Path, name: str, progress: Progress) -> None:
+async def import_file(chat: Client, path: Path, name: str, progress: Progress, *, create_rooms: bool) -> None:
     last: dict[str, asyncio.Task[None]] = {}  # of each room, so that its next line can wait for it
     running = asyncio.Semaphore(AT_ONCE)
 
@@ -145,6 +146,8 @@ async def import_file(chat: Client, path: Path, name: str, progress: Progress) -
         try:
             if before is not None:
                 await before
+            elif create_rooms:
+                await chat.create_room(line["RoomName"])
             said = f"{name}\n{number}\n{json.dumps(line, sort_keys=True)}"
             key = hashlib.sha256(said.encode()).hexdigest()
             posted = await chat.post(line["RoomName"], line["Message"], user=line.get("User"), key=key)
@@ -174,7 +177,7 @@ async def work(given: argparse.Namespace, progress: Progress) -> int:
     progress.say(f"Import {name}{hint}")
     async with connected(given, patience_s=given.patience) as chat:
         try:
-            await import_file(chat, given.file, name, progress)
+            await import_file(chat, given.file, name, progress, create_rooms=given.create_rooms)
         except* ClientError as errors:
             progress.fail("broken off, start it again to go on", errors.exceptions[0])
         except* (OSError, ValueError) as errors:
@@ -187,6 +190,7 @@ def main() -> None:
     parser = options(__doc__)
     parser.add_argument("--name", help="name of this import  [default: the file's path]")
     parser.add_argument("--patience", type=float, default=60, help="seconds to try a line for  [default: 60]")
+    parser.add_argument("--create-rooms", action="store_true", help="create missing rooms, as public ones")
     parser.add_argument("file", type=Path)
     given = parser.parse_args()
     path: Path = given.file

@@ -426,7 +426,6 @@ export type AckFrame = {
   Ack: string | null;
   ID: number;
   PostedAt: string;
-  ReplyDropped?: boolean;
 };
 
 export type Act = {

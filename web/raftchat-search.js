@@ -5,11 +5,14 @@ import { Problem } from "./raftchat-request.js";
 export const pageQuery = ({ limit, before, after = 0, order = "" }) =>
   ({ ...(limit && { limit }), ...(before && { before }), ...(after && { after }), ...(order && { order }) });
 
-// Dates in a search mean days of the local time zone. Today's offset is for nodes that do not know the zone.
+// In a browser, dates in a search mean days of the local time zone. Today's offset is for nodes that do not know the
+// zone. A program's machine says nothing about its account, so there the node goes by the account's zone.
 export const searchQuery = (q, page) => ({
   q,
-  time_zone: new Intl.DateTimeFormat().resolvedOptions().timeZone ?? "",
-  utc_offset: -new Date().getTimezoneOffset(),
+  ...(globalThis.document && {
+    time_zone: new Intl.DateTimeFormat().resolvedOptions().timeZone ?? "",
+    utc_offset: -new Date().getTimezoneOffset(),
+  }),
   ...(page.match && { match: page.match }),
   ...(page.linkTitles && { link_titles: true }),
   ...pageQuery(page),

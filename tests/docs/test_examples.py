@@ -16,6 +16,7 @@ import httpx2
 import pytest
 
 from tests.support.examples import EXAMPLES, finish
+from tests.support.nodes.administrator import Admin
 from tests.support.nodes.cluster import Node
 from tests.support.plain import NO_TLS
 from tests.support.storage.exports import Outcome
@@ -60,6 +61,14 @@ def test_what_is_exported_can_be_imported_and_an_import_again_posts_nothing_twic
 def imported(node: Node, file: Path, *options: str) -> str:
     """What the import says at its end."""
     return finish("import_jsonl.py", "--url", node.url, *options, str(file)).stderr.splitlines()[-1]
+
+
+def test_an_import_into_a_closed_team_creates_rooms_only_if_it_is_asked_to(new_cluster, tmp_path, monkeypatch) -> None:
+    admin = Admin(new_cluster(1, "--auth", "required"))
+    monkeypatch.setenv("RAFTCHAT_TOKEN", admin.token)
+    (file := tmp_path / "history.jsonl").write_text('{"RoomName":"ops","Message":"hello"}\n')
+    assert "room create ops" in finish("import_jsonl.py", "--url", admin.node.url, str(file), code=1).stderr
+    assert imported(admin.node, file, "--create-rooms").startswith("1 messages in ")
 
 
 def test_files_of_one_name_are_two_imports_and_equal_lines_of_one_two_messages(node: Node, tmp_path: Path) -> None:

@@ -1,7 +1,6 @@
 // What the open room adds to the header and to a room's menu: its topic, limits, pins and files.
 
 import { goTo } from "../frame/parts.js";
-import { roomOf } from "../frame/rooms.js";
 import { slots } from "../slots.js";
 import { t } from "../text/i18n.js";
 import { mayCurate } from "../state/room-settings.js";

@@ -1,6 +1,7 @@
 """A reply whose parent is gone or mistyped is refused. It never lands in the room."""
 
 import json
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
@@ -9,7 +10,6 @@ from tests.support.bots import make_bot
 from tests.support.rest import bearer
 from tests.support.server.people import FAST, member
 from tests.support.server.worker import running
-from tests.unit.server.core.all_drivers import LATER
 from tests.unit.server.forum import Forum
 
 
@@ -77,7 +77,7 @@ def test_reply_to_that_is_no_id_is_refused(forum, post):
 
 
 def test_a_reply_is_not_scheduled_if_its_parent_is_gone(forum):
-    body = {"RoomName": "a", "Message": "m", "ReplyTo": 999, "At": LATER}
+    body = {"RoomName": "a", "Message": "m", "ReplyTo": 999, "At": (datetime.now(UTC) + timedelta(days=1)).isoformat()}
     assert forum.ask("POST", "/me/scheduled", forum.yan, body).json()["code"] == "message_not_found"
 
 

@@ -14,7 +14,9 @@ from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.rights import require_room
 from raftchat.server.core.actions.writing import Writer
 from raftchat.server.core.http.problems import Problem, unreadable
+from raftchat.server.core.services.room_addresses import how_to_create
 from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.visibility import is_external
 
 
 class Consistency(Protocol):
@@ -53,11 +55,19 @@ async def find_room(
 
 
 async def reach_room(
-    services: Services, caller: Caller, room: bytes, consistency: Consistency | None = None, *, level: int = 0
+    services: Services,
+    caller: Caller,
+    room: bytes,
+    consistency: Consistency | None = None,
+    *,
+    level: int = 0,
+    to_post: bool = False,
 ) -> Room:
-    """Like `find_room`, but raises Problem `room_not_found`."""
+    """Like `find_room`, but raises Problem `room_not_found`. `to_post`: the refusal says how to create the room."""
     found = await find_room(services, caller, room, consistency, level=level)
     if found is None:
+        if to_post and not is_external(caller.session):
+            raise Problem("room_not_found", f"You see no room of this name. {how_to_create('NAME')}")
         raise Problem("room_not_found")
     return found
 

@@ -156,7 +156,7 @@ async def set_topic(services: Services, writer: Writer, room: bytes, text: str) 
         command = topics.set_topic(room, text)
     except Refused as refused:
         raise refused_body(refused) from None
-    await reach_room(services, writer, room, level=topics.LEVEL)
+    await reach_room(services, writer, room, level=topics.LEVEL, to_post=True)
     require_unarchived(services, room)
     if text != services.replica.state.topics.text(room):
         await admit_curating(services, writer, room, "set topic", room.decode())

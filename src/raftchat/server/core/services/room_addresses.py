@@ -68,14 +68,14 @@ def new_room_refusal(services: Services, session: Session | None, key: bytes) ->
     visible = (each for each in titled if services.visibility.sees(session, each))
     if meant := _private_lookalike(state, session, name) or next(visible, None):
         return Problem(
-            "room_lookalike", f"There is no room {name!r}. Did you mean {meant.decode()!r}? {_how_to_create(name)}"
+            "room_lookalike", f"There is no room {name!r}. Did you mean {meant.decode()!r}? {how_to_create(name)}"
         )
     if key == _FIRST_ROOM and not titled:
         return None
     if (account := state.accounts.resolve(name)) is not None and services.visibility.sees_person(session, account):
         return _is_person(key, account.name)
     if titled or services.auth == "required":
-        return Problem("room_not_found", f"There is no room {name!r}. {_how_to_create(name)}")
+        return Problem("room_not_found", f"There is no room {name!r}. {how_to_create(name)}")
     return None
 
 
@@ -122,7 +122,7 @@ def _is_person(key: bytes, name: str) -> Problem:
     )
 
 
-def _how_to_create(name: str) -> str:
+def how_to_create(name: str) -> str:
     return (
         f"To create it as a public room, run `raft-chat room create {shlex.quote(name)}`, or"
         f' PUT /rooms/{quote(name, safe="")} with {{"Create":true}}.'

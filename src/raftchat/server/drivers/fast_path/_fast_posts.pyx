@@ -4,7 +4,8 @@ It takes a post whose head has a cached shape (`_post_parser.pyx`), and for whos
 given a `Permit`. So it knows no member but `Message` and `ReplyTo`, and no rights. `PostCycle` handles all other posts,
 and `tests/sweeps/differential/` gives the same requests to both.
 
-Python twins: `server/core/actions/posting.py`, `server/core/views/posted.py`.
+Python twins: `server/core/actions/posting.py`, `server/core/views/posted.py`,
+`chat/messages/keys.py::forms_of`.
 """
 
 cimport cython

@@ -54,7 +54,8 @@ async def _post(context: Context, wish: _Post, writer: Writer) -> Json:
     services = context.services
     body: Json = {}
     if wish.reply_to is UNSET:
-        await reach_room(services, writer, room := await room_to_post_in(context, writer, wish.room, wish.message))
+        room = await room_to_post_in(context, writer, wish.room, wish.message)
+        await reach_room(services, writer, room, to_post=True)
     else:
         await reach_room(services, writer, room := await room_named(context, wish.room))
         body = {"ReplyTo": wish.reply_to, "ThreadOnly": wish.thread_only, "KeepUnread": wish.keep_unread}

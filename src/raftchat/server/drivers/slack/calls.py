@@ -202,9 +202,9 @@ class Call:
             raise SlackError("channel_not_found")
         return await self.reach(room)
 
-    async def reach(self, room: bytes, *, caught_up: bool = False) -> bytes:
+    async def reach(self, room: bytes, *, caught_up: bool = False, to_post: bool = False) -> bytes:
         must_wait = isinstance(self.caller, Writer) and not caught_up
-        await reach_room(self.services, self.caller, room, None if must_wait else _CaughtUp())
+        await reach_room(self.services, self.caller, room, None if must_wait else _CaughtUp(), to_post=to_post)
         return room
 
     def admit_again(self) -> None:

@@ -152,7 +152,7 @@ def test_pages_that_are_allowed_post_and_read(worker: Worker, token: str) -> Non
         assert response.status_code == 200
         if origin in (FRIEND, NODE) and not is_open(worker):
             assert response.headers["access-control-allow-origin"] == origin
-            assert {"Link", "X-Reply"} <= set(response.headers["access-control-expose-headers"].split(", "))
+            assert {"Link", "X-Layout"} <= set(response.headers["access-control-expose-headers"].split(", "))
     asked = {"Access-Control-Request-Method": "POST", "Access-Control-Request-Headers": "authorization"}
     # Everything that a page may ask, logging in included: it goes on at another node when its own fails.
     for path in (

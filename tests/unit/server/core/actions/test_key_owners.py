@@ -34,7 +34,7 @@ def test_accounts_and_guests_do_not_share_keys_and_each_repeats_its_own_post(off
             post(office, writer, "first", **{"Idempotency-Key": "first"})
         ids = {post(office, writer, writer, **headers) for headers in (KEY, KEY, QUOTED, KEY | SLOW, QUOTED | SLOW)}
         assert [type(id) for id in ids] == [int]
-        assert post(office, writer, "another", **KEY) == "key_reused"
+        assert post(office, writer, "another", **QUOTED) == "key_reused"
     assert len(office.texts(room="ops")) == 8
 
 

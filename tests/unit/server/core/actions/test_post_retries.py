@@ -160,7 +160,7 @@ def test_a_key_is_the_same_with_the_quotes_of_a_structured_field_and_without(
 ) -> None:
     assert by_rest(worker, first) == send(worker, second) == by_rest(worker, first)
     assert len(ids(worker)) == 1
-    problem(keyed(worker, second, "other"), 409, "key_reused", retryable=False)
+    problem(keyed(worker, first, "other"), 409, "key_reused", retryable=False)
     say(worker, remove_room(ROOM))
     assert send(worker, second) == by_rest(worker, first)
     assert len(ids(worker)) == 1

@@ -60,6 +60,17 @@ def test_nothing_that_posts_later_takes_a_missing_room_in_a_closed_team(closed, 
     assert closed.ask("POST", path, closed.zoe, body).json()["code"] == "room_not_found"
 
 
+def test_slack_mcp_and_a_topic_create_no_room_and_name_the_step_that_does(closed):
+    tool = {"name": "post", "arguments": {"RoomName": "valut", "Message": "secret"}}
+    for method, path, body in (
+        ("POST", "/api/chat.postMessage", {"channel": "#valut", "text": "secret"}),
+        ("POST", "/mcp", {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": tool}),
+        ("PUT", "/rooms/valut/topic", {"Topic": "secret"}),
+    ):
+        assert "raft-chat room create" in closed.ask(method, path, closed.zoe, body).text, path
+    assert rooms(closed) == [NAME]
+
+
 def test_a_scheduled_message_is_not_moved_to_a_missing_room(closed):
     path, body = OTHER_WAYS["scheduled"](NAME)
     path += f"/{closed.ask('POST', path, closed.zoe, body).json()['ID']}"

@@ -122,7 +122,7 @@ async def test_replies_reactions_and_read_marks_leave_permits_valid(team: Team) 
 async def test_a_reply_sees_what_its_worker_had_not_applied_when_it_arrived(team: Team) -> None:
     root, reply = await team.begin_thread()
     for change, parent, code in (
-        (delete_message(b"a", reply, 0), reply, None),
+        (delete_message(b"a", reply, 0), reply, "message_not_found"),
         (ChangeSettings(archived=True).command(b"a"), root, "room_archived"),
         (accounts.revoke(team.ann, None), root, "token_invalid"),
     ):
@@ -135,7 +135,7 @@ async def test_a_reply_sees_what_its_worker_had_not_applied_when_it_arrived(team
         team.raft.commit()
         await team.worker.settle()
         assert answer(connection).get("code") == code
-        assert team.values() == ([] if code else [b'"User":"ann","Message":"m"'])
+        assert team.values() == []
 
 
 @with_team
@@ -170,14 +170,14 @@ async def test_a_lone_reply_that_is_repeated_under_its_key_is_posted_once(team: 
 
 
 @with_team
-async def test_a_lone_reply_to_a_message_that_was_just_deleted_becomes_a_plain_post(team: Team) -> None:
+async def test_a_lone_reply_to_a_message_that_was_just_deleted_is_refused(team: Team) -> None:
     _, reply = await team.begin_thread()
     await team.post_one_at_a_time()
     team.worker.append(delete_message(b"a", reply, 0))
     (connection,) = await team.send(request(ReplyTo=reply))
     team.raft.commit()
     await team.worker.settle()
-    assert (answer(connection)["ID"], team.values()) == (team.raft.log.last_index, [b'"User":"ann","Message":"m"'])
+    assert (answer(connection)["code"], team.values()) == ("message_not_found", [])
 
 
 @with_team
@@ -192,10 +192,10 @@ async def test_require_thread_keeps_the_fast_path_and_refuses_a_reply_whose_pare
     await team.worker.settle()
     assert ("ID" in answer(connection), len(team.values())) == (True, 1)
     team.worker.append(delete_message(b"a", reply, 0))
-    refused, warned = await team.send(strict, request(ReplyTo=reply))
+    (refused,) = await team.send(strict)
     team.raft.commit()
     await team.worker.settle()
-    assert (b"message_not_found" in refused.take(), b"x-reply: dropped" in warned.take()) == (True, True)
+    assert answer(refused)["code"] == "message_not_found"
 
 
 @with_team
@@ -236,7 +236,7 @@ async def test_a_permit_for_replies_does_not_open_an_announcement_room(team: Tea
     (root, _), (foreign, _) = await team.begin_thread(), await team.begin_thread("b")
     await team.worker.commit(ChangeSettings(announcements=True).command(b"a"))
     replies = request(GUEST, room="b", ReplyTo=foreign), request(GUEST, ReplyTo=root), request(GUEST, ReplyTo=foreign)
-    assert [each.get("code") for each in await team.answers(*replies)] == [None, None, "announcements_only"]
+    assert [each.get("code") for each in await team.answers(*replies)] == [None, None, "message_not_found"]
     assert [b'"ThreadOnly":true' in value for value in team.values()] == [False, True]
 
 

@@ -73,15 +73,12 @@ def test_thread_ts_may_be_the_ts_that_slacks_api_gives_a_message(office: Office)
     assert office.send(hook, text="more", thread_ts=ts(first))["Thread"] == first["ID"]
     assert office.ask("DELETE", f"/rooms/ops/messages/{first['ID']}", office.root).is_success
     assert office.send(hook, text="resolved", thread_ts=ts(first))["Thread"] == first["ID"]
-    assert "ReplyTo" not in office.send(hook, text="not lost", thread_ts="1500000000.000100")
 
 
-def test_a_reply_that_goes_to_the_room_is_noted_in_the_answer_and_the_hooks_log(office: Office) -> None:
-    hook = office.hook()
-    for parent, warning in ((office.send(hook, text="alert")["ID"], None), (999, "dropped"), ("abc", "dropped")):
-        answer = office.worker.client.post(hook["URL"], json={"text": "more", "thread_ts": str(parent)})
-        assert (answer.text, answer.headers.get("x-reply")) == ("ok", warning)
-        assert ("so it went to the room" in str(office.hooks()[0]["Requests"])) == bool(warning)
+def test_a_hooks_log_tells_of_a_reply_whose_parent_is_gone(office: Office) -> None:
+    assert office.ask("POST", office.hook()["URL"], body={"text": "more", "thread_ts": "999"}).status_code == 404
+    (row,) = wait_for("the log", lambda: office.hooks()[0]["Requests"])
+    assert row["Detail"].startswith("404 message_not_found: `thread_ts`")
 
 
 def test_a_mention_in_an_attachment_counts_although_it_is_shown_as_a_quote(office: Office) -> None:

@@ -64,9 +64,10 @@ def test_mentions_are_readers_and_cannot_be_forged(talk: Talk) -> None:
         assert talk.get("vault")[-1]["Mentions"] == ["yan", "here"]
     talk.ask("PATCH", f"/rooms/vault/messages/{number}", talk.zoe, {"Message": "nobody"})
     assert "Mentions" not in talk.get("vault")[-1]
-    for parent in (number, "1", None, True, -1, 2**64 - 1):
-        talk.send("x", ReplyTo=parent, Mentions=["all"], Hook={"ID": 1}, Pinned=True)
-        assert list(talk.get("hall")[-1]) == ["ID", "PostedAt", "User", "Message"]
+    for parent in (number, "1", True, -1, 2**64 - 1):
+        assert talk.ask("POST", "/rooms/hall", talk.zoe, {"Message": "x", "ReplyTo": parent}).status_code == 404
+    talk.send("x", ReplyTo=None, Mentions=["all"], Hook={"ID": 1}, Pinned=True)
+    assert list(talk.get("hall")[-1]) == ["ID", "PostedAt", "User", "Message"]
 
 
 @pytest.mark.parametrize(

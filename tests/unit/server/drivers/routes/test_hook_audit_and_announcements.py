@@ -33,7 +33,7 @@ def announcing(office, room, token):
 
 def test_each_act_on_a_hook_leaves_one_audit_record_without_secrets(office):
     office.policy(Allowed=["https://bot.example"])
-    incoming = office.hook(label="secret")["ID"]
+    incoming = office.hook(Label="secret")["ID"]
     outgoing = office.hook(NAME, Target="https://bot.example/secret?key=secret")["ID"]
     office.ask("POST", f"/rooms/{NAME}/hooks/{outgoing}/retry", office.yan).raise_for_status()
     office.ask("DELETE", f"/rooms/{NAME}/hooks/{outgoing}", office.yan).raise_for_status()

@@ -539,7 +539,7 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
             if "$ref" in documented:
                 documented = DOCUMENT["components"]["responses"][documented["$ref"].rsplit("/", 1)[1]]
             for header in documented.get("headers", {}):
-                sometimes = header in ("Link", "Idempotent-Replayed", "X-Link-Preview", "X-Layout", "X-Reply")
+                sometimes = header in ("Link", "Idempotent-Replayed", "X-Link-Preview", "X-Layout")
                 assert header.lower() in head or sometimes, (url, header)
             if "content" in documented:
                 assert re.search(r"content-type: ([^;\r]+)", head)[1] in documented["content"]  # type: ignore[index]

@@ -73,7 +73,8 @@ def test_placeholders_stay_within_their_room_and_its_readers(forum):
     assert forum.page(room=NAME, token=forum.bob).json() == []
     forum.reply(forum.zoe, forum.write(forum.zoe, "root"))
     forum.commit(remove_room(b"a"))
-    forum.reply(forum.bob, forum.message, "the room of the same name")
+    forum.write(forum.bob, "the room of the same name")
+    assert forum.ask("POST", "/rooms/a", forum.bob, {"Message": "m", "ReplyTo": forum.message}).status_code == 404
     assert [list(each) for each in forum.page().json()] == [["ID", "PostedAt", "User", "Message"]]
 
 

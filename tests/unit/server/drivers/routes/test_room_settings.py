@@ -145,7 +145,7 @@ def test_only_owners_administrators_and_their_hooks_begin_an_announcement(office
         office.post("", "no", "hall"),
         office.by_form(office.yan),
         office.ask("POST", hooks[1], body={"text": "no"}),
-        office.ask("POST", "/rooms/hall", office.yan, {"Message": "no", "ReplyTo": 99999}),
+        office.ask("POST", "/rooms/hall", office.yan, {"Message": "no", "ReplyTo": None}),
     ):
         refused(answer, "announcements_only")
     assert office.by_socket(office.yan) == "announcements_only"

@@ -114,6 +114,7 @@ def test_mentions(team: Team) -> None:
 
 def test_dates_are_days_in_the_accounts_time_zone_unless_the_request_names_one(team: Team) -> None:
     id = team.say("hall", "2023-11-14, 22:13 UTC")
+    team.commit(raise_level(3))
     team.ask("PUT", "/me/settings", team.bob, {"TimeZone": "Asia/Tokyo"}).raise_for_status()
     for query in ("on:2023-11-15", "after:2023-11-14"):
         assert pages(team, team.bob, q=query) == [[id]]

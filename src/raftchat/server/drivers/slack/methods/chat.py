@@ -72,7 +72,7 @@ async def share_linked(call: Call, room: bytes, message_id: int, draft: Draft) -
 
 
 async def destination(call: Call, channel: str) -> bytes:
-    """The room of a channel's ID or name, or the direct room with a person. Unlike REST, a post creates no room."""
+    """The room of a channel's ID or name, or the direct room with a person. A post creates no room."""
     services = call.services
     await services.wait_current()
     state, session = services.replica.state, call.session
@@ -83,7 +83,7 @@ async def destination(call: Call, channel: str) -> bytes:
     room = ids.room_of(channel)
     if room is None or not services.visibility.sees(session, room):  # A name in capitals may look like an ID.
         room = channel.removeprefix("#").encode()
-    call.require_invited(await call.reach(room, caught_up=True))
+    call.require_invited(await call.reach(room, caught_up=True, to_post=True))
     return room
 
 

@@ -191,13 +191,13 @@ def test_no_ephemeral_message_reaches_a_reader_who_was_just_removed(office: Offi
     assert answer["error"] == "user_not_in_channel"
 
 
-@pytest.mark.parametrize("warning", [None, "dropped"])
-def test_response_url_warns_if_its_answer_goes_to_the_room_because_the_thread_is_gone(office, warning):
+@pytest.mark.parametrize("is_gone", [False, True])
+def test_response_url_refuses_an_answer_whose_thread_is_gone(office, is_gone):
     root = office.write("a thread")
     with office.connect() as bot:
         assert use(office, Thread=root).status_code == 202
         url = bot.next()["payload"]["response_url"]
-    if warning:
+    if is_gone:
         assert office.ask("DELETE", f"/rooms/hall/messages/{root}", office.zoe).is_success
     answer = office.worker.client.post(url, json={"text": "for the thread", "response_type": "in_channel"})
-    assert (answer.text, answer.headers.get("x-reply")) == ("ok", warning)
+    assert answer.text == ('{"ok":false,"error":"message_not_found"}' if is_gone else "ok")
