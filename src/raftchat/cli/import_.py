@@ -6,6 +6,7 @@ import os
 import re
 from collections import Counter
 from dataclasses import replace
+from typing import get_args
 from urllib.parse import urlsplit
 
 import click
@@ -20,6 +21,7 @@ from raftchat.console.exits import CORRUPT
 from raftchat.import_export.formats import description
 from raftchat.import_export.gaps import Incomplete, gaps_in
 from raftchat.import_export.importing import FORMATS, PEOPLE, REPORT, Imported, Plan, import_exports
+from raftchat.import_export.namesakes import Choice
 from raftchat.import_export.people_list import PeopleList
 
 _ANY_PAGE = f"http://127.0.0.1:{DEFAULT_PORT}"
@@ -37,15 +39,16 @@ Add Slack's history to a team that runs raft-chat:
   raft-chat import jsonl team.jsonl slack export.zip --data-dir ./new
 
 Exports may overlap: a message that several have comes once. Of one Slack workspace, the newest export gives names and
-members. People with the same name become one account, and public rooms with the same name become one room. Messages get
-new IDs. For several nodes, import the same files on each, with its --id and the same --people and --passwords files.
-If an import is interrupted, the same command goes on. Integrations stay behind.
+members. What a later export shows to be deleted stays out. People with the same name and mail address become one
+account, and public rooms with the same name become one room. Messages get new IDs. For several nodes, import the same
+files on each, with its --id and the same --people and --passwords files. If an import is interrupted, the same command
+goes on. Integrations stay behind.
 
-If messages or attached files are lost, the last line begins with "incomplete". With --strict, the import then leaves
-its report, and a directory on which no node starts. Import into it again, with a better export or without --strict.
+If messages or attached files would be lost, the import leaves its report, and a directory on which no node starts.
+Import into it again, with a better export or with --allow-incomplete.
 
-Exit codes: 0 done (what could not come along is listed), 1 done without the messages of some rooms, 2 wrong usage,
-3 cannot read or write, 4 not done, because --strict found a loss.
+Exit codes: 0 done (what could not come along is listed), 2 wrong usage, 3 cannot read or write, or the exports are
+ambiguous, 4 not done, because it would be incomplete.
 """
 
 
@@ -75,7 +78,17 @@ Exit codes: 0 done (what could not come along is listed), 1 done without the mes
 )
 @click.option("--download-files", is_flag=True, help="Fetch the files that a Slack export only links to.")
 @click.option("--closed", is_flag=True, help="Close the team: only accounts get in, whatever a node's --auth says.")
-@click.option("--strict", is_flag=True, help="Fail if a message, a record or an attached file is lost.")
+@click.option(
+    "--strict/--allow-incomplete",
+    default=True,
+    help="Refuse an import that loses a message, a record or an attached file, or accept it.  [default: refuse]",
+)
+@click.option(
+    "--namesakes",
+    type=click.Choice(get_args(Choice)),
+    help="Whether people of the same name in several exports are one person, where no mail address shows it.",
+)
+@click.option("--keep-deleted", is_flag=True, help="Import also the messages that a later export lacks.")
 def import_(
     sources: tuple[str, ...],
     node_id: int,
@@ -88,6 +101,8 @@ def import_(
     download_files: bool,
     closed: bool,
     strict: bool,
+    namesakes: Choice | None,
+    keep_deleted: bool,
 ) -> None:
     """Create the data directory for one node of a new cluster, with the original authors, times, threads, reactions and
     files.
@@ -105,13 +120,14 @@ def import_(
     with output.exit_on_error():
         base = address or (people and PeopleList(people, own, with_links=True).given_address) or own
         plan = Plan(pairs, target, node_id, cluster, epoch, passwords, download_files, people, base, closed, strict)
+        plan = replace(plan, namesakes=namesakes, keeps_deleted=keep_deleted)
         # All nodes must write the same links, and a list of people does not tell whether its address was a guess.
         plan = replace(plan, link_address=_ANY_PAGE if base.rstrip("/") in guesses else base)
         try:
             made = import_exports(plan, output.progress, lambda found: output.echo(f"found:    {found}"))
         except Incomplete as incomplete:
             _tell_losses(incomplete.losses, report)
-            output.echo("import again with a better export, or without --strict")
+            output.echo("import again with a better export, or accept the loss with --allow-incomplete")
             output.echo(f"incomplete, so nothing was imported: it would lose {incomplete}; see {report}", is_bad=True)
             raise SystemExit(CORRUPT) from None
     output.echo(f"imported: {made.counts}")
@@ -131,11 +147,6 @@ def import_(
         output.echo("  or import with --closed")
     if gaps := gaps_in(made.losses):
         output.echo(f"incomplete: the import has lost {gaps}; see {report}", is_bad=True)
-    if made.without_room:
-        raise click.ClickException(
-            f"{made.without_room} messages were left out, because their rooms could not be made; {REPORT} says why. "
-            "Give these rooms members in the export, or make them public there, and import into a new directory."
-        )
 
 
 def _tell_losses(losses: Counter[str], report: str) -> None:

@@ -217,9 +217,7 @@ def load(directory: str) -> Identity | None:
                 f"a restore into {directory} was broken off; give the same restore command again"
             ) from None
         if os.path.lexists(os.path.join(directory, IMPORTING)):
-            raise StorageError(
-                f"an import into {directory} was broken off, or refused by --strict; run it again"
-            ) from None
+            raise StorageError(f"an import into {directory} was broken off, or was incomplete; run it again") from None
         return None
     return decode(data, path)
 

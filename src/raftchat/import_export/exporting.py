@@ -206,6 +206,8 @@ class _Export:
     def lines(self, on_progress: OnProgress, after: int) -> Iterator[dict[str, Any]]:
         state = self._state
         head = {"Export": VERSION, "ReservedNames": list(self._reserved_names()), "LeftOut": self.left_out}
+        if self._is_whole:
+            head["Covers"] = after, state.applied_index
         team = self._line(TeamExported(head, self._is_whole, self._copy))
         yield {name: value for name, value in team.items() if name != "Groups" or self._people is None}
         for one in sorted(self._accounts(), key=lambda account: account.name):
@@ -252,6 +254,8 @@ class _Export:
             self._purged.add(id)
             return
         line = {"RoomName": key.decode(), **post}
+        if key in self._state.access.rooms:  # The line stays private, also if it is imported without its room's.
+            line["Private"] = True
         if self._state.time_corrections:
             self._correct_dates(id, line)
         names = {post["User"], *post.get("Mentions", ())}

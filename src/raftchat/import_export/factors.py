@@ -15,7 +15,7 @@ from raftchat.import_export.model import BadExport
 from raftchat.import_export.new_log import NewLog
 
 
-class Factors(msgspec.Struct):
+class Factors(msgspec.Struct, forbid_unknown_fields=True):
     secret: Annotated[str, msgspec.Meta(pattern=r"\A([A-Z2-7]{32})?\Z")] = msgspec.field(default="", name="TOTP")
     passkeys: list[Credential] = msgspec.field(default_factory=list, name="Passkeys")
     recovery: list[Digest] = msgspec.field(default_factory=list, name="RecoveryHashes")

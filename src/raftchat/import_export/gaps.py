@@ -1,6 +1,6 @@
 """Tells which of an import's losses are gaps in the history, as opposed to settings and changes of form.
 
-The command's last line counts the gaps, and `--strict` refuses them.
+The command's last line counts the gaps, and only `--allow-incomplete` accepts them.
 """
 
 from __future__ import annotations

@@ -9,6 +9,7 @@ import logging
 import os
 import shutil
 import sqlite3
+import time
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, ExitStack, closing
@@ -33,6 +34,7 @@ from raftchat.datadir.files import make_directory_durably
 from raftchat.datadir.segment_files import new_segment_id
 from raftchat.import_export.archive import DAMAGED, IMPORTABLE, Archive
 from raftchat.import_export.default_rooms import add_default_rooms
+from raftchat.import_export.deleted import Overlaps
 from raftchat.import_export.extras import Extras
 from raftchat.import_export.formats import require_format
 from raftchat.import_export.gaps import Incomplete, gaps_in
@@ -42,7 +44,6 @@ from raftchat.import_export.links import Links
 from raftchat.import_export.mattermost import MattermostReader
 from raftchat.import_export.member_rights import add_member_rights
 from raftchat.import_export.model import (
-    WITHOUT_ROOM,
     BadExport,
     Counts,
     GoneMessage,
@@ -53,6 +54,7 @@ from raftchat.import_export.model import (
     Room,
     Team,
 )
+from raftchat.import_export.namesakes import Choice
 from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.passwords import FirstPasswords, private_opener
 from raftchat.import_export.people_list import PeopleList
@@ -66,6 +68,8 @@ log = logging.getLogger(__name__)
 FORMATS = ("slack", "mattermost", "jsonl")
 REPORT = "import-report.txt"
 PEOPLE = "import-people.csv"
+_DELETED = "deleted message, which a later export lacks: --keep-deleted imports it"
+_KEPT = "message that another export lacks, so it was perhaps deleted: it is kept"
 
 Step = Callable[[str], AbstractContextManager[OnProgress]]
 """Shows the progress of one step, under a title."""
@@ -87,10 +91,13 @@ class Plan:
     """Of the web client, for the links in that list. Empty: there are none."""
     closed: bool = False
     """Close the team, also if no export says that it was closed."""
-    strict: bool = False
+    strict: bool = True
     """Raise `Incomplete` instead of making a directory whose history has gaps."""
     link_address: str = ""
     """Of the web client, for links to messages. Empty: `address`."""
+    namesakes: Choice | None = None
+    keeps_deleted: bool = False
+    """Import also the messages that a later export lacks."""
 
     @property
     def people_path(self) -> str:
@@ -114,11 +121,6 @@ class Imported(NamedTuple):
     """Lines that name the removals which wait for an administrator."""
     links: int
     """How many links in messages and topics begin with the chat's address."""
-
-    @property
-    def without_room(self) -> int:
-        """How many messages were left out because their room could not be made."""
-        return self.losses[WITHOUT_ROOM]
 
 
 class _Source(NamedTuple):
@@ -163,11 +165,14 @@ def _import(plan: Plan, step: Step, on_found: Callable[[Counts], None], stack: E
                 staging.read(source, reader, _summing(on_progress, reader.size_bytes))
             _require_content(staging, source, kind, path)
         staging.finish()
+        overlaps = Overlaps(staging, [source.kind for source in sources])
         rooms = {(source, room.ref) for source, room in staging.items(Room) if not room.is_reserved}
         people = {person.name for _, person in staging.items(Person)}
         on_found(Counts(len(people), len(rooms), staging.totals()[0], len(store.hashes())))
         with open(Path(plan.data_dir, REPORT), "w", encoding="utf-8", opener=private_opener) as report:
-            losses, links = _write_log(plan, staging, passwords, people_list, report, step, is_single=len(sources) == 1)
+            losses, links = _write_log(
+                plan, staging, overlaps, passwords, people_list, report, step, is_single=len(sources) == 1
+            )
             report.flush()
             os.fsync(report)
         if plan.strict and gaps_in(losses):
@@ -240,6 +245,7 @@ def _summing(on_progress: OnProgress, total: int) -> Callable[[int], None]:
 def _write_log(
     plan: Plan,
     staging: Staging,
+    overlaps: Overlaps,
     passwords: FirstPasswords | None,
     people_list: PeopleList,
     report: IO[str],
@@ -256,6 +262,12 @@ def _write_log(
 
     for _, loss in staging.items(Loss):
         lose(loss.what, loss.where)
+    deleted = [*staging.lacked(), *overlaps.deleted]
+    for message in dict.fromkeys(deleted):
+        lose(_KEPT if plan.keeps_deleted else _DELETED, message.where)
+    for message in overlaps.disputed:
+        lose(_KEPT, message.where)
+    staging.leave_out(() if plan.keeps_deleted else deleted)
     work = Path(plan.data_dir, identity.IMPORTING)
     shutil.rmtree(work / "log", ignore_errors=True)
     (work / "log").mkdir()
@@ -264,7 +276,7 @@ def _write_log(
         new.commit(feature_level.raise_level(feature_level.KNOWN), "feature level")
         # Whoever did not ask for the list may count on the setup link, which an administrator would close.
         keeps_admins = passwords is not None or (plan.has_links and plan.people is not None)
-        roster = Roster(new, staging, lose, keeps_admins=keeps_admins)
+        roster = Roster(new, staging, overlaps, lose, keeps_admins=keeps_admins)
         log.info("Creating accounts and rooms")
         people = {person.name for _, person in staging.items(Person)}
         signing_on = {person.name for _, person in staging.items(Person) if person.sign_on}
@@ -274,7 +286,7 @@ def _write_log(
                 return ""
             return passwords.hash_of(name, former, people, new.digest.digest(), invents=former not in signing_on)
 
-        roster.add_people(hash_of)
+        roster.add_people(hash_of, plan.namesakes)
         if passwords:
             for line in passwords.unused([*people, *(account.name for account in roster.accounts.values())]):
                 lose("first password of somebody who has a password or is disabled", line)
@@ -290,6 +302,7 @@ def _write_log(
         add_member_rights(new, staging, roster, lose, is_single=is_single)
         roster.finish(retention=is_single, closed=plan.closed)
         add_default_rooms(new, staging, roster, lose)
+        roster.write_links(time.time_ns() // 1_000_000)
         new.apply()
     identity.store(str(work), identity.bootstrap(1, plan.urls, new.digest.hexdigest()))
     return losses, links.with_address

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from typing import IO, Any
 
 from msgspec import convert
 
+from raftchat.chat.accounts.account_commands import Role
 from raftchat.chat.accounts.profiles import MEMBERS, Profile
 from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.chat.attention import preferences
@@ -24,6 +25,7 @@ from raftchat.chat.schedule.commands import FAILURE_PATTERN
 from raftchat.chat.values import Digest
 from raftchat.import_export import bot_members
 from raftchat.import_export.archive import Archive
+from raftchat.import_export.fields import Fields
 from raftchat.import_export.left_out import losses_in
 from raftchat.import_export.link_finding import own_links
 from raftchat.import_export.model import (
@@ -50,7 +52,7 @@ _READ_HERE = frozenset(
     (
         *("RoomName", "Room", "ID", "PostedAt", "EditedAt", "User", "Message", "ReplyTo", "Thread", "Pinned", "Guest"),
         *("Hook", "Mentions", "Reactions", "Files", "ThreadOnly", "Namesakes", "Call", "Reminder", "FirstMessage"),
-        *("LinkPreview", "Poll", "ByAssistant", "Bot", "BuiltInCall"),
+        *("Private", "LinkPreview", "Poll", "ByAssistant", "Bot", "BuiltInCall"),
         *bot_members.NAMES,
     )
 )
@@ -77,18 +79,23 @@ class JsonlReader:
         """Report no file as unused, because the export may lie in a folder with unrelated files."""
         return ()
 
-    def _line(self, line: dict[str, Any], number: int) -> Iterator[Item]:
+    def _line(self, given: dict[str, Any], number: int) -> Iterator[Item]:
+        line = Fields(given)
         if "Export" in line:
             if line["Export"] != VERSION:
                 raise BadExport(f"{self._name} has the format {line['Export']}: import it with a newer raft-chat")
             try:
                 yield from _head(line)
+                line.require_all_read()
             except MALFORMED as error:  # Without this line, a closed team would be open.
                 raise BadExport(f"{self._name}, line {number}: the team's settings cannot be read: {error}") from None
         elif "Account" in line:
-            person = Person(text(line["Account"]), line.get("Role") == "admin", bool(line.get("Disabled")))
-            person.external = line.get("Role") == "external"
+            role = Role(text(line.get("Role")).lower() or Role.MEMBER)
+            person = Person(text(line["Account"]), role is Role.ADMIN, bool(line.get("Disabled")))
+            person.external = role is Role.EXTERNAL
             person.until_ms = max(1, _ms(line["Until"])) if line.get("Until") else 0
+            if person.until_ms and not person.external:
+                raise ValueError("Until needs the Role external")
             person.factors = dict(line["Factors"]) if line.get("Factors") else None
             person.sections, person.mail = line.get("Sections"), line.get("Mail")
             person.suspended = line.get("Suspended")
@@ -105,27 +112,31 @@ class JsonlReader:
             person.preferences = _picked(line, preferences.MEMBERS)
             person.status_until_ms = max(1, _ms(line["StatusUntil"])) if line.get("StatusUntil") else 0
             if "Bot" in line:
-                person.bot_commands = [text(name) for name in line["Bot"].get("Commands") or ()]
-                person.bot_options = _picked(line["Bot"], Options.__struct_encode_fields__)
-                person.bot_urls = line["Bot"].get("RequestURLs")
-                person.is_cluster = bool(line["Bot"].get("Cluster"))
+                bot = Fields(line["Bot"])
+                person.bot_commands = [text(name) for name in bot.get("Commands") or ()]
+                person.bot_options = _picked(bot, Options.__struct_encode_fields__)
+                person.bot_urls = bot.get("RequestURLs")
+                person.is_cluster = bool(bot.get("Cluster"))
             yield person
             yield from (_scheduled(person.name, each) for each in line.get("Scheduled") or ())
+            line.require_all_read()
         elif "Room" in line and "Message" not in line and "Post" not in line:
             try:
-                yield from _room(line)
+                yield from _room(line, is_strict=True)
             except MALFORMED as error:  # Without this line, a private room's messages would become public.
                 raise BadExport(f"{self._name}, line {number}: the room cannot be read: {error}") from None
         else:
-            message = _message(text(line["RoomName"]), line.get("Post", line), number)
-            yield from _room_of_message(message.room, line.get("Room") or {})
+            message = _message(text(line["RoomName"]), Fields(line["Post"]) if "Post" in line else line, number)
+            yield from _room_of_message(message.room, Fields(line.get("Room") or {}))
+            if _kind(line, "public") != "public":
+                yield Room(message.room, message.room, "implied", is_confidential=True)
             if first := line.get("FirstMessage"):
                 time_ms = max(1, _ms(first["PostedAt"])) if first["Gone"] == "deleted" else 0
                 yield GoneMessage(message.room, message.thread, time_ms)
             yield message
 
 
-def _head(line: dict[str, Any]) -> Iterator[Item]:
+def _head(line: Fields) -> Iterator[Item]:
     logo = _file(line["Logo"]) if line.get("Logo") else None
     team = Team(text(line.get("Team")), logo, _retention(line, cluster=True), closed=bool(line.get("Closed")))
     team.call_url, team.require_factor = text(line.get("CallURL")), text(line.get("RequireFactor"))
@@ -139,11 +150,12 @@ def _head(line: dict[str, Any]) -> Iterator[Item]:
     team.link_previews = line.get("LinkPreviews")
     team.built_in_calls = line.get("BuiltInCalls")
     team.member_rights = line.get("MemberRights")
+    team.after_id, team.last_id = convert(line.get("Covers", (0, 0)), tuple[int, int])
     yield team
     yield from (Group(name, [*map(text, users)]) for name, users in (line.get("Groups") or {}).items())
     for name, picture in (line.get("Emoji") or {}).items():
         yield Emoji(name, _file(picture), text(picture.get("AddedBy")))
-    yield from (replace(_described_room(each), is_reserved=True) for each in line.get("ReservedNames") or ())
+    yield from (replace(_described_room(Fields(each)), is_reserved=True) for each in line.get("ReservedNames") or ())
     yield from losses_in(line.get("LeftOut") or {})
 
 
@@ -166,17 +178,18 @@ def _scheduled(user: str, given: dict[str, Any]) -> Scheduled:
     return item
 
 
-def _room_of_message(name: str, about: dict[str, Any]) -> Iterator[Item]:
+def _room_of_message(name: str, about: Fields) -> Iterator[Item]:
     """Plain lines list no accounts, so the members get theirs here."""
-    if "Kind" in about:
+    if "Kind" in about or about.get("Private"):
         yield from (Person(text(one["User"])) for one in about.get("Members") or ())
-        yield from _room({**about, "Room": name})
+        yield from _room(Fields({**about, "Room": name}), is_strict=False)
     else:
         yield _with_settings(Room(name, name, "implied", text(about.get("Topic"))), about)
 
 
-def _room(line: dict[str, Any]) -> Iterator[Item]:
-    room, members = _described_room(line), line.get("Members") or ()
+def _room(line: Fields, *, is_strict: bool) -> Iterator[Item]:
+    """`is_strict`: refuse unknown fields. A plain line has its room as the API serves it, with further ones."""
+    room, members = _described_room(line), [*map(Fields, line.get("Members") or ())]
     if is_old := any("Joined" in one and "ByDefault" not in one for one in members):
         room.retention_by_owner = None if room.kind == "private" else False
         yield from _NOT_IN_OLD_EXPORTS
@@ -188,34 +201,42 @@ def _room(line: dict[str, Any]) -> Iterator[Item]:
         if room.kind == "public" and not member.starred and notify == "mentions":
             member.by_default = None if is_old and member.joined else bool(one.get("ByDefault"))
         yield member
+    if is_strict:
+        line.require_all_read()
 
 
-def _described_room(line: dict[str, Any]) -> Room:
-    name, kind = text(line["Room"]), line.get("Kind", "public")
-    if kind not in ("public", "private", "direct"):
-        raise ValueError("Kind is public, private or direct")
+def _described_room(line: Fields) -> Room:
+    name = text(line["Room"])
+    kind = _kind(line, "direct" if name.startswith("dm-") else "public")
     room = Room(name, name, kind, text(line.get("Topic")), _retention(line, cluster=False))
     # A whole export gives each member `Joined`. A file that somebody wrote may just not care who owns a room.
-    room.has_all_owners = any("Joined" in one or "Owner" in one for one in line.get("Members") or ())
+    room.has_all_owners = any("Joined" in one or "Owner" in one for one in map(Fields, line.get("Members") or ()))
     room.links = own_links(room.topic)
     room.retention_by_owner = bool(line.get("RetentionByOwner"))
     room.creator, room.archived_by_creator = text(line.get("Creator")), line.get("ArchivedByCreator") is True
     return _with_settings(room, line)
 
 
-def _with_settings(room: Room, line: dict[str, Any]) -> Room:
+def _kind(line: Fields, default: str) -> str:
+    kind = text(line.get("Kind")).lower() or default
+    if kind not in ("public", "private", "direct"):
+        raise ValueError("Kind is public, private or direct")
+    return "private" if line.get("Private") and kind == "public" else kind
+
+
+def _with_settings(room: Room, line: Fields) -> Room:
     room.title, room.is_notes = text(line.get("Title")), bool(line.get("Notes"))
     room.archived, room.announcements = bool(line.get("Archived")), bool(line.get("Announcements"))
     room.deleted_members = max(0, min(int(line.get("DeletedMembers") or 0), PEOPLE_MAX))
     return room
 
 
-def _retention(line: dict[str, Any], *, cluster: bool) -> dict[str, Any] | None:
+def _retention(line: Fields, *, cluster: bool) -> dict[str, Any] | None:
     given = line.get("Retention")
     return None if given is None else Policy.from_json(given, cluster=cluster).to_json(cluster=cluster)
 
 
-def _message(room: str, post: dict[str, Any], number: int) -> Message:
+def _message(room: str, post: Fields, number: int) -> Message:
     ref = str(post.get("ID", f"line {number}"))
     message = Message(room, ref, _ms(post["PostedAt"]), text(post["User"]), text(post["Message"]))
     message.links = own_links(message.text)
@@ -248,7 +269,7 @@ def _message(room: str, post: dict[str, Any], number: int) -> Message:
     return message
 
 
-def _picked(given: dict[str, Any], names: tuple[str, ...]) -> dict[str, Any]:
+def _picked(given: Mapping[str, Any], names: tuple[str, ...]) -> dict[str, Any]:
     return {name: given[name] for name in names if name in given}
 
 

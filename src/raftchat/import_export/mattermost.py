@@ -11,6 +11,7 @@ from typing import IO, Any
 
 from raftchat.import_export import mattermost_people as people
 from raftchat.import_export.archive import Archive
+from raftchat.import_export.fields import in_lower_case
 from raftchat.import_export.mattermost_fields import unused_fields
 from raftchat.import_export.mattermost_posts import thread
 from raftchat.import_export.mattermost_teams import Teams
@@ -56,7 +57,7 @@ class MattermostReader:
         if kind not in LINE_TYPES:
             yield Loss(UNKNOWN_LINE + kind[:40], where)
             return
-        yield from self._record(kind, line[kind], number, where)
+        yield from self._record(kind, line[kind] if kind == "version" else in_lower_case(line[kind]), number, where)
         known = ("type", kind, "info" if kind == "version" else "type")
         yield from (unused_field(name, where) for name, value in line.items() if value and name not in known)
 

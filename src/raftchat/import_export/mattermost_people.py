@@ -10,6 +10,7 @@ from typing import Any
 from raftchat.chat.rooms.record_rows import BY_DEFAULT, ONLY_MENTIONS
 from raftchat.common.units import TIME_MAX_MS
 from raftchat.import_export.choices import set_keywords, set_language
+from raftchat.import_export.fields import in_lower_case
 from raftchat.import_export.mattermost_fields import is_time, unused_fields
 from raftchat.import_export.mattermost_teams import Teams
 from raftchat.import_export.model import (
@@ -36,11 +37,12 @@ _KEPT_ROLES = frozenset(
 
 
 def user(given: dict[str, Any], teams: Teams) -> Iterator[Item]:
-    name, roles = text(given["username"]), text(given.get("roles")).split()
+    name, roles = text(given["username"]), text(given.get("roles")).lower().split()
+    given = given | {"teams": list(map(in_lower_case, given.get("teams") or ()))}
     # The export keeps the account of somebody who was removed from all teams, and whose teams were deleted.
     own = [team for team in given.get("teams") or () if text(team["name"]) in teams.channels]
     person = Person(name, admin="system_admin" in roles, disabled=is_time(given.get("delete_at")))
-    person.external = "system_guest" in roles or any("team_guest" in text(team.get("roles")).split() for team in own)
+    person.external = "system_guest" in roles or any("team_guest" in text(team.get("roles")).lower() for team in own)
     person.teams = [] if person.external else [team["name"] for team in own]
     if teams.channels and not (own or person.admin or person.disabled):
         person.disabled = True

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from raftchat.import_export.archive import Archive
+from raftchat.import_export.fields import in_lower_case
 from raftchat.import_export.link_finding import mattermost_references
 from raftchat.import_export.mattermost_fields import is_time, unused_fields
 from raftchat.import_export.model import Item, Link, Loss, Room, Team, text, topic_of
@@ -35,7 +36,7 @@ class Teams:
             list(part.read())
 
     def _note(self, line: dict[str, Any], number: int) -> tuple[()]:
-        kind, given = line["type"], line[line["type"]]
+        kind, given = line["type"], in_lower_case(line[line["type"]])
         name = text(given["name"])
         if kind == "channel":
             self.channels.setdefault(team := text(given["team"]), set()).add(name)
@@ -50,7 +51,7 @@ class Teams:
 
     def team(self, given: dict[str, Any], where: str) -> Iterator[Item]:
         ref = text(given["name"])
-        is_open = given.get("allow_open_invite") is True and given.get("type") != "I"
+        is_open = given.get("allow_open_invite") is True and given.get("type") not in ("I", "i")
         is_open = is_open and self._allows("system_user", "join_public_teams")
         yield Team(text(given.get("display_name")) or ref, ref=ref, is_open=is_open)
         if given.get("description"):

@@ -79,6 +79,9 @@ class Team:
     """The settings of pushes, as the field `Push` of an export has them. They are not checked yet."""
     mail: Any = None
     """The mail server, as the field `Mail` of an export has it. It is not checked yet."""
+    after_id: int = 0
+    last_id: int = 0
+    """The export has each message that exists with an ID above `after_id`, and up to this one. 0: it does not say."""
 
 
 @dataclass(slots=True)
@@ -133,6 +136,8 @@ class Room:
     """`public`, `private` or `direct`; `implied` if only a message names it."""
     topic: str = ""
     retention: dict[str, Any] | None = None
+    is_confidential: bool = False
+    """It is `implied`, by a message that was not public."""
     team: str = ""
     """A team's `ref`."""
     archived: bool = False
@@ -230,11 +235,10 @@ class Message:
     """Members of raft-chat's own export that a part of the chat state reads (`MessageImported`)."""
     is_partial: bool = False
     """It comes from an edit or a quotation, which may lack reactions and files."""
-    doubtful_at: str = ""
-    """The message's file and `ts`, if a newer export covers its room and time.
-
-    If that export lacks the message, the report names this location and says that it was perhaps deleted.
-    """
+    archive: int = 0
+    """The number of its archive, among those of one Slack workspace."""
+    covered_by: list[int] = field(default_factory=list)
+    """The other archives that are no older, and cover its room and time. If one of them lacks it, it was deleted."""
 
 
 @dataclass(slots=True)

@@ -14,7 +14,7 @@ from raftchat.import_export.model import Lose
 from raftchat.import_export.new_log import NewLog
 
 
-class _Policy(msgspec.Struct, rename="pascal"):
+class _Policy(msgspec.Struct, rename="pascal", forbid_unknown_fields=True):
     on: bool
     contact: Annotated[str, msgspec.Meta(max_length=URL_SIZE_MAX)] = ""
     allowed: Annotated[list[str], msgspec.Meta(max_length=ALLOWED_MAX)] | None = None

@@ -1,7 +1,7 @@
 """Writes the accounts and rooms of an import, and finds their new names.
 
-People of the same name in several exports become one account, and public rooms of the same name one room. Private rooms
-become one only if they also have the same members and share a message: nobody may come to read other people's.
+`namesakes.py` decides who is one person. Public rooms of the same name become one room. Private rooms become one only
+if they also have the same members and a common origin: nobody may come to read other people's.
 """
 
 from __future__ import annotations
@@ -39,6 +39,7 @@ from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.team.commands import set_closed, set_name
 from raftchat.config import NAME_SIZE_MAX_BYTES
 from raftchat.import_export.attention import Attention
+from raftchat.import_export.deleted import Overlaps
 from raftchat.import_export.factors import Factors, add_factors, add_rule, checked_factors
 from raftchat.import_export.look_alikes import look_alikes
 from raftchat.import_export.mail import add_mail_settings, add_mailbox
@@ -53,6 +54,7 @@ from raftchat.import_export.model import (
     Room,
     Team,
 )
+from raftchat.import_export.namesakes import Choice, number_namesakes
 from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.people_list import PeopleList
 from raftchat.import_export.pushes import add_push_policy
@@ -65,14 +67,17 @@ from raftchat.import_export.team_name import main_team
 Ref = tuple[int, str]
 """The number of an export, and a room's `ref`."""
 
+Who = tuple[str, int]
+"""A name in the exports, and the number that tells its bearers apart."""
+
 _IMPORT = By(LOCAL_ADMIN, IMPORT_ADDRESS)
 _TIME_ZONE = re.compile(r"UTC|[A-Z][A-Za-z]{1,15}(/[\w+-]{1,23}){1,2}", re.ASCII)
 
 
 class Roster:
-    def __init__(self, log: NewLog, staging: Staging, lose: Lose, *, keeps_admins: bool = False) -> None:
+    def __init__(self, log: NewLog, staging: Staging, overlaps: Overlaps, lose: Lose, *, keeps_admins: bool) -> None:
         """`keeps_admins`: the import hands out links or passwords, so an administrator needs none in the export."""
-        self._keeps_admins = keeps_admins
+        self._keeps_admins, self._overlaps = keeps_admins, overlaps
         self._log, self._state, self._staging, self._lose = log, log.state, staging, lose
         self.accounts: dict[tuple[int, str], Account] = {}
         """By the number of an export and a name in it."""
@@ -81,6 +86,7 @@ class Roster:
         self.described: list[tuple[int, bytes, Room]] = []
         """Each room that was made, with the number of its export and its key."""
         self._enabled: set[int] = set()
+        self._link_codes: dict[int, str] = {}
         self._externals: dict[int, int] = {}
         """The end of each one's access. They get their role last, so that their earlier reactions count."""
         self._guests: dict[tuple[int, int], set[bytes]] = {}
@@ -108,27 +114,33 @@ class Roster:
         """Whether raft-chat wrote the export."""
         return source in self._own
 
-    def add_people(self, hash_of: Callable[[str, str], str]) -> None:
+    def add_people(self, hash_of: Callable[[str, str], str], namesakes: Choice | None) -> None:
         """`hash_of(new name, name in the export)`: the hash of an account's first password; empty: none."""
-        # Those with a password first, so that a merged account keeps it.
-        people = sorted(self._staging.items(Person), key=lambda found: not found[1].password_hash)
-        programs = [found for found in people if found[1].bot_commands is not None]
-        people = [found for found in people if found[1].bot_commands is None]
-        enabled = self._enabled_names(people)
-        no_admins = {person.name for source, person in people if source in self._own and not person.admin}
-        by_name: dict[str, Account] = {}
-        for source, person in people:
-            if person.admin and person.name in no_admins:
+        numbers = number_namesakes(self._staging, self._own, self._overlaps.same_chat, namesakes)
+        later = self._overlaps.superseded_by
+        # Those with a password first, and of these the newest, so that a merged account keeps it.
+        everybody = sorted(self._staging.items(Person), key=lambda one: (not one[1].password_hash, one[0] in later))
+        programs = [found for found in everybody if found[1].bot_commands is not None]
+        people = [
+            (source, one, (one.name, numbers[source, one.name]))
+            for source, one in everybody
+            if one.bot_commands is None
+        ]
+        people.sort(key=lambda found: found[2][1])  # A second bob must not take the name of somebody called bob-2.
+        enabled = self._enabled_people(people)
+        no_admins = {who for source, person, who in people if source in self._own and not person.admin}
+        by_who: dict[Who, Account] = {}
+        for source, person, who in people:
+            if person.admin and who in no_admins:
                 self._lose(
                     "administrator role: not given, because a raft-chat export has the person without it", person.name
                 )
                 person.admin = False
-            person.disabled = person.name not in enabled
-            if person.name in by_name and (source, person.name) not in self.accounts:
+            person.disabled, is_merged = who not in enabled, who in by_who
+            if is_merged and (source, person.name) not in self.accounts:
                 self._lose("name in several exports: one account reads all its private rooms", person.name)
-            is_merged = person.name in by_name
-            if (account := by_name.get(person.name) or self._register(person, hash_of)) is not None:
-                self.accounts[source, person.name] = by_name[person.name] = account
+            if (account := by_who.get(who) or self._register(person, hash_of)) is not None:
+                self.accounts[source, person.name] = by_who[who] = account
                 self._add_profile(account, person)
                 self._note_external(source, account, person)
                 if person.factors:
@@ -152,21 +164,27 @@ class Roster:
 
         # A person keeps a name that a bot has too. Bots of raft-chat's exports are never merged with each other.
         # Older exports of Mattermost list a bot as a person in no team, who is disabled here.
-        bots_by_name = {name: account for name, account in by_name.items() if name not in enabled}
+        bots_by_name = {who[0]: account for who, account in by_who.items() if who not in enabled}
         for source, person in sorted(programs, key=lambda found: found[0] not in self._own):
             known = None if source in self._own else bots_by_name.get(person.name)
             if (source, person.name) not in self.accounts and (account := known or self._register(person, hash_of)):
                 self.accounts[source, person.name] = bots_by_name[person.name] = account
                 self._add_profile(account, person)
 
-    def _enabled_names(self, people: list[tuple[int, Person]]) -> set[str]:
+    def _enabled_people(self, people: list[tuple[int, Person, Who]]) -> set[Who]:
         """Who may log in. If exports disagree, raft-chat's own decides; otherwise one removal is enough."""
-        own = {person.name for source, person in people if source in self._own}
-        deciding = [person for source, person in people if source in self._own or person.name not in own]
-        disabled = {person.name for person in deciding if person.disabled}
-        for name in sorted(disabled & {person.name for _, person in people if not person.disabled}):
-            self._lose("person who is disabled in one of the exports: the account is disabled", name)
-        return {person.name for person in deciding} - disabled
+        own = {who for source, _, who in people if source in self._own}
+        deciding = [(source, person, who) for source, person, who in people if source in self._own or who not in own]
+        listed, later = {(source, who) for source, _, who in people}, self._overlaps.superseded_by
+        described = {source for source, _ in self._staging.items(Team)}
+        disabled = {
+            who
+            for source, person, who in deciding
+            if person.disabled or (later.get(source) in described and (later[source], who) not in listed)
+        }
+        for name, _ in sorted(disabled & {who for _, person, who in people if not person.disabled}):
+            self._lose("person who is disabled in one of the exports, or gone: the account is disabled", name)
+        return {who for _, _, who in deciding} - disabled
 
     def _note_external(self, source: int, account: Account, person: Person) -> None:
         """Whoever is a guest in one export becomes external, which gives the fewest rights."""
@@ -263,7 +281,15 @@ class Roster:
                     "account with only single sign-on: gets no password link, so set up the same provider", account.name
                 )
             code = people.add(account, self._state.profiles.of(id), role, gets_link=not only_signs_on)
-            if code and self._log.refusal_of(reset_links.import_link(id, code)) is not None:
+            if code:
+                self._link_codes[id] = code
+
+    def write_links(self, now_ms: int) -> None:
+        """Call it last: the links are dated on the day of their codes, which is the same on every node."""
+        for id, code in self._link_codes.items():
+            if (made_ms := reset_links.import_code_made_ms(code)) <= now_ms:
+                self._log.time_ms = max(self._log.time_ms, made_ms)
+            if self._log.refusal_of(reset_links.import_link(id, code)) is not None:
                 raise BadExport("two people in the list of people have the same link; delete the list")
 
     def _register(self, person: Person, hash_of: Callable[[str, str], str]) -> Account | None:
@@ -352,17 +378,16 @@ class Roster:
                 members[source, member.room].setdefault(account.id, member)
             else:
                 with_strangers.add((source, member.room))
+        for source, room in self._staging.items(Room):  # Whoever has been removed from a room stays out.
+            if (later := (self._overlaps.superseded_by.get(source, -1), room.ref)) in members:
+                members[source, room.ref] = {id: replace(member) for id, member in members[later].items()}
         with_members = {source for source, _ in members}
         self._settle_defaults(members)
         by_default = {ref: [id for id in found if found[id].by_default] for ref, found in members.items()}
         rooms_to_come = Counter(id for ids in by_default.values() for id in ids)
         with_rooms = {one.id for (source, _), one in self.accounts.items() if source in with_members}
         self._memberships.end_defaults(with_rooms - rooms_to_come.keys())
-        described = {source for source, _ in self._staging.items(Team)}
-        closed = self._closed_teams()
-        # A whole export describes every room. If a description is missing or damaged, the room may be private.
-        rooms = [one for one in self._staging.items(Room) if one[1].kind != "implied" or one[0] not in described]
-        rooms = [one for one in rooms if not one[1].is_reserved]
+        closed, rooms = self._closed_teams(), self._described_rooms()
         # The more accounts are in a room by default, the older it is. In that order, few have to leave a room.
         rooms.sort(key=lambda one: (one[1].kind == "implied", one[0], -len(by_default.get((one[0], one[1].ref), ()))))
         used = dict.fromkeys((source, ref) for source, ref, _ in self._staging.messages_by_room())
@@ -388,6 +413,25 @@ class Roster:
             self._memberships.end_defaults(id for id in by_default.get(ref, ()) if not rooms_to_come[id])
         self._reserved.add_unused()
         self._memberships.leave_other_rooms()
+
+    def _described_rooms(self) -> list[tuple[int, Room]]:
+        """Return the rooms whose readers the exports tell. Any other may be private."""
+        rooms = list(self._staging.items(Room))
+        whole = {source for source, _ in self._staging.items(Team)}
+        hidden = [
+            (source, room) for source, room in rooms if room.is_confidential or room.kind in ("private", "direct")
+        ]
+        refs, names = {(source, room.ref) for source, room in hidden}, {room.name for _, room in hidden}
+        for source, room in rooms:
+            if room.kind == "public" and (source, room.ref) in refs:
+                room.kind = "private"
+        # A whole export describes every room, so a description is missing or damaged.
+        return [
+            (source, room)
+            for source, room in rooms
+            if not room.is_reserved
+            and not (room.kind == "implied" and (source in whole or room.name in names or room.name.startswith("dm-")))
+        ]
 
     def _note_room(self, source: int, key: bytes, room: Room, members: dict[int, Member]) -> None:
         self.keys[source, room.ref] = key
@@ -467,10 +511,11 @@ class Roster:
         elif not is_public:
             alike = self._private[room.name, frozenset(members)]
             for other in alike:
+                is_same = (other[0], source) in self._overlaps.same_chat and other[1] == room.ref
                 if (
                     other[0] != source
                     and other in self.keys
-                    and self._staging.share_a_message(other, (source, room.ref))
+                    and (is_same or self._staging.share_a_message(other, (source, room.ref)))
                 ):
                     return self.keys[other], None
             alike.append((source, room.ref))

@@ -63,6 +63,7 @@ _PAUSE_MAX_S = 120
 _CANVAS = "application/vnd.slack-docs"
 _ABSENT = {"tombstone": DELETED, "hidden_by_limit": "Slack's free plan hides it"}
 """By a file's `mode`."""
+_NOT_PUBLIC = ("is_private", "is_group", "is_im", "is_mpim")
 _OF_BOTS = ("bot_add", "bot_remove", "bot_enable", "bot_disable")
 _ADDED = re.compile(r"/services/(B[A-Z0-9]+)\|([^<>]+)>")
 """In the notice that somebody added, removed, enabled or disabled an integration."""
@@ -82,8 +83,9 @@ _TOKEN = re.compile(r"(?<=[?&]){0}&|[?&]{0}(?!&)".format("(?:t|token)=xoxe-[0-9a
 class SlackReader:
     def __init__(self, exports: Sequence[SlackExport], *, download: bool = False) -> None:
         self._download = download
+        self._recency = {export: export.recency() if len(exports) > 1 else (0, 0) for export in exports}
         # Of equally recent exports, the one named last counts as the newest.
-        self._exports = (sorted(exports, key=SlackExport.recency) if len(exports) > 1 else list(exports))[::-1]
+        self._exports = sorted(exports, key=self._recency.__getitem__)[::-1]
         self._people: dict[str, dict[str, Any]] = {}
         self._rooms: dict[str, tuple[dict[str, Any], str]] = {}
         self._uploads: dict[str, str] = {}
@@ -223,7 +225,7 @@ class SlackReader:
             markdown_of({"text": one, "link_names": True}, self._names, self._links.names) for one in about
         )
         topic, links = self._links.found_in(topic_of(topic, purpose if kind != "direct" else ""))
-        kind = "private" if kind == "public" and room.get("is_private") else kind
+        kind = "private" if kind == "public" and any(map(room.get, _NOT_PUBLIC)) else kind
         # Whoever created a private channel may have left it.
         creator = self._names.get(str(room.get("creator")), "") if kind in ("public", "comments") else ""
         kind = "private" if kind == "comments" else kind
@@ -256,13 +258,19 @@ class SlackReader:
         except ValueError as error:
             yield Loss(UNREADABLE_FILE, f"{self._where(export, name)}: {error}")
             return
-        newer = [each for each in self._exports[: self._exports.index(export)] if each.archive is not export.archive]
+        archives = [each.archive for each in self._exports]
+        recency_s = self._recency[export][0]
+        newer = [
+            one for one, (at_s, _) in self._recency.items() if at_s >= recency_s and one.archive is not export.archive
+        ]
         for number, event in enumerate(events, 1):
             # Without the export's name, so that the report has what several exports share only once.
             where = f"{printable(name)}, message {number}"
             for item in checked(self._event(room, event, where), f"{self._where(export, name)}, message {number}"):
-                if newer and isinstance(item, Message) and any(each.covers(room, float(item.ref)) for each in newer):
-                    item.doubtful_at = printable(f"{name}, ts {item.ref}")
+                if len(archives) > 1 and isinstance(item, Message):
+                    item.archive = archives.index(export.archive)
+                    covering = (each.archive for each in newer if each.covers(room, float(item.ref)))
+                    item.covered_by = sorted(set(map(archives.index, covering)))
                 yield item
 
     def _event(self, room: str, event: dict[str, Any], where: str) -> Iterator[Item]:

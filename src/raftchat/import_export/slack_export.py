@@ -17,6 +17,7 @@ from functools import cached_property
 from typing import Any
 
 from raftchat.import_export.archive import IMPORTABLE, Archive
+from raftchat.import_export.fields import in_lower_case
 from raftchat.import_export.garbled_names import composed, garbled
 from raftchat.import_export.model import MALFORMED, BadExport, printable
 
@@ -71,7 +72,10 @@ class SlackExport:
             raise BadExport(f"{self.archive.path}: {name} is not JSON: {error}") from None
         if type(found) is not list or not all(type(one) is dict and type(one.get("id")) is str for one in found):
             raise BadExport(f"{self.archive.path}: {name} is not a list of objects with an id")
-        return found
+        try:
+            return list(map(in_lower_case, found))
+        except ValueError as error:
+            raise BadExport(f"{self.archive.path}: {name}: {error}") from None
 
     def file_of(self, day: str) -> tuple[str, str] | None:
         """Return the ID and title of the canvas or list, if a file of messages has comments on one."""
@@ -138,7 +142,10 @@ class SlackExport:
             return self._team == other._team
         if self.people and other.people:
             both = self.people.keys() & other.people.keys()
-            return any(self.people[id].get("name") == other.people[id].get("name") for id in both - {"USLACKBOT"})
+            pairs = [(self.people[id], other.people[id]) for id in both - {"USLACKBOT"}]
+            if any("" != _address(one) != _address(two) != "" for one, two in pairs):
+                return False
+            return any(one.get("name") == two.get("name") for one, two in pairs)
         return not {room["id"] for room, _ in self.rooms}.isdisjoint(room["id"] for room, _ in other.rooms)
 
     def recency(self) -> tuple[float, int]:
@@ -215,6 +222,10 @@ def workspaces_in(exports: Sequence[SlackExport]) -> dict[SlackExport, str]:
 
 def _is_of_file(room: dict[str, Any]) -> bool:
     return _string(room.get("name")).startswith("FC:F")
+
+
+def _address(user: dict[str, Any]) -> str:
+    return _string(user["profile"].get("email")).casefold() if type(user.get("profile")) is dict else ""
 
 
 def _organisation(user: dict[str, Any]) -> str:

@@ -9,16 +9,17 @@ from __future__ import annotations
 import os
 import sqlite3
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from itertools import islice
-from typing import Any, TypeVar
+from typing import Any, Literal, NamedTuple, TypeVar
 
 import orjson
 
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import RENDITIONS, SIGNATURE_BYTES, attachment, chosen_by_client, picture_type
 from raftchat.chat.files.sound import sound_of
+from raftchat.common.units import rfc3339
 from raftchat.datadir.file_store import FileStore
 from raftchat.import_export.link_previews import checked_preview
 from raftchat.import_export.model import (
@@ -42,7 +43,7 @@ from raftchat.import_export.model import (
     printable,
 )
 
-LAYOUT = 10
+LAYOUT = 11
 """Of the file. An import that another version began starts again."""
 UNREADABLE_MAX = 50_000
 """Records of one export. With more it is something else, and naming each would take long."""
@@ -58,13 +59,35 @@ CREATE TABLE IF NOT EXISTS messages (
 );
 CREATE TABLE IF NOT EXISTS parents (source INTEGER, room TEXT, ref TEXT, PRIMARY KEY (source, room, ref));
 CREATE TABLE IF NOT EXISTS linked (source INTEGER, room TEXT, ref TEXT, PRIMARY KEY (source, room, ref));
+CREATE TABLE IF NOT EXISTS lacked (
+    source INTEGER, room TEXT, ref TEXT, archive INTEGER, PRIMARY KEY (source, room, ref, archive)
+);
 """
-_PERHAPS_DELETED = "message that a newer export lacks, so it was perhaps deleted: it is kept"
+_SAME_MESSAGE = "messages a JOIN messages b ON a.time_ms = b.time_ms AND a.user = b.user AND a.source != b.source"
 _ONE_MESSAGE = "WHERE source = ? AND room = ? AND ref = ?"
 
 T = TypeVar("T", bound=Item)
 Ref = tuple[int, str, str]
 """The number of an export, a room's `ref`, and a message's."""
+
+
+class Doubtful(NamedTuple):
+    """A message that a later export lacks."""
+
+    source: int
+    room: str
+    ref: str
+    where: str
+
+
+class Shared(NamedTuple):
+    """The messages of equal time and author in a room of one export and a room of another."""
+
+    room: str
+    other_room: str
+    first_ms: int
+    last_ms: int
+    has_same_refs: bool
 
 
 class Staging:
@@ -138,9 +161,9 @@ class Staging:
         row = *ref, message.time_ms, message.user, orjson.dumps(message)
         if self._db.execute("INSERT OR IGNORE INTO messages VALUES (?, ?, ?, ?, ?, ?)", row).rowcount:
             # Readers begin with the newest export, so no newer one has this message.
-            if message.doubtful_at and not self._has(source, Deletion(message.room, message.ref)):
-                self._add(source, reader, Loss(_PERHAPS_DELETED, message.doubtful_at))
+            self._db.executemany("INSERT INTO lacked VALUES (?, ?, ?, ?)", ((*ref, one) for one in message.covered_by))
             return
+        self._db.execute(f"DELETE FROM lacked {_ONE_MESSAGE} AND archive = ?", (*ref, message.archive))
         old = Message(**orjson.loads(self._db.execute(f"SELECT body FROM messages {_ONE_MESSAGE}", ref).fetchone()[0]))
         if old.time_ms != message.time_ms:
             self._add(source, reader, Loss(SAME_ID, where))
@@ -148,10 +171,6 @@ class Staging:
             self._db.execute(
                 f"UPDATE messages SET user = ?, body = ? {_ONE_MESSAGE}", (new.user, orjson.dumps(new), *ref)
             )
-
-    def _has(self, source: int, item: Item) -> bool:
-        query = "SELECT 1 FROM items WHERE kind = ? AND source = ? AND body = ?"
-        return self._db.execute(query, (type(item).__name__, source, orjson.dumps(item))).fetchone() is not None
 
     def _preview(self, source: int, reader: Reader, given: Any, where: str) -> dict[str, Any] | None:
         try:
@@ -210,9 +229,60 @@ class Staging:
         self._db.execute("CREATE INDEX IF NOT EXISTS by_time ON messages (time_ms)")
         self._db.commit()
 
+    def lacked(self) -> list[Doubtful]:
+        """Return the messages that an archive in their `covered_by` lacks."""
+        query = "SELECT DISTINCT source, room, ref, time_ms, user FROM lacked JOIN messages USING (source, room, ref)"
+        return [Doubtful(*row[:3], _where(row[1], *row[3:])) for row in self._db.execute(query)]
+
+    def leave_out(self, messages: Iterable[Doubtful]) -> None:
+        """Hide these messages. That is never committed, so that a repeated import can decide differently."""
+        self._db.executemany(f"DELETE FROM messages {_ONE_MESSAGE}", (each[:3] for each in messages))
+
+    def sources_with_equal_times(self) -> list[tuple[int, int]]:
+        """Return the pairs of exports that may share a message, in both orders."""
+        return self._db.execute(f"SELECT DISTINCT a.source, b.source FROM {_SAME_MESSAGE} ORDER BY 1, 2").fetchall()
+
+    def shared(self, source: int, other: int) -> list[Shared]:
+        same = "total(a.ref = b.ref AND a.ref NOT LIKE 'line %') >= min(count(DISTINCT a.ref), count(DISTINCT b.ref))"
+        columns = f"a.room, b.room, min(a.time_ms), max(a.time_ms), {same}"
+        query = f"SELECT {columns} FROM {_SAME_MESSAGE} WHERE +a.source = ? AND +b.source = ? GROUP BY 1, 2"
+        return [Shared(*row) for row in self._db.execute(query, (source, other))]
+
+    def shared_authors(self) -> dict[tuple[int, int, str], bool]:
+        """For two exports and a name: whether their accounts of that name wrote a message that both have.
+
+        False: only one of them did, because the other was created later.
+        """
+        found = {}
+        query = f"SELECT a.source, b.source, a.user, a.body, b.body FROM {_SAME_MESSAGE}"
+        for source, other, user, *bodies in self._db.execute(query):
+            one, two = map(orjson.loads, bodies)
+            by_account = {not (each["by_namesake"] or each["guest"] or each["hook"]) for each in (one, two)}
+            if one["text"] == two["text"] and True in by_account:
+                found[source, other, user] = found.get((source, other, user), True) and False not in by_account
+        return found
+
+    def only_in(
+        self, room: tuple[int, str], other: tuple[int, str], by: Literal["ref", "time_ms"]
+    ) -> Iterator[tuple[str, int, str]]:
+        """Yield `ref`, time and description of each message in `room` that `other` lacks, compared `by` that."""
+        query = "SELECT {} FROM messages WHERE source = ? AND room = ?"
+        query = f"{query.format('ref, time_ms, user')} AND {by} NOT IN ({query.format(by)})"
+        for ref, time_ms, user in self._db.execute(query, (*room, *other)):
+            yield ref, time_ms, _where(room[1], time_ms, user)
+
+    def refs(self, source: int) -> Iterator[str]:
+        return (ref for (ref,) in self._db.execute("SELECT ref FROM messages WHERE source = ?", (source,)))
+
+    def span_ms(self, source: int) -> tuple[int, int]:
+        """Return the times of an export's first and last message."""
+        query = "SELECT min(time_ms), max(time_ms) FROM messages WHERE source = ?"
+        first_ms, last_ms = self._db.execute(query, (source,)).fetchone()
+        return first_ms, last_ms
+
     def forget_records(self) -> None:
         """Make the next run read the exports again. It finds the files that are stored, so it downloads none twice."""
-        for table in ("progress", "items", "messages", "parents", "linked"):
+        for table in ("progress", "items", "messages", "parents", "linked", "lacked"):
             self._db.execute(f"DELETE FROM {table}")
         self._db.commit()
 
@@ -267,6 +337,10 @@ class Staging:
         query = "SELECT count(*), total(length(body)), min(time_ms) FROM messages"
         count, size_bytes, first_ms = self._db.execute(query).fetchone()
         return count, int(size_bytes), first_ms or 1
+
+
+def _where(room: str, time_ms: int, user: str) -> str:
+    return f"{room}, {rfc3339(time_ms).decode()}, {user}"
 
 
 def _is_hidden(file: dict[str, Any]) -> bool:

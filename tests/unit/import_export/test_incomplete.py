@@ -1,4 +1,4 @@
-"""An import that loses messages or files says so in its last line, and `--strict` refuses it."""
+"""An import that loses messages or files is refused, unless that is allowed, and says so in its last line."""
 
 from functools import partial
 
@@ -31,10 +31,13 @@ def run(tmp_path, monkeypatch):
     return run
 
 
-def test_last_line_counts_what_is_lost_and_the_exit_code_stays_0(tmp_path, run):
+def test_last_line_counts_what_an_allowed_incomplete_import_has_lost(tmp_path, run):
     files = [{"id": "F1", "name": "a"}, {"id": "F2", "name": "b"}, {"id": "F3", "mode": "tombstone"}]
     events = said(1, "kept", files=files), {"text": "no time"}, said(10**10, "future")
-    code, lines = run(*slack(tmp_path, *events, more=BROKEN | {"general/old/2020-09-12.json": [said(0, "astray")]}))
+    code, lines = run(
+        *slack(tmp_path, *events, more=BROKEN | {"general/old/2020-09-12.json": [said(0, "astray")]}),
+        "--allow-incomplete",
+    )
     lost = "2 files of messages, 1 unreadable record, 1 message, 2 attached files"
     assert (code, lines[-1]) == (0, f"incomplete: the import has lost {lost}; see {tmp_path}/data/import-report.txt")
 
@@ -46,16 +49,16 @@ def test_strict_import_passes_if_only_settings_notices_and_deleted_files_are_lef
 
 
 @pytest.mark.slow
-def test_strict_import_exits_with_4_and_leaves_no_chat_until_it_is_run_without_strict(tmp_path, run, caplog):
+def test_incomplete_import_exits_with_4_and_leaves_no_chat_until_it_is_allowed(tmp_path, run, caplog):
     caplog.set_level("INFO", importing.log.name)
     source = slack(tmp_path, said(1, "kept"), more=BROKEN)
     for _ in range(2):
-        code, lines = run(*source, "--strict")
+        code, lines = run(*source)
         assert (code, "nothing was imported: it would lose 1 file of messages;" in lines[-1]) == (4, True)
         assert "general/2020-09-14.json" in (tmp_path / "data/import-report.txt").read_text()
-        with pytest.raises(StorageError, match="refused by --strict"):
+        with pytest.raises(StorageError, match="was incomplete"):
             identity.load(str(tmp_path / "data"))
-    code, lines = run(*source)
+    code, lines = run(*source, "--allow-incomplete")
     assert (code, "imported: 3 people, 1 rooms, 1 messages, 0 files" in lines) == (0, True)
     assert ("Going on" in caplog.text, "interrupted" in caplog.text) == (True, False)
 

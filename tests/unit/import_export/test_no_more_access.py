@@ -291,14 +291,14 @@ def test_thread_without_its_first_message_stays_one_thread(team, why, move):
 
 
 @pytest.mark.slow
-def test_older_export_gives_a_thread_its_first_message_back(team, tmp_path):
+def test_older_export_gives_a_thread_its_first_message_back_if_asked(team, tmp_path):
     root = team.post("ada")
     team.post("bob", ReplyTo=root, Thread=root)
     older = exported(tmp_path / "old").rename(tmp_path / "older.jsonl")
     (tmp_path / "old-outNone").rmdir()
     team.post("cyd", ReplyTo=root, Thread=root)
     team.expire(b"a", 1)
-    out = Outcome(tmp_path, ("jsonl", str(exported(tmp_path / "old"))), ("jsonl", str(older)))
+    out = Outcome(tmp_path, ("jsonl", str(exported(tmp_path / "old"))), ("jsonl", str(older)), keeps_deleted=True)
     assert out.column("Thread") == [None, *[out.messages[0]["ID"]] * 2]
 
 

@@ -155,11 +155,11 @@ def test_a_room_without_a_line_is_private_for_its_last_author(tmp_path, kind, ex
 
 
 @pytest.mark.slow
-def test_the_exit_code_is_1_if_a_room_with_messages_cannot_be_made(tmp_path, monkeypatch):
+def test_import_is_refused_if_a_room_with_messages_cannot_be_made(tmp_path, monkeypatch):
     monkeypatch.setattr(output, "setup_logging", lambda name: None)
     path = lines(tmp_path / "a.jsonl", {"Export": 1}, plain("nobody", 1))
     result = CliRunner().invoke(import_, ["jsonl", path, "--data-dir", str(tmp_path / "data")])
-    assert (result.exit_code, "1 messages were left out" in result.output) == (1, True)
+    assert (result.exit_code, "it would lose 1 message;" in result.output) == (4, True)
 
 
 def test_the_report_names_the_texts_of_a_profile_that_stay_behind(tmp_path):

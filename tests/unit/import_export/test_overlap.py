@@ -116,7 +116,7 @@ def test_two_mattermost_exports_give_each_message_once(tmp_path):
     root = post(1, "@yan :tada: now", edit_at=1_600_000_002_000, reactions=[{"user": "yan", "emoji_name": "eyes"}])
     later = [*EXPORT[:9], line("post", team="a", channel="town-square", **root, replies=[post(20, "later")])]
     paths = lines(tmp_path / "a.jsonl", *EXPORT), lines(tmp_path / "b.jsonl", *later, *EXPORT[10:])
-    out = Outcome(tmp_path, *(("mattermost", path) for path in paths))
+    out = Outcome(tmp_path, *(("mattermost", path) for path in paths), keeps_deleted=True)
     assert out.column("Message")[:1] + out.column("Message")[2:] == ["@yan 🎉 now", "up", "hi", "bye", "late", "later"]
     assert (out.messages[0]["Replies"], len(out.messages[0]["Reactions"])) == (3, 2)
 
@@ -133,7 +133,7 @@ def test_private_rooms_of_unrelated_exports_stay_apart_if_their_members_differ(t
 
 @pytest.mark.slow
 @BOTH_ORDERS
-def test_report_names_the_messages_that_a_newer_export_should_have_but_lacks(tmp_path, order):
+def test_messages_that_a_newer_export_should_have_but_lacks_are_left_out_and_reported(tmp_path, order):
     spring = {
         "groups.json": [BOARD],
         "general/2020-02-01.json": [said(1, "too old"), said(3, "regretted"), said(4, "buried"), said(5, "shared")],
@@ -144,8 +144,8 @@ def test_report_names_the_messages_that_a_newer_export_should_have_but_lacks(tmp
         "general/2020-03-01.json": [said(9, "last")],
     }
     out = Outcome(tmp_path, *[export(tmp_path, "spring", spring), export(tmp_path, "summer", summer)][::order])
-    assert reported(out, "perhaps deleted") == [f"general/2020-02-01.json, ts {ts(3)}"]
-    assert "regretted" in out.column("Message")
+    assert reported(out, "deleted message") == ["C1, 2020-09-13T12:26:43.123Z, zoe"]
+    assert out.column("Message") == ["too old", "first", "shared", "not exported again", "last"]
 
 
 @pytest.mark.slow
@@ -153,4 +153,4 @@ def test_message_after_the_end_of_a_newer_export_is_not_reported_as_perhaps_dele
     users = [user | {"updated": 1_700_000_000} for user in USERS]
     newer = export(tmp_path, "spring", {"users.json": users, "general/2020-02-01.json": [said(1, "spring")]})
     out = Outcome(tmp_path, newer, export(tmp_path, "summer", {"general/2020-07-01.json": [said(2, "summer")]}))
-    assert (out.column("Message"), reported(out, "perhaps deleted")) == (["spring", "summer"], [])
+    assert (out.column("Message"), reported(out, "deleted")) == (["spring", "summer"], [])

@@ -148,6 +148,11 @@ def import_code_expires_ms(code: str) -> int:
     return int(found[1]) * _DAY_MS
 
 
+def import_code_made_ms(code: str) -> int:
+    """Return the beginning of the day, in UTC, on which the code was made. Raises as `import_code_expires_ms`."""
+    return import_code_expires_ms(code) - (1 + IMPORT_LIFETIME_DAYS) * _DAY_MS
+
+
 def import_link(account: int, code: str) -> Command:
     """Raises as `import_code_expires_ms`."""
     return create_link(account, code, import_code_expires_ms(code), By(LOCAL_ADMIN, IMPORT_ADDRESS))
