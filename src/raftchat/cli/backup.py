@@ -15,7 +15,7 @@ import click
 import xxhash
 
 from raftchat._log import CorruptLog
-from raftchat.backup import rotation, uploaded_files
+from raftchat.backup import rotation
 from raftchat.backup.backup import Backup, OnProgress
 from raftchat.backup.backup import backup as make_backup
 from raftchat.backup.bucket_files import Reliance
@@ -44,7 +44,7 @@ Examples:
   raft-chat backup /var/backups/raft-chat-monday --data-dir /var/lib/raft-chat
   raft-chat backup ./monday --id 1               copy ./raft-chat-1
   raft-chat backup ./nightly --keep 7            add one, remove the oldest
-  raft-chat verify ./monday                      check every byte
+  raft-chat verify ./monday                      check every byte again
   raft-chat restore ./monday --data-dir ./new    create a new cluster from it
 
 On the same file system, immutable files become hard links, which take no time and no space. Then copy the backup to
@@ -63,7 +63,7 @@ Exit codes: 0 done, 1 done but perhaps stale, or --after-backup failed, 2 wrong 
 @click.option(
     "--keep",
     type=Number(1),
-    help="Make DEST a folder of dated backups: add one, verify it, and make it DEST/latest too. Then remove all but "
+    help="Make DEST a folder of dated backups: add one, and make it DEST/latest too. Then remove all but "
     "this many. Backups of another cluster, or from before a restore, are never removed. A node that has lost its "
     "data replaces no backup.",
 )
@@ -82,7 +82,7 @@ def backup(
     after_backup_timeout_ms: int,
     node_config: str | None,
 ) -> None:
-    """Copy a node's directory to DEST, which must be empty or not exist yet. The node may be running.
+    """Copy a node's directory to DEST, which must be empty or new, and verify the copy. The node may be running.
 
     The copy holds everything that was acknowledged before it began. If a running node cannot confirm that with its
     leader, the copy counts as stale, and replaces no good backup.
@@ -157,11 +157,7 @@ class BackupRun:
         """Make the backup, and return its path. It is safe from rotation until `holding` is closed."""
         is_fresh = freshness.is_fresh(self.source)
         if keep is None:
-            self._report(destination, self._copy(destination), is_stale=is_fresh is False)
-            files = uploaded_files.copied_files(destination)
-            self._report_bucket(files.in_bucket)
-            if files.missing:
-                output.echo(f"files missing: {len(files.missing)} ({uploaded_files.COPY_AGAIN})", is_bad=True)
+            self._make_single(destination, is_stale=is_fresh is False)
         else:
             destination = self._add_to_folder(Path(destination), keep, holding, is_stale=is_fresh is False)
         if is_fresh is None:
@@ -177,10 +173,26 @@ class BackupRun:
             )
         return destination
 
+    def _make_single(self, destination: str, *, is_stale: bool) -> None:
+        made = self._copy(destination)
+        report = self._verify(destination, "The backup is kept, but damaged")
+        self._report(destination, made, is_stale=is_stale)
+        self._report_bucket(report.in_bucket)
+        self._require_files(report, None if is_stale else destination)
+
+    def _require_files(self, report: Report, path: str | None) -> None:
+        """`path`: as in `_FilesMissing`."""
+        if lacking := _findings(report):
+            raise _FilesMissing(
+                path,
+                f"The new backup is kept, but uploaded files are missing or damaged in it: {len(lacking)}. "
+                f"Run `raft-chat verify {shlex.quote(self.source)}`",
+            )
+
     def _add_to_folder(self, folder: Path, keep: int, holding: ExitStack, *, is_stale: bool) -> str:
         with rotation.staged(self.source, folder) as new:
             made = self._copy(str(new), str(folder / rotation.LATEST))
-            report = self._verify(str(new))
+            report = self._verify(str(new), "The new backup is discarded, and the older ones stay")
             lacking = [os.path.basename(fault.path) for fault in _findings(report)]
             now, spared = datetime.now(UTC), rotation.with_lost_entries(new)
             is_set_back = not is_stale and rotation.is_set_back(new)
@@ -203,12 +215,7 @@ class BackupRun:
                 f"The backup is kept, but replaces none: this node lacks the chat that {latest} has. If the node has "
                 f"lost its data, `raft-chat restore` that backup. If its present chat is meant, move {latest} away",
             )
-        if lacking:
-            raise _FilesMissing(
-                None if is_stale else str(path),
-                f"The new backup is kept, but uploaded files are missing or damaged in it: {len(lacking)}. "
-                f"Run `raft-chat verify {shlex.quote(self.source)}`",
-            )
+        self._require_files(report, None if is_stale else str(path))
         return str(path)
 
     def _check_keep(self, newest: Path, keep: int, relied: Reliance | None) -> Rotation | None:
@@ -238,7 +245,7 @@ class BackupRun:
             self.say(f"{path}: damaged index, left out of the backup. No message is lost: a node rebuilds it")
         return made
 
-    def _verify(self, copy: str) -> Report:
+    def _verify(self, copy: str, if_damaged: str) -> Report:
         """Returns despite faults of uploaded files. One that is lost for good must not stop all further backups."""
         with self.progress("Verifying the backup") as on_progress:
             report = verify(copy, on_progress, oldest_message)
@@ -247,8 +254,7 @@ class BackupRun:
         if faults := [fault for fault in found if Path(fault.path).parent != uploads]:
             raise NodeFailed(
                 CORRUPT if report.corrupt else CANNOT_START,
-                f"The new backup is discarded, and the older ones stay: {faults[0]}. "
-                f"Run `raft-chat verify {shlex.quote(self.source)}`",
+                f"{if_damaged}: {faults[0]}. Run `raft-chat verify {shlex.quote(self.source)}`",
             )
         return report
 

@@ -132,7 +132,8 @@ def test_a_lost_file_ends_no_backups_and_its_last_copy_stays(node: DataDir, fold
     assert b"--after-backup has succeeded" in done.stdout
     assert (done.returncode, b"is kept" in done.stderr) == (4, True)
     assert [verify(str(path)).last_index for path in sorted(folder.glob("*Z"))] == [3, 4]
-    assert b"files missing: 1" in subprocess.check_output([*command, tmp_path / "single"])
+    single = subprocess.run([*command, tmp_path / "single"], capture_output=True)
+    assert (single.returncode, b"missing or damaged in it: 1" in single.stderr) == (4, True)
 
 
 @pytest.mark.slow
@@ -146,6 +147,8 @@ def test_a_damaged_backup_replaces_none(node: DataDir, folder: Path) -> None:
     assert done.returncode == 4
     assert b"the older ones stay" in done.stderr
     assert {path.name for path in folder.iterdir()} == {".lock", "2020-01-01T000000Z", "latest"}
+    single = CliRunner().invoke(main, ["backup", str(folder.with_name("single")), "--data-dir", str(node.path)])
+    assert (single.exit_code, "is kept, but damaged" in single.output) == (4, True)
 
 
 @pytest.mark.slow
