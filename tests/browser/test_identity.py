@@ -123,7 +123,7 @@ def test_after_a_reset_the_owner_gets_in_by_password_and_passkey_and_sorts_out_t
     expect(page.get_by_label("Code")).to_be_focused()
     page.get_by_role("button", name="Log in with a passkey").click()
     expect(page.locator("#grants-suspended li")).to_have_count(2)
-    page.set_viewport_size(PHONE)
+    page.set_viewport_size(PHONE["viewport"])
     looks_right(page)
     page.get_by_role("button", name='Confirm Incoming hook "Builds"').click()
     expect(page.locator("#grants-list li")).to_have_count(1)

@@ -29,7 +29,7 @@ declare("reset_link_invalid", Kind(403, False, "This link is incomplete, used or
 declare("reset_link_expired", Kind(403, False, "This link has expired. Ask an administrator for a new one."))
 declare(
     "passkey_suspended",
-    Kind(401, False, "The account's password was reset. Log in with the new one, and this passkey as second factor."),
+    Kind(401, False, "The password was reset. Give the new password first, and then this passkey as second factor."),
 )
 declare(
     "passwords_off",
