@@ -158,8 +158,7 @@ async def _revocation(services: Services, caller: Caller, by: By | None, kind: G
             if by is None and not (account := state.accounts.by_id[id]).is_admin:
                 if not may_use_password(services, account):
                     raise Problem("passwords_off", "Sign-on is your only way in. Ask an administrator for a link.")
-                # A leaver could keep the account, with its password. But a suspended sign-on may be a thief's.
-                if services.config.oidc_disable_leavers and not state.suspensions.has(GrantKind.SIGN_ON, id):
+                if services.config.oidc_disable_leavers:  # Or a leaver could keep the account, with its password.
                     raise Problem("admin_only", "With --oidc-disable-leavers, only administrators unlink a sign-on.")
                 if id in state.lapses.lapsed:
                     raise Problem("admin_only", "Single sign-on no longer admits you. Ask an administrator.")

@@ -190,6 +190,13 @@ def test_member_with_a_password_cannot_escape_by_unlinking(new_company: NewCompa
     assert (account in office.state.sign_on.identities) == is_on
 
 
+def test_member_cannot_escape_by_unlinking_a_sign_on_that_a_reset_has_suspended(new_company: NewCompany) -> None:
+    company, credentials = new_company(), {"User": "ann", "Password": "correct horse"}
+    company.ada.put("/users/ann/password", json={"Password": credentials["Password"]}).raise_for_status()
+    account = company.ann.post("/login", json=credentials).json()["ID"]
+    assert code_of(company.ann.delete(f"/team/grants/sign-on-{account}")) == "admin_only"
+
+
 def test_short_refusal_logs_nobody_out(new_company: NewCompany) -> None:
     company = new_company()
     token = company.provider.refresh_tokens.pop("ann")
