@@ -40,6 +40,8 @@ const COMPLETE = {
     t("Single sign-on failed. An administrator can find the reason in the server’s log.")),
   sign_on_not_admitted: t("Your group or email domain has no access to this chat."),
   sign_on_other_person: t("You are logged in to your login provider as someone else."),
+  sign_on_invite_required: t("This chat is only for invited people. Ask an administrator for an invite link, and sign on from there."),
+  sign_on_suspended: t("Your account was reset. Log in with the new password and confirm your sign-on, or ask an administrator for a reset link."),
   sign_on_external: t("External people cannot get a member’s account through single sign-on."),
 
   setup_invalid: t("This is not this chat’s setup link. Each server writes the link to its log when it starts."),

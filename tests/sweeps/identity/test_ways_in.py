@@ -60,6 +60,7 @@ def test_these_modules_begin_sessions():
     assert found == {
         *("chat/accounts/account_commands.py", "chat/accounts/reset_links.py", "chat/accounts/sign_on.py"),
         *("chat/accounts/assistants.py", "chat/bots/bots.py", "import_export/memberships.py"),
+        "chat/accounts/suspensions.py",  # Only of bots.
         *("server/core/actions/login.py", "server/drivers/oidc/login.py", "server/drivers/routes/sessions.py"),
     }
 
@@ -105,7 +106,9 @@ def test_a_reset_link_works_with_the_factor_and_keeps_it(company, kind):
     assert company.refusal("bob") == "code_required"
 
 
-def test_a_password_that_an_administrator_sets_keeps_the_factor(company):
+@pytest.mark.parametrize("level", [4, 7])
+def test_a_password_that_an_administrator_sets_keeps_the_factor(new_company, level):
+    company = new_company(level=level)
     company.add_app(company.bob)
     company.must("PUT", "/users/bob/password", company.ada, PROOF)
     assert company.refusal("bob") == "code_required"
@@ -132,8 +135,9 @@ def test_connecting_sign_on_needs_a_fresh_proof_and_tells_the_owner(company):
     assert "Single sign-on as" in company.alerts(company.bob)[0]
 
 
-def test_sign_on_goes_on_working_with_a_factor_and_under_the_rule(company):
+def test_sign_on_goes_on_working_with_a_factor_and_under_the_rule(new_company):
     """Rocket.Chat#42068"""
+    company = new_company(oidc_allow_everybody=True)
     office, browser = company.office, company.office.browser()
     browser.post("/login", json={"User": "bob", **PROOF})
     office.sign_on(browser, "b0b", {"Purpose": "link"})

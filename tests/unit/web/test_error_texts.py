@@ -20,6 +20,8 @@ UNREACHABLE = {
     "the page fetches a download at once": "download_not_found",
     "only for API tokens": "token_read_only room_forbidden",
     "only if two random tokens are equal": "token_in_use",
+    "the page names the rooms first, and then consents": "has_sole_rooms",
+    "only for the programs that post to a hook": "hook_suspended",
     "only for assistants": "file_not_shown",
     "only for bots": "bots_only answer_open answer_ended too_many_answers",
     "only for the senders of hooks": "channel_is_person",
