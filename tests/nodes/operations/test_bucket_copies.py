@@ -215,6 +215,22 @@ def test_a_node_that_is_left_on_the_old_store_is_told_and_uploads_nothing_as_lea
         wait_for("health", lambda: not admin.health()["Problems"])
 
 
+def test_the_hint_about_versions_stays_after_versioning_is_suspended(weed, real_store, new_cluster):
+    def has_hint_after_a_renewal():
+        before = objects.marker()
+        wait_for("a new marker", lambda: objects.marker() != before)
+        return "bucket_versioned" in [each["Code"] for each in admin.health()["Hints"]]
+
+    cluster = with_bucket(new_cluster(1, *BUCKET_FLAGS), real_store)
+    admin, objects = Admin(cluster), BucketObjects(real_store.config())
+    assert not has_hint_after_a_renewal()
+    weed.set_versioning("Enabled")
+    wait_for("the hint", has_hint_after_a_renewal)
+    weed.set_versioning("Suspended")
+    restart(cluster[1])
+    assert (objects.has_versions(), has_hint_after_a_renewal(), has_hint_after_a_renewal()) == (True, True, True)
+
+
 def test_another_teams_prefix_is_refused_and_stays_as_it_is(new_cluster, store):
     first, second = (with_bucket(new_cluster(1, *BUCKET_FLAGS), store) for _ in range(2))
     with Person(first.start()[1]) as ada:

@@ -60,12 +60,18 @@ class SeaweedFS:
         time.sleep(1.5)  # Soon after its start, one write takes 20 s.
         wait_for("SeaweedFS", self._takes_objects, 90, 0.5)
 
+    def set_versioning(self, status: str) -> None:
+        body = f"<VersioningConfiguration><Status>{status}</Status></VersioningConfiguration>"
+        assert self._put_bucket("?versioning=", "--fail", "--data", body) == 0
+
+    def _put_bucket(self, query: str = "", *arguments: str) -> int:
+        signed = ["--aws-sigv4", "aws:amz:us-east-1:s3", "-u", f"{KEY_ID}:{SECRET}", "--noproxy", "*"]
+        command = ["curl", "-so/dev/null", "-m20", *signed, "-XPUT", "-Hx-amz-content-sha256:UNSIGNED-PAYLOAD"]
+        return subprocess.run([*command, *arguments, f"http://127.0.0.1:{PORT}/{BUCKET}{query}"]).returncode
+
     def _takes_objects(self) -> bool:
         url, keys = f"http://127.0.0.1:{PORT}/{BUCKET}", self._directory / "keys"
-        signed = ["--aws-sigv4", "aws:amz:us-east-1:s3", "-u", f"{KEY_ID}:{SECRET}", "--noproxy", "*"]
-        subprocess.run(
-            ["curl", "-so/dev/null", "-m20", *signed, "-XPUT", "-Hx-amz-content-sha256:UNSIGNED-PAYLOAD", url]
-        )
+        self._put_bucket()
         keys.write_text(KEYS)
         with suppress(BucketFailed):
             BucketObjects(Config(files_bucket=f"{url}/ready", files_bucket_keys=str(keys))).mark(ABSENT)
