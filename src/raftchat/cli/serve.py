@@ -355,6 +355,16 @@ def _check_options(
     return _CheckedOptions(own, join, data_dir, workers, config, tls, peer_files, security, log_format, log_level)
 
 
+def check_combination(values: dict[str, Any]) -> None:
+    """Raise UsageError for options that do not go together. `values`: as in a TOML file, by their parameters' names."""
+    ctx = serve.make_context("serve", [], default_map=values)
+    given = settings_of(with_domain(ctx.params, typed_values(ctx)))
+    _tls_files(given["tls_cert"], given["tls_key"])
+    peer_files_of(given["cluster"], None, given["peer_cert"], given["peer_key"], given["peer_ca"])
+    timing = given["election_timeout"], given["heartbeat_interval"], given["request_timeout"]
+    _config(*timing, **{name: given[name] for name in ("segment_size_bytes", "files_keep_ms")})
+
+
 def _check_start(options: _CheckedOptions) -> None:
     """Carry out --check: print the version if the node could start. Raises NodeFailed."""
     from raftchat.cli import start_check  # Imported late: it would delay every start.

@@ -28,7 +28,7 @@ from raftchat.cli.join_options import (
 )
 from raftchat.cli.joining import Join
 from raftchat.cli.param_types import GivenPath
-from raftchat.cli.serve import check_id
+from raftchat.cli.serve import check_combination, check_id
 from raftchat.cli.settings import SECRET_OPTION
 from raftchat.common import text_files
 from raftchat.console.exits import NodeFailed
@@ -105,6 +105,8 @@ def install(dry_run: bool, **given: str | bool | None) -> None:
             own_key = [Path(named["cluster-key-file"])] if "cluster-key-file" in named else []
             secrets |= service_files.make_readable(options, [*secrets, *own_key])
             named = {name: options[name] for name in named}
+        if token is None:
+            _refuse_new_conflict(stored, options)
         if token is not None:
             refuse_with_token(list(named))
             if (join := _join(token, peer_url, options["data-dir"], dry_run=dry_run)) is not None:
@@ -191,6 +193,22 @@ def _check(options: dict[str, Any]) -> None:
     defaults = {name: NODE_OPTIONS[name].default for name in ("id", "cluster")}
     values = {name: NODE_OPTIONS[name].type_cast_value(context, value) for name, value in (defaults | options).items()}
     check_id(values["id"], values["cluster"])
+
+
+def _refuse_new_conflict(stored: dict[str, Any], options: dict[str, Any]) -> None:
+    """Refuse options that do not go together. If the stored ones already do not, a drop-in may have the rest."""
+
+    def check(values: dict[str, Any]) -> None:
+        check_combination({str(NODE_OPTIONS[name].name): value for name, value in values.items()})
+
+    try:
+        check(stored)
+    except click.UsageError:
+        return
+    try:
+        check(options)
+    except click.UsageError as error:
+        raise click.UsageError(error.message) from None  # With this command's usage, not that of `serve`.
 
 
 def _dns_command_files(named: dict[str, Any], *, dry_run: bool) -> dict[Path, bytes]:

@@ -58,3 +58,20 @@ def test_a_secret_of_a_configuration_that_root_has_copied_is_given_to_the_servic
     systemd.CONFIG.write_text(f'outgoing-proxy-login-file = "{(login := file_in(systemd.CONFIG.parent))}"\n')
     assert f"Wrote {login}" in invoke("service install --id 1").output
     assert options_of_the_node()["outgoing_proxy_login_file"] == str(login)
+
+
+@pytest.mark.parametrize(
+    ("flags", "said"),
+    [
+        ("--oidc-issuer https://id.example.org", "also needs"),
+        ("--tls-cert FILE", "go together"),
+        ("--peer-ca FILE", "are for https://"),
+        ("--request-timeout 1s", "election timeouts"),
+        ("--domain chat.example.org --port 443", "choose another --port"),
+    ],
+)
+def test_options_with_which_the_node_would_not_start_are_refused(home, flags, said):
+    invoke("service install")
+    before = systemd.CONFIG.read_text()
+    assert said in invoke(f"service install {flags.replace('FILE', str(file_in(home, 0o644)))}", 2).output
+    assert systemd.CONFIG.read_text() == before
