@@ -8,12 +8,14 @@ from __future__ import annotations
 import time
 from contextlib import closing, suppress
 from dataclasses import replace
+from functools import partial
 
 import click
 
 from raftchat.config import Config
 from raftchat.console.exits import CANNOT_START, NodeFailed
 from raftchat.datadir import saved_options
+from raftchat.datadir.errors import StorageError
 
 _PREFIX = "initial_"
 """Turns a field of `Policy` into that of its option in `Config`."""
@@ -42,21 +44,26 @@ def _in_force(config: Config, data_dir: str, flags: dict[str, str]) -> tuple[tup
 
     if (state := state_in(data_dir)) is None:
         return ()  # The start reports the damage.
-    present = state.policies.cluster or Policy()
+    present, named = state.policies.cluster or Policy(), " and ".join(flags.values())
     wanted = replace(present, **{field: getattr(config, _PREFIX + field) for field in flags})
-    copy, now_ms, size = Copy(data_dir), time.time_ns() // 1_000_000, config.record_size_max_bytes
-    best = next(copy.candidates())
-    with closing(_log.LogReader(copy.log_directory)) as reader:
-        for segment in (*best.base, *best.tail):
-            reader.add_segment(segment.sequence, segment.base_index, segment.revision)
-        before, after = (
-            retention.plan(state, reader, now_ms, cluster=each, rooms=state.policies.rooms, record_size_max_bytes=size)
-            for each in (present, wanted)
-        )
+    now_ms, size = time.time_ns() // 1_000_000, config.record_size_max_bytes
+    try:
+        best = next((copy := Copy(data_dir)).candidates())
+        with closing(_log.LogReader(copy.log_directory)) as reader:
+            for segment in (*best.base, *best.tail):
+                reader.add_segment(segment.sequence, segment.base_index, segment.revision)
+            plan = partial(
+                retention.plan, state, reader, now_ms, rooms=state.policies.rooms, record_size_max_bytes=size
+            )
+            before, after = plan(cluster=present), plan(cluster=wanted)
+    except (_log.LogError, StorageError, OSError, StopIteration) as error:
+        raise NodeFailed(
+            CANNOT_START, f"the new {named} cannot be checked: {error}. Start the node as before"
+        ) from None
     if (lost := after.messages - before.messages) > 0:
         raise NodeFailed(
             CANNOT_START,
-            f"the new {' and '.join(flags.values())} would remove {lost} messages for good. Start the node as before. "
+            f"the new {named} would remove {lost} messages for good. Start the node as before. "
             "If that loss is meant, then set the limit under Team settings › Retention, or by PUT /retention",
         )
     return tuple((field, getattr(present, field)) for field in flags)

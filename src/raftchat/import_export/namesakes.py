@@ -29,7 +29,8 @@ def number_namesakes(
             if _differ(first, person):
                 raise BadExport(f"an export has two people called {person.name}, with different addresses; rename one")
     shared = staging.shared_authors() if any(len(each) > 1 for each in by_name.values()) else {}
-    numbers, doubtful = {}, []
+    numbers: dict[tuple[int, str], int] = {}
+    doubtful: list[str] = []
     for name, people in by_name.items():
         groups: list[list[int]] = []
         for source, person in people.items():

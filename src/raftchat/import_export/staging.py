@@ -232,7 +232,9 @@ class Staging:
     def lacked(self) -> list[Doubtful]:
         """Return the messages that an archive in their `covered_by` lacks."""
         query = "SELECT DISTINCT source, room, ref, time_ms, user FROM lacked JOIN messages USING (source, room, ref)"
-        return [Doubtful(*row[:3], _where(row[1], *row[3:])) for row in self._db.execute(query)]
+        return [
+            Doubtful(source, room, ref, _where(room, *rest)) for source, room, ref, *rest in self._db.execute(query)
+        ]
 
     def leave_out(self, messages: Iterable[Doubtful]) -> None:
         """Hide these messages. That is never committed, so that a repeated import can decide differently."""
@@ -253,7 +255,7 @@ class Staging:
 
         False: only one of them did, because the other was created later.
         """
-        found = {}
+        found: dict[tuple[int, int, str], bool] = {}
         query = f"SELECT a.source, b.source, a.user, a.body, b.body FROM {_SAME_MESSAGE}"
         for source, other, user, *bodies in self._db.execute(query):
             one, two = map(orjson.loads, bodies)
