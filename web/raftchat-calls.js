@@ -994,7 +994,7 @@ export class Calls {
     return this.#call("GET", retentionPath(room));
   }
 
-  /** @param {object} policy Such as { MaxAge: "30d" }. @param {{ room?: string, dryRun?: boolean }} [options] */
+  /** @param {object} policy Such as { MaxAge: "30d" }. Other limits stay; null removes one. @param {{ room?: string, dryRun?: boolean }} [options] */
   setRetention(policy, { room, dryRun } = {}) {
     return this.#call("PUT", retentionPath(room), policy, { dry_run: dryRun });
   }

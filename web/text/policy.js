@@ -28,8 +28,7 @@ const MAX_AGE = { name: "MaxAge", label: /* Translators: A field for a number of
 const AMOUNTS = [
   { name: "MaxMessages", label: t("Message limit"), kind: COUNT, empty: t("No limit") },
   { name: "MaxBytes", label: t("Storage limit"), kind: SIZE, empty: t("No limit") },
-  // Older nodes refuse this member, so it is sent only with a value.
-  { name: "MaxFileBytes", label: t("Space for files"), kind: SIZE, empty: t("No limit"), optional: true },
+  { name: "MaxFileBytes", label: t("Space for files"), kind: SIZE, empty: t("No limit") },
 ];
 export const ROOM_LIMITS = [{ ...MAX_AGE, empty: t("Default") }, ...AMOUNTS];
 export const CLUSTER_LIMITS = [
@@ -48,7 +47,7 @@ export function toField({ kind }, value = null) {
   return { text: value === null ? "" : String(amount / kind.units[unit]), unit, units };
 }
 
-// { value } for the server, or { error } for the person. Empty is null: a missing member would get a default.
+// { value } for the server, or { error } for the person. Empty is null, which removes the limit.
 export function fromField({ kind, allowsZero }, { text, unit }) {
   const digits = text.normalize("NFKC").trim().replace(/[٠-٩۰-۹]/g, (digit) => digit.charCodeAt(0) % 16).replace("٫", ".");
   if (!digits) return { value: null };

@@ -15,6 +15,7 @@ export class PolicyForm {
   fields = {}; // name → { text, unit, units }
   preview = null; // the answer of a dry run
   #options;
+  #stored = {}; // name → the value that the field was filled with
   #turn = 0;
 
   // api: policy(), tryPolicy(policy), setPolicy(policy), tryRemoval(), removePolicy().
@@ -28,7 +29,10 @@ export class PolicyForm {
   #fill(policy) {
     this.loaded = Boolean(policy);
     this.preview = null;
-    for (const limit of this.#options.limits) this.fields[limit.name] = toField(limit, policy?.[limit.name]);
+    for (const limit of this.#options.limits) {
+      this.fields[limit.name] = toField(limit, policy?.[limit.name]);
+      this.#stored[limit.name] = fromField(limit, this.fields[limit.name]).value;
+    }
   }
 
   // Starts over with a stored policy, or with null. Whatever is under way is dropped.
@@ -62,7 +66,8 @@ export class PolicyForm {
     const [policy, errors] = [{}, {}];
     for (const limit of this.#options.limits) {
       ({ value: policy[limit.name], error: errors[limit.name] } = fromField(limit, this.fields[limit.name]));
-      if (limit.optional && policy[limit.name] === null) delete policy[limit.name];
+      // Somebody else may have changed a limit since the form was filled.
+      if (policy[limit.name] === this.#stored[limit.name]) delete policy[limit.name];
     }
     if (Object.values(errors).some(Boolean)) return this.form.reject(errors);
     const isAnswered = await this.form.run(async (isCurrent) => {

@@ -11,7 +11,7 @@ from msgspec import Meta, convert
 
 from raftchat.chat.errors import Refused
 from raftchat.chat.messages.message import MEMBERS, Members, checked_text, fitting_record, members_of
-from raftchat.chat.retention.policy import Policy
+from raftchat.chat.retention.policy import Policy, limit_names
 from raftchat.config import Config
 
 KIND_NOOP = 1
@@ -53,6 +53,8 @@ class RetentionChange(NamedTuple):
     """None removes the policy."""
     if_unset: bool
     """Only if the cluster has never had one (flags at bootstrap)."""
+    keep: Sequence[str] = ()
+    """The limits that stay as they are stored."""
 
 
 class MessageChange(NamedTuple):
@@ -133,8 +135,11 @@ def remove_room(key: bytes, if_last_id: int | None = None) -> Command:
     return Command(KIND_REMOVE_ROOM, key, b"" if if_last_id is None else orjson.dumps({"IfLastID": if_last_id}))
 
 
-def set_retention(key: bytes, policy: Policy | None, *, if_unset: bool = False) -> Command:
-    """Set or remove (None) a room's policy, or the cluster's if `key` is empty. `if_unset` is for the cluster only."""
+def set_retention(key: bytes, policy: Policy | None, *, if_unset: bool = False, keep: Sequence[str] = ()) -> Command:
+    """Set or remove (None) a room's policy, or the cluster's if `key` is empty. `if_unset` is for the cluster only.
+
+    `keep`: the names of the limits that stay as they are stored. It needs `KEEP_LEVEL`.
+    """
     assert not (key and if_unset)
     if policy is None:
         return Command(KIND_RETENTION, key, b"null")
@@ -143,6 +148,8 @@ def set_retention(key: bytes, policy: Policy | None, *, if_unset: bool = False) 
         value["IfUnset"] = True
     if policy.by_owner:
         value["ByOwner"] = True
+    if keep:
+        value["Keep"] = list(keep)
     return Command(KIND_RETENTION, key, orjson.dumps(value))
 
 
@@ -184,7 +191,9 @@ def parse_retention(key: bytes, value: bytes) -> RetentionChange:
         raise ValueError("IfUnset must be true or false, and is only for the cluster's policy")
     if type(by_owner) is not bool or (by_owner and not key):
         raise ValueError("ByOwner must be true or false, and is only for a room's policy")
-    return RetentionChange(replace(Policy.from_json(given, cluster=not key), by_owner=by_owner), if_unset)
+    if not set(keep := convert(given.pop("Keep", []), list[str])) <= set(limit_names(cluster=not key)):
+        raise ValueError("Keep must name limits of this policy")
+    return RetentionChange(replace(Policy.from_json(given, cluster=not key), by_owner=by_owner), if_unset, keep)
 
 
 def _object(value: bytes) -> dict[str, Any]:

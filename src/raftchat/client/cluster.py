@@ -110,7 +110,10 @@ class ClusterCalls(Connection):
     async def set_retention(
         self, policy: Mapping[str, Any], *, room: str | None = None, dry_run: bool = False
     ) -> Mapping[str, Any]:
-        """Replace the whole policy, as with `{"MaxAge": "30d"}`. Returns it, or with `dry_run` what it would remove."""
+        """Set limits, as with `{"MaxAge": "30d"}`. The others stay, and None removes one.
+
+        Returns the policy, or with `dry_run` what it would remove.
+        """
         response = await self._request("PUT", _retention_path(room), json=dict(policy), params={"dry_run": dry_run})
         return dict(response.json())
 

@@ -53,9 +53,11 @@ class Policies(Part):
 
     @command(KIND_RETENTION)
     def _set(self, state: ChatState, entry: Entry) -> None:
-        policy, if_unset = parse_retention(entry.key, entry.value)
+        policy, if_unset, keep = parse_retention(entry.key, entry.value)
         if if_unset and self.cluster_was_set:
             return
+        if policy is not None and keep:
+            policy = policy.keeping(self.rooms.get(entry.key) if entry.key else self.cluster, keep)
         if not entry.key:
             self.cluster, self.cluster_was_set = policy, True
             self._resume(state)

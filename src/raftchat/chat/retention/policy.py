@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -14,6 +14,8 @@ from raftchat.config import EMPTY_ROOM_AGE_DEFAULT_MS
 
 POLICY_MAX = 2**53 - 1
 """The largest limit, in milliseconds, bytes or items. Every JSON parser represents it exactly."""
+KEEP_LEVEL = 7
+"""From this feature level on, the log merges a change into the stored policy."""
 _UNIT = re.compile(r"(?:(?i:ms|[shd])|m)\s*\Z")
 """The unit of an age. `M` is excluded because it might mean months."""
 
@@ -55,6 +57,12 @@ class Policy:
         """The effective policy of the room, including the cluster's age limit."""
         own_ms = self.own_age_ms(cluster)
         return replace(self, max_age_ms=cluster.max_age_ms if own_ms is None else own_ms)
+
+    def keeping(self, stored: Policy | None, names: Collection[str]) -> Policy:
+        """This policy with the named limits of the stored one. Who set `MaxAge` stays with it."""
+        stored = stored or Policy()
+        kept = {_MEMBERS[name][0]: getattr(stored, _MEMBERS[name][0]) for name in names}
+        return replace(self, **kept, by_owner=stored.by_owner if "MaxAge" in names else self.by_owner)
 
     @classmethod
     def from_json(cls, value: Any, *, cluster: bool) -> Policy:
@@ -98,6 +106,10 @@ class Policy:
                 continue  # Nodes below feature level 2 would halt at this member.
             members[name] = duration(limit) if limit is not None and read is _duration_ms else limit
         return members
+
+
+def limit_names(*, cluster: bool) -> list[str]:
+    return list(_MEMBERS if cluster else _ROOM_MEMBERS)
 
 
 def _seconds(duration_ms: int) -> int | float:

@@ -18,7 +18,7 @@ from raftchat.chat.commands import set_retention
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.commands import LEVEL as FILES_LEVEL
 from raftchat.chat.retention import retention
-from raftchat.chat.retention.policy import POLICY_MAX, Policy
+from raftchat.chat.retention.policy import KEEP_LEVEL, POLICY_MAX, Policy, limit_names
 from raftchat.chat.retention.retention import Plan
 from raftchat.chat.retention.retention_clock import RetentionClock
 from raftchat.common.units import format_duration
@@ -69,8 +69,8 @@ DRY_RUN: Json = api.flag(
 DRY_RUN_ANSWER = api.answer(api.ref("DryRun"), "With `dry_run`: what would be removed")
 _MANAGERS = f"{api.ADMINISTRATORS} The owners of a private room may do this for their room, too."
 _PUT_RULES = (
-    "The request replaces the whole policy. The answer has it in seconds and bytes. The answer of GET can be given to"
-    " PUT. Removal begins at once, and is repeated whenever a limit is exceeded."
+    "Limits that are left out keep their values, and null removes one. The answer has the policy in seconds and bytes."
+    " The answer of GET can be given to PUT. Removal begins at once, and is repeated whenever a limit is exceeded."
 )
 
 
@@ -136,16 +136,24 @@ async def _put(services: Services, request: Request) -> Response:
     manager = await _manager(services, request, key)
     dry_run = query.flag("dry_run", strict=True)
     body = await read_body(request.scope, request.receive, services.config.body_size_max_bytes)
-    policy = _policy(body, key)
+    policy, keep = _change(body, key)
+    await services.wait_current()
+    stored = _stored(services, key)
     if manager.owner_of is not None:
+        # An owner may send back the age that an administrator has set.
+        if stored is not None and policy.max_age_ms == stored.max_age_ms and "MaxAge" not in keep:
+            keep.append("MaxAge")
         policy = replace(policy, by_owner=True)
-        _check_owner_age(services, policy)
+        _check_owner_age(services, Policy() if "MaxAge" in keep else policy)
+    policy = policy.keeping(stored, keep)
     if dry_run:
         return await _dry_run(services, request, key, policy)
     if policy.max_file_bytes is not None:
         await services.require_level(FILES_LEVEL)
     await manager.audit(services, "set retention", key.decode(), dict(policy.shown(cluster=not key)))
-    await commit_change(services, set_retention(key, policy), principal=manager.principal(services))
+    # The log merges again, since another change may come first.
+    command = set_retention(key, policy, keep=keep if services.replica.state.level >= KEEP_LEVEL else ())
+    await commit_change(services, command, principal=manager.principal(services))
     return json_response(services, {**_policy_json(services, key), **await _held_back(services, key, policy)})
 
 
@@ -260,16 +268,18 @@ def _plan(services: Services, key: bytes, policy: Policy | None, *, alone: bool)
     )
 
 
-def _policy(body: bytes, key: bytes) -> Policy:
+def _change(body: bytes, key: bytes) -> tuple[Policy, list[str]]:
+    """The limits that a body sets, and the names of those that it leaves out."""
     value = json_of(body)
     if isinstance(value, dict):
         value.pop(_HELD_BACK, None)  # A client may send back what it was shown.
         if key:
             value.pop(_EFFECTIVE, None)
     try:
-        return Policy.from_json(value, cluster=not key)
+        policy = Policy.from_json(value, cluster=not key)
     except Refused as refused:
         raise refused_body(refused) from None
+    return policy, [name for name in limit_names(cluster=not key) if name not in value]
 
 
 _NUMBER_PATTERN = r"\s*[0-9]{1,18}(\.[0-9]{1,18})?\s*"
@@ -309,10 +319,9 @@ _CLUSTER_LIMITS: Json = {
         | {
             "minimum": 0,
             "pattern": rf"{_AGE_PATTERN}|^\s*0\s*$",
-            "default": EMPTY_ROOM_AGE_DEFAULT_MS // 1000,
             "description": (
                 "An age as `MaxAge`; may be 0. It counts from the last post or removal by retention, whichever was"
-                " later. null: such rooms stay."
+                f" later. At first {format_duration(EMPTY_ROOM_AGE_DEFAULT_MS)}. null: such rooms stay."
             ),
         }
     ),
@@ -398,7 +407,7 @@ def _new_policy(limits: Json, **more: Json) -> Json:
         "properties": {**limits, "MaxFileBytes": _SIZE | {"description": _FILES}, **more},
         "additionalProperties": False,
         "description": (
-            "null means no limit, and so does a missing field that has no default. The `MaxAge` of a room replaces"
+            "null means no limit, and a missing field keeps its value. The `MaxAge` of a room replaces"
             " the cluster's. But a `MaxAge` that is longer than the cluster's counts only if an administrator set it."
             " This also holds if the cluster's becomes shorter later."
         ),
