@@ -14,7 +14,7 @@ import { pageQuery, resultPage } from "./raftchat-search.js";
 /**
  * @typedef {{ commands?: string[], invitedOnly?: boolean, readsEmails?: boolean, home?: boolean, assistant?: boolean,
  *   shortcuts?: import("./protocol.js").BotShortcut[], manifest?: object, address?: string,
- *   requestURLs?: import("./protocol.js").BotUrls, subscriptions?: import("./protocol.js").Bot["Subscriptions"] | null }} BotSettings
+ *   requestURLs?: import("./protocol.js").BotUrlsChange, subscriptions?: import("./protocol.js").Bot["Subscriptions"] | null }} BotSettings
  * `manifest`: of a Slack app. `subscriptions`: the only events that the bot gets; null for all.
  */
 /**
@@ -526,9 +526,9 @@ export class Calls {
     return this.#call("GET", `${roomPath(room)}/members/${part(user)}`);
   }
 
-  /** @param {{ room: string, user: string, owner?: boolean }} member */
-  addMember({ room, user, owner = false }) {
-    return this.#call("PUT", `${roomPath(room)}/members/${part(user)}`, { Role: owner ? "owner" : "member" });
+  /** An owner stays one, unless `owner` is false. @param {{ room: string, user: string, owner?: boolean }} member */
+  addMember({ room, user, owner }) {
+    return this.#call("PUT", `${roomPath(room)}/members/${part(user)}`, owner === undefined ? {} : { Role: owner ? "owner" : "member" });
   }
 
   /** @param {{ room: string, user: string }} member */

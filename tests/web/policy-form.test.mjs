@@ -54,7 +54,7 @@ test("what is saved is what was previewed and confirmed, whatever the fields hol
   const { api, ask, saved, policy, form } = shown();
   policy.edit("MaxAge", { text: "30" });
   policy.save();
-  assert.deepEqual(api.tryPolicy.calls, [[{ MaxAge: "2592000000ms", MaxMessages: null }]]);
+  assert.deepEqual(api.tryPolicy.calls, [[{ MaxAge: "2592000000ms" }]]);
   policy.edit("MaxAge", { text: "1" });
   await api.tryPolicy.answer(NOTHING);
   policy.edit("MaxMessages", { text: "1" });
@@ -62,6 +62,14 @@ test("what is saved is what was previewed and confirmed, whatever the fields hol
   assert.deepEqual([api.setPolicy.calls, form.busy], [api.tryPolicy.calls, true]);
   await api.setPolicy.answer({ MaxAge: 2592000 });
   assert.deepEqual([saved.calls.length, form.text, form.busy, policy.fields.MaxAge.text], [1, "Saved.", false, "30"]);
+});
+
+test("the form sends only the limits that were edited, and null for one that was emptied", () => {
+  const { api, policy } = shown();
+  policy.show({ MaxAge: 315_360_000, MaxMessages: 5 });
+  policy.edit("MaxMessages", { text: "" });
+  policy.dryRun();
+  assert.deepEqual(api.tryPolicy.calls, [[{ MaxMessages: null }]]);
 });
 
 test("one request at a time", async () => {

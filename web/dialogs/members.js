@@ -122,10 +122,9 @@ export class Members {
     this.#person.collapse();
     this.#list.setStatus("");
     if (!name) return this.#adding.reject({ user: t("Enter a name.") });
-    // Adding an owner again would demote them without a question.
     const present = resolveName(this.#members.map(({ User }) => User), name);
     if (present) return this.#adding.reject({ user: t("{user} is already in this room.", { user: present }) });
-    const add = () => this.#app.chat.addMember({ room: this.#room, user: name, owner });
+    const add = () => this.#app.chat.addMember({ room: this.#room, user: name, owner: owner ? true : undefined });
     if (!(await this.#adding.run(add))) return false;
     this.#query = "";
     this.#person.set("");

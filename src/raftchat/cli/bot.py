@@ -304,10 +304,11 @@ def set_urls(
     with api.exit_on_error():
         found = api.require_object(url, api.send(url, _path(name), "PATCH", {}))
         if is_changed := none or request_url or given or commands or address:
-            urls: dict[str, Any] = {} if none else found.get("RequestURLs", {})
-            urls = ({"Events": request_url, "Interactivity": request_url} if request_url else urls) | given
-            own = urls.get("Commands", {}) | {f"/{command.removeprefix('/')}": to for command, to in commands}
-            body: dict[str, Any] = {"RequestURLs": urls | {"Commands": own}}
+            urls: dict[str, Any] = {"Events": request_url, "Interactivity": request_url} if request_url else {}
+            own = {f"/{command.removeprefix('/')}": to for command, to in commands}
+            if request_url or own:
+                urls["Commands"] = ({} if request_url else found.get("RequestURLs", {}).get("Commands", {})) | own
+            body: dict[str, Any] = {"RequestURLs": urls | given} if urls or given or none else {}
             body |= {"Address": address or found.get("Address") or url} if address or not none else {}
             found = api.require_object(url, api.send(url, _path(name), "PATCH", body))
             if request_url or events or interactivity or any(own.values()):

@@ -179,13 +179,15 @@ def _members(url: str, name: str) -> list[dict[str, Any]]:
 @api.url_option
 @click.argument("name")
 @click.argument("user")
-@click.option("--owner", is_flag=True, help="Make USER an owner. Without this flag, an owner becomes a plain member.")
-def add_member(url: str, name: str, user: str, owner: bool) -> None:
+@click.option(
+    "--owner/--no-owner", default=None, help="Make USER an owner, or a plain member. Otherwise an owner stays one."
+)
+def add_member(url: str, name: str, user: str, owner: bool | None) -> None:
     """Add USER to the private room NAME."""
     with api.exit_on_error(), lookalikes.hints(url, room=name, user=user):
-        role = {"Role": "owner" if owner else "member"}
+        role = {} if owner is None else {"Role": "owner" if owner else "member"}
         member = api.require_object(url, api.send(url, _member_path(name, user), "PUT", role), *MEMBER_FIELDS)
-    output.echo(f"{member['User']} is in {name}{' and owns it' if owner else ''}.")
+    output.echo(f"{member['User']} is in {name}{' and owns it' if member['Role'] == 'owner' else ''}.")
 
 
 @room.command("remove-member", epilog=example("raft-chat room remove-member board bob"))

@@ -154,9 +154,10 @@ class RoomCalls(AddressCalls):
     async def member(self, room: str, user: str) -> RoomMember:
         return RoomMember.from_json(await self._get(_member_path(room, user)))
 
-    async def add_member(self, room: str, user: str, *, owner: bool = False) -> None:
-        """Make an account a member of a private room, or an owner."""
-        await self._request("PUT", _member_path(room, user), json={"Role": "owner" if owner else "member"})
+    async def add_member(self, room: str, user: str, *, owner: bool | None = None) -> None:
+        """Make an account a member of a private room, or an owner. An owner stays one, unless `owner` is False."""
+        role = {} if owner is None else {"Role": "owner" if owner else "member"}
+        await self._request("PUT", _member_path(room, user), json=role)
 
     async def remove_member(self, room: str, user: str) -> None:
         """Remove an account from a private room. Name yourself to leave."""

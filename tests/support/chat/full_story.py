@@ -668,7 +668,9 @@ class FullStory(Story):
         events = pick((None, (), ("reaction_added",), ("app_mention", "message.channels")))
         options = Options(subscriptions=events if state.level >= subscriptions.LEVEL else None)
         return [
-            bots.ChangeBot(bot, options=options, **by).command(),
+            bots.ChangeBot(
+                bot, options=options, changed_options=pick((None, ("home",) if state.level >= 7 else None)), **by
+            ).command(),
             bots.create_bot("bot3", (), bots.Tokens(self._digest(), self._digest()), self.by, http=http),
             bots.ChangeBot(bot, http=http, **by).command(),
             bot_endpoints.EventsSent(

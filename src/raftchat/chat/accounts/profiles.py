@@ -33,6 +33,8 @@ if TYPE_CHECKING:
 
 KIND_PROFILE = 35
 LEVEL = 3
+_KEEPS_END_LEVEL = 7
+"""From this feature level on, a status that is sent again keeps its end."""
 
 
 class Profile(NamedTuple):
@@ -164,8 +166,9 @@ class Profiles(Part):
         if given.account not in state.accounts.by_id:
             return "account_not_found"
         self.set_email(state, entry, given.account, given.email)
+        is_repeated = state.level >= _KEEPS_END_LEVEL and given.status == self.of(given.account).status
         self.change(given)
-        if given.status is not None or given.status_until_ms is not None:
+        if (given.status is not None and not is_repeated) or given.status_until_ms is not None:
             state.tell(StatusSet(given.account, given.status_until_ms or 0))
         return None
 

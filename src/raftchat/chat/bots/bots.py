@@ -13,6 +13,7 @@ from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Annotated, Any, NamedTuple
 
 from msgspec import Meta, convert, field, to_builtins
+from msgspec.structs import replace
 
 from raftchat.chat.accounts.account_commands import (
     By,
@@ -36,7 +37,7 @@ from raftchat.chat.accounts.accounts import (
 from raftchat.chat.accounts.grant_kinds import GrantKind
 from raftchat.chat.accounts.names import guards
 from raftchat.chat.audit.record import AuditRecord, Values
-from raftchat.chat.bots.options import Options, OptionsSet
+from raftchat.chat.bots.options import OptionName, Options, OptionsSet
 from raftchat.chat.bots.request_urls import Http, HttpSet
 from raftchat.chat.bots.subscriptions import EVENT_NAMES, SubscriptionsAdded
 from raftchat.chat.commands import Command
@@ -59,6 +60,7 @@ if TYPE_CHECKING:
 
 KIND_BOT = 48
 LEVEL = 3
+CHANGED_OPTIONS_LEVEL = 7
 BOTS_MAX = 1000
 COMMANDS_MAX = 50
 """Slash commands of one bot."""
@@ -100,6 +102,8 @@ class ChangeBot(BotAct, tag="change"):
     tokens: Omittable[Tokens] = None
     options: Omittable[Options] = None
     http: Omittable[Http] = None
+    changed_options: Omittable[tuple[OptionName, ...]] = None
+    """From `CHANGED_OPTIONS_LEVEL` on: only these of `options` count, so a concurrent change of others stays."""
 
 
 def create_bot(
@@ -225,6 +229,8 @@ class Bots(Part):
             done.append("set commands")
         if given.options is not None:
             old, new = bot.options, given.options
+            if given.changed_options is not None:
+                new = replace(old, **{name: getattr(new, name) for name in given.changed_options})
             self._set_options(state, bot, new)
             if added := [name for name in EVENT_NAMES if new.subscribes_to(name) > old.subscribes_to(name)]:
                 state.tell(SubscriptionsAdded(bot.id, added, entry.index))
@@ -258,7 +264,7 @@ class Bots(Part):
         by = state.accounts.by_id[given.by].name if given.by in state.accounts.by_id else ""
         values: Values = {} if given.commands is None else {"Commands": list(bot.commands)}
         if given.options is not None:
-            values |= given.options.audit_values()
+            values |= bot.options.audit_values()
         if given.http is not None and given.http.urls is not None:
             values["Origins"] = given.http.urls.origins()  # A path may be a password.
         state.audit.append(AuditRecord(entry.index, entry.time_ms, by, given.address, what, bot.account.name, values))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated, NamedTuple
+from typing import Annotated, Literal, NamedTuple, get_args
 
 from msgspec import Meta
 
@@ -20,6 +20,10 @@ class Shortcut(Value):
     on_message: Annotated[bool, Meta(description="It is in the menu of each message, instead of the room's.")] = False
 
 
+OptionName = Literal["invited_only", "home", "assistant", "reads_emails", "shortcuts", "subscriptions"]
+"""The options that a request can change."""
+
+
 class Options(Value):
     invited_only: bool = False
     """It is in no public room by default."""
@@ -35,6 +39,9 @@ class Options(Value):
     def subscribes_to(self, *names: str) -> bool:
         """Whether it gets any of these events."""
         return self.subscriptions is None or any(name in self.subscriptions for name in names)
+
+    def changed_from(self, old: Options) -> tuple[OptionName, ...]:
+        return tuple(name for name in get_args(OptionName) if getattr(self, name) != getattr(old, name))
 
     def audit_values(self) -> Values:
         return {

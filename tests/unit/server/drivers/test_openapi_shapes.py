@@ -34,13 +34,6 @@ def test_a_private_room_that_nobody_posted_to_has_a_last_id_that_is_allowed(work
     assert room["LastID"] == SHAPES["Room"]["properties"]["LastID"]["minimum"] == 0
 
 
-def test_the_default_of_a_policys_member_is_what_holds_when_it_is_left_out(worker: Worker) -> None:
-    policy = worker.client.put("/retention", json={}).json()
-    members = SHAPES["NewRetention"]["properties"]
-    assert "MaxFileBytes" not in policy, "older nodes would refuse the answer as a request"
-    assert policy | {"MaxFileBytes": None} == {name: shape.get("default") for name, shape in members.items()}
-
-
 def test_a_whole_number_is_one_however_it_is_written(worker: Worker) -> None:
     headers = bearer(member(worker, "zoe"))
     for seconds, status in (("3600.0", 201), ("3.6e3", 201), ("0.5", 422), ("1e300", 422)):

@@ -143,6 +143,8 @@ async def change(
         when = first_time(services, content.repeat, item.at_ms)
     if item.is_reminder and room is not None:
         raise Problem("room_invalid", "A reminder to yourself is not posted to a room.", kind="invalid_body")
+    if room == item.key and not item.failure:
+        room = None  # It stays where it is, so a reply stays one.
     if text is not None and (item.is_reminder or item.for_room):
         text = _checked_note(services, text)
     if not item.is_reminder:

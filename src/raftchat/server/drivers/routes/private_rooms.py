@@ -73,7 +73,7 @@ class RoomPrivacy(Shape):
 
 
 class NewRoomMember(Shape):
-    role: RoomRole = RoomRole.MEMBER
+    role: Annotated[RoomRole | UnsetType, Rule("Missing: an owner stays one, and anybody else is a member.")] = UNSET
 
 
 class RoomMember(Shape):
@@ -237,18 +237,21 @@ async def _get_room_member(services: Services, request: Request) -> Response:
         f"{_MANAGERS} The last owner stays one (409 `last_owner`). A disabled owner does not count as another owner."
         f" If all owners are disabled, an administrator can name a new one. {_IN_TRASH}"
     ),
-    body=api.json_body(NewRoomMember),
+    body=api.json_body(NewRoomMember) | {"required": False},
 )
 async def _put_room_member(services: Services, request: Request) -> Response:
     services.post_limit.check(request.scope.get("client"), session_of(request.scope))
-    role = (await read_shape(request, services.config, NewRoomMember)).role
+    role = (await read_shape(request, services.config, NewRoomMember, is_optional=True)).role
     key, session = await _prepare_change(services, request)
     by = _owner_or_admin(services, request.scope, key, session, refusal=Problem("room_not_found"))
     account = services.replica.state.accounts.resolve(user_of_segment(request.path_params["user"]))
     if account is None or not services.visibility.sees_person(session, account):
         raise Problem("account_not_found")
     await _require_changeable(services, key)
-    await commit_account_change(services, session, commands.set_member(key, account.id, role, by))
+    if role is not UNSET or account.id not in _members(services, key):
+        await commit_account_change(
+            services, session, commands.set_member(key, account.id, role or RoomRole.MEMBER, by)
+        )
     if (member := _members(services, key).get(account.id)) is None:
         raise Problem("not_a_member", "This account was added, but somebody else removed it at once.")
     return json_response(services, _shown(account, member))

@@ -56,7 +56,7 @@ class NewProfileWithEmail(NewProfile):
 class StatusEnd(Shape):
     status_until: Annotated[
         str | UnsetType | None,
-        Rule(f"Then the status is removed. {FUTURE} null, or a `Status` without this: it has no end."),
+        Rule(f"Then the status is removed. {FUTURE} null: it has no end, nor has a different `Status` without this."),
     ] = UNSET
 
 

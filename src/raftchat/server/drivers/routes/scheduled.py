@@ -56,7 +56,7 @@ class Destination(Shape):
 class ScheduledChange(Shape):
     message: str | UnsetType = UNSET
     at: Annotated[str | UnsetType | None, Rule(f"{FUTURE} null: now.")] = UNSET
-    room_name: Annotated[_RoomName | UnsetType, Rule("With it, the message is no reply any more.")] = UNSET
+    room_name: Annotated[_RoomName | UnsetType, Rule("In another room, the message is no reply any more.")] = UNSET
     repeat: Annotated[dict[str, Any] | UnsetType | None, REPEAT, Rule("In place of `At`. null: only once more.")] = (
         UNSET
     )

@@ -56,9 +56,10 @@ def test_the_clusters_policy_is_set_shown_and_removed(worker: Worker) -> None:
     # Who does it, then what.
     record, entry = worker.call(lambda: worker.raft.log.entries(2, 3))
     assert (record.kind, entry.kind, entry.key) == (KIND_ACCOUNT, KIND_RETENTION, b"")
-    # The whole policy is replaced, and what is shown can be sent back.
-    assert put(worker, "/retention", {"MaxMessages": 5}) == {**DEFAULT, "MaxMessages": 5}
-    assert put(worker, "/retention", shown(worker, "/retention")) == {**DEFAULT, "MaxMessages": 5}
+    # What is left out stays, null removes a limit, and what is shown can be sent back.
+    expected |= {"MaxMessages": 5, "MaxBytes": None}
+    assert put(worker, "/retention", {"MaxMessages": 5, "MaxBytes": None}) == expected
+    assert put(worker, "/retention", shown(worker, "/retention")) == expected
     response = worker.client.delete("/retention")
     assert (response.status_code, response.content, response.headers["x-raft-index"]) == (204, b"", "9")
     assert shown(worker, "/retention") == DEFAULT
@@ -182,7 +183,7 @@ def test_who_sets_an_age_is_told_that_removal_by_age_is_held_back(worker: Worker
     # What is shown can be sent back.
     assert put(worker, "/retention", policy) == policy
     assert "RemovalHeldBack" not in shown(worker, "/retention")
-    assert "RemovalHeldBack" not in put(worker, "/retention", {"MaxMessages": 5})
+    assert "RemovalHeldBack" not in put(worker, "/retention", {"MaxAge": None})
     worker.raft.member = {}
     assert "RemovalHeldBack" not in put(worker, "/retention", {"MaxAge": "1d"})
 

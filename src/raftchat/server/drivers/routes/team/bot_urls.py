@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import Annotated, ClassVar, NamedTuple
+from typing import Annotated, NamedTuple
 
-from msgspec import field
+from msgspec import UNSET, UnsetType, field
 from starlette.requests import Request
 
 from raftchat.chat.addresses import target_of
@@ -19,19 +19,37 @@ from raftchat.server.core.bot_endpoints.secrets import SigningSecrets
 from raftchat.server.core.http.host_and_tls import request_origin
 from raftchat.server.core.http.paths import proxy_prefix
 from raftchat.server.core.http.problems import Problem, refused_body
-from raftchat.server.core.http.shape import Json, Rule, Shape
+from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
 from raftchat.slack_text.manifest import ListedUrls
 
+_EVENTS = Rule("It must answer Slack's `url_verification`. Empty: the bot gets no events.")
+_INTERACTIVITY = Rule("For clicks, forms and shortcuts. Empty: none.")
+_COMMANDS = Rule("By slash command. Any other goes to `Interactivity`, or else to `Events`.")
 
-class BotUrls(Shape, forbid_unknown_fields=True):
-    extra_schema: ClassVar[Json] = {"additionalProperties": False}  # A misspelt name would remove its URL.
 
-    events: Annotated[str, Rule("It must answer Slack's `url_verification`. Empty: the bot gets no events.")] = ""
-    interactivity: Annotated[str, Rule("For clicks, forms and shortcuts.")] = ""
-    commands: Annotated[
-        dict[str, str], Rule("By slash command. Any other goes to `Interactivity`, or else to `Events`.")
-    ] = field(default_factory=dict)
+class BotUrls(Shape):
+    events: Annotated[str, _EVENTS] = ""
+    interactivity: Annotated[str, _INTERACTIVITY] = ""
+    commands: Annotated[dict[str, str], _COMMANDS] = field(default_factory=dict)
+
+
+class BotUrlsChange(Shape):
+    events: Annotated[str | UnsetType, _EVENTS] = UNSET
+    interactivity: Annotated[str | UnsetType, _INTERACTIVITY] = UNSET
+    commands: Annotated[dict[str, str] | UnsetType, _COMMANDS] = UNSET
+
+
+def urls_after(services: Services, bot: Bot | None, change: BotUrlsChange | None) -> ListedUrls:
+    """The bot's request URLs once the change is made."""
+    endpoint = None if bot is None else services.replica.state.bot_endpoints.by_bot.get(bot.id)
+    removes_all = change in (BotUrlsChange(), BotUrlsChange(commands={}))
+    old, new = RequestUrls() if endpoint is None or removes_all else endpoint.urls, change or BotUrlsChange()
+    return (
+        old.events if new.events is UNSET else new.events,
+        old.interactivity if new.interactivity is UNSET else new.interactivity,
+        old.commands if new.commands is UNSET else new.commands,
+    )
 
 
 class HttpChange(NamedTuple):
@@ -51,13 +69,13 @@ async def http_change(
     services: Services,
     request: Request,
     bot: Bot | None,
-    urls: BotUrls | None,
+    urls: BotUrlsChange | None,
     listed: ListedUrls | None,
     address: str,
 ) -> HttpChange:
     """What a body changes. `listed`: the URLs of its manifest, which give way to `urls`. Raises Problem."""
     if urls is not None:
-        return await _change(services, request, bot, (urls.events, urls.interactivity, urls.commands), address)
+        return await _change(services, request, bot, urls_after(services, bot, urls), address)
     warning = ""
     if listed is not None:
         try:

@@ -14,7 +14,7 @@ from starlette.responses import Response
 
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import By, requester
-from raftchat.chat.bots.bots import BOTS_MAX, COMMANDS_MAX, Bot, ChangeBot, Tokens, create_bot
+from raftchat.chat.bots.bots import BOTS_MAX, CHANGED_OPTIONS_LEVEL, COMMANDS_MAX, Bot, ChangeBot, Tokens, create_bot
 from raftchat.chat.bots.command_names import COMMAND_RULE, checked_commands
 from raftchat.chat.bots.options import LEVEL as OPTIONS_LEVEL
 from raftchat.chat.bots.options import SHORTCUTS_MAX, Options
@@ -38,9 +38,11 @@ from raftchat.server.drivers.routes.request import query_of
 from raftchat.server.drivers.routes.team.bot_status import BotStatus, bot_status
 from raftchat.server.drivers.routes.team.bot_urls import (
     BotUrls,
+    BotUrlsChange,
     HttpChange,
     check_address,
     http_change,
+    urls_after,
     with_new_secret,
 )
 from raftchat.slack_text.manifest import read_manifest
@@ -69,7 +71,8 @@ _INVITED_ONLY = Rule("It is only in the public rooms that it was added to, or ha
 _READS_EMAILS = Rule("Slack's API shows it everybody's e-mail address, and finds people by it.")
 _SUBSCRIPTIONS = Rule("The only events that it gets, by HTTP and by Socket Mode. null: all, as at first.")
 _URLS = Rule(
-    "Its program is called at these, as by Slack, once `PUT /hooks/outgoing` allows their origins. `{}` removes them."
+    "Its program is called at these, as by Slack, once `PUT /hooks/outgoing` allows their origins. Those that are"
+    ' left out stay. `{}` removes them all, and so does `{"Commands":{}}`.'
     " An API token may not set them."
 )
 _ADDRESS = Rule(
@@ -88,7 +91,7 @@ class BotSettings(Shape, kw_only=True):
     shortcuts: Annotated[list[BotShortcut], Meta(max_length=SHORTCUTS_MAX)] | UnsetType = UNSET
     subscriptions: Annotated[list[EventName] | UnsetType | None, _SUBSCRIPTIONS] = UNSET
     manifest: Annotated[Any, _MANIFEST] = UNSET
-    request_urls: Annotated[BotUrls | UnsetType, _URLS] = field(default=UNSET, name="RequestURLs")
+    request_urls: Annotated[BotUrlsChange | UnsetType, _URLS] = field(default=UNSET, name="RequestURLs")
     address: Annotated[str | UnsetType, _ADDRESS] = UNSET
 
 
@@ -207,10 +210,13 @@ async def _change_bot(services: Services, request: Request) -> Response:
     administrator(services, caller_of(request.scope))
     change = await read_shape(request, services.config, BotChange)
     by, bot = await _admin_and_bot(services, request)
+    old = bot.options
     commands, options = await _settings(services, change, bot)
     called = await _http(services, request, change, bot)
-    command = ChangeBot(bot.id, commands, given(change.disabled), None, options, called.http, **requester(by)).command()
-    await commit_account_change(services, session_of(request.scope), command)
+    command = ChangeBot(bot.id, commands, given(change.disabled), None, options, called.http, **requester(by))
+    if options is not None and services.replica.state.level >= CHANGED_OPTIONS_LEVEL:
+        command.changed_options = options.changed_from(old)
+    await commit_account_change(services, session_of(request.scope), command.command())
     return json_response(services, BotShape.of(services, bot, called))
 
 
@@ -307,9 +313,8 @@ def _manifest_lists_http_events(services: Services, new: BotSettings, bot: Bot |
     """
     if new.manifest is UNSET or new.subscriptions is not UNSET or new.manifest.options.subscriptions is None:
         return False
-    old = None if bot is None else services.replica.state.bot_endpoints.by_bot.get(bot.id)
-    urls = given(new.request_urls) or (old.urls if old else BotUrls())
-    return bool(urls.events) or not new.manifest.is_for_socket_mode
+    events, *_ = urls_after(services, bot, given(new.request_urls))
+    return bool(events) or not new.manifest.is_for_socket_mode
 
 
 async def _settings(

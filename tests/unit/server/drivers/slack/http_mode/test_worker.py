@@ -423,7 +423,7 @@ def test_a_person_is_told_what_came_of_a_click_or_a_command(office: HttpOffice, 
     assert told(Reply()) == ("bot_offline", "robot cannot be reached, and did not get this.")
     assert office.deploy() == "`/deploy` did not run: the bot cannot be reached."
     assert "Connection refused" in office.status()["Refused"][0]["Detail"]
-    office.patch(RequestURLs={"Events": program.url})
+    office.patch(RequestURLs={"Interactivity": ""})
     assert "has no request URL for this" in told(Reply())[1]
 
 
