@@ -1,13 +1,29 @@
-// Warns of options that a call does not know, such as `reply_to` for `replyTo`. It does not throw, because programs
-// that were written for earlier releases may pass such options.
+// Warns of options that a call does not know. If one restricts, such as `dryRun` or `reply_to`, the call is refused.
 
 // `post` and `send` copy all members of a message, so reading one does not show that it is known.
 const OF_A_MESSAGE = new Set(
   "room text user key create replyTo threadOnly requireThread keepUnread keepUnreadAfter files layout linkPreview waiting at".split(" "),
 );
+// By their spelling without case and separators: the options that restrict, and the only calls that take them.
+const ONLY_OF = new Map([
+  ["dryrun", ["dryRun", "deleteRoom", "setRetention", "deleteRetention", "mailLinks"]],
+  ["role", ["role", "createUser"]],
+  ["private", []],
+  ["isprivate", []],
+]);
+const MISSPELT = /^(reply[_-]?to|thread[_-]?only|read[_-]?only|invited[_-]?only|expires[_-]?in)$/;
 const warned = new Set();
 
 const isOptions = (value) => Boolean(value) && Object.getPrototypeOf(value) === Object.prototype;
+
+// The name of an option that restricts, and that this call would ignore. Others are known only after the call.
+function droppedRestriction(call, options) {
+  return Object.keys(options).find((name) => {
+    if (!options[name] || name === "Role") return false; // an answer that is passed on may have `Role`
+    const [spelling, ...calls] = ONLY_OF.get(name.replace(/[_-]/g, "").toLowerCase()) ?? [name, call];
+    return name !== spelling || !calls.includes(call) || MISSPELT.test(name);
+  });
+}
 
 function warnOfOthers(call, options, known) {
   for (const name of Object.keys(options)) {
@@ -27,6 +43,8 @@ export function watchingReads(call, options) {
 
 function checking(name, call) {
   return function (...given) {
+    const dropped = given.filter(isOptions).map((options) => droppedRestriction(name, options)).find(Boolean);
+    if (dropped) return Promise.reject(new TypeError(`raft-chat-client: ${name}() has no option "${dropped}". Nothing was done.`));
     if (name === "post" || name === "send") {
       if (isOptions(given[0])) warnOfOthers(name, given[0], OF_A_MESSAGE);
       return call.apply(this, given);

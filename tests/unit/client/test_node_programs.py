@@ -67,16 +67,29 @@ def test_a_download_whose_bytes_do_not_match_the_hash_fails(program: Program) ->
 
 def test_each_unknown_option_is_named_once_and_known_ones_are_not(program: Program, worker: Worker) -> None:
     Office(worker).commit(raise_level(KNOWN))
-    code = """const { ID: id } = await chat.post({ room: "r", user: "u", text: "t", reply_to: 1 });
+    code = """const { ID: id } = await chat.post({ room: "r", user: "u", text: "t", colour: 1 });
         await chat.send({ room: "r", user: "u", text: "t", replyTo: id });
         for (const room of ["r", "#r"]) await chat.message({ room, id, thread: 1 });
         await chat.messages("#r", { before: 99 });
         await chat.search("t", { limit: 1, order: "oldest" }).catch(() => {});"""
     done = program(code, tokn="x", compact=True)
     named = [line.split("raft-chat-client: ")[1] for line in done.stderr.splitlines() if "raft-chat-client: " in line]
-    expected = ("new RaftChat", "tokn"), ("post", "reply_to"), ("message", "thread")
+    expected = ("new RaftChat", "tokn"), ("post", "colour"), ("message", "thread")
     assert named == [f'{call}() does not know the option "{name}", and ignores it.' for call, name in expected]
     assert done.returncode == 0
+
+
+def test_call_that_would_ignore_a_restricting_option_is_refused(program: Program, worker: Worker) -> None:
+    code = """const calls = [
+          chat.post({ room: "r", user: "u", text: "t", reply_to: 1 }),
+          chat.createRoom("r", { Private: true }),
+          chat.trashRoom("r", { dryRun: true }),
+          chat.deleteRoom("r", { dry_run: true }),
+          chat.deleteRoom("r", { dryRun: true }),
+        ];
+        for (const { reason } of await Promise.allSettled(calls)) console.log(reason instanceof TypeError);"""
+    assert program(code).stdout.split() == ["true"] * 4 + ["false"]
+    assert worker.client.get("/rooms").json() == []
 
 
 def test_failures_without_a_listener_are_printed(program: Program) -> None:
