@@ -176,4 +176,4 @@ def test_policies_survive_json_and_the_log(policy, if_unset):
     assert parse_retention(b"a", set_retention(b"a", owners).value) == (owners, False, [])
     with pytest.raises(ValueError, match="ByOwner"):
         parse_retention(b"", set_retention(b"a", owners).value)
-    assert parse_retention(b"a", set_retention(b"a", None).value) == (None, False)
+    assert parse_retention(b"a", set_retention(b"a", None).value) == (None, False, ())

@@ -185,7 +185,8 @@ def _requests(config: Config) -> dict[str, str]:
         ),
         "Fields that are left out": (
             "PUT and PATCH keep the value of each field that their body leaves out. A field's description says how to"
-            " clear it: with `null`, `0`, an empty text or an empty list."
+            " clear it: with `null`, `0`, an empty text or an empty list. A message's text and `Layout` count as one"
+            " value, and so do a status and its end, unless the status is the same."
         ),
     }
 

@@ -1,0 +1,17 @@
+"""One worker for each file of the walk, and a new one for a test that changes who may do what."""
+
+import pytest
+
+from tests.sweeps.writes.team import founded
+
+
+@pytest.fixture(scope="module")
+def team(tmp_path_factory):
+    with founded(tmp_path_factory.mktemp("team")) as team:
+        yield team
+
+
+@pytest.fixture
+def new_team(tmp_path):
+    with founded(tmp_path) as team:
+        yield team

@@ -1,0 +1,91 @@
+"""A closed team with one of each thing that a write can name, and the writes that the server declares."""
+
+import contextlib
+import re
+from datetime import UTC, datetime
+
+from raftchat.chat.feature_level import raise_level
+from raftchat.config import FEATURE_LEVEL, Config
+from raftchat.server.drivers.openapi import document
+from raftchat.server.drivers.routing import declared_routes
+from tests.support.rest import bearer
+from tests.support.server.operator import Operator
+from tests.support.server.people import FAST, login, register
+from tests.support.server.worker import running
+
+SCHEMAS = document(Config())["components"]["schemas"]
+WRITES = {route.request: route for route, _ in declared_routes() if route.method != "GET"}
+LATER, LATEST = (f"{datetime.now(UTC).year + years}-01-01T00:00:00.000Z" for years in (2, 3))
+
+
+def resolved(schema):
+    return SCHEMAS[schema["$ref"].rpartition("/")[2]] if "$ref" in schema else schema
+
+
+def body_of(request):
+    """The schema of a route's JSON body; empty if it has none."""
+    content = (WRITES[request].body or {}).get("content", {})
+    return resolved(content.get("application/json", {}).get("schema", {}))
+
+
+def fields_of(request):
+    return body_of(request).get("properties", {})
+
+
+def parameters_of(request):
+    return [each["name"] for each in WRITES[request].parameters_for(Config()) if each["in"] == "query"]
+
+
+class Team:
+    """ada administers. zoe owns the private room `board`, and robot is a bot. `hall` has a message and a hook."""
+
+    def __init__(self, worker, directory):
+        self.worker = worker
+        self.commit(raise_level(FEATURE_LEVEL))
+        register(worker, "ada", Role="admin").raise_for_status()
+        self.ada = login(worker, "ada")
+        self.must("PUT /team/profile", {"Closed": True})
+        register(worker, "zoe", token=self.ada).raise_for_status()
+        self.zoe = login(worker, "zoe")
+        self.robot = self.must("POST /team/bots", {"Name": "robot"})["Token"]
+        self.must("PUT /rooms/board", {"Private": True}, self.zoe)
+        self.must("PUT /rooms/hall", {"Create": True})
+        self.message = self.must("POST /rooms/hall", {"Message": "first"})["ID"]
+        self.hook = self.must("POST /rooms/hall/hooks", {})["URL"]
+        self.operator = Operator(worker, directory)
+        self.operator.login("ada")
+
+    def commit(self, command):
+        raft = self.worker.raft
+        self.worker.call(lambda: (raft.append(self.worker.server._services.pack(*command)), raft.commit()))
+
+    def path_of(self, request, **names):
+        """`METHOD /path` of a route, with this team's things in it."""
+        names = {"room": "hall", "user": "robot" if "/bots/" in request else "zoe", "id": self.message} | names
+        request = request.replace("/hooks/{id}/{secret}", self.hook).replace("{format}", "slack")
+        return re.sub(r"{(\w+)}", lambda name: str(names.get(name[1], "x")), request)
+
+    def ask(self, request, body=None, token=None, **more):
+        method, path = request.split(" ")
+        answer = self.worker.client.request(method, path, json=body, headers=bearer(token or self.ada), **more)
+        self.worker.client.cookies.clear()
+        return answer
+
+    def must(self, request, body=None, token=None):
+        answer = self.ask(request, body, token)
+        assert answer.is_success, (request, body, answer.text)
+        return answer.json() if "json" in answer.headers.get("content-type", "") else None
+
+    @contextlib.contextmanager
+    def unchanged(self):
+        """Assert that nothing in this block changes the chat or the cluster."""
+        raft = self.worker.raft
+        before = raft.log.last_index, len(raft.changes)
+        yield
+        assert (raft.log.last_index, len(raft.changes)) == before
+
+
+@contextlib.contextmanager
+def founded(directory):
+    with running(directory, config=FAST) as worker:
+        yield Team(worker, directory)
