@@ -215,7 +215,7 @@ COMMANDS = {
 }
 """The route that a command uses, its arguments, and by field the options that change only that one."""
 SETS_AT_MOST_ONE_VALUE = """
-    audit-limit, assistants, room defaults, room add-member,
+    audit-limit, assistants, room defaults, room add-member, room private,
     bot create, bot new-tokens, hook create, invite create, emoji add, post, token create, token login, token revoke,
     user add, user disable, user delete, user reset, user reset-link, user password, factor add-app, mail links,
     bucket claim, bucket move-out, certificate order, member invite, member add, member remove, member demote,
@@ -264,6 +264,15 @@ def test_administrator_who_limits_files_does_not_approve_an_owners_age(new_team)
     team.must(f"PUT {path}", {"MaxAge": "3650d"}, team.zoe)
     team.must("PUT /retention", {"MaxAge": "30d"})
     assert team.must(f"PUT {path}", {"MaxFileBytes": 1000})["Effective"]["MaxAge"] == 30 * DAY
+
+
+def test_pause_of_retention_ends_only_when_each_limit_in_force_was_set(new_team):
+    new_team.must("PUT /retention", {"MaxAge": "30d"})
+    policies = new_team.worker.server._replica.state.policies
+    new_team.worker.call(policies._pause)
+    for body, is_paused in (({"EmptyRoomAge": None}, True), ({"MaxAge": "300d"}, False)):
+        new_team.must("PUT /retention", body)
+        assert policies.are_paused is is_paused
 
 
 def test_concurrent_changes_of_retention_both_stay(new_team):

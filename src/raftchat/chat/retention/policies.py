@@ -48,19 +48,21 @@ class Policies(Part):
         """By room key; the room need not exist."""
         self.are_paused = False
         """Whether retention is paused: a takeover may have lost a policy change, and a restore or an import may be for
-        the very messages that a policy removes. An administrator resumes it by setting the cluster's policy, or by
-        dismissing the health problem."""
+        the very messages that a policy removes. An administrator resumes it by setting all of the cluster's limits that
+        are in force, or by dismissing the health problem."""
 
     @command(KIND_RETENTION)
     def _set(self, state: ChatState, entry: Entry) -> None:
         policy, if_unset, keep = parse_retention(entry.key, entry.value)
         if if_unset and self.cluster_was_set:
             return
+        keeps_a_limit = Policy().keeping(self.cluster, keep).removes_messages
         if policy is not None and keep:
             policy = policy.keeping(self.rooms.get(entry.key) if entry.key else self.cluster, keep)
         if not entry.key:
             self.cluster, self.cluster_was_set = policy, True
-            self._resume(state)
+            if not keeps_a_limit:  # Nobody has confirmed that one.
+                self._resume(state)
         elif policy is not None:
             self.rooms[entry.key] = policy
         else:
