@@ -75,7 +75,7 @@ def test_restricting_field_takes_effect_or_is_refused(new_team, request_, number
         return
     found = team.must(f"GET {read}") if read else answer.json()
     found = found[-1] if isinstance(found, list) else found
-    restrictions = {name: value for name, value in body.items() if name in RESTRICTING}
+    restrictions = {name: value == "true" or value for name, value in body.items() if name in RESTRICTING}
     assert {name: found.get(name) for name in restrictions} == restrictions
 
 
