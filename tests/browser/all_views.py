@@ -68,6 +68,7 @@ class Team:
         ask("PUT", f"/rooms/{PRIVATE}", Private=True)
         ask("PUT", f"/rooms/{PRIVATE}/members/{MEMBER}", Role="member")
         for room in ("ξένο", "παλιό", ROOM):
+            ask("PUT", f"/rooms/{room}", LEAVER, Create=True)
             say(LEAVER, WORD, room)
         ask("POST", "/rooms/παλιό/trash")
         ask("POST", f"/users/{LEAVER}/disable")

@@ -184,6 +184,7 @@ def start_team(net: Internet, first: Server, commands: str = "") -> None:
     wait_for("HTTPS", lambda: net.is_served(net.machines[0]), 60)
     assert net.request(net.machines[0], "POST", "/users", json={**Visitor.ACCOUNT, "Setup": code}).is_success
     net.token = net.request(net.machines[0], "POST", "/login", json=Visitor.ACCOUNT).json()["Token"]
+    assert net.request(net.machines[0], "PUT", "/rooms/ops", json={"Create": True}).is_success
 
 
 def grow(net: Internet, servers: list[Server], login: str = "") -> None:

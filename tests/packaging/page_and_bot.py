@@ -28,6 +28,7 @@ from tests.support.repository import ROOT
 def page_and_bot(net: Internet) -> Iterator[Callable[[str], None]]:
     """Yield a function that sends a word from the page, and waits until the page shows the bot's answer."""
     first = net.machines[0]
+    net.request(first, "PUT", "/rooms/echo", json={"Create": True}).raise_for_status()
     net.request(first, "POST", "/rooms/echo", json={"Message": "first"}).raise_for_status()
     bot = net.request(first, "POST", "/team/bots", json={"Name": "echo"}).json()
     as_bot = {"Authorization": f"Bearer {bot['Token']}"}

@@ -149,6 +149,7 @@ class Visitor:
     def set_up(self, url: str, code: str) -> None:
         assert self.ask(f"{url}/users", {**self.ACCOUNT, "Setup": code})
         self.log_in(url)
+        assert self.ask(f"{url}/rooms/ops", {"Create": True}, "-X", "PUT")
 
     def log_in(self, url: str) -> None:
         self._login = []

@@ -47,7 +47,8 @@ def test_three_servers_upgrade_at_once_and_a_broken_version_stops_at_the_first(
         servers[leader - 1].type("systemctl kill --signal=STOP raft-chat")
         began_s = time.monotonic()
         other = net.machines[leader % 3]
-        wait_for("a post", lambda: net.request(other, "POST", "/rooms/x", json={"Message": "x"}).is_success, 60, 0.01)
+        post = {"Message": "x"}
+        wait_for("a post", lambda: net.request(other, "POST", "/rooms/general", json=post).is_success, 60, 0.01)
         failover_s = time.monotonic() - began_s
         servers[leader - 1].type("systemctl kill --signal=CONT raft-chat")
         figure(f"longest wait of {len(in_upgrade)} posts in an upgrade: {max(in_upgrade):.2f} s")

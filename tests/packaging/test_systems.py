@@ -71,7 +71,7 @@ def test_three_servers_of_the_last_release_are_upgraded_at_once_and_one_moves_to
         first.type("apt purge -y libpython3.11-minimal\ndpkg --verify raft-chat")
         reboot(first)
         assert python_of(first) == "/usr/bin/python3.13"
-        Team(net, 1).ask("POST", "/rooms/other", json={"Message": "through Debian 13"})
+        Team(net, 1).ask("POST", "/rooms/general", json={"Message": "through Debian 13"})
         team.check_history()
         assert first.type("raft-chat status --wait").count("voter") == 2
 

@@ -76,6 +76,7 @@ def test_every_command_works_for_root_or_says_that_it_needs_a_person() -> None:
         root = Root(cluster.start()[1])
         root("user add bob --password-file PASSWORD")  # While the team is open, this could pass as a guest's act.
         root.as_alice("PUT", "/team/profile", {"Closed": True})
+        root("room create ops")
         root.as_alice("POST", "/rooms/ops", {"Message": "hello"})
         root.as_alice("PUT", "/rooms/board", {"Private": True})
         for step in (tokens, invites, rooms, hooks, bots, settings, mail, personal_commands, accounts):
@@ -136,6 +137,8 @@ def hooks(root: Root) -> None:
     assert ask(root.node, "POST", path, {"text": "disk full"}).status_code == 404
     root(f"hook outgoing --on --allow {root.node.url}")
     # The node is its own receiver, through an incoming hook of another room.
+    assert "room create copies" in root.fails("hook create copies")
+    root("room create copies")
     root(f"hook create ops --to {root('hook create copies')}")
     hook = root.first_id("hook list ops")
     root.as_alice("POST", "/rooms/ops", {"Message": "to be sent"})

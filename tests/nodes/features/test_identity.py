@@ -53,6 +53,7 @@ def test_a_proof_works_once_on_all_nodes_and_copies_keep_factors_and_roles(three
         chat.login("root", PASSWORD)
         chat.set_closed(True)
         for room in ("launch", "other"):
+            chat.create_room(room)
             chat.post(room, "hello")
         chat.create_user("eve", PASSWORD, role="external")
         chat.set_role("eve", "external", until=until)

@@ -75,6 +75,7 @@ def test_firefox_shows_a_mention_while_no_page_is_open_and_a_tap_opens_it(
     ada = token_of(node, "Ada")
     register(node, "Ben", token=ada)
     ask(node, ada, "PUT", "/team/profile", {"Name": "Lumen Works", "Closed": True})
+    ask(node, ada, "PUT", "/rooms/ops", {"Create": True})
     (profile := tmp_path / "profile").mkdir()
     with (
         MozillaService() as service,

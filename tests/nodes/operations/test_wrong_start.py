@@ -39,6 +39,7 @@ def test_start_with_a_wrong_clock_and_a_restore_destroy_nothing(new_cluster, tmp
     asked(node, "PUT", "/users/eve/role", ada, {"Role": "external", "Until": in_time(days=2)}).raise_for_status()
     eve = token_of(node, "eve")
     for room in ("old", "hall"):
+        ask(node, ada, "PUT", f"/rooms/{room}", {"Create": True})
         ask(node, ada, "POST", f"/rooms/{room}", {"Message": "first"})
     asked(node, "POST", "/rooms/old/trash", ada).raise_for_status()
     ask(node, ada, "POST", "/me/scheduled", {"RoomName": "hall", "Message": "tomorrow", "At": in_time(days=1)})

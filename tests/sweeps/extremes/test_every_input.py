@@ -98,6 +98,7 @@ class Team:
         bot = self.must("POST", "/team/bots", {"Name": "robot", "Commands": ["/go"], "Home": True, "Assistant": True})
         self.must("PATCH", "/team/bots/robot", {"Shortcuts": [{"Label": "Go", "Name": "go"}]})
         self.must("PUT", "/team/profile", {"Closed": True})
+        self.must("PUT", "/rooms/hall", {"Create": True})
         self.must("PUT", "/me/settings", {"TimeZone": "Pacific/Kiritimati"})
         self.bot = bot["Token"]
         file = self.client.post("/files?name=a.txt", content=b"text", headers=bearer(self.ada)).json()["File"]

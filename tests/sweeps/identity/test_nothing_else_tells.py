@@ -62,6 +62,7 @@ def company(new_company, monkeypatch):
     must("PUT", "/team/groups/xqgroup", ada, {"Users": ["xqzoe", "bob"]})
     must("PUT", "/rooms/xqprivate", ada, {"Private": True})
     must("PUT", "/rooms/xqprivate/members/xqzoe", ada, {})
+    company.worker.create_rooms("xqtrashed", "xqpublic")
     must("POST", "/rooms/xqtrashed", ada, {"Message": "secrettext"})
     must("POST", "/rooms/xqtrashed/trash", ada)
     company.own = {room: must("POST", f"/rooms/{room}", ada, {"Message": "hello @eve"})["ID"] for room in OWN_ROOMS}
@@ -77,6 +78,7 @@ def bustle(company, round):
     must("PUT", "/team/groups/xqgroup", ada, {"Users": ["xqzoe", *["bob"] * (round == "1")]})
     direct = must("POST", "/direct", zoe, {"Users": ["bob"]})["Name"]
     file = client.post("/files?name=secretfile", content=b"secretbytes", headers=bearer(zoe)).json()["File"]
+    must("PUT", f"/rooms/secretnew{round}", zoe, {"Create": True})
     for room in (direct, "xqprivate", f"secretnew{round}", "xqpublic"):
         body = {"Message": "hello secrettext @eve @all", "Files": [file]}
         id = must("POST", f"/rooms/{room}", zoe, body)["ID"]

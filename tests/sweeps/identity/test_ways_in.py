@@ -153,6 +153,7 @@ def test_bots_tokens_and_hooks_go_on_working_under_the_rule(company):
     """mattermost#10527"""
     bot = company.must("POST", "/team/bots", company.ada, {"Name": "robot"})["Token"]
     token = company.must("POST", "/me/tokens", company.bob, {})["Token"]
+    company.worker.create_rooms("a")
     hook = company.must("POST", "/rooms/a/hooks", company.bob, {})["URL"]
     company.add_app(company.ada)
     assert company.must("PUT", "/team/factors", company.ada, {"Required": "everybody"})["Missing"] == ["bob"]
@@ -166,6 +167,7 @@ def test_bots_tokens_and_hooks_go_on_working_under_the_rule(company):
 def test_under_the_rule_a_login_without_a_factor_can_only_set_one_up(company):
     assert company.code_of("PUT", "/team/factors", company.ada, {"Required": "everybody"}) == "own_factor_first"
     company.add_app(company.ada)
+    company.worker.create_rooms("x")
     for _ in range(3):  # The fast path keeps a permit.
         company.must("POST", "/rooms/x", company.bob, {"Message": "secret"})
     with connect(f"ws://127.0.0.1:{company.worker.port}/ws", additional_headers=bearer(company.bob)) as stream:
