@@ -135,11 +135,11 @@ export type OutgoingMessage = {
   layout?: readonly object[];
   /** Makes a node of 0.6.0 refuse a reply to a deleted message, as later ones always do. */
   requireThread?: boolean;
-  /** A reply does not mark its thread as read. */
+  /** `false`: a reply with `threadOnly` marks its whole thread as read. */
   keepUnread?: boolean;
   /** The token from `fetchLinkPreview`. Or, for `send`, a link of the text: its card then follows the message. */
   linkPreview?: string;
-  /** A reply that is posted this many milliseconds late, or more, does not mark its thread as read. */
+  /** Such a reply marks its thread as read only if it is posted within this many milliseconds. */
   keepUnreadAfter?: number;
   /** The idempotency key. By default it is random. */
   key?: string;

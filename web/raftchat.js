@@ -842,8 +842,8 @@ export class RaftChat extends Calls {
   // Before `start`, awaiting the entry tries to post it for up to a minute. It throws nothing: `state` tells the outcome.
   // message: { room, text, user: optional when logged in, replyTo: an ID, threadOnly, files, layout, linkPreview: a token or a link }.
   // A reply to a deleted message fails with `message_not_found`; nodes of 0.6.0 need `requireThread` for that.
-  // keepUnread: false makes a reply mark its thread as read. That is the default after a login, but not for a token.
-  // keepUnreadAfter: a reply that is posted this many ms later, or more, does not mark its thread as read.
+  // keepUnread: false makes a reply with `threadOnly` mark its whole thread as read.
+  // keepUnreadAfter: such a reply marks its thread as read only if it is posted within this many ms.
   // create: false refuses a post that would create its room. The entry keeps other members too.
   send(message) {
     requireRoom(message?.room);
@@ -877,7 +877,8 @@ export class RaftChat extends Calls {
     if (isAddress(room)) room = await this.resolveRoom(room);
     if (!create) await this.topic(room);
     const ThreadOnly = threadOnly || undefined;
-    const KeepUnread = (replyTo && this.#io.now() - at >= keepUnreadAfter) || keepUnread;
+    const isLate = replyTo && this.#io.now() - at >= keepUnreadAfter;
+    const KeepUnread = isLate || (keepUnread ?? (ThreadOnly && keepUnreadAfter === undefined));
     const body = JSON.stringify({ Message: text, User: user, ReplyTo: replyTo, ThreadOnly, RequireThread: requireThread || undefined, KeepUnread, Files: files, Layout: layout, LinkPreview: linkPreview });
     const options = { method: "POST", body, headers: { "Idempotency-Key": key } };
     return warnOfDroppedFields(await this.#open(`rooms/${encodeURIComponent(room)}`, {}, options)).json();

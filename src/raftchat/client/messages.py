@@ -56,7 +56,7 @@ class MessageCalls(AddressCalls):
         thread_only: bool = False,
         files: Sequence[File] = (),
         layout: Layout = (),
-        keep_unread: bool | None = None,
+        keep_unread: bool = True,
         require_thread: bool = False,
         link_preview: str | None = None,
         create: bool = True,
@@ -74,7 +74,7 @@ class MessageCalls(AddressCalls):
         thread_only: bool = False,
         files: Sequence[File] = (),
         layout: Layout = (),
-        keep_unread: bool | None = None,
+        keep_unread: bool = True,
         require_thread: bool = False,
         link_preview: str | None = None,
         create: bool = True,
@@ -92,7 +92,7 @@ class MessageCalls(AddressCalls):
         thread_only: bool = False,
         files: Sequence[File] = (),
         layout: Layout = (),
-        keep_unread: bool | None = None,
+        keep_unread: bool = True,
         require_thread: bool = False,
         link_preview: str | None = None,
         create: bool = True,
@@ -102,8 +102,8 @@ class MessageCalls(AddressCalls):
         `room` may be `@bob` or `#general`: see `resolve_room`. In an open team, a first post creates its room,
         unless `create` is False.
         With `thread_only`, a reply stays in its thread and does not make the room unread. `layout`: a bot's buttons.
-        With `keep_unread=False`, a reply marks its thread as read for your account. That is the default after a login.
         A reply to a deleted message is refused with `message_not_found`; nodes of 0.6.0 need `require_thread` for that.
+        With `keep_unread=False`, such a reply marks its whole thread as read for your account.
         `link_preview`: a token from `fetch_link_preview`. If it is stale, the message goes without a preview.
         Or a link of the text: then the message gets its preview a moment later.
         After Unknown, post again with its `key`. Raises ValueError unless a key has 1 to 255 visible ASCII characters.
@@ -114,7 +114,7 @@ class MessageCalls(AddressCalls):
             "User": user,
             "ReplyTo": reply_to,
             "ThreadOnly": thread_only or None,
-            "KeepUnread": keep_unread,
+            "KeepUnread": keep_unread if thread_only else None,
             "RequireThread": require_thread or None,
             "Files": [file.to_json() for file in files] or None,
             "Layout": list(layout) or None,

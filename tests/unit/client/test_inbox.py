@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from raftchat.chat.attention.threads import KEEP_UNREAD_LEVEL
 from raftchat.chat.feature_level import raise_level
 from raftchat.client import AllRead, Arrival, PushAnswer, Settings, SyncClient, SyncStream, ThreadChanged
 from tests.support.server.pushes import Away, away
@@ -21,6 +22,7 @@ def next_of(stream: SyncStream, kind: type) -> Any:
 
 @pytest.mark.slow
 def test_the_inbox_threads_and_quiet_hours_with_their_events(away: Away) -> None:
+    away.commit(raise_level(KEEP_UNREAD_LEVEL))
     url = str(away.worker.client.base_url)
     with (
         SyncClient(url, token=away.yan) as yan,
@@ -34,6 +36,7 @@ def test_the_inbox_threads_and_quiet_hours_with_their_events(away: Away) -> None
         assert (message.id, message.thread_only, message.to_json()["ThreadOnly"]) == (reply, True, True)
         assert [(each.message, each.reason, each.read) for each in yan.inbox()] == [(message, "reply", False)]
         threads = yan.my_threads("a", [reply] * 100 + [root])
+        assert message.keep_unread, "a program's reply marks nothing, also after a login"
         assert (len(threads), threads[-1].unread, threads[-1].people, yan.inbox_count()) == (101, 1, ("zoe",), 1)
 
         until = datetime(2999, 1, 1, tzinfo=UTC)

@@ -81,6 +81,7 @@ async def _post_poll(services: Services, request: Request) -> Response:
     await services.require_level(polls.LEVEL)
     draft = Draft(polls.poll_text(poll), mentioning="", members={"Poll": poll.to_member()})
     reply = {"ReplyTo": new.reply_to, "ThreadOnly": new.thread_only}
+    reply["KeepUnread"] = new.thread_only  # Its writer cannot say whether they have seen the thread.
     posted = await post_draft(services, writer, room, draft, reply, key)
     return json_response(services, PostedPoll(posted.id), 201)
 
