@@ -58,7 +58,9 @@ export function mountProfileForm({ store, chat, peopleFeed, notice }) {
     send: async (/** @type {Record<string, string>} */ { name, role, note, zone }) => {
       if (zone !== before.TimeZone) await chat.setSettings({ timeZone: zone });
       const [displayName, status] = [edited(name, before.DisplayName), edited(note, before.Status)];
-      return chat.setProfile({ displayName, title: edited(role, before.Title), status: status && (await withEmoji(status)) });
+      // This form has no field for the status's end, so that stays.
+      const statusUntil = status && Date.parse(before.StatusUntil ?? "") > Date.now() ? before.StatusUntil : undefined;
+      return chat.setProfile({ displayName, title: edited(role, before.Title), status: status && (await withEmoji(status)), statusUntil });
     },
     done: (/** @type {object} */ _, /** @type {import("../state/people.js").Person} */ saved) => peopleFeed.show(saved),
     failed: (/** @type {Error} */ problem) => notice(errorText(problem)),
