@@ -10,9 +10,9 @@ import pytest
 from playwright.sync_api import BrowserContext, Page, expect
 
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import enter, log_in, open_account, visit
+from tests.support.browser.page import enter, log_in, open_account, open_room, visit
 from tests.support.nodes.cluster import Cluster, Node
-from tests.support.nodes.people import PASSWORD, register, token_of
+from tests.support.nodes.people import PASSWORD, ask, register, token_of
 from tests.support.plain import NO_TLS
 from tests.support.waiting import wait_for
 
@@ -163,8 +163,13 @@ def test_another_password_and_other_logins_end(new_context: NewContext, node: No
 
 def test_a_login_that_ends_loses_neither_draft_nor_what_was_to_be_sent(page: Page, node: Node) -> None:
     register(node, "Ada")
-    log_in(page, node, "Ada")
     token = token_of(node, "Ada")
+    ask(node, token, "PUT", "/rooms/general", {"Create": True})
+    ask(node, token, "PUT", "/rooms/board", {"Private": True})
+    log_in(page, node, "Ada")
+    open_room(page, "board")
+    page.fill("#message", "a secret")
+    open_room(page, "general")
     page.route("**/rooms/general", lambda route: route.abort() if route.request.method == "POST" else route.continue_())
     for text in ("one", "two"):
         enter(page, text)
@@ -178,6 +183,10 @@ def test_a_login_that_ends_loses_neither_draft_nor_what_was_to_be_sent(page: Pag
     page.reload()
     expect(page.locator(".pending.failed .text")).to_have_text(["one", "two"])
     expect(page.locator("#message")).to_have_value("a draft")
+    page.goto(f"{node.url}/#/board")
+    expect(page.locator("#read-only")).to_contain_text("log in")
+    expect(page.locator("#message")).to_be_hidden()
+    page.goto(f"{node.url}/#/general")
     assert node.texts("general") == []
     log_in(page, node, "Ada")
     expect(page.locator(".message[data-id] .text")).to_have_text(["one", "two"])

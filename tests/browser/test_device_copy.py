@@ -222,7 +222,7 @@ def test_borrowed_browser_keeps_nothing_beyond_its_tabs(new_context, node):
     second = visit(context.new_page(), node, "/#/plans")
     expect(second.locator("#to-account")).to_have_text("ada")
     lasting = page.evaluate("JSON.stringify(localStorage)")
-    assert re.findall("plans|thought|ada|recent|draft.999", lasting) == ["draft.999"]
+    assert re.findall("plans|thought|ada|recent|draft.999", lasting) == []
     assert not stored_text(page)
     assert {each["expires"] for each in context.cookies() if each["httpOnly"]} == {-1}
 

@@ -18,6 +18,7 @@ from tests.support.browser.page import (
 )
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import PASSWORD, register
+from tests.support.waiting import wait_for
 
 PHONE = {"viewport": {"width": 390, "height": 844}, "has_touch": True, "is_mobile": True}
 
@@ -135,7 +136,7 @@ def test_a_login_that_ends_elsewhere_takes_nothing_from_whoever_writes(page: Pag
     other = visit(page.context.new_page(), node, "/#//account")
     expect(other.locator("#to-account")).to_have_text("Ada")
     page.keyboard.type("half a sen")
-    other.wait_for_function("JSON.stringify(localStorage).includes('half a sen')")
+    wait_for("the draft is stored", lambda: "half a sen" in other.evaluate("JSON.stringify(localStorage)"))
     other.get_by_role("button", name="Log out").click()
     other.click("#confirm-yes")
     expect(page.locator("#to-account")).to_have_text("Log in")

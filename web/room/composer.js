@@ -65,6 +65,7 @@ export class Composer {
   #owner = 0;
   #room = "";
   #isInInbox = false;
+  #wasStored = false; // it began with something that was written earlier
   #draft = "";
   #reply = null; // { replyTo, thread }: what the draft answers
   #isShared = false; // a thread's reply also goes to the room
@@ -243,7 +244,7 @@ export class Composer {
       this.#store.on("uploads", soon(draw)),
       this.#store.on("people", () => this.#completion.peopleChanged()),
       this.#store.on("arrived", (arrival) => this.#dropIfSent(arrival)),
-      ...["account", "user", "connection", "composer"].map((topic) => this.#store.on(topic, draw)),
+      ...["account", "identified", "user", "connection", "composer"].map((topic) => this.#store.on(topic, draw)),
     ];
     this.#touch.addEventListener("change", draw, { signal });
     addEventListener("pagehide", () => this.#persist(), { signal });
@@ -274,6 +275,7 @@ export class Composer {
     this.#room = this.#timeline.room;
     this.#stored = new StoredDraft(this.#owner, this.#place);
     ({ text: this.#draft, reply: this.#reply, edit: this.#edit } = this.#stored.known);
+    this.#wasStored = Boolean(this.#draft || this.#edit || !this.tray.isEmpty);
     this.#showText();
   }
 
@@ -435,6 +437,7 @@ export class Composer {
 
   // An edit that was begun stays in sight, so that its text is not lost.
   get #refusal() {
+    if (this.#wasStored && this.#store.hidesUnsent(this.#room)) return "login_required";
     return this.#edit ? "" : postRefusal(this.#store, this.#room, Boolean(this.#reply || this.#defaultReply || this.#timeline.thread));
   }
 

@@ -125,6 +125,7 @@ export class RoomView {
       this.#timeline.on(this.#drawSoon),
       this.#options.composer?.onEdit(this.#drawSoon),
       this.#store.on("account", this.#drawSoon),
+      this.#store.on("identified", this.#drawSoon),
       this.#store.on("user", this.#drawSoon),
       this.#store.on("saved", this.#drawSoon),
       this.#store.on("threads", this.#drawSoon),
@@ -153,7 +154,8 @@ export class RoomView {
     const { problem, loading, below } = timeline;
     const { prefix, label, empty } = this.#options;
     const now = new Date();
-    const days = layOut({ ...timeline, window }, [...this.#store.outbox.values()], now, this.#app.commands.ephemerals);
+    const unsent = this.#store.hidesUnsent(timeline.room) ? [] : [...this.#store.outbox.values()];
+    const days = layOut({ ...timeline, window }, unsent, now, this.#app.commands.ephemerals);
     const singledOut = { currentKey: this.#currentKey, hoveredKey: this.#hoveredKey, markedID: this.#markedID };
     const { name: me, rooms } = this.#store;
     const context = { app: this.#app, timeline, now, me, rooms, actions: this.#actions, ...singledOut };

@@ -36,6 +36,8 @@ export class Owner {
     write("owner", 0);
     this.#become(0);
     eraseAll();
+    // The read marks name rooms, and a closed team has no guest who needs them.
+    if (this.#store.auth === "required") write("seen", null);
     this.#store.changed("erased");
   }
 

@@ -201,6 +201,11 @@ export class Store {
     this.changed("account");
   }
 
+  // What an ended login has left unsent in a room that a guest does not see is not for whoever sits here now.
+  hidesUnsent(room) {
+    return !this.account && this.owner > 0 && !this.isUnidentified && !this.rooms.has(room);
+  }
+
   // With --auth open a name proves nothing, so there are no direct messages.
   get mayDirect() {
     return this.account !== null && this.auth !== "open";

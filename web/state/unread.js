@@ -43,9 +43,9 @@ export class Unread {
     return this.#tallies.get(room);
   }
 
-  // The browser's marks outlast a logout, so they name a private room only if the cluster cannot keep its mark.
+  // The browser's marks outlast a logout, so they name a room that guests do not see only if the cluster cannot keep its mark.
   #marksFor(name) {
-    return this.isShared && this.#store.rooms.get(name)?.role ? null : this.#marks;
+    return this.isShared && (this.#store.auth === "required" || this.#store.rooms.get(name)?.role) ? null : this.#marks;
   }
 
   #knownTally(name) {
