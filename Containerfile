@@ -1,5 +1,5 @@
 # docker build --file Containerfile --tag raft-chat .
-# docker run --publish 12380:12380 --volume raft-chat:/var/lib/raft-chat raft-chat --auth required
+# docker run --publish 12380:12380 --volume raft-chat:/var/lib/raft-chat raft-chat
 # Podman takes the same arguments, but build with `--format docker`, or it leaves the HEALTHCHECK out.
 # deploy/ has compose files for one node and for three.
 

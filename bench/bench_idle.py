@@ -60,7 +60,7 @@ def import_scheduled(cluster: Cluster, path: Path, each: int) -> None:
     at = (datetime.now(UTC) + timedelta(days=1)).isoformat()
     items = [{"ID": id, "Kind": "message", "At": at, "RoomName": "general", "Message": "x" * 100} for id in range(each)]
     accounts = ({"Account": f"person{number}x", "Scheduled": items} for number in range(200, 300))
-    path.write_bytes(b"\n".join(map(orjson.dumps, [{"Export": 1}, *accounts, {"Room": "general"}])))
+    path.write_bytes(b"\n".join(map(orjson.dumps, [{"Export": 1, "Opened": True}, *accounts, {"Room": "general"}])))
     command("import", "jsonl", path, "--data-dir", cluster[1].data_dir, "--cluster", cluster.peers[0])
     assert not (cluster[1].data_dir / "import-report.txt").read_text()
 

@@ -29,7 +29,7 @@ def fill(worker: Worker, spam_between: int) -> None:
         )
         return range(raft.log.last_index - count + 1, raft.log.last_index + 1)
 
-    raft.append(_log.pack(*raise_level(KNOWN)))
+    raft.append(_log.pack(*raise_level(KNOWN, closed=False)))
     spam: list[int] = []
     for _ in range(LIVE):
         post(b"ordinary", 1)

@@ -193,7 +193,7 @@ interface TeamCalls {
   rename(name: string): Promise<Put["team/profile"]>;
   setClosed(closed: boolean): Promise<Put["team/profile"]>;
   check(link: LinkCodes): Promise<Post["team/check"]>;
-  setUp(setup: string): Promise<void>;
+  setUp(setup: string, options?: { closed?: boolean }): Promise<void>;
   invite(options?: {
     expiresIn?: string | number | null;
     uses?: number | null;

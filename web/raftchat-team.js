@@ -29,8 +29,8 @@ export class TeamCalls {
   }
 
   // Makes the account that is logged in the first administrator. setup: the code at the end of the setup link.
-  async setUp(setup) {
-    await this.#chat.request("team/setup", {}, { method: "POST", body: JSON.stringify({ Setup: setup }) });
+  async setUp(setup, { closed } = {}) {
+    await this.#chat.request("team/setup", {}, { method: "POST", body: JSON.stringify({ Setup: setup, Closed: closed }) });
   }
 
   // { ID, URL, ExpiresAt, Uses, … }. address: where people reach the chat. qr: also `QR`, rows of 0 and 1.

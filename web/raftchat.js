@@ -605,8 +605,8 @@ export class RaftChat extends Calls {
     return this.team.check(link);
   }
 
-  setUpTeam(setup) {
-    return this.team.setUp(setup);
+  setUpTeam(setup, options) {
+    return this.team.setUp(setup, options);
   }
 
   createInvite(options) {

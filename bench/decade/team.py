@@ -113,7 +113,7 @@ class Team:
         """Accounts, their logins and the public rooms."""
         self._begin(first_index)
         self._add(_log.KIND_NOOP, b"", b"")
-        self._add(*raise_level(KNOWN))
+        self._add(*raise_level(KNOWN, closed=False))
         for person, name in enumerate(self._names):
             role, by = (Role.ADMIN, By(LOOPBACK, "127.0.0.1")) if person == ADMIN else (Role.MEMBER, None)
             no_password = hashlib.sha384(name.encode()).hexdigest()  # As long as a real hash.

@@ -64,7 +64,7 @@ def nodes_with_accounts(size: int, people: int, *, old: bool = False, **environm
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     program = released.LATEST.command(optimized=True) if old else raft_chat()
     hashed = argon2.PasswordHasher(time_cost=2, memory_cost=19456, parallelism=1).hash(PASSWORD)
-    lines = [{"Export": 1}, {"Account": ADMINISTRATOR, "Role": "admin", "PasswordHash": hashed}]
+    lines = [{"Export": 1, "Opened": True}, {"Account": ADMINISTRATOR, "Role": "admin", "PasswordHash": hashed}]
     lines += [{"Account": name_of(number), "Role": "member", "PasswordHash": hashed} for number in range(people)]
     with Cluster(size, command=program) as cluster:
         (cluster.directory / "team.jsonl").write_bytes(b"".join(orjson.dumps(line) + b"\n" for line in lines))

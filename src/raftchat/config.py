@@ -353,6 +353,10 @@ class Config:
     auth: str = "optional"
     """`open`: anybody may use any name. `optional`: an account's name needs its login. `required`: reading and writing
     need a token."""
+    auth_is_given: bool = False
+    """`auth` was set by the operator, and is not just the default."""
+    local_setup: bool = False
+    """`local_admin`, but only until there is an administrator."""
     local_admin: bool = False
     """Root and the node's user may administer without a token over HTTP too, not only by the admin socket."""
     password_memory_kib: int = 19 * KIB
@@ -529,6 +533,11 @@ class Config:
         self._check_sizes()
         self._check_maintenance()
         self._check_client_limits()
+
+    @property
+    def wants_guests(self) -> bool:
+        """Whether the operator has asked for an open team."""
+        return self.auth == "open" or (self.auth == "optional" and self.auth_is_given)
 
     @property
     def file_reserve_bytes(self) -> int:

@@ -11,7 +11,6 @@ from pathlib import Path
 import pytest
 
 from tests.support.browser.fixtures import NewContext
-from tests.support.nodes.cluster import Node
 
 SAY = """async (node) => {
     const { RaftChat } = await import("/raftchat.js");
@@ -41,9 +40,10 @@ def elsewhere() -> Iterator[str]:
         thread.join()
 
 
-def test_the_module_posts_and_hears_from_a_page_of_another_origin(
-    new_context: NewContext, node: Node, elsewhere: str
+def test_the_module_posts_and_hears_from_a_page_of_an_allowed_origin(
+    new_context: NewContext, new_cluster, elsewhere: str
 ) -> None:
+    node = new_cluster(1, "--allow-origins", elsewhere).start()[1]
     page = new_context().pages[0]
     page.goto(f"{elsewhere}/components/")  # a list of files, and nothing that runs
     assert page.evaluate(SAY, node.url) == [["general", "hello"], "sent"]

@@ -31,7 +31,7 @@ def set_up_team(reader: Reader) -> None:
     """Send what the page of the first node's setup link sends by default."""
     log = reader.terminal.directory / "output-0"
     code = wait_for("the setup link", lambda: re.search(r"/setup/(\w+)", log.read_text()), 30)[1]
-    body = json.dumps({"User": "alice", "Password": "correct horse", "Setup": code, "Closed": True})
+    body = json.dumps({"User": "alice", "Password": "correct horse", "Setup": code})
     reader.follow(f"curl http://127.0.0.1:12380/users -d '{body}'")
 
 
@@ -68,9 +68,6 @@ def test_the_backup_of_the_manual_can_be_restored(terminal: Terminal) -> None:
     page = BACKUP.read_text().replace("/var/lib/raft-chat", "./raft-chat-1").replace("/var/backups", "./backups")
     said = [reader.follow(step) for step in steps(page, "Restore a node without systemd")]
     assert len(said) == 5
-    assert "login_required" in reader.follow("curl http://127.0.0.1:12380/rooms/general || true")
-    reader.stop("1")
-    reader.start(reader.nodes["1"][0].removesuffix(" --auth required"))
     assert '"hello"' in reader.follow("curl -L http://127.0.0.1:12380/rooms/general")
 
 

@@ -26,7 +26,7 @@ pytestmark = [
 MANUAL = Path(__file__).resolve().parents[2] / "docs" / "cluster.md"
 API = "http://127.0.0.1:12380"
 ACCOUNT = shlex.quote(json.dumps({"User": "operator", "Password": "correct horse"}))
-_OPTIONS = "--cluster-key-file cluster.key --port 12380 --auth required"
+_OPTIONS = "--cluster-key-file cluster.key --port 12380"
 _THREE = "http://alpha:12379,http://beta:12379,http://gamma:12379"
 GROW_BY_HAND = f"""
 # stop node 1, then on alpha

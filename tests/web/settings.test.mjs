@@ -58,7 +58,7 @@ test("members are there for members and administrators; policy and end for whom 
   assert.deepEqual([isPrivate, role, members], [true, "member", ""]);
   assert.match(keep, /Only owners/);
   assert.deepEqual([may(ada, VAULT).keep, may(root, { ...VAULT, Role: null }).members], ["", ""]);
-  assert.match(may(null, PUBLIC, refusedWith(403, "loopback_only")).keep, /own machine/);
+  assert.match(may(null, PUBLIC, refusedWith(403, "loopback_only")).keep, /not set up yet/);
 });
 
 test("what a room is, in words", () => {

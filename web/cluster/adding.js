@@ -55,7 +55,7 @@ export class AddingSection {
         ${made.LocalOnly && html`<p class="help">${tx(
           "This cluster listens only on its own machine. Before another server can join, run {command} on this one, with its name and " +
             "its private address, such as {address}. That needs ports 80 and 443. Then restart it, and create a new join command.",
-          { command: html`<code>raft-chat service install --domain NAME --cluster ADDRESS --auth required</code>`, address: "http://10.0.0.1:12379" },
+          { command: html`<code>raft-chat service install --domain NAME --cluster ADDRESS</code>`, address: "http://10.0.0.1:12379" },
         )}</p>`}
         <pre>raft-chat service install --join-token ${made.Token}</pre>
         ${made.Replaces > 0 && html`<p class="help">

@@ -102,11 +102,11 @@ class LinkPage {
   // It can be repeated if a later step fails.
   async #promote({ closed }) {
     const { chat, store } = this.app;
-    await chat.team.setUp(this.#code).catch(async (problem) => {
+    await chat.team.setUp(this.#code, { closed }).catch(async (problem) => {
       if ((await chat.identify())?.Role !== "admin") throw problem;
     });
     await chat.identify();
-    if (closed) store.setTeam(await chat.team.setClosed(true));
+    store.setTeam(await chat.team.profile());
   }
 
   async #getIn(given, chosen) {

@@ -56,6 +56,7 @@ const COMPLETE = {
   grant_not_found: t("This access has already ended."),
   not_for_externals: t("External people cannot create rooms or webhooks, or add people to public rooms."),
   not_external: t("Only external people can be removed from a public room. Others leave by themselves."),
+  auth_required: t("The servers run with {flag}, so only invited people get in either way.", { flag: /* untranslated */ "--auth required" }),
   externals_exist: t("Before you open the team, deactivate its external people and revoke their invites."),
   email_invalid: t("This email address is not valid."),
   mail_off: t("This chat sends no mail. An administrator can set that up, or turn it on."),

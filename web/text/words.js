@@ -19,7 +19,7 @@ const ERRORS = {
   shutting_down: t("This server is shutting down."),
   disk_full: t("The servers have no space left for messages."),
   upgrade_pending: t("This will work once all servers are upgraded."),
-  loopback_only: sentences(t("Until there is an administrator, this works only on the server's own machine."), FIRST_ADMIN),
+  loopback_only: sentences(t("This chat is not set up yet."), FIRST_ADMIN),
   login_required: t("You need to log in to do this."),
   api_token: t("The server where you logged in is unavailable. To do this here, log out and log in again."),
   token_invalid: t("Your login has ended."),

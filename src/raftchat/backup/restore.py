@@ -284,7 +284,7 @@ class _Attempts:
             lost,
             max(missing, 0),
             ended=directory.ended,
-            is_closed=state.team.closed,
+            is_closed=state.openness.is_closed(state),
             without=directory.without,
             skipped_ids=directory.skipped_ids,
         )

@@ -18,7 +18,7 @@ from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART, TimeSetBack
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
-from raftchat.chat.values import Value
+from raftchat.chat.values import Omittable, Value
 from raftchat.config import FEATURE_LEVEL, FEATURE_LEVEL_FIRST
 
 if TYPE_CHECKING:
@@ -28,21 +28,25 @@ KIND_LEVEL = 24
 FIRST = FEATURE_LEVEL_FIRST
 """The level of a node that announces none, and of a cluster that never raised it."""
 KNOWN = FEATURE_LEVEL
+CLOSING_LEVEL = 7
+"""From this level on, a team is closed unless somebody has opened it (`team/openness.py`)."""
 
 
 class RaiseLevel(Value):
     kind = KIND_LEVEL
     level: int
     setup: str = ""
+    closed: Omittable[bool] = None
+    """What the leader's `--auth` asks for, if it was given. It counts when the cluster reaches `CLOSING_LEVEL`."""
 
     def __post_init__(self) -> None:
         if not FIRST < self.level <= KNOWN:
             raise ValueError(f"feature level {self.level} is not one of {FIRST + 1} to {KNOWN}")
 
 
-def raise_level(level: int, setup_code: str = "") -> Command:
+def raise_level(level: int, setup_code: str = "", *, closed: bool | None = None) -> Command:
     """Never lowers the level. Every cluster commits this early, so it also carries the code of the setup link."""
-    return RaiseLevel(level, setup_code).command()
+    return RaiseLevel(level, setup_code, closed if level >= CLOSING_LEVEL else None).command()
 
 
 class LevelRaised(NamedTuple):
@@ -52,6 +56,8 @@ class LevelRaised(NamedTuple):
     before: int
     """The level until then."""
     entry: Entry
+    closed: bool | None = None
+    """As in the command."""
 
 
 class FeatureLevel(Part):
@@ -75,7 +81,7 @@ class FeatureLevel(Part):
         if before < 4 <= self.value:
             self.fourth_ms = entry.time_ms
         state.follow_level()
-        state.tell(raised := LevelRaised(given.setup, before, entry))
+        state.tell(raised := LevelRaised(given.setup, before, entry, given.closed))
         self._journal.note(raised)
 
     @on(TimeSetBack)

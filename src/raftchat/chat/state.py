@@ -48,6 +48,7 @@ from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.dismissals import Dismissals
 from raftchat.chat.domain import Domain
 from raftchat.chat.domain_names import DomainNames
+from raftchat.chat.due_notices import DueNotices
 from raftchat.chat.errors import NewerState
 from raftchat.chat.feature_level import FeatureLevel
 from raftchat.chat.files.bucket import Bucket
@@ -94,6 +95,7 @@ from raftchat.chat.team.devices import Devices
 from raftchat.chat.team.emoji import TeamEmoji
 from raftchat.chat.team.groups import Groups
 from raftchat.chat.team.member_rights import MemberRights
+from raftchat.chat.team.openness import Openness
 from raftchat.chat.team.team import Team
 from raftchat.chat.time_corrections import TimeCorrections
 from raftchat.chat.vacuum import Vacuum
@@ -185,6 +187,8 @@ class ChatState:
     expired_rooms: ExpiredRooms
     suspensions: Suspensions
     lapses: Lapses
+    openness: Openness
+    due_notices: DueNotices
 
     def __init__(self) -> None:
         self.applied_index = 0

@@ -51,6 +51,7 @@ COMMANDS = {
     "set-time-back": "raftchat.cli.set_time_back",
     "status": "raftchat.cli.status",
     "tail": "raftchat.cli.tail",
+    "team": "raftchat.cli.team",
     "token": "raftchat.cli.token",
     "trust": "raftchat.cli.trust",
     "user": "raftchat.cli.user",
@@ -61,7 +62,7 @@ COMMANDS = {
 """Subcommand → its module, which defines the command under its own name."""
 COMMAND_GROUPS = {
     "Chat": ("post", "tail", "search", "room", "emoji", "previews", "calls", "rights"),
-    "People and programs": ("invite", "user", "factor", "mail", "token", "hook", "bot", "assistants"),
+    "People and programs": ("invite", "team", "user", "factor", "mail", "token", "hook", "bot", "assistants"),
     "Nodes": (
         "serve",
         "status",

@@ -309,9 +309,23 @@ def _answer(url: str, request: Request, timeout_s: float = TIMEOUT_S, *, as_gues
     try:
         if isinstance(url, _DiscoveredUrl) and url.allows_socket and not as_guest and "Authorization" not in headers:
             return _exchange_without_token(url, request, timeout_s)
-        return _exchange(url, request, timeout_s)
+        if as_guest or "Authorization" in headers:
+            return _exchange(url, request, timeout_s)
+        return _exchange_at_given_url(url, request, timeout_s)
     except (URLError, OSError, http.client.HTTPException, ValueError) as error:
         raise RequestFailed(_no_answer(url, error)) from None
+
+
+def _exchange_at_given_url(url: str, request: Request, timeout_s: float) -> tuple[Any, str]:
+    """Ask over HTTP. Before the setup no token can exist, so a node of this machine is then asked by its socket."""
+    try:
+        return _exchange(url, request, timeout_s)
+    except RequestFailed as error:
+        local_url = url.replace("//localhost:", "//127.0.0.1:")
+        if error.code != "loopback_only" or (sock := _admin_connection(local_url, timeout_s)[0]) is None:
+            raise
+    with sock:
+        return _exchange(url, request, timeout_s, sock)
 
 
 def _exchange_without_token(url: str, request: Request, timeout_s: float) -> tuple[Any, str]:

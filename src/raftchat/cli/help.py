@@ -10,7 +10,7 @@ import click
 NODE_OPTION_GROUPS = {
     "Usual options": ("--id", "--cluster", "--port", "--host", "--data-dir", "--join", "--config"),
     "Joining": ("--join-token", "--join-token-file", "--peer-url"),
-    "Access": ("--auth", "--local-admin", "--allow-origins"),
+    "Access": ("--auth", "--local-setup", "--local-admin", "--allow-origins"),
     "Single sign-on": (
         *("--oidc-issuer", "--oidc-client-id", "--oidc-client-secret-file", "--oidc-allowed-groups"),
         *("--oidc-allowed-domains", "--oidc-admin-group", "--oidc-only", "--oidc-label", "--oidc-scopes"),

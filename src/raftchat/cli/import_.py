@@ -30,9 +30,9 @@ EPILOG = """
 \b
 Examples:
   raft-chat import slack export.zip --download-files --people people.csv \\
-    --closed --address https://chat.example.org \\
+    --address https://chat.example.org \\
     --data-dir ./new --cluster http://127.0.0.1:12379
-  raft-chat import mattermost export.jsonl --closed --passwords first.csv
+  raft-chat import mattermost export.jsonl --passwords first.csv
 \b
 Add Slack's history to a team that runs raft-chat:
   raft-chat export team.jsonl --data-dir ./old
@@ -77,7 +77,7 @@ ambiguous, 4 not done, because it would be incomplete.
     help="CSV of names and first passwords. Random ones are added for people who have none.",
 )
 @click.option("--download-files", is_flag=True, help="Fetch the files that a Slack export only links to.")
-@click.option("--closed", is_flag=True, help="Close the team: only accounts get in, whatever a node's --auth says.")
+@click.option("--closed", is_flag=True, help="Close the team even if somebody had opened the exported one.")
 @click.option(
     "--strict/--allow-incomplete",
     default=True,
@@ -143,8 +143,6 @@ def import_(
             output.echo(f"copy {files} to the other nodes first")
         output.echo("other nodes: the same command with their --id must print the same cluster")
     tell_start(node_id, cluster, target, is_closed=made.is_closed)
-    if not made.is_closed:
-        output.echo("  or import with --closed")
     if gaps := gaps_in(made.losses):
         output.echo(f"incomplete: the import has lost {gaps}; see {report}", is_bad=True)
 

@@ -178,7 +178,7 @@ def add(url: str, node: int, peer_url: str, learner: bool, as_json: bool) -> Non
     done = {"Change": "add", "ID": node, "URL": peer_url, "Role": "learner" if learner else "voter"}
     _report(as_json, f"Node {node} is a member. Start it with --id {node} --join{later}.", done)
     if not as_json:
-        click.echo("Give it the other nodes' options too, above all --auth.", err=True)
+        click.echo("Give it the other nodes' options too.", err=True)
     for other in down:
         click.echo(STILL_DOWN.format(node=other), err=True)
 

@@ -217,6 +217,6 @@ class InstalledRestore:
         if options.get("domain"):
             steps.append("Check the records with `raft-chat dns`, then run `raft-chat certificate order`.")
         if not is_closed and options.get("auth", "required" if options.get("domain") else "") != "required":
-            steps.append("The restored team is not closed, and this node lacks --auth required: strangers get in.")
+            steps.append("The restored team is not closed. `raft-chat team close` closes it.")
         for step in steps:
             output.say("", step)

@@ -171,16 +171,23 @@ taken, another node's directory, a newer format, a permission), 4 corrupt data, 
     type=PublicUrls(),
     default=(),
     show_default=False,
-    help="Other origins (https://host) whose pages may use the API once there are accounts. Until then, all origins "
-    "may read and post.",
+    help="Other origins (https://host) whose pages may use the API.",
 )
 @option("--data-dir", type=GivenPath(file_okay=False), help="The node's data directory.  [default: ./raft-chat-<id>]")
 @option(
     "--auth",
     type=click.Choice(AUTH_MODES, case_sensitive=False),
     default=DEFAULTS.auth,
-    help="open: anybody may use any name. optional: using an account's name needs its login. required: reading and "
-    "writing need a token.",
+    show_default=False,
+    help="required: close the team, and keep it closed. optional: begin a new cluster as an open team, in which guests "
+    "read and post under names that no account has. open: likewise, but under any name and from any web page.  "
+    "[default: only this machine gets in, until the setup closes the team]",
+)
+@option(
+    "--local-setup",
+    is_flag=True,
+    help="Like --local-admin, but only until there is an administrator. The visitors of a tunnel that root or the "
+    "node's user runs can then administer too.",
 )
 @option(
     "--local-admin",
@@ -277,6 +284,7 @@ def serve(
                 options |= options_of_newcomer(ctx, Path(data_dir), token, peer_url)
         # A used token must not be wasted on an option that has no effect.
         check_bucket(options["files_bucket"], options["upload_max_bytes"], () if token else _of_command_line(ctx))
+        options["auth_is_given"] = "auth" in typed_values(ctx)
         shared, checked = shared_options(ctx), _check_options(**with_domain(options, typed_values(ctx)))
         with _failures_logged(checked.own.node_id):
             if ctx.meta[_ONLY_CHECKS]:

@@ -161,8 +161,8 @@ def peer_options(function: F) -> F:
         {
             "--cluster-key-file": (
                 "File with the key that all nodes share, learners included (`raft-chat key new`). It must belong to the"
-                " node's user and have mode 600. Without a key or certificates, all nodes must be on one machine. To"
-                " introduce a key, stop all nodes."
+                " node's user and have mode 600. Without a key or certificates, all nodes must be run by one user of"
+                " one machine. To introduce a key, stop all nodes."
             ),
             "--peer-cert": (
                 "PEM file with this node's certificate for its peers (TLS 1.3). It must name the host of the node's"

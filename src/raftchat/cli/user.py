@@ -9,7 +9,7 @@ from urllib.parse import quote, urlencode, urlsplit
 
 import click
 
-from raftchat.cli import api, grants, lookalikes, output
+from raftchat.cli import api, grants, lookalikes, output, team
 from raftchat.cli.api import example
 from raftchat.cli.consent import require_consent
 from raftchat.cli.secrets import password_option, read_password, try_password
@@ -71,27 +71,14 @@ def user() -> None:
 def add(url: str, name: str, admin: bool, password_file: str | None) -> None:
     """Create an account."""
     password = read_password(password_file, confirm=True)
-    # Asked first: once there is an administrator, a client without a token may no longer ask.
-    warns = admin and _is_team_open(url)
     with api.exit_on_error():
         api.send(url, "/users", "POST", {"User": name, "Password": password, "Role": "admin" if admin else "member"})
     output.echo(f"{name} has an account{' and may administer' if admin else ''}.")
-    if warns:
-        output.echo(
-            "The team is open: anybody who reaches it can register, and read and post in public rooms.", err=True
-        )
-        output.echo("To admit only invited people, close it under Team settings › Team in the web client.", err=True)
-
-
-def _is_team_open(url: str) -> bool:
-    """Whether some member lets strangers in. False if the node does not say."""
-    try:
-        info = api.require_object(url, api.ask(url, "/raft"), "Members")
-        members = api.require_objects(url, info["Members"])
-    except api.RequestFailed:
-        return False
-    modes = {member["Options"]["Auth"] for member in members if member.get("Options")}
-    return not info.get("Closed") and bool(modes - {"required"})
+    if admin:
+        with api.exit_on_error():
+            is_closed = api.require_object(url, api.ask(url, "/team/profile"), "Closed")["Closed"]
+        for line in [team.CLOSED] if is_closed else [team.OPEN, "`raft-chat team close` admits only invited people."]:
+            output.echo(line, err=True)
 
 
 @user.command("list", epilog=example("raft-chat user list --json | jq -r '.[] | select(.Disabled) | .User'"))

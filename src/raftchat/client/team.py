@@ -106,7 +106,7 @@ class TeamCalls(Connection):
     ) -> None:
         """Create an account. `invite`, `setup`: such a link, or the code at its end.
 
-        `closed`, with `setup`: also close or open the team, in the same step.
+        `closed`, with `setup`: false leaves the team open. Otherwise the setup closes it.
         """
         if closed is not None and setup is None:
             raise ValueError("closed needs a setup link; an administrator calls set_closed")
@@ -120,9 +120,12 @@ class TeamCalls(Connection):
         """Who invites and to which rooms, as JSON has it. Raises Refused if `register` would not take the link."""
         return dict((await self._request("POST", "/team/check", json=_codes(invite, setup))).json())
 
-    async def set_up_team(self, setup: str) -> None:
-        """Make the account that is logged in the first administrator. `setup`: the setup link, or its code."""
-        await self._request("POST", "/team/setup", json=_codes(None, setup))
+    async def set_up_team(self, setup: str, *, closed: bool | None = None) -> None:
+        """Make the account that is logged in the first administrator. `setup`: the setup link, or its code.
+
+        That closes the team, unless `closed` is false.
+        """
+        await self._request("POST", "/team/setup", json=only_given({**_codes(None, setup), "Closed": closed}))
 
     async def create_invite(
         self,

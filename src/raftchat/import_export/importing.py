@@ -273,7 +273,8 @@ def _write_log(
     (work / "log").mkdir()
     first_ms = min(filter(None, (staging.totals()[2], *(gone.time_ms for _, gone in staging.items(GoneMessage)))))
     with closing(NewLog(str(work / "log"), Config(), first_ms, lose)) as new:
-        new.commit(feature_level.raise_level(feature_level.KNOWN), "feature level")
+        # Stand-ins register themselves, so the team is closed only at the end.
+        new.commit(feature_level.raise_level(feature_level.KNOWN, closed=False), "feature level")
         # Whoever did not ask for the list may count on the setup link, which an administrator would close.
         keeps_admins = passwords is not None or (plan.has_links and plan.people is not None)
         roster = Roster(new, staging, overlaps, lose, keeps_admins=keeps_admins)

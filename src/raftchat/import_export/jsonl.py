@@ -138,7 +138,8 @@ class JsonlReader:
 
 def _head(line: Fields) -> Iterator[Item]:
     logo = _file(line["Logo"]) if line.get("Logo") else None
-    team = Team(text(line.get("Team")), logo, _retention(line, cluster=True), closed=bool(line.get("Closed")))
+    is_opened = (bool(line.get("Closed")), line.get("Opened")) == (False, True)
+    team = Team(text(line.get("Team")), logo, _retention(line, cluster=True), is_opened=is_opened)
     team.call_url, team.require_factor = text(line.get("CallURL")), text(line.get("RequireFactor"))
     team.barred_sign_ons = convert(line.get("BarredSignOns", []), list[Digest])
     team.assistants_oauth = line.get("AssistantsOAuth") is True

@@ -58,8 +58,8 @@ class Team:
     """Identifies it within an export that can hold several teams."""
     is_open: bool = False
     """Everybody on its server could join it."""
-    closed: bool = False
-    """As `Closed` of `/team/profile`."""
+    is_opened: bool = False
+    """Somebody had opened it to guests on purpose. Any other team is closed."""
     call_url: str = ""
     built_in_calls: Any = None
     """The settings of built-in calls, as the field `BuiltInCalls` of an export has them. They are not checked yet."""

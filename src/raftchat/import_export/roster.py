@@ -613,7 +613,9 @@ class Roster:
         team = main_team(self._staging)
         if team.name:
             log.append(set_name(_readable(team.name), _IMPORT), "name of the team", team.name)
-        closed = closed or any(each.closed for _, each in self._staging.items(Team))
+        opened = {source for source, each in self._staging.items(Team) if each.is_opened}
+        sources = {source for kind in (Team, Person, Room) for source, _ in self._staging.items(kind)}
+        closed = closed or opened != sources
         if guests := self._externals.keys() & self._enabled if not closed else ():
             self._lose("open team: it is closed, because it has external people", f"{len(guests)} guests")
         if closed or guests:

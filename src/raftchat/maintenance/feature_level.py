@@ -16,6 +16,7 @@ log = logging.getLogger(__name__)
 class FeatureLevel:
     def __init__(self, config: Config, owner: LogOwner, clock: Clock, setup_code: str) -> None:
         self._setup_code = setup_code
+        self._closed = True if config.auth == "required" else False if config.wants_guests else None
         self._owner = owner
         self._clock = clock
         self._retry_ms = config.request_timeout_ms
@@ -34,6 +35,6 @@ class FeatureLevel:
             self._proposed_ms = now_ms
             if view.level > state.level:
                 log.info("All members know a higher feature level: raising it", extra={"level": view.level})
-            self._owner.propose([raise_level(max(view.level, state.level), self._setup_code)])
+            self._owner.propose([raise_level(max(view.level, state.level), self._setup_code, closed=self._closed)])
         # A proposal may be refused, or lost when the leader changes.
         self.due_ms = self._proposed_ms + self._retry_ms

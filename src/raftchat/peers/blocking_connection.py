@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import socket
 from collections.abc import Callable
 from contextlib import closing
@@ -15,6 +16,7 @@ from raftchat.peers import handshake
 from raftchat.peers.handshake import ClusterInfo, Dialled, Welcome
 from raftchat.peers.key_proof import Mac
 from raftchat.peers.key_tls import SERVER_NAME
+from raftchat.peers.local_users import require_own_listener
 from raftchat.peers.security import PeerSecurity
 
 READ_SIZE_BYTES = 65536
@@ -89,6 +91,9 @@ def _handshake(
     assert parts.hostname is not None, url
     sock = create_connection(parts.hostname, parts.port or 80, timeout_s)
     try:
+        # Root's commands, such as `recover`, act for a node of any user.
+        if not security.authenticates and os.geteuid() != 0:
+            require_own_listener(sock)
         if security.wants_tls(parts.scheme):
             assert security.tls is not None
             sock = security.tls.dials.wrap_socket(sock, server_hostname=parts.hostname)

@@ -185,6 +185,8 @@ class Incoming(asyncio.Protocol):
         self.host, self.address = (str(remote[0]), address_text(remote)) if remote else ("unknown", "unknown")
         try:
             tune(transport)
+            if self._tls is None:
+                self._accepted.examine(transport.get_extra_info("socket"))
         except OSError:
             self.abort()
 

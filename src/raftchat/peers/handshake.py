@@ -49,6 +49,7 @@ from __future__ import annotations
 import base64
 import contextlib
 import re
+import socket
 import ssl
 from collections.abc import Callable, Container
 
@@ -98,6 +99,7 @@ from raftchat.peers.handshake_messages import (
     raw,
 )
 from raftchat.peers.key_proof import ACCEPTED, DIALLED, NONCE_SIZE_BYTES, ClusterKey, ClusterKeys
+from raftchat.peers.local_users import OTHER_USER, is_from_stranger
 
 __all__ = ["CLUSTER", "RAFT", "SNAPSHOT", "Accepted", "Answered", "Continue", "Dialled", "HandshakeFailed", "Refused"]
 __all__ += ["FILES", "JOIN", "ClusterInfo", "Welcome"]
@@ -304,6 +306,7 @@ class Accepted:
         self._keys = keys
         self._tls = keys.tls if keys is not None else None
         self._nonce = nonce.hex().encode()
+        self._is_stranger = False
         self._challenged = False
         self._fed_bytes = 0
         self._key: ClusterKey | None = None
@@ -312,6 +315,10 @@ class Accepted:
         """The transcript that its proof covers."""
         self._http = h11.Connection(h11.SERVER, max_incomplete_event_size=4096)
         self._wants_body = True
+
+    def examine(self, sock: socket.socket) -> None:
+        """Call before `feed`, unless the peer must show a certificate."""
+        self._is_stranger = self._keys is None and is_from_stranger(sock)
 
     def feed(self, data: bytes) -> Welcome | Refused | Answered | Continue | None:
         """Take received bytes, and return the handshake's next step, or None if more bytes are needed.
@@ -345,6 +352,8 @@ class Accepted:
             return self._refuse(404, "This port is for the members of the cluster; the HTTP API is on --port.", "path")
         if event.method != b"GET":
             return self._refuse(405, "Use GET with an upgrade to raft-chat/1.", "method", [("Allow", "GET")])
+        if self._is_stranger:
+            return self._refuse(403, OTHER_USER, "another user")
         if target != JOIN and (unproved := self._authenticate(event, target)) is not None:
             if isinstance(unproved, Refused) and unproved.kind in ("another key", "no key here"):
                 self._report_call(headers, is_proved=False)

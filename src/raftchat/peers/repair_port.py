@@ -65,6 +65,8 @@ def serving_repairs(
 
 
 def _serve(sock: socket.socket, tls: Tls | None, accepted: handshake.Accepted, answer: AnswerRepair) -> None:
+    if tls is None:
+        accepted.examine(sock)
     stream = sock if tls is None else TlsSocket(sock, tls)
     while not isinstance(outcome := accepted.feed(stream.recv(READ_SIZE_BYTES)), handshake.Welcome):
         if isinstance(outcome, handshake.Continue):

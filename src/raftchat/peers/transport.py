@@ -31,6 +31,7 @@ from raftchat.peers.file_transfer import FileServer
 from raftchat.peers.handshake_messages import LOOKS_FOR_ITS_CLUSTER, Call
 from raftchat.peers.join_port import JoinPort
 from raftchat.peers.key_tls import ENCRYPTED_LEVEL
+from raftchat.peers.local_users import require_own_listener
 from raftchat.peers.peer_port import LoopbackWarning
 from raftchat.peers.security import PeerSecurity
 from raftchat.peers.snapshot_sender import SnapshotSender, Source
@@ -361,6 +362,8 @@ class Peers(SendQueues):
             )
             try:
                 tune(transport, 2 * self._config.election_timeout_ms)
+                if not self._security.authenticates:
+                    require_own_listener(transport.get_extra_info("socket"))
                 await connection.welcomed
             except BaseException:
                 transport.abort()

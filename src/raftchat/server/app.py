@@ -17,6 +17,7 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from raftchat.server.core.access.administration import administers_as_guest
 from raftchat.server.core.access.former_requests import FormerRequests
+from raftchat.server.core.access.guests import refuse_before_setup
 from raftchat.server.core.access.identity import (
     SESSION,
     Credential,
@@ -176,8 +177,10 @@ class App:
     def _admit_guest(self, scope: Scope) -> None:
         """Raises Problem `login_required`."""
         services = self._services
-        if services.auth == "required" and not administers_as_guest(services, caller_of(scope), scope["raw_path"]):
-            raise closed_to_guests()
+        if services.auth != "required":
+            refuse_before_setup(services, scope)
+        elif not administers_as_guest(services, caller_of(scope), scope["raw_path"]):
+            raise closed_to_guests(services)
 
     def _recheck_guest_after_body(self, scope: Scope, receive: Receive) -> Receive:
         """Wrap `receive` to refuse a guest, if the team was closed while a slow body arrived."""

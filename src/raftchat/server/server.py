@@ -62,6 +62,7 @@ from raftchat.server.drivers.websocket.frames import HeartbeatFrame
 from raftchat.server.http_server import HttpServer
 from raftchat.server.jobs.audit_expiry import AuditExpiry
 from raftchat.server.jobs.call_lines import CallLines
+from raftchat.server.jobs.closing import Closing
 from raftchat.server.jobs.domain.http_port import HttpPort
 from raftchat.server.jobs.domain.https_port import HttpsPort
 from raftchat.server.jobs.domain.ordering import Ordering
@@ -102,6 +103,7 @@ _OF_ONE_WORKER: dict[Callable[[Services], _Job], str] = {
     Pinging: "pinging the monitor",
     Reachability.of: "checking the public addresses",
     TrashExpiry: "emptying the trash",
+    Closing: "closing the team for --auth required",
     AuditExpiry: "removing old audit records",
     Timer: "posting what is scheduled",
     AccountDuties: "ending access and posting security alerts",
@@ -126,6 +128,7 @@ _WRITING_UNASKED = (
     CallLines,
     Ordering,
     TurnWatch,
+    Closing,
 )
 """Tasks that write without a client's request, and so wait after a start with a doubted clock, as the sender does.
 The timer, the trash and the audit log check the clock at each step instead."""

@@ -100,6 +100,7 @@ def test_imported_messages_have_their_old_times_as_ts(new_cluster: Callable[...,
         cluster.peers[0],
     )
     cluster.start()
+    command("team", "open", "--url", node.url)
     client = slack_client(node.url, bot_at(node).token)
     channel = client.conversations_list()["channels"][0]["id"]
     found = client.conversations_history(channel=channel)["messages"][::-1]

@@ -75,9 +75,10 @@ def test_every_command_works_for_root_or_says_that_it_needs_a_person() -> None:
     with own_cluster(1) as cluster:
         root = Root(cluster.start()[1])
         root("user add bob --password-file PASSWORD")  # While the team is open, this could pass as a guest's act.
-        root.as_alice("PUT", "/team/profile", {"Closed": True})
         root("room create ops")
         root.as_alice("POST", "/rooms/ops", {"Message": "hello"})
+        for action, said in (("open", "is open"), ("status", "not closed"), ("close", "is closed")):
+            assert said in root(f"team {action}")
         root.as_alice("PUT", "/rooms/board", {"Private": True})
         for step in (tokens, invites, rooms, hooks, bots, settings, mail, personal_commands, accounts):
             step(root)

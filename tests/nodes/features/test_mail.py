@@ -149,7 +149,7 @@ def test_mention_of_2000_people_costs_one_mail_each_and_few_wait_while_postfix_i
     people = [f"person{number}" for number in range(2000)]
     lines = [{"Account": name, "Mail": {"Confirmed": f"{name}@example.org", "Missed": True}} for name in people]
     members = [{"User": name, "Joined": True} for name in people]
-    lines = [{"Export": 1}, *lines, {"Room": "all", "Kind": "public", "Members": members}]
+    lines = [{"Export": 1, "Opened": True}, *lines, {"Room": "all", "Kind": "public", "Members": members}]
     (export := tmp_path / "team.jsonl").write_text("".join(json.dumps(line) + "\n" for line in lines))
     command("import", "jsonl", export, "--data-dir", cluster[1].data_dir, "--cluster", cluster.peers[0])
     team = Team(cluster)

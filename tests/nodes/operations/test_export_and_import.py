@@ -29,6 +29,8 @@ def test_three_imports_form_a_cluster_that_survives_its_leader(tmp_path):
         token = httpx2.post(f"{node.url}/login", json={"User": "zoe", "Password": password}, timeout=30).json()["Token"]
         with httpx2.Client(base_url=node.url, headers={"Authorization": f"Bearer {token}"}, timeout=30) as zoe:
             assert {room["Name"]: room["Unread"] for room in zoe.get("/me/rooms").json()} == {"board": 0, "general": 0}
+            assert [each.get("/rooms").status_code for each in cluster if each.running()] == [401, 401]
+            command("team", "open", "--url", node.url)
             assert [len(who.json()) for who in (zoe.get("/search?q=secret"), node.get("/search", q="secret"))] == [1, 0]
             plan, oops = zoe.get("/rooms/general").json()
             assert zoe.get(f"/files/{plan['Files'][0]['Hash']}/a.txt").content == b"bytes"
@@ -38,7 +40,8 @@ def test_three_imports_form_a_cluster_that_survives_its_leader(tmp_path):
         command("verify", node.data_dir)
         command("export", tmp_path / "team.jsonl", "--data-dir", node.data_dir)
     out = Outcome(tmp_path, ("jsonl", str(tmp_path / "team.jsonl")))
-    assert (out.column("Message"), out.report) == (["new plan", "secret", "today"], "")
+    assert out.column("Message") == ["new plan", "secret", "today"]
+    assert out.report == "audit log: not exported, so keep a backup\tall records\n"
 
 
 def test_without_passwords_nobody_logs_in_and_the_setup_link_is_shown(tmp_path):

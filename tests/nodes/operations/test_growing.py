@@ -16,7 +16,8 @@ def imported(new_cluster: Callable[..., Cluster]) -> Cluster:
     """One node whose only snapshot has it at another URL."""
     cluster = new_cluster(1)
     line = {"RoomName": "general", "PostedAt": "2024-01-01T10:00:00Z", "User": "ann", "Message": "old"}
-    (export := cluster.directory / "export.jsonl").write_text(json.dumps(line))
+    heads = {"Export": 1, "Opened": True}, {"Room": "general", "Kind": "public"}
+    (export := cluster.directory / "export.jsonl").write_text("\n".join(map(json.dumps, [*heads, line])))
     command("import", "jsonl", export, "--data-dir", cluster[1].data_dir, "--cluster", cluster.new_peer_url())
     return cluster.start()
 

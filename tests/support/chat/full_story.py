@@ -37,7 +37,8 @@ from raftchat.chat.bots.options import Options
 from raftchat.chat.commands import KIND_MEMBERSHIP, KIND_NOOP, KIND_POST, Command
 from raftchat.chat.conversation import polls
 from raftchat.chat.conversation.commands import React, pin, react
-from raftchat.chat.feature_level import FIRST, KNOWN, raise_level
+from raftchat.chat.due_notices import Told, Topic
+from raftchat.chat.feature_level import CLOSING_LEVEL, FIRST, KNOWN, raise_level
 from raftchat.chat.files import commands as files
 from raftchat.chat.files.attachments import THUMBNAIL_LEVEL, attachment
 from raftchat.chat.files.sound import SOUND_LEVEL
@@ -98,7 +99,10 @@ class FullStory(Story):
         self._weights = defaultdict(lambda: random.choice((0.02, 1, 1, 1, 1, 1, 2, 3)))
         is_upgraded = random.random() < 0.5
         for level in range(FIRST + 1, KNOWN + 1) if is_upgraded else [KNOWN]:
-            delayed[random.randrange(count // 2) if is_upgraded else 0].append(raise_level(level, "setup"))
+            asked = random.choice((None, None, False, False, True)) if level >= CLOSING_LEVEL else None
+            delayed[random.randrange(count // 2) if is_upgraded else 0].append(
+                raise_level(level, "setup", closed=asked)
+            )
         step = 0
         while self.log.last_index < count:
             for command in self._proposals():
@@ -453,6 +457,7 @@ class FullStory(Story):
             health.Announce(notice, TEXT, problems, pick((True, False))).command(),
             *[TakeOver(1, pick((1, 2)), 3, self.log.last_index, now_ms).command()] * (state.level >= 5),
             health.Delivered(notice or 1).command(),
+            *[Told([pick(list(Topic))]).command()] * (state.level >= CLOSING_LEVEL),
             health.NoteBackup(pick((1, 2)), health.GoodBackup(now_ms, self.log.last_index)).command(),
             *[dismissals.Dismiss(self.by.account, pick(codes)).command()] * (state.level >= 5),
             *[NoteOffsite(pick(([], [1, 2])), pick(([], [3]))).command()] * (state.level >= 5),

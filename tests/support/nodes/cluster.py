@@ -25,6 +25,7 @@ from typing import IO, Any
 import httpx2
 import psutil
 
+from raftchat.datadir import joined
 from tests.support.nodes import starts
 from tests.support.nodes.fork_server import ForkedProcess
 from tests.support.plain import NO_TLS
@@ -102,6 +103,8 @@ class Node:
     environment: dict[str, str] = field(default_factory=dict)
     known: dict[int, psutil.Process] = field(default_factory=dict)
     """Every process of this node ever seen, so that `close` ends them all."""
+    is_lenient: bool = True
+    """It runs with `--local-setup` and `--auth optional`, for tests that are not about who gets in."""
 
     @property
     def data_dir(self) -> Path:
@@ -128,7 +131,7 @@ class Node:
         with self.output.open("ab") as output:
             output.write(f"--- start {self.starts}\n".encode())
             output.flush()
-            command, environment = [*prefix, *self.command], {**os.environ, **self.environment}
+            command, environment = [*prefix, *self.command], {**os.environ, **self._leniency(), **self.environment}
             forked = starts.fork_node(self.id, command, self.directory, self.output, environment)
             self.process = forked or starts.start_node(
                 command,
@@ -139,6 +142,14 @@ class Node:
                 env=environment,
                 start_new_session=True,
             )
+
+    def _leniency(self) -> dict[str, str]:
+        """As variables, which the command's own options override. A release would warn that it does not know them."""
+        if not self.is_lenient or not {starts.SCRIPT, starts.WITH_LIMITS[-1]} & {*self.command}:
+            return {}
+        has_other_source = any(word.startswith(("--config", "--domain", "--join-token")) for word in self.command)
+        has_joined = (self.data_dir / joined.FILE_NAME).exists()
+        return {"RAFTCHAT_LOCAL_SETUP": "1"} | ({} if has_other_source or has_joined else {"RAFTCHAT_AUTH": "optional"})
 
     def said(self) -> str:
         """Its output since it was last started."""
@@ -304,6 +315,7 @@ class Cluster:
         command: Sequence[str] | None = None,
         scheme: str = "http",
         within: Path | None = None,
+        is_lenient: bool = True,
     ) -> None:
         """`scheme`: of the peer URLs. `within`: where its directory is to be; None: where temporary ones are."""
         self.directory = Path(tempfile.mkdtemp(prefix="raft-chat-test-", dir=within))
@@ -315,6 +327,7 @@ class Cluster:
             self.nodes.append(
                 Node(id, [*(command or raft_chat()), *arguments], f"http://{HOST}:{port}", self.directory)
             )
+            self.nodes[-1].is_lenient = is_lenient
 
     def __enter__(self) -> Cluster:
         return self

@@ -61,7 +61,7 @@ class Team(NewLog):
         super().__init__(str(folder / "old/log"), Config(), 1_700_000_000_000, pytest.fail)
         identity.store(str(folder / "old"), identity.bootstrap(1, ["http://127.0.0.1:12379"]))
         self.folder, self.ids, self.sessions = folder, {}, {}
-        self.do(feature_level.raise_level(level))
+        self.do(feature_level.raise_level(level, closed=False))
         for name in NAMES:
             self.register(name)
 

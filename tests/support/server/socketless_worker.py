@@ -14,6 +14,7 @@ from raftchat.server.__main__ import load_state
 from raftchat.server.drivers.routes.static import web_directory
 from raftchat.server.server import WorkerServer
 from tests.support.server.fake_raft import FakeRaft
+from tests.support.server.worker import lenient_pack
 
 Way = Literal["C", "parser", "ASGI"]
 """How far a request may get: into C, into the Python cycles of the fast path, or only into the application."""
@@ -97,13 +98,13 @@ class Worker:
 
     def __init__(self, directory: Path, way: Way = "C", **settings: Any) -> None:
         waits = {"post_gather_max_ms": 0, "post_return_max_ms": 0, "read_return_max_ms": 0}
-        config = Config(**waits | settings | ({} if way == "C" else {"known_heads_max": 0}))
+        config = Config(auth_is_given=True, **waits | settings | ({} if way == "C" else {"known_heads_max": 0}))
         self.is_busy = False
         self.server = WorkerServer(
             config,
             open_reader=_log.LogReader,
             load_state=load_state,
-            pack=_log.pack,
+            pack=lenient_pack(config),
             web=web_directory(),
             clock_s=lambda: 0.0,
         )
@@ -142,7 +143,7 @@ class Worker:
 
     def append(self, command: Command) -> int:
         """Commit a command elsewhere: this worker hears of it only with the next commit."""
-        index, _ = self.raft.append(_log.pack(*command), self.raft.time_ms)
+        index, _ = self.raft.append(self.services.pack(*command), self.raft.time_ms)
         self.raft.committed = index
         return index
 

@@ -12,13 +12,16 @@ import socket
 import threading
 import time
 from collections.abc import Callable, Iterator
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import httpx2
+import orjson
 import uvloop
 
 from raftchat import _log
+from raftchat.chat.feature_level import CLOSING_LEVEL, KIND_LEVEL
 from raftchat.chat.rooms.my_rooms import create_room
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
@@ -33,6 +36,17 @@ from tests.support.waiting import T, wait_for
 remember_between_workers()
 
 
+def lenient_pack(config: Config) -> Callable[..., bytes]:
+    """`_log.pack`, but a raise of the feature level says what a leader with this explicit `--auth` would ask for."""
+
+    def pack(kind: int, key: bytes, value: bytes, *more: Any, **named: Any) -> bytes:
+        if kind == KIND_LEVEL and (given := orjson.loads(value)).get("Level", 0) >= CLOSING_LEVEL:
+            value = orjson.dumps({"Closed": config.auth == "required"} | given)
+        return _log.pack(kind, key, value, *more, **named)
+
+    return pack
+
+
 class Worker:
     """A running worker. `client` and plain sockets talk to it; `call` runs something in its loop."""
 
@@ -44,9 +58,17 @@ class Worker:
         segment_size_bytes: int = 1 << 20,
         clock_s: Callable[[], float] = time.monotonic,
         tls: tuple[str, str] | None = None,
+        *,
+        is_lenient: bool = True,
     ) -> None:
-        """`prepare` is given the Raft process before it says hello; it may replace `raft.hello`."""
+        """`prepare` is given the Raft process before it says hello; it may replace `raft.hello`.
+
+        `is_lenient`: as with `--local-setup` and an explicit `--auth`, for tests that are not about who gets in.
+        """
         self.config = config or Config()
+        self._is_lenient = is_lenient
+        if is_lenient:
+            self.config = replace(self.config, auth_is_given=True, local_setup=True)
         self.directory = directory
         self.raft = FakeRaft(directory / "log", segment_size_bytes)
         if prepare is not None:
@@ -100,7 +122,7 @@ class Worker:
             self.config,
             open_reader=_log.LogReader,
             load_state=load_state,
-            pack=_log.pack,
+            pack=lenient_pack(self.config) if self._is_lenient else _log.pack,
             web=web_directory(),
             clock_s=self._clock_s,
             tls=self._tls,

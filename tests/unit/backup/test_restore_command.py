@@ -67,13 +67,14 @@ def test_policies_are_restored_paused_unless_no_retention_is_given(tmp_path: Pat
         assert not state.policies.are_paused
 
 
-@pytest.mark.parametrize("closed", [False, True])
-def test_the_printed_command_lets_no_stranger_in(tmp_path: Path, closed: bool) -> None:
-    """A copy does not show that its nodes ran with `--auth required`."""
-    commands = raise_level(3), set_closed(By(LOCAL_ADMIN, "::1"), closed=closed)
+@pytest.mark.parametrize("closed", [False, True, None])
+def test_a_restored_team_is_closed_unless_it_was_opened(tmp_path: Path, closed: bool | None) -> None:
+    root = By(LOCAL_ADMIN, "::1")
+    commands = [raise_level(3), register("ada", "hash", Role.ADMIN, root)]
+    commands += [] if closed is None else [set_closed(root, closed=closed)]
     node = Node(tmp_path / "node", lambda node: [node.say(each) for each in commands])
     said = invoke("restore", str(node.path), "--data-dir", str(tmp_path / "new")).stdout
-    assert ("the team is closed" in said, "--auth required --port" in said) == (closed, not closed)
+    assert ("the team is not closed" if closed is False else "the team is closed") in said
     assert "ended" not in said
 
 

@@ -104,7 +104,7 @@ def test_backup_and_restore(stopped: DataDir, tmp_path: Path) -> None:
     result = invoke("restore", copy, "--data-dir", new, "--cluster", THREE, "--id", "2")
     assert result.exit_code == 0, result.output
     assert f"{new}: 100 messages in 2 rooms, up to entry {stopped.log_last_index}" in result.stdout
-    assert f"start it: raft-chat --id 2 --cluster {THREE} --data-dir {new} --auth required --port PORT" in result.stdout
+    assert f"start it: raft-chat --id 2 --cluster {THREE} --data-dir {new} --port PORT" in result.stdout
     # The lines for the other nodes make members of the same cluster.
     lines = [line for line in result.stdout.splitlines() if line.startswith("node ")]
     assert [line.partition(":")[0] for line in lines] == ["node 1", "node 3"]

@@ -38,4 +38,5 @@ def test_audit_log_after_an_import_has_no_temporary_account_and_no_token(tmp_pat
     Outcome(tmp_path, ("jsonl", lines(tmp_path / "a.jsonl", {"Export": 1}, ann, *rooms)))
     audit = state_of(tmp_path).audit
     found = [(record.by, record.what, record.of) for record in audit.records()]
-    assert (found, audit.summary()) == ([("", "register admin", "ann"), ("", "room member", "board ann")], 2)
+    assert found == [("", "register admin", "ann"), ("", "room member", "board ann"), ("", "close team", "")]
+    assert audit.summary() == 3

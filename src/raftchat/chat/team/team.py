@@ -69,6 +69,7 @@ from raftchat.chat.team.invite import (
 )
 from raftchat.chat.team.invite import LEVEL as INVITES_LEVEL
 from raftchat.chat.team.member_rights import SwitchesSet
+from raftchat.chat.team.openness import OpennessChosen
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
@@ -107,6 +108,10 @@ class Team(Part):
         if state.accounts.session_ended(given.session, entry.time_ms):
             return "token_invalid"
         return self._act(state, entry, given)
+
+    def set_closed(self, *, closed: bool) -> None:
+        self.closed = closed
+        self._journal.note(TeamChanged(self.name, closed))
 
     def create_mailed(self, state: ChatState, entry: Entry, given: CreateInvite, to: str) -> str | None:
         """Create an invite whose link goes only to this address."""
@@ -309,12 +314,12 @@ def _audit(
 
 
 def _profile(state: ChatState, entry: Entry, given: SetName | SetClosed | SetProfile) -> str | None:
-    what, values = _set_profile(state, given)
+    what, values = _set_profile(state, entry, given)
     _audit(state, entry, given.by, given.address, what, state.team.name, values)
     return None
 
 
-def _set_profile(state: ChatState, given: SetName | SetClosed | SetProfile | SetUp) -> tuple[str, Values]:
+def _set_profile(state: ChatState, entry: Entry, given: SetName | SetClosed | SetProfile | SetUp) -> tuple[str, Values]:
     """Returns what was done and what was set, for the audit log."""
     team, done, values = state.team, [], Values()
     if isinstance(given, SetName | SetProfile):
@@ -323,6 +328,7 @@ def _set_profile(state: ChatState, given: SetName | SetClosed | SetProfile | Set
     if not isinstance(given, SetName):
         team.closed = values["Closed"] = given.closed
         done.append("close" if team.closed else "open")
+        state.tell(OpennessChosen(given.closed, entry))
     state.journal.note(TeamChanged(team.name, team.closed))
     return f"{' and '.join(done)} team", values
 
@@ -331,7 +337,7 @@ def _setup(state: ChatState, entry: Entry, given: SetUp) -> str | None:
     if refusal := state.accounts.apply(entry, given.register):
         return refusal
     # An entry has one audit record.
-    record, (what, values) = state.audit.pop(), _set_profile(state, given)
+    record, (what, values) = state.audit.pop(), _set_profile(state, entry, given)
     state.audit.append(record._replace(what=f"{what} and {record.what}", values={**record.values, **values}))
     return None
 

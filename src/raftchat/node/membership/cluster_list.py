@@ -66,7 +66,7 @@ def _growth_advice(identity: Identity, url: str, given: Mapping[int, str], data_
         "this directory is from before that: repeat this command with an empty --data-dir, and the node recovers from "
         f"the others.\nFor a cluster of {len(given)} that has its messages, start this node with\n"
         f"  --cluster {alone}\nand all else as it is, add the others to it on "
-        f"the same machine,{adds}\nand start them, each on its machine, with the same --auth and an empty directory:"
+        f"the same machine,{adds}\nand start them, each on its machine, with the same options and an empty directory:"
         f"{starts}\nFor a new cluster without its messages, start all nodes with an empty --data-dir"
     )
 

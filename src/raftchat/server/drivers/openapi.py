@@ -212,9 +212,9 @@ _ADMINISTRATION = {
         " Other accounts get 403 `admin_only`, and guests get 401 `login_required`."
     ),
     "Before the first administrator": (
-        "Until there is an administrator, root and the node's user may administer without a token, at a loopback"
-        " address of the node. With `--auth required`, they still need a token to use rooms. These requests get 403"
-        " `loopback_only`:\n\n"
+        "Until there is an administrator, or somebody opens the team, the only guests are root and the node's user at a"
+        " loopback address. They may add and remove members whose URLs are all on loopback. Other administration needs"
+        " `--local-setup`, or gets 403 `loopback_only`. These requests never count as theirs:\n\n"
         "- those of the machine's other users, such as the user of a proxy;\n"
         "- those from the machine's other addresses, which is where the forwarded ports of containers come from;\n"
         "- those with `Forwarded`, `X-Forwarded-…`, `X-Real-IP` or `Via`;\n"
@@ -223,6 +223,7 @@ _ADMINISTRATION = {
     ),
     "A closed team": (
         "While `Closed` of `/team/profile` is true, everything that is said of `--auth required` holds on every node."
+        " The first administrator and an import close the team, unless somebody has opened it."
         " Closing the team ends the WebSockets of guests with 1008 `login_required`."
     ),
 }
@@ -239,13 +240,13 @@ _ORIGINS = {
         " last address in `X-Forwarded-For` that is not in that list. `Forwarded` and `X-Real-IP` are not read. For"
         " limits, all IPv6 addresses of one /64 count as one."
     ),
-    "Other origins, without accounts": (
-        "While nobody can log in (`--auth open`, or no account), responses have `Access-Control-Allow-Origin: *`, and"
+    "Other origins, with `--auth open`": (
+        "With `--auth open` in an open team, responses have `Access-Control-Allow-Origin: *`, and"
         " scripts may read `Link`, `Location`, `Retry-After`, `X-Raft-Index`, and the warnings `X-Layout` and"
         " `X-Link-Preview`. A preflight allows posts to rooms, as JSON and with an `Idempotency-Key`."
     ),
-    "Other origins, with accounts": (
-        "Once somebody can log in, pages of other origins may not read answers, change anything or open a WebSocket."
+    "Other origins, otherwise": (
+        "Pages of other origins may not read answers, change anything or open a WebSocket."
         " They get 403 `origin_forbidden`. The origins in `--public-urls` and `--allow-origins` are exceptions, and"
         " their preflights allow a token, JSON and an `Idempotency-Key`.\n\n"
         "A change that is authorised by the cookie must come from an allowed page, as `Origin` or `Sec-Fetch-Site:"

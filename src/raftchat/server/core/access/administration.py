@@ -42,15 +42,13 @@ _ADMINISTRATIVE = frozenset(
 """Paths whose handlers call `administrator` themselves. So do all under the prefixes in `administers_as_guest`."""
 
 
-def require_loopback(caller: Caller) -> None:
-    """Until there is an administrator, every local client is one. Raises Problem `loopback_only`."""
-    if caller.place is Place.ELSEWHERE:
-        raise Problem(
-            "loopback_only",
-            "Only root and the node's user may do this, on the node's own machine. Connect without a proxy to "
-            "localhost or a loopback address (127.0.0.1). The node's --host has to include that address. Or create an "
-            "administrator with the setup link in the node's log.",
-        )
+def _may_set_up(services: Services, caller: Caller) -> bool:
+    """Whether the caller administers while there is no administrator.
+
+    Over HTTP that must be asked for: the visitors of a tunnel look exactly like the user who runs it.
+    """
+    trusts_http = services.config.local_setup or services.config.local_admin
+    return caller.place is Place.ADMIN_SOCKET or (trusts_http and caller.place is not Place.ELSEWHERE)
 
 
 def _is_local_admin(services: Services, caller: Caller) -> bool:
@@ -67,14 +65,17 @@ def administers_as_guest(services: Services, caller: Caller, path: bytes) -> boo
     """Whether this request is exempt from `--auth required`, because `administrator` accepts it as a local guest.
 
     Until there is an administrator, this lets the operator set up members and accounts. Rooms still need a login.
+    Raises Problem `loopback_only` for a local guest who may not.
     """
     if caller.place is Place.ADMIN_SOCKET:
         return True
+    is_administrative = path in _ADMINISTRATIVE or path.startswith((_ACCOUNTS, b"/raft/", b"/team/former-domains"))
     if services.replica.state.accounts.admins:
-        return path.startswith(_ACCOUNTS) and _is_local_admin(services, caller)
-    return (
-        path in _ADMINISTRATIVE or path.startswith((_ACCOUNTS, b"/raft/", b"/team/former-domains"))
-    ) and caller.place is not Place.ELSEWHERE
+        return is_administrative and _is_local_admin(services, caller)
+    if not is_administrative or caller.place is Place.ELSEWHERE:
+        return False
+    administrator(services, caller)
+    return True
 
 
 def administrator(services: Services, caller: Caller) -> By:
@@ -83,7 +84,13 @@ def administrator(services: Services, caller: Caller) -> By:
     Raises Problem `login_required`, `admin_only`; `loopback_only` while there is no administrator.
     """
     if not services.replica.state.accounts.admins:
-        require_loopback(caller)
+        if not _may_set_up(services, caller):
+            raise Problem(
+                "loopback_only",
+                "There is no administrator yet. Create one with the setup link in the node's log, or use a command on "
+                "the node's machine, such as `raft-chat user add NAME --admin`. For a script there that sends HTTP to "
+                "127.0.0.1, start the node with --local-setup.",
+            )
         return caller.acting_as(LOOPBACK)
     session = caller.session
     if session is None:
@@ -161,6 +168,12 @@ class Manager(NamedTuple):
 def cluster_manager(services: Services, caller: Caller) -> Manager:
     """Raises Problem as `administrator` does."""
     return Manager(administrator(services, caller), None, caller.session)
+
+
+def is_trying_out(services: Services, caller: Caller) -> bool:
+    """Whether a local guest uses a chat that nobody has set up or closed, as in the README's tour of a cluster."""
+    is_new = not services.replica.state.accounts.admins and services.auth != "required"
+    return is_new and caller.place is not Place.ELSEWHERE and not _may_set_up(services, caller)
 
 
 async def room_manager(services: Services, caller: Caller, key: bytes) -> Manager:

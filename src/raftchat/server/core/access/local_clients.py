@@ -16,9 +16,9 @@ from urllib.parse import urlsplit
 
 from starlette.types import Scope
 
+from raftchat.net.socket_owner import PEER
 from raftchat.server.core.access.caller import Place, SocketClient
 from raftchat.server.core.http.host_and_tls import is_tls
-from raftchat.server.core.http.socket_owner import PEER
 
 _PROXY_HEADERS = (b"forwarded", b"via", b"x-forwarded-", b"x-real-ip")
 """Prefixes of the headers that reveal a proxy (RFC 7239, RFC 9110, and convention)."""

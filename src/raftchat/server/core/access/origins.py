@@ -1,8 +1,8 @@
 """CORS and CSRF rules: which web origins may read answers, make changes, or open a WebSocket.
 
-While nobody can log in, a foreign page can do no more than its user could, so any origin may make simple requests.
-Login is on once a token is required or an account exists. Then only the node's own pages and those of `--domain`,
-`--public-urls` and `--allow-origins` are allowed. Knows request headers. Does not know what a session may do.
+Only the node's own pages and those of `--domain`, `--public-urls` and `--allow-origins` are allowed. With `--auth open`
+in an open team, login is off, and any origin may make simple requests.
+Knows request headers. Does not know what a session may do.
 
 Browsers send cookies automatically, unlike a token in a header. So a change with a cookie must come from an allowed
 page, and as JSON, which no form can send (OWASP, Cross-Site Request Forgery Prevention).
@@ -31,8 +31,7 @@ Cors = Callable[[Headers], Headers]
 
 
 def login_is_on(services: Services) -> bool:
-    auth, state = services.auth, services.replica.state
-    return auth == "required" or (auth == "optional" and len(state.accounts) > len(state.bots))
+    return services.auth != "open"
 
 
 def header_of(scope: Scope, wanted: bytes) -> bytes | None:
@@ -55,10 +54,10 @@ def is_own_page(scope: Scope) -> bool:
 
 
 def is_allowed(services: Services, scope: Scope, origin: bytes) -> bool:
-    return is_own(scope, origin) or _is_listed(services, origin)
+    return is_own(scope, origin) or is_listed(services, origin)
 
 
-def _is_listed(services: Services, origin: bytes) -> bool:
+def is_listed(services: Services, origin: bytes) -> bool:
     config, url = services.config, origin.decode("latin-1")
     return url in (*config.public_urls, *config.allow_origins) or url in services.node_urls
 
@@ -119,13 +118,13 @@ def passes_always(services: Services, scope: Scope, *, with_cookie: bool) -> boo
 def preflight_headers(services: Services, scope: Scope) -> Headers:
     """The headers that grant a CORS preflight (Fetch standard, section 3.2.2); empty if it is refused.
 
-    Pages of this cluster's other nodes and of allowed origins may do all that a token allows. Until login is on, all
+    Pages of this cluster's other nodes and of allowed origins may do all that a token allows. While login is off, all
     other pages may post to a room as JSON and with an Idempotency-Key. They gain no right by that: a simple request can
     post the same, and a WebSocket takes keys. `require_origin` checks each post again. Browsers send no cookie with it,
     because the preflight does not allow credentials.
     """
     origin = header_of(scope, b"origin") or b""
-    if _is_listed(services, origin):
+    if is_listed(services, origin):
         methods, headers = b"GET, POST, PUT, PATCH, DELETE", b"Authorization, Content-Type, Idempotency-Key"
         is_discovery = services.replica.state.assistants.is_on and scope["raw_path"].startswith(b"/.well-known/")
         if scope["raw_path"] == b"/mcp" or is_discovery:
@@ -174,7 +173,7 @@ def with_cors(services: Services, scope: Scope, send: Send) -> Send:
         return send
 
     async def shared_send(message: Message) -> None:
-        # Checked this late because the first account may have been created while the request waited.
+        # Checked this late because the team may have been closed while the request waited.
         if message["type"] == "http.response.start" and login_is_on(services):
             message = {**message, "headers": adjusted(message["headers"])}
         await send(message)

@@ -52,7 +52,7 @@ def require_writable(session: Session | None) -> None:
 def require_login(services: Services, session: Session | None) -> None:
     """Raises Problem `login_required` for a guest under `--auth required`, or in a closed team."""
     if session is None and services.auth == "required":
-        raise closed_to_guests()
+        raise closed_to_guests(services)
 
 
 async def settle_guest(services: Services) -> None:
@@ -74,9 +74,16 @@ def login_required(whose: str = "") -> Problem:
     return Problem("login_required", f"This needs {token}: {_HOW_TO_LOG_IN}")
 
 
-def closed_to_guests() -> Problem:
+def closed_to_guests(services: Services) -> Problem:
     """Return the 401 for a request that a guest could make if the team were open."""
-    return Problem("login_required", f"This chat is closed to guests, so this needs a token: {_HOW_TO_LOG_IN}")
+    detail = f"This chat is closed to guests, so this needs a token: {_HOW_TO_LOG_IN} {how_to_open(services)}"
+    return Problem("login_required", detail)
+
+
+def how_to_open(services: Services) -> str:
+    """The sentence with which a guest's refusal ends."""
+    first = "restarts the nodes with --auth optional, then " if services.config.auth == "required" else ""
+    return f"To let guests in, an administrator {first}runs `raft-chat team open`."
 
 
 def require_room(session: Session | None, key: bytes) -> None:

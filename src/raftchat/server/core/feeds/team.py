@@ -11,6 +11,7 @@ from raftchat.server.core.feeds.feed import Feed, Subscription
 from raftchat.server.core.feeds.frame import Frame
 from raftchat.server.core.http.shape import Shape
 from raftchat.server.core.services.applying.applied import Slice, Stage
+from raftchat.server.core.services.visibility import is_closed
 
 
 class TeamState(Shape):
@@ -46,4 +47,5 @@ class TeamFeed(Feed):
     def _frame(self, team: Team | TeamChanged) -> TeamFrame:
         state = self._services.replica.state
         may_keep, sends_mail = state.devices.may_keep(state), state.mail_settings.is_on
-        return TeamFrame(TeamState(team.name, team.closed or UNSET, may_keep or UNSET, sends_mail or UNSET))
+        closed = is_closed(self._services.replica.state, self._services.config)
+        return TeamFrame(TeamState(team.name, closed or UNSET, may_keep or UNSET, sends_mail or UNSET))

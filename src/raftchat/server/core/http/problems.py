@@ -67,7 +67,7 @@ KINDS = {
         "These nodes run with `--auth open`, where names prove nothing: nobody may do this, logged in or not.",
     ),
     "loopback_only": Kind(
-        403, False, "There is no administrator yet: only root and the node's user may do this, at a loopback address."
+        403, False, "There is no administrator yet: this needs the setup link, or a command on the node's machine."
     ),
     "factor_required": Kind(403, False, "The team requires a second factor. Set one up in the web client to go on."),
     "not_for_bots": Kind(403, False, "A bot has no password, role, further token or device."),
@@ -146,6 +146,12 @@ KINDS = {
     ),
     "team_not_closed": Kind(
         409, False, "External people need a closed team, or they could read all public rooms as guests. Close it first."
+    ),
+    "auth_required": Kind(
+        409,
+        False,
+        "This node has `--auth required` or `--domain`, which keeps the team closed. Restart all nodes with"
+        " `--auth optional` first.",
     ),
     "externals_exist": Kind(
         409, False, "The team has external people or invites for them. Disable or revoke these before you open it."

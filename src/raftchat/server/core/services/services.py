@@ -61,7 +61,7 @@ class Services:
     @property
     def auth(self) -> str:
         """The mode that applies now. Rules ask this, never `Config.auth`."""
-        return auth_mode(self.replica, self.config.auth)
+        return auth_mode(self.replica, self.config)
 
     @property
     def node_urls(self) -> list[str]:

@@ -15,6 +15,7 @@ from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.rooms.my_rooms import RecordChanged
 from raftchat.chat.rooms.visibility import participants, people_seen_by, takes_part
 from raftchat.chat.state import ChatState
+from raftchat.config import Config
 from raftchat.server.core.services.applying.applied import Slice, Stage
 from raftchat.server.core.services.applying.replica import Replica
 from raftchat.server.core.services.fanout.hub import NONE
@@ -29,9 +30,14 @@ class Login(Protocol):
     def revoked(self) -> bool: ...
 
 
-def auth_mode(replica: Replica, flag: str) -> str:
-    """`flag`: the node's `--auth`. A closed team overrides it."""
-    return "required" if replica.state.team.closed else flag
+def is_closed(state: ChatState, config: Config) -> bool:
+    """Whether the team counts as closed. During an upgrade, this node does not wait for the log to close it."""
+    return state.team.closed or (not config.wants_guests and state.openness.is_closed(state))
+
+
+def auth_mode(replica: Replica, config: Config) -> str:
+    """A closed team overrides the node's `--auth`."""
+    return "required" if is_closed(replica.state, config) else config.auth
 
 
 def is_external(session: Session | None) -> bool:
@@ -67,7 +73,7 @@ class Visibility:
 
     @property
     def _is_open(self) -> bool:
-        return self._auth == "open" and auth_mode(self._replica, self._auth) == "open"
+        return self._auth == "open" and not self._replica.state.team.closed
 
     def role(self, session: Session | None, key: bytes) -> RoomRole | None:
         """The role in a private room. None if not a member, no such room exists, or the token is for other rooms."""

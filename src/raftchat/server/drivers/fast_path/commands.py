@@ -13,13 +13,13 @@ from starlette.requests import Request
 from starlette.types import Message
 
 from raftchat.chat.accounts.accounts import Session
+from raftchat.net.socket_owner import PEER
 from raftchat.server.core.access.identity import SESSION, Credential
 from raftchat.server.core.access.origins import Cors
 from raftchat.server.core.access.rights import require_writable
 from raftchat.server.core.http.api import Handler
 from raftchat.server.core.http.body import TRANSPORT
 from raftchat.server.core.http.security import Headers
-from raftchat.server.core.http.socket_owner import PEER
 from raftchat.server.core.http.trusted_proxies import ForwardedClient
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.fast_path.cycle import Connection, FastCycle, MakeCycle, status_line

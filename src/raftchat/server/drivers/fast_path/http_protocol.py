@@ -16,13 +16,13 @@ from uvicorn.protocols.http.flow_control import FlowControl
 from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
 
 from raftchat.config import Config
+from raftchat.net.socket_owner import PEER, Peer
 from raftchat.server.core.http.body import IS_UPLOAD, TRANSPORT, carries_files
 from raftchat.server.core.http.host_and_tls import require_host
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.rate_limits import Connections, is_local_address
 from raftchat.server.core.http.security import API_HEADERS, Headers
 from raftchat.server.core.http.slow_clients import Progress, SlowClients
-from raftchat.server.core.http.socket_owner import PEER, Peer
 from raftchat.server.core.http.trusted_proxies import ForwardedClient, TrustedProxies
 from raftchat.server.drivers.fast_path._fast_connection import FastConnection
 from raftchat.server.drivers.fast_path._fast_posts import FastPosts
@@ -49,6 +49,10 @@ class _Flow(FlowControl):
             super().resume_reading()
 
 
+def _parse_always(protocol: FastConnection, data: bytes) -> bool:
+    return False
+
+
 class HttpProtocol(FastConnection, HttpToolsProtocol):
     limits: ClassVar[Config]
     select_cycle: ClassVar[CycleSelector]
@@ -64,7 +68,7 @@ class HttpProtocol(FastConnection, HttpToolsProtocol):
 
     def __init__(self, *arguments: Any, **keywords: Any) -> None:
         super().__init__(*arguments, **keywords)
-        self.begin_fast = self.fast_posts.begin
+        self.trust_cache(False)
         self._in_head = False
         self._made_progress = False
         """The last read contained body bytes or the end of a request."""
@@ -104,6 +108,10 @@ class HttpProtocol(FastConnection, HttpToolsProtocol):
             self.addresses.enter(host, exempt=True)
         elif not self.addresses.enter(host):
             self._refuse(_too_many_connections())
+
+    def trust_cache(self, trusts: bool) -> None:
+        """Whether the next requests may skip the parser if any connection has sent the same head before."""
+        self.begin_fast = self.fast_posts.begin if trusts else _parse_always
 
     def connection_lost(self, exc: Exception | None) -> None:
         super().connection_lost(exc)

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from raftchat.net.socket_owner import PEER
 from raftchat.server.core.access.former_requests import FormerRequests
+from raftchat.server.core.access.guests import awaits_setup, is_too_early
 from raftchat.server.core.access.identity import Credential, credential_of
 from raftchat.server.core.access.origins import cors_of, passes_always
 from raftchat.server.core.http.host_and_tls import is_tls, is_tls_at_proxy
@@ -54,6 +56,9 @@ class Selection:
     def select_cycle(self, protocol: Connection) -> MakeCycle | None:
         """Return None for a request that must go through ASGI."""
         url, method = protocol.url, protocol.parser.get_method()
+        protocol.trust_cache(not (is_early := self._is_too_early(protocol)))
+        if is_early:
+            return None
         segment, question, query = url[len(_ROOM) :].partition(b"?")
         is_command = self._router.frequent(method.decode(), url) is not None
         if not is_command and (not url.startswith(_ROOM) or not segment or b"/" in segment or b"#" in url):
@@ -69,6 +74,13 @@ class Selection:
         if is_plain_read and head.any_origin_may and self._replica.replayed:
             return page_head(self._pages, query, self._services, segment, head.keep_alive, head.credential)
         return None
+
+    def _is_too_early(self, protocol: Connection) -> bool:
+        """Whether a guest would have to wait for the setup. That depends on the connection, not only on the head."""
+        if not awaits_setup(self._services):
+            return False
+        scope = {"client": protocol.client, "scheme": protocol.scheme, "headers": protocol.headers, PEER: protocol.peer}
+        return is_too_early(self._services, scope)
 
     def _usual_head(self, protocol: Connection) -> _Head | None:
         """Return None if a header asks for something that only ASGI does."""

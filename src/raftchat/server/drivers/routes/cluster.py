@@ -13,14 +13,21 @@ from msgspec import Meta
 from starlette.requests import Request
 from starlette.responses import Response
 
+from raftchat.chat.accounts.account_commands import LOOPBACK
 from raftchat.chat.audit.record import Values
 from raftchat.common.units import format_duration, parse_peer_url, rfc3339
 from raftchat.config import Config
 from raftchat.ipc.membership_requests import NODE_LIMIT, URL_SIZE_MAX_BYTES, Action, Change
 from raftchat.ipc.outcome import Failure
-from raftchat.server.core.access.administration import administrator, cluster_manager, require_administrator_if_any
+from raftchat.server.core.access.administration import (
+    Manager,
+    cluster_manager,
+    is_trying_out,
+    require_administrator_if_any,
+)
 from raftchat.server.core.access.caller import Place
 from raftchat.server.core.access.identity import caller_of
+from raftchat.server.core.access.local_clients import is_loopback_origin
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.files.storing import require_complete, require_copied
 from raftchat.server.core.http import api
@@ -31,6 +38,7 @@ from raftchat.server.core.http.problems import KINDS, Problem, failed_change
 from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.http.shape import Rule, Shape, parse
 from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.visibility import is_closed
 from raftchat.server.drivers.routes.request import query_of
 from raftchat.server.jobs.health.members import (
     FailedRead,
@@ -140,7 +148,7 @@ async def _status(services: Services, request: Request) -> Response:
     if turn := services.replica.state.restart_turns.current:
         since = rfc3339(turn.time_ms).decode()
         status["Turn"] = {"Node": turn.claim.node, "Since": since, "Version": turn.claim.version}
-    return json_response(services, status | {"Closed": services.replica.state.team.closed})
+    return json_response(services, status | {"Closed": is_closed(services.replica.state, services.config)})
 
 
 @api.Route(
@@ -182,7 +190,7 @@ async def _member(services: Services, request: Request) -> Response:
 )
 async def _add_member(services: Services, request: Request) -> Response:
     node = _node(request)
-    administrator(services, caller_of(request.scope))
+    await _members_manager(services, request)
     role = query_of(services, request).text("role", strict=True)
     if role not in (None, "learner", "voter"):
         raise Problem("invalid_query", "role must be learner or voter.")
@@ -196,7 +204,22 @@ async def _add_member(services: Services, request: Request) -> Response:
         url = parse_peer_url(body.decode("ascii"))
     except ValueError as error:
         raise Problem("url_invalid", f"{error}.") from None
-    return await _change(services, request, Change(Action.ADD, node, url, role == "learner"))
+    manager = await _members_manager(services, request, url)
+    return await _change(services, manager, Change(Action.ADD, node, url, role == "learner"))
+
+
+async def _members_manager(services: Services, request: Request, *new_urls: str) -> Manager:
+    """Require the right to add or remove a member. Raises Problem as `administrator` does.
+
+    Before setup, a local guest has it if all members stay on loopback. A tunnel's visitor can run no node there.
+    """
+    caller = caller_of(request.scope)
+    if is_trying_out(services, caller):
+        status = await raft_status(services, services.config.status_timeout_ms, "raft_process_silent")
+        urls = (*new_urls, *(member.get("URL", "") for member in status["Members"]))
+        if all(is_loopback_origin(url.encode()) for url in urls):
+            return Manager(caller.acting_as(LOOPBACK), None, None)
+    return cluster_manager(services, caller)
 
 
 @api.Route(
@@ -212,15 +235,14 @@ async def _add_member(services: Services, request: Request) -> Response:
     parameters=[_MEMBER_ID, _FORCE],
 )
 async def _remove_member(services: Services, request: Request) -> Response:
-    return await _change(services, request, Change(Action.REMOVE, await _leaving_node(services, request)))
+    node, manager = _node(request), await _members_manager(services, request)
+    await _require_spare(services, request, node)
+    return await _change(services, manager, Change(Action.REMOVE, node))
 
 
-async def _leaving_node(services: Services, request: Request) -> int:
-    node = _node(request)
-    administrator(services, caller_of(request.scope))
+async def _require_spare(services: Services, request: Request, node: int) -> None:
     if not query_of(services, request).flag("force", strict=True):
         await require_copied(services, node)
-    return node
 
 
 @api.Route(
@@ -233,10 +255,9 @@ async def _leaving_node(services: Services, request: Request) -> int:
     parameters=[_MEMBER_ID],
 )
 async def _promote(services: Services, request: Request) -> Response:
-    node = _node(request)
-    administrator(services, caller_of(request.scope))
+    node, manager = _node(request), cluster_manager(services, caller_of(request.scope))
     await require_complete(services, node)
-    return await _change(services, request, Change(Action.PROMOTE, node))
+    return await _change(services, manager, Change(Action.PROMOTE, node))
 
 
 @api.Route(
@@ -249,7 +270,9 @@ async def _promote(services: Services, request: Request) -> Response:
     parameters=[_MEMBER_ID, _FORCE],
 )
 async def _demote(services: Services, request: Request) -> Response:
-    return await _change(services, request, Change(Action.DEMOTE, await _leaving_node(services, request)))
+    node, manager = _node(request), cluster_manager(services, caller_of(request.scope))
+    await _require_spare(services, request, node)
+    return await _change(services, manager, Change(Action.DEMOTE, node))
 
 
 @api.Route(
@@ -266,18 +289,18 @@ async def _demote(services: Services, request: Request) -> Response:
     exclusive=True,
 )
 async def _transfer_leadership(services: Services, request: Request) -> Response:
-    administrator(services, caller_of(request.scope))
+    manager = cluster_manager(services, caller_of(request.scope))
     body = await read_body(request.scope, request.receive, services.config.body_size_max_bytes)
-    return await _change(services, request, Change(Action.TRANSFER, _transfer_to(body, services.config)))
+    return await _change(services, manager, Change(Action.TRANSFER, _transfer_to(body, services.config)))
 
 
-async def _change(services: Services, request: Request, change: Change) -> Response:
+async def _change(services: Services, manager: Manager, change: Change) -> Response:
     of = f"{change.node} {change.url}".strip() if change.node else ""
     what = f"{change.action} member" if change.node else str(change.action)
     values: Values = {}
     if change.action is Action.ADD:
         values = {"URL": change.url, "Role": "learner" if change.learner else "voter"}
-    await cluster_manager(services, caller_of(request.scope)).audit(services, what, of, values)
+    await manager.audit(services, what, of, values)
     await change_members(services, change)
     return no_content(services)
 

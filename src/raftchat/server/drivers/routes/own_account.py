@@ -19,9 +19,12 @@ from raftchat.chat.accounts.accounts import SESSIONS_MAX, Session
 from raftchat.chat.accounts.logins import lacks_factor, login_of
 from raftchat.chat.accounts.names import check_account_name
 from raftchat.chat.errors import Refused
+from raftchat.chat.team.commands import set_up
 from raftchat.config import Config
 from raftchat.server.core.access.administration import administers_by_socket, administrator, require_password_login
+from raftchat.server.core.access.caller import Place
 from raftchat.server.core.access.commits import commit_account_change
+from raftchat.server.core.access.guests import NOT_SET_UP, is_too_early
 from raftchat.server.core.access.identity import (
     caller_of,
     cookies_in,
@@ -34,7 +37,7 @@ from raftchat.server.core.access.identity import (
 )
 from raftchat.server.core.access.proxy_check import ProxyCheck
 from raftchat.server.core.access.respond import json_response, no_content
-from raftchat.server.core.access.rights import login_required, require_writable
+from raftchat.server.core.access.rights import how_to_open, login_required, require_writable
 from raftchat.server.core.actions.credential_checks import confirm_password
 from raftchat.server.core.actions.login import log_in, name_taken
 from raftchat.server.core.http import api
@@ -65,7 +68,7 @@ from raftchat.server.core.views.accounts import (
 from raftchat.server.drivers.routes.end_of_access import Until, checked_end_ms
 from raftchat.server.drivers.routes.request import own_session, settle_read
 from raftchat.server.drivers.routes.second_factor import FactorCode, OptionalPasskey, second_factor
-from raftchat.server.drivers.routes.team.closing import Closing
+from raftchat.server.drivers.routes.team.closing import Closing, closed_of
 from raftchat.server.drivers.routes.team.links import LinkCode, has_code, register_by_link, require_valid
 
 
@@ -83,7 +86,7 @@ class NewAccount(Shape):
     until: Until = None
 
     extra_schema: ClassVar[Json] = {
-        "description": "`Closed` counts only with `Setup`. Then the account is created and the team closed, or neither."
+        "description": "`Closed` counts only for the first administrator, who closes the team unless it is false."
     }
 
 
@@ -121,8 +124,8 @@ class _Registrations(Feature):
     errors=(400, 401, 403, 404, 409, 413, 415, 422, 429, 503, 507),
     description=(
         "Anybody may register with a valid `Setup` or `Invite`; an invalid one gets 403 `setup_…` or `invite_…`."
-        " Without such a code, only administrators may give a `Role`, and an API token may not give `admin`. With"
-        " `--auth required`, only administrators create accounts (403 `registration_closed`).\n\n"
+        " Without such a code, only administrators may give a `Role`, and an API token may not give `admin`. In a"
+        " closed team, only administrators create accounts (403 `registration_closed`).\n\n"
         "Names are kept as written. Names that differ only in case, composed forms (NFKC), similar letters, or the"
         " quotes and hyphens that phones insert (`O'Neil`, `O’Neil`) collide: 409 `name_taken`. Letters of several"
         " scripts in one name are refused, except Japanese, Chinese and Korean combinations; so are white space at the"
@@ -156,9 +159,14 @@ async def _register(services: Services, request: Request) -> Response:
         services.post_limit.check(request.scope.get("client"), session_of(request.scope))
     if services.replica.state.accounts.is_taken(name):
         raise name_taken(services, name)
+    is_first = role is Role.ADMIN and not services.replica.state.accounts.admins
+    closed = await closed_of(services, body) if is_first else None
     with _Registrations.of(services).limit.one(request.scope.get("client") if by is None else None):
         password_hash = await services.passwords.hash(password)
-        command = commands.register(name, password_hash, role, by, until_ms)
+        if by is None or closed is None:
+            command = commands.register(name, password_hash, role, by, until_ms)
+        else:
+            command = set_up(name, password_hash, by, closed=closed)
         index = await commit_account_change(services, session_of(request.scope), command)
     return _created(services, index)
 
@@ -181,11 +189,16 @@ def _registrar(services: Services, request: Request, role: Role) -> By | None:
             require_password_login(by, caller_of(request.scope))
         return by
     if services.auth != "required":
+        if is_too_early(services, request.scope):
+            raise Problem("registration_closed", NOT_SET_UP)
         return None
     try:
         return administrator(services, caller_of(request.scope))
-    except Problem:
-        raise Problem("registration_closed", "Only administrators can create accounts here.") from None
+    except Problem as problem:
+        if problem.code == "loopback_only" and caller_of(request.scope).place is not Place.ELSEWHERE:
+            raise
+        detail = f"Only administrators can create accounts here. {how_to_open(services)}"
+        raise Problem("registration_closed", detail) from None
 
 
 @api.Route(

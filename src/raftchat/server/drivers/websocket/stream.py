@@ -21,6 +21,7 @@ from starlette.types import Receive, Scope, Send
 from raftchat._log import LogError
 from raftchat.chat.errors import Refused
 from raftchat.chat.text import room_key
+from raftchat.server.core.access.guests import is_too_early
 from raftchat.server.core.access.identity import (
     SESSION,
     Credential,
@@ -109,6 +110,8 @@ class Stream:
             if session is None and not options.login and services.is_ready:
                 with suppress(Problem):  # Without a leader, a guest may listen to what this node has.
                     await settle_guest(services)
+            if session is None and is_too_early(services, scope):
+                options = options._replace(login=True)
             reset = await self._reset(options)
         except Problem as problem:
             await reject_socket(send, problem)

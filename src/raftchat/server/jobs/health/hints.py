@@ -83,7 +83,9 @@ def hints(facts: Facts, auth: str) -> Iterator[HealthHint]:
         yield HealthHint("no_notices", detail, "Open the setup link in the node's log.", False)
     elif auth == "open":
         detail = "With --auth open there are no direct messages, so administrators are not told of problems."
-        yield HealthHint("no_notices", detail, "Restart the nodes with `--auth optional` or `--auth required`.", False)
+        yield HealthHint(
+            "no_notices", detail, "Restart the nodes without that option, or run `raft-chat team close`.", False
+        )
 
 
 def _options(facts: Facts) -> Iterator[HealthHint]:

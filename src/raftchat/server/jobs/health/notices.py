@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.conversation.escaping import as_sentence
@@ -43,10 +43,15 @@ def notice_text(
 
 async def deliver(services: Services, text: str, label: str) -> None:
     """Post and mail a notice. A second call with the same `label` within a day sends nothing. Raises Problem."""
+    await deliver_each(services, lambda words: templates.translate(words, text), label)
+
+
+async def deliver_each(services: Services, write: Callable[[Markdown], str], label: str) -> None:
+    """`deliver` for a text that is written in each administrator's language."""
     texts = {}
     # The mails come first, because they also reach administrators while nothing can be posted to them.
     for admin in _administrators(services):
-        texts[admin.id] = templates.translate(Markdown(await load_catalog_for(services.replica.state, admin.id)), text)
+        texts[admin.id] = write(Markdown(await load_catalog_for(services.replica.state, admin.id)))
         await mail_notice(services, admin.id, texts[admin.id], label)
     sender = await sender_account(services)
     for admin_id, translated in texts.items():

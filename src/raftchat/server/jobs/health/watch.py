@@ -21,7 +21,7 @@ from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.job_failures import JobFailures, Work
 from raftchat.server.core.services.services import Services
-from raftchat.server.jobs.health import notices
+from raftchat.server.jobs.health import news, notices
 from raftchat.server.jobs.health.causes import AFTER_RESTORE, is_consequence
 from raftchat.server.jobs.health.checks.background import cause_of_crashes
 from raftchat.server.jobs.health.checks.histories import HISTORY_ENDED
@@ -118,6 +118,7 @@ class HealthWatch:
         await self._deliver()  # What a former leader has left, or what failed last time.
         await self._announce(assessment)
         await self._deliver()
+        await news.deliver_due(services)
         for node, backup in assessment.facts.backups.items():
             if backup != state.health.backups.get(node):
                 await commit_change(services, NoteBackup(node, backup).command())

@@ -14,9 +14,9 @@ from types import SimpleNamespace
 
 import pytest
 
+from raftchat.net import socket_owner
+from raftchat.net.socket_owner import owner_of_peer
 from raftchat.server.core.access import local_clients
-from raftchat.server.core.http import socket_owner
-from raftchat.server.core.http.socket_owner import owner_of_peer
 from tests.support.server.people import FAST, PASSWORD, member
 from tests.support.server.worker import Worker, read_answer, running
 

@@ -1,4 +1,4 @@
-"""Cross-origin requests: unrestricted until an account exists, then limited to the allowed origins."""
+"""Cross-origin requests: limited to the allowed origins, except with `--auth open`."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from websockets.sync.client import connect
 from raftchat.chat.feature_level import KNOWN, raise_level
 from raftchat.config import Config
 from tests.support.rest import bearer, problem
+from tests.support.server import changes
 from tests.support.server.people import FAST, PASSWORD, member
 from tests.support.server.worker import Worker, running
 
@@ -46,8 +47,8 @@ def token(worker: Worker) -> str:
     return member(worker, "alice")
 
 
-def test_until_there_is_an_account_any_page_may_do_what_its_user_may(tmp_path: Path) -> None:
-    with running(tmp_path) as worker:
+def test_with_auth_open_any_page_may_do_what_its_user_may(tmp_path: Path) -> None:
+    with running(tmp_path, config=Config(auth="open")) as worker:
         body = json.dumps({"Message": "m", "User": "u"})
         response = worker.client.post("/rooms/a", content=body, headers={"Origin": STRANGER, **FORM})
         assert response.status_code == 201
@@ -63,9 +64,9 @@ def preflight(worker: Worker, path: str, method: str = "POST", origin: str = STR
 
 
 @pytest.mark.slow
-def test_until_there_is_an_account_any_page_may_post_under_a_key_and_nothing_else(tmp_path: Path) -> None:
+def test_with_auth_open_any_page_may_post_under_a_key_and_nothing_else(tmp_path: Path) -> None:
     """As raftchat.js does, whose posts are no simple requests."""
-    with running(tmp_path) as worker:
+    with running(tmp_path, config=Config(auth="open")) as worker:
         answer = preflight(worker, "/rooms/a%2Fb")
         assert (answer.status_code, answer.headers["access-control-allow-origin"]) == (204, "*")
         assert "content-length" not in answer.headers
@@ -94,7 +95,9 @@ def test_until_there_is_an_account_any_page_may_post_under_a_key_and_nothing_els
             assert refused.status_code == 405, path
             assert "access-control-allow-methods" not in refused.headers
         assert worker.exchange(b"OPTIONS * HTTP/1.1\r\nHost: x\r\nOrigin: http://x\r\n\r\n").startswith(b"HTTP/1.1 404")
-        member(worker, "alice")
+        for command in (raise_level(KNOWN), changes.closing()):
+            worker.call(lambda command=command: worker.raft.append(worker.server._services.pack(*command)))
+        worker.create_rooms("a")
         assert preflight(worker, "/rooms/a").status_code == 405
         # A browser may remember for ten minutes what it was allowed.
         response = worker.client.post(

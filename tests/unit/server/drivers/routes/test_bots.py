@@ -172,13 +172,11 @@ def test_a_command_belongs_to_one_bot_and_is_free_when_that_is_deleted(
     assert create("other", "/deploy") == "None"
 
 
-def test_a_bot_alone_neither_sets_up_a_team_nor_shuts_out_other_origins(tmp_path: Path) -> None:
+def test_a_bot_alone_does_not_set_up_a_team(tmp_path: Path) -> None:
     with running(tmp_path, config=FAST) as worker:
         worker.call(lambda: (worker.raft.append(worker.server._services.pack(*raise_level(3))), worker.raft.commit()))
         make_bot(worker.client)
-        answer = worker.client.get("/rooms", headers={"Origin": "https://example.org"})
-        assert answer.headers["access-control-allow-origin"] == "*"
-        register(worker, "ada", Role="admin")
+        assert register(worker, "ada", Role="admin").status_code == 201
 
 
 @pytest.mark.slow

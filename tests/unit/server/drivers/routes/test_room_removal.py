@@ -9,10 +9,9 @@ import pytest
 from raftchat import _log
 from raftchat.chat.commands import KIND_REMOVE_ROOM
 from raftchat.ipc.frames import Refusal
-from raftchat.server.core.access.administration import require_loopback
+from raftchat.net.socket_owner import PEER
+from raftchat.server.core.access.caller import Place
 from raftchat.server.core.access.identity import caller_of
-from raftchat.server.core.http.problems import Problem
-from raftchat.server.core.http.socket_owner import PEER
 from tests.support.rest import problem
 from tests.support.server.sockets import messages, watching
 from tests.support.server.worker import Worker
@@ -111,18 +110,22 @@ def scope(client: str | None, *headers: tuple[bytes, bytes]) -> dict[str, object
     return {"client": client and (client, 50_000), "headers": list(headers), PEER: SimpleNamespace(uid=0)}
 
 
+def is_local(given) -> bool:
+    return caller_of(given).place is not Place.ELSEWHERE
+
+
 @pytest.mark.parametrize("address", ["127.0.0.1", "127.8.9.10", "::1", "::ffff:127.0.0.1"])
 def test_who_is_on_this_machine_may(address: str) -> None:
-    require_loopback(caller_of(scope(address)))
+    assert is_local(scope(address))
     for origin in (b"http://localhost:12380", b"http://127.0.0.1", b"http://[::1]:9121", b"https://LOCALHOST"):
-        require_loopback(caller_of(scope(address, (b"origin", origin))))
+        assert is_local(scope(address, (b"origin", origin)))
     for host in (b"localhost:12380", b"127.0.0.1", b"[::1]:9121", b"LOCALHOST"):
-        require_loopback(caller_of(scope(address, (b"host", host))))
+        assert is_local(scope(address, (b"host", host)))
 
 
 def test_by_tls_any_name_does_that_the_certificate_has() -> None:
     """A page whose own name leads here has no certificate for it: its browser sends nothing."""
-    require_loopback(caller_of({**scope("127.0.0.1", (b"host", b"chat.example.org")), "scheme": "https"}))
+    assert is_local({**scope("127.0.0.1", (b"host", b"chat.example.org")), "scheme": "https"})
 
 
 @pytest.mark.parametrize(
@@ -151,15 +154,12 @@ def test_by_tls_any_name_does_that_the_certificate_has() -> None:
     ],
 )
 def test_others_may_not(given: dict[str, object]) -> None:
-    with pytest.raises(Problem) as raised:
-        require_loopback(caller_of(given))
-    assert (raised.value.code, raised.value.status) == ("loopback_only", 403)
+    assert not is_local(given)
 
 
 def test_whoever_has_the_nodes_own_address_may_be_anybody() -> None:
     """Port forwarders of rootless containers connect to the node from its own address, for clients anywhere."""
-    with pytest.raises(Problem, match="loopback address"):
-        require_loopback(caller_of({**scope("10.0.2.100"), "server": ("10.0.2.100", 12380)}))
+    assert not is_local({**scope("10.0.2.100"), "server": ("10.0.2.100", 12380)})
 
 
 @pytest.mark.parametrize(

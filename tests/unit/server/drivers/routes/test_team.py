@@ -115,8 +115,8 @@ def test_the_python_client_and_the_socket(door: Door) -> None:
             assert await admin.team.invites() == ()
 
     with door.socket(door.ada, "?team=true") as asking, door.socket(door.ada) as plain:
-        assert json.loads(asking.recv(10)) == {"Team": {"Name": ""}}
+        assert json.loads(asking.recv(10)) == {"Team": {"Name": "", "Closed": True}}
         asyncio.run(use())
         door.post(door.ada, room="general")
-        assert json.loads(asking.recv(10)) == {"Team": {"Name": "Acme"}}
+        assert json.loads(asking.recv(10)) == {"Team": {"Name": "Acme", "Closed": True}}
         assert "Post" in json.loads(plain.recv(10))

@@ -1,4 +1,4 @@
-"""The member `Closed` of a request, which setup and `PUT /team/profile` share."""
+"""The member `Closed` of a request, which the first administrator's creation and `PUT /team/profile` share."""
 
 from __future__ import annotations
 
@@ -27,12 +27,12 @@ async def closed_of(services: Services, body: dict[str, Any]) -> bool | None:
     closed = parse(Closing, body, services.config).closed
     if closed is UNSET:
         return None
-    if closed:
+    if closed or not services.config.wants_guests:
         await services.require_level(CLOSED_LEVEL)
     else:
         await services.wait_current()
-    # Below the level every team is open, so a request to leave it open needs no upgrade.
-    return closed if services.replica.state.level >= CLOSED_LEVEL else None
+    # Below the level, this node's `--auth` keeps the team open.
+    return (closed or services.config.auth == "required") if services.replica.state.level >= CLOSED_LEVEL else None
 
 
 async def commit_closing(services: Services, session: Session | None, command: Command) -> int:

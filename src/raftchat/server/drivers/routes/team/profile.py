@@ -22,8 +22,10 @@ from raftchat.server.core.access.respond import json_response
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.body import read_object, read_shape
+from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.shape import Rule, Shape, given, missing, parse
 from raftchat.server.core.services.services import Services
+from raftchat.server.core.services.visibility import is_closed
 from raftchat.server.drivers.routes.request import settle_read
 from raftchat.server.drivers.routes.team.closing import Closed, Closing, closed_of, commit_closing
 
@@ -63,7 +65,9 @@ class Team(Shape):
 def _team(services: Services) -> Team:
     state = services.replica.state
     mail = state.mail_settings.is_on or UNSET
-    return Team(state.team.name, state.files.logo, state.team.closed, state.devices.may_keep(state), mail)
+    return Team(
+        state.team.name, state.files.logo, is_closed(state, services.config), state.devices.may_keep(state), mail
+    )
 
 
 @api.Route(
@@ -88,8 +92,8 @@ async def _get_team(services: Services, request: Request) -> Response:
     answers=api.answer(Team, "Committed"),
     errors=(400, 401, 403, 409, 413, 415, 422, 503, 507),
     description=(
-        f"{api.ADMINISTRATORS} Fields that are left out keep their values. Closing needs all nodes upgraded; until then"
-        " the answer is `upgrade_pending`, and the name stays too."
+        f"{api.ADMINISTRATORS} Fields that are left out keep their values. A team is closed from its first"
+        " administrator on, until `Closed` is set to false. A node with `--auth required` refuses that."
     ),
     body=api.json_body(TeamName, Closing),
     access=api.Access.GUESTS,
@@ -100,6 +104,8 @@ async def _name_team(services: Services, request: Request) -> Response:
     name = given(parse(TeamName, body, services.config).name)
     if name is None and "Closed" not in body:
         raise missing("Name", body)
+    if body.get("Closed") is False and services.config.auth == "required":
+        raise Problem("auth_required")
     closed = await closed_of(services, body)
     if closed is not None:
         await commit_closing(services, session, set_closed(by, closed=closed, name=name))

@@ -1,13 +1,14 @@
 """Asks the kernel which user owns the other end of a TCP connection within this machine.
 
 sock_diag(7) finds one socket in constant time. Where it is missing or forbidden, the tables in /proc/net are read
-instead. Neither needs a privilege. Does not know what a user may do (`server/core/access/local_clients.py`).
+instead. Neither needs a privilege. Does not know what a user may do.
 """
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
+import os
 import socket
 import struct
 from functools import cached_property
@@ -67,6 +68,30 @@ def owner_of_peer(sock: socket.socket) -> int | None:
         return None
     # A socket that its process has closed has no inode, and the kernel reports it as root's.
     return found.uid if found is not None and found.inode and found.state in _CONNECTED else None
+
+
+def owner_of_listener(sock: socket.socket) -> int | None:
+    """The user who listens where `sock` is connected to. None if that is elsewhere, or is not known.
+
+    The connection's other end would not do: it has no owner until it is accepted.
+    """
+    try:
+        theirs = _end(sock.getpeername())
+    except OSError:
+        return None
+    anywhere = type(theirs.address)(0)
+    nobody, everywhere = End(anywhere, 0), End(anywhere, theirs.port)
+    found = _ask_sock_diag(theirs, nobody) or _read_tables(theirs, nobody) or _read_tables(everywhere, nobody)
+    return found.uid if found is not None and theirs.address.is_loopback else None
+
+
+def tells_owners(sock: socket.socket) -> bool:
+    """Whether the kernel answers at all, as some sandboxes do not. It is asked for this end of the connection."""
+    try:
+        theirs, ours = _end(sock.getpeername()), _end(sock.getsockname())
+    except OSError:
+        return True
+    return os.path.exists(_TABLES[4]) or _ask_sock_diag(ours, theirs) is not None
 
 
 def _end(name: tuple[str, int]) -> End:
