@@ -10,6 +10,7 @@ import raftchat
 from raftchat.chat.accounts import account_commands, reset_links, sign_on
 from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.team.commands import code_digest
+from raftchat.server.drivers.openapi import document
 from raftchat.server.drivers.routing import declared_routes
 from tests.support.rest import bearer
 from tests.support.sample import sample
@@ -27,6 +28,13 @@ def every_request():
         yield route, re.sub(r"{(\w+)[^}]*}", lambda found: {"user": "bob", "id": "1"}.get(found[1], "x"), route.path)
 
 
+def taken_by(route, body, schemas):
+    """Return the members that the route knows. With another, it would refuse the body before it looks at a password."""
+    schema = (route.body or {}).get("content", {}).get("application/json", {}).get("schema", {})
+    known = schemas.get(schema.get("$ref", "").rpartition("/")[2], schema).get("properties", ())
+    return {name: value for name, value in body.items() if name in known}
+
+
 @pytest.mark.sampled
 def test_no_route_gives_a_session_to_somebody_with_everything_but_the_factor(company):
     """zulip-mobile#2954: a second way to log in had forgotten it."""
@@ -37,17 +45,20 @@ def test_no_route_gives_a_session_to_somebody_with_everything_but_the_factor(com
     known = {"User": "bob", **PROOF, "NewPassword": PASSWORD, "Setup": "setup", "Invite": invite, "Credential": {}}
     bodies = [known, known | {"Code": link}, known | {"Code": link, "Purpose": "link"}, known | {"Purpose": "link"}]
     bodies += [body | {"Code": body.get("Code", ""), "FactorCode": "", "Passkey": None} for body in bodies]
+    schemas = document(company.worker.config)["components"]["schemas"]
     for route, path in every_request():
         # The usual routes share one check of the caller, so CI gives each of them only one of the bodies.
         chosen = sample(bodies, 1, route.request) if route.access.name == "USUAL" else bodies
         for body in chosen if route.method != "GET" else [None]:
             browser = company.office.browser()
             browser.auth = ("bob", PASSWORD)
-            answer = browser.request(route.method, path, json=body)
+            answer = browser.request(route.method, path, json=body and taken_by(route, body, schemas))
             if answer.is_success and route.request == "POST /login/oidc":
                 query = company.office.provider.authorize(answer.json()["URL"], "thief", preferred_username="bob")
                 browser.get("/login/oidc/callback", params=query)
             assert who(browser) != "bob", route.request
+            if route.request == "POST /login":
+                assert answer.json()["code"] in ("code_required", "code_wrong"), "the walk gets as far as the factor"
     assert (set(bob.sessions), bob.password_id) == (sessions, password)
     assert bob.id not in company.state.sign_on.identities
 
@@ -96,7 +107,7 @@ def test_a_reset_link_works_with_the_factor_and_keeps_it(company, kind):
     """Rocket.Chat#10183: it asked for a code, and had no way to take one."""
     (secret, recovery), passkey = company.add_app(company.bob), company.add_passkey(company.bob)
     body = {"Code": company.reset_code("bob"), **PROOF}
-    assert company.must("POST", "/login/reset/check", body=body)["SecondFactor"] is True
+    assert company.must("POST", "/login/reset/check", body={"Code": body["Code"]})["SecondFactor"] is True
     assert company.code_of("POST", "/login/reset", body=body) == "code_required"
     others = company.signed(company.add_passkey(company.ada))
     assert company.code_of("POST", "/login/reset", body=body | {"Passkey": others}) == "passkey_invalid"
