@@ -77,7 +77,7 @@ def test_start_with_a_wrong_clock_and_a_restore_destroy_nothing(new_cluster, tmp
     node.stop()
     node.data_dir.rename(tmp_path / "former")
     command = [*raft_chat(), "restore", tmp_path / "copy", "--cluster", cluster.peers[0], "--data-dir", node.data_dir]
-    assert "in the trash: old (1 messages), kept until 7 days after" in run_command(command, check=True).stdout
+    assert "in the trash: old (1 messages), kept until you decide" in run_command(command, check=True).stdout
     set_clock(node, "+10d")
     node.start()
     node.wait_ready()

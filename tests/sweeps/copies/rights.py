@@ -140,5 +140,6 @@ class _Visitor:
             if self._ask("PATCH", f"/rooms/{room}/messages/{id}", {"Message": "edited"}).is_success:
                 yield self._right("edits in", room, text)
         for room in rooms:
+            self._ask("PUT", f"/rooms/{room}", {"Create": True})  # A name that is free again can be taken.
             if self._ask("POST", f"/rooms/{room}", {"User": self._who, "Message": "hello"}).is_success:
                 yield self._right("posts to", room)

@@ -4,6 +4,7 @@ Random teams have external people, bots, private and direct rooms, deleted accou
 tells what each account and a guest get from the original and from the copy.
 """
 
+import json
 import re
 from contextlib import closing
 from functools import cache
@@ -81,13 +82,19 @@ def test_restore_changes_no_right_but_holds_scheduled_messages_back(original, se
     ("right", "wrong", "verb"),
     [
         ('"ByDefault":true', '"ByDefault":false', "sees the person"),
-        ('"ReservedNames"', '"Ignored"', "posts to"),
+        ('"ReservedNames"', "", "posts to"),
         ('"Told":true', '"Told":false', "is told of a failure in"),
-        ('"LeftOut"', '"Ignored"', "can restore"),
+        ('"LeftOut"', "", "can restore"),
     ],
 )
 def test_comparison_of_rights_detects_a_falsified_export(original, tmp_path, right, wrong, verb):
-    gained, lost = original(2).changes_by_import(tmp_path, lambda text: text.replace(right, wrong))
+    def falsified(text):
+        if wrong:
+            return text.replace(right, wrong)
+        head, rest = text.split("\n", 1)
+        return json.dumps(json.loads(head) | {json.loads(right): None}) + "\n" + rest
+
+    gained, lost = original(2).changes_by_import(tmp_path, falsified)
     assert verb in {each.verb for each in gained | lost}
 
 
