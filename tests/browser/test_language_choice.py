@@ -60,6 +60,7 @@ def test_second_browser_follows_the_choice_and_the_next_person_does_not_inherit_
 
     second.goto(f"{node.url}/#//account")
     second.click("#logout")
+    second.click("#confirm-yes")  # It has a draft.
     second.wait_for_url("**/#/general")
     assert '<html lang="en"' in second.request.get(node.url).text()
     second.goto(f"{node.url}/#//account")

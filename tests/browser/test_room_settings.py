@@ -83,6 +83,7 @@ def test_an_owner_makes_a_room_private_and_open_again_and_others_see_it(
     enter(guest, "hello?", "guest")
     expect(guest.locator("#log")).to_contain_text("private room, and you are not in it")
     press(guest.get_by_role("button", name="discard"))
+    agree(guest)
 
     # With something in it, it stays private, and that is said. Retention takes it out, which the dialog finds.
     posted = httpx2.post(f"{node.url}/rooms/board", json={"Message": "between us"}, headers=headers(node, "Ada"))
