@@ -154,7 +154,7 @@ def test_a_hook_ends_with_its_creators_rights(office: Office) -> None:
 
     assert statuses() == [200] * 4
     office.take_out("yan")
-    office.put(office.root, "hall")
+    office.ask("PUT", "/rooms/hall", office.root, {"Private": True, "Keep": []})
     office.ask("DELETE", "/rooms/ops", office.root)
     assert office.ask("POST", "/users/bob/disable", office.root).is_success
     assert statuses() == [404, 404, 404, 403]
