@@ -77,6 +77,7 @@ class Server:
         self.log_in(is_new=False)
 
     def turn_things_on(self) -> None:
+        self.send("PUT", "/rooms/ops", Create=True)
         self.send("POST", "/rooms/ops/hooks")
         self.send("POST", "/team/bots", Name="deploybot")
         self.machine.ask("/team/push")  # This makes the key for pushes.
