@@ -5,10 +5,11 @@ Each function in `_CHANGES` returns a paragraph if its change concerns this team
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 
 from raftchat.chat.conversation.escaping import as_text
 from raftchat.chat.due_notices import Told, Topic
+from raftchat.chat.state import ChatState
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.translation import Markdown
@@ -69,5 +70,57 @@ def _uninvited(services: Services, words: Markdown) -> str:
     )
 
 
-_CHANGES: tuple[Callable[[Services, Markdown], str], ...] = ()
+def _new_rooms(services: Services, words: Markdown) -> str:
+    return words.t(
+        "A post no longer creates a room. If a script posts to new rooms, create them first, such as with {command}.",
+        command="`raft-chat room create`",
+    ) * (services.auth == "required")
+
+
+def _incoming_hooks(services: Services, words: Markdown) -> str:
+    return words.t(
+        "Incoming hooks now refuse messages for a person or a private room, and replies to missing messages, instead of"
+        " posting them in their own room. A hook's log shows each refusal."
+    ) * any(not hook.url for hook in services.replica.state.hooks.by_id.values())
+
+
+def _invites(services: Services, words: Markdown) -> str:
+    state = services.replica.state
+    return words.t(
+        "Unlimited invites for external people or private rooms now work once, so those that were used have ended. So"
+        " have invites by which a disabled or deleted account came."
+    ) * any(invite.used for invite in state.team.invites.values())
+
+
+def _newcomers(services: Services, words: Markdown) -> str:
+    config = services.config
+    has_rule = config.oidc_allowed_groups or config.oidc_allowed_domains or config.oidc_allow_everybody
+    return words.t(
+        "Single sign-on now gives a newcomer an account only with an invite. To admit everybody whom your provider"
+        " knows, start the servers with {option}.",
+        option="`--oidc-allow-everybody`",
+    ) * bool(config.oidc_issuer and not has_rule)
+
+
+def _leavers(services: Services, words: Markdown) -> str:
+    return words.t(
+        "The API tokens of people who have only single sign-on now pause a week after your provider last confirmed"
+        " them. People who have left the allowed groups are disabled."
+    ) * bool(services.config.oidc_issuer)
+
+
+def _earlier_resets(services: Services, words: Markdown) -> str:
+    return words.t(
+        "A password reset now suspends the account's mail address, passkeys and hooks. Earlier resets did not, so if an"
+        " account was ever stolen, check it with {command}.",
+        command="`raft-chat user grants`",
+    ) * _has_reset_account(services.replica.state)
+
+
+def _has_reset_account(state: ChatState) -> bool:
+    """Whether a password was ever replaced. The state does not tell by whom."""
+    return any(each.password_hash and each.password_id != each.id for each in state.accounts.by_id.values())
+
+
+_CHANGES = (_new_rooms, _incoming_hooks, _invites, _newcomers, _leavers, _earlier_resets)
 """What an upgrade to feature level 7 may change, besides closing the team."""

@@ -1,6 +1,7 @@
 """Who gets in when nobody has chosen: before the setup, after it, and after an upgrade."""
 
 import asyncio
+import re
 from contextlib import ExitStack
 from dataclasses import replace
 from itertools import count
@@ -205,12 +206,14 @@ class TestUpgrade:
         chat.commit(raise_level(KNOWN))
         (notice,) = chat.notices(ada)
         assert "The team is closed now" in notice
+        assert "no longer creates a room" in notice
+        assert not re.search("hook|invites|sign-on|reset", notice), "the team has none of these"
         assert chat.notices(ada) == [notice]
         assert chat.client.post("/rooms/general", json={"Message": "hi"}, headers=bearer(bob)).status_code == 201
 
     def test_a_team_that_nothing_concerns_gets_no_notice(self, new_chat):
         chat = new_chat(level=6)
-        assert register(chat.worker, "ada", Setup=CODE, Closed=True).status_code == 201
+        assert register(chat.worker, "ada", Setup=CODE, Closed=False).status_code == 201
         chat.commit(raise_level(KNOWN))
         assert chat.notices(login(chat.worker, "ada")) == []
         assert not chat.state.due_notices
