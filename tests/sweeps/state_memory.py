@@ -18,7 +18,7 @@ from raftchat.table.keyspace import Keyspace
 NOT_COMPARED = {
     *("accounts.revision", "files.pictures_revision"),  # They tell a process that its caches are stale.
     *("accounts._audit", "access._audit"),  # Another part.
-    "accounts._alike",  # A cache.
+    *("accounts._alike", "openness._opened_earlier"),  # Caches.
     "preferences.revision",  # It tells the index of keywords that it is stale.
     "accounts._expiries",  # A heap that may keep ended sessions.
 }

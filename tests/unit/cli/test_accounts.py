@@ -309,15 +309,9 @@ def test_an_empty_token_is_named(operator: Operator) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    ("auth", "is_closed", "warns"), [("optional", False, True), ("required", False, False), ("optional", True, False)]
-)
-def test_new_administrator_is_told_if_strangers_get_in(
-    operator: Operator, auth: str, is_closed: bool, warns: bool
-) -> None:
+@pytest.mark.parametrize("is_closed", [False, True])
+def test_new_administrator_is_told_if_strangers_get_in(operator: Operator, is_closed: bool) -> None:
     worker = operator.worker
-    usual = worker.raft.status
-    worker.raft.status = lambda: usual() | {"Members": [{"ID": 1, "Options": {"Auth": auth}}]}  # type: ignore[method-assign]
     if is_closed:
         operator.with_password("user", "add", "ada", "--admin")
         operator.login("ada")
@@ -327,4 +321,4 @@ def test_new_administrator_is_told_if_strangers_get_in(
         ).raise_for_status()
     result = operator.run("user", "add", "root", "--admin", "--password-file", str(operator.password_file))
     assert (result.exit_code, result.stdout) == (0, "root has an account and may administer.\n")
-    assert ("The team is open" in result.stderr) == warns
+    assert ("The team is closed" if is_closed else "The team is open") in result.stderr
