@@ -16,6 +16,7 @@ NODE_OPTION_GROUPS = {
         *("--oidc-allowed-domains", "--oidc-admin-group", "--oidc-only", "--oidc-label", "--oidc-scopes"),
         *("--oidc-username-claim", "--oidc-name-claim", "--oidc-groups-claim", "--oidc-login-age"),
         *("--oidc-no-offline-access", "--oidc-disable-leavers", "--oidc-former-issuer"),
+        *("--oidc-allow-everybody", "--oidc-token-age"),
     ),
     "HTTPS and proxies": (
         "--domain",
