@@ -54,7 +54,7 @@ def reported(
         _show(
             "The reset suspends these, until their owner confirms them:", [g | {"Suspended": False} for g in suspended]
         )
-        output.say("The owner is asked at the next login. You can also run `raft-chat user confirm ID`.", err=True)
+        output.echo("The next login asks about them. Or run: raft-chat user confirm ID", err=True)
         if any(grant["Kind"] == "sign-on" for grant in suspended):
             output.say("Somebody who may use no password needs a reset link to confirm a sign-on.", err=True)
     left = [grant for grant in grants if grant not in stopped and not grant.get("Suspended")]

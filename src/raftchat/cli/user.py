@@ -337,9 +337,8 @@ def reset(url: str, name: str, password_file: str | None, factors: bool) -> None
             if factors:
                 _remove_factors(url, name)
             elif _has_factor(url, name):
-                output.say(
-                    "A login still needs the second factor. If that is lost or a thief's, add --factors.", err=True
-                )
+                output.echo("A login still needs the second factor.", err=True)
+                output.echo("If that is lost or a thief's, add --factors.", err=True)
 
 
 def _require_other_account(url: str, name: str) -> None:

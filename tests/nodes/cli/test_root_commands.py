@@ -94,7 +94,8 @@ def tokens(root: Root) -> None:
     for revoke in ("token revoke --user bob {}", "user revoke token-{}"):
         token = root("token create --user bob")
         assert root.status_of_post(token) == 201
-        assert "token-" in root("user grants bob")
+        assert "token-" in (listed := root("user grants bob"))
+        assert "is confirmed" in root(f"user confirm {next(word for word in listed.split() if 'token-' in word)}")
         root(revoke.format(root.first_id("token list --user bob")))
         assert root.status_of_post(token) == 401
     assert root.status_of_post(root("token login bob --password-file PASSWORD")) == 201

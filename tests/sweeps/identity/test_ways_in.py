@@ -160,8 +160,9 @@ def test_sign_on_goes_on_working_with_a_factor_and_under_the_rule(new_company):
     assert who(office.person("b0b")) == "bob"
 
 
-def test_bots_tokens_and_hooks_go_on_working_under_the_rule(company):
+def test_bots_tokens_and_hooks_go_on_working_under_the_rule(new_company):
     """mattermost#10527"""
+    company = new_company(level=5)
     bot = company.must("POST", "/team/bots", company.ada, {"Name": "robot"})["Token"]
     token = company.must("POST", "/me/tokens", company.bob, {})["Token"]
     company.worker.create_rooms("a")

@@ -78,6 +78,7 @@ ARGUMENTS = {
     "room set": [HOSTILE, "--title", HOSTILE],
     "user reset-link": [HOSTILE],
     "user revoke": [HOSTILE],
+    "user confirm": [HOSTILE],
     "domain drop": [HOSTILE],
     "mail set": ["--on"],
     "calls set": ["--built-in"],
