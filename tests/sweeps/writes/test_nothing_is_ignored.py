@@ -144,6 +144,11 @@ def test_hook_refuses_misspelt_restrictions_of_slacks_format(team, more):
     assert refusal(team, "POST /hooks/{id}/{secret}", {"text": "secret", **more}) == "body_unknown_member"
 
 
+def test_hook_replies_to_the_thread_in_its_query_in_slacks_format_too(new_team):
+    new_team.must(f"POST {new_team.hook}?thread_id={new_team.message}", {"text": "m"})
+    assert new_team.must("GET /rooms/hall")[-1]["ReplyTo"] == new_team.message
+
+
 def test_upload_refuses_a_restriction_in_its_form(team):
     with team.unchanged():
         assert team.ask("POST /files", files={"file": ("a.txt", b"a"), "private": (None, "true")}).status_code == 422

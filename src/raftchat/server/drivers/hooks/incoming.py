@@ -89,7 +89,7 @@ def _route(path: str, operation_id: str, summary: str, description: str, *parame
             *parameters,
             api.flag("wait", "With Discord's format: answer with the message."),
             api.query(
-                "thread_id", {"type": "string"}, "With any format but Slack's: the ID of the message to reply to."
+                "thread_id", {"type": "string"}, "The ID of the message to reply to. Slack's `thread_ts` comes first."
             ),
             key_parameter(config),
         ],
@@ -151,7 +151,9 @@ async def _post(services: Services, request: Request) -> Response:
         return _text(services, f"Skipped: the chat does not show {what}.", 202)
     if format is None:
         await refuse_misdirected(services, hook, string_of(payload.get("channel")))
-    thread = request.query_params.get("thread_id") if format else payload.get("thread_ts")
+    thread = request.query_params.get("thread_id")
+    if format is None and payload.get("thread_ts") not in (None, ""):
+        thread = payload["thread_ts"]
     author = _author_of(services, request, hook, format, payload)
     body = {"User": author, "ReplyTo": _parent(services, hook, thread), "Message": message.markdown}
     if key is None and format and (delivery := delivery_of(request.headers)):

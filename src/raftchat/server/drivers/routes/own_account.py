@@ -86,7 +86,7 @@ class NewAccount(Shape):
     until: Until = None
 
     extra_schema: ClassVar[Json] = {
-        "description": "`Closed` counts only for the first administrator, who closes the team unless it is false."
+        "description": "`Closed` is only for the first administrator, who closes the team unless it is false."
     }
 
 
@@ -137,8 +137,12 @@ class _Registrations(Feature):
 async def _register(services: Services, request: Request) -> Response:
     body = await read_object(request, services.config)
     new = parse(NewAccount, body, services.config)
-    parse(Closing, body, services.config)  # Only setup uses it, but its type is the same for all.
     name, password, role = new.user, new.password, new.role
+    state = services.replica.state
+    may_close = body.get("Setup") is not None or (role is Role.ADMIN and not state.accounts.admins)
+    if parse(Closing, body, services.config).closed is True and not (may_close or state.team.closed):
+        detail = "Closed is for the first administrator. Later, PUT /team/profile closes the team."
+        raise Problem("closed_invalid", detail, kind="invalid_body")
     if services.config.oidc_only and role is Role.MEMBER and not has_code(body):
         raise Problem("passwords_off")
     if has_code(body):

@@ -75,7 +75,8 @@ def answers_to_a_guest(team: Team) -> dict[tuple[str, str], tuple[int, str]]:
     answers = {}
     for path, methods in team.ask("GET", "/openapi.json").json()["paths"].items():
         for method in methods.keys() & {"get", "post", "put", "patch", "delete"}:
-            body = None if method in ("get", "delete") else {"User": "eve", "Password": PASSWORD, "Message": "m"}
+            body = {"User": "eve", "Password": PASSWORD} | ({} if path in ("/users", "/login") else {"Message": "m"})
+            body = None if method in ("get", "delete") else body
             answer = team.ask(method.upper(), re.sub(r"\{\w+\}", "1", path), body=body)
             answers[method, path] = answer.status_code, "" if answer.is_success else answer.json()["code"]
     return answers
@@ -121,7 +122,7 @@ def test_a_refused_setup_closes_nothing(team: Team) -> None:
     assert team.register("ada", Closed="yes") == "closed_wrong_type"
     team.set_up(Closed=False)
     assert team.register("eve", Setup="code", Closed=True) == "setup_done"
-    assert team.register("eve", Invite=team.code(), Closed=True) == "member"
+    assert team.register("eve", Invite=team.code(), Closed=True) == "closed_invalid"
     assert not team.state.team.closed
 
 
