@@ -178,9 +178,9 @@ def existing_for(url: str, name: str) -> dict[str, Any]:
     """Path parameters of a new account, and of a new room with one message."""
     requests.post(f"{url}/users", json={"User": name, "Password": PASSWORD}, timeout=DEADLINE_S).raise_for_status()
     message = {"User": f"guest-of-{name}", "Message": "hello"}
-    posted = requests.post(f"{url}/rooms/{name}", json=message, timeout=DEADLINE_S)
+    posted = requests.post(f"{url}/rooms/room-{name}", json=message, timeout=DEADLINE_S)
     posted.raise_for_status()
-    return {"user": name, "room": name, "id": posted.json()["ID"]}
+    return {"user": name, "room": f"room-{name}", "id": posted.json()["ID"]}
 
 
 def undo(case: schemathesis.Case, node: Node, session: requests.Session) -> None:
