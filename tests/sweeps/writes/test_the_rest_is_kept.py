@@ -266,6 +266,13 @@ def test_administrator_who_limits_files_does_not_approve_an_owners_age(new_team)
     assert team.must(f"PUT {path}", {"MaxFileBytes": 1000})["Effective"]["MaxAge"] == 30 * DAY
 
 
+@pytest.mark.parametrize(("setter", "limit"), [("zoe", None), ("ada", 1)])
+def test_room_that_is_made_public_loses_only_an_owners_limits(new_team, setter, limit):
+    new_team.must("PUT /rooms/board/retention", {"MaxMessages": 1}, getattr(new_team, setter))
+    new_team.must("PUT /rooms/board", {"Private": False}, new_team.zoe)
+    assert shown(new_team, "/rooms/board/retention")["MaxMessages"] == limit
+
+
 def test_pause_of_retention_ends_only_when_each_limit_in_force_was_set(new_team):
     new_team.must("PUT /retention", {"MaxAge": "30d"})
     policies = new_team.worker.server._replica.state.policies

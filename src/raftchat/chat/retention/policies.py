@@ -28,6 +28,9 @@ from raftchat.chat.retention.policy import Policy
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
+_OPENING_LEVEL = 7
+"""From this feature level on, an owner's policy ends when the room becomes public."""
+
 
 class PolicyChanged(NamedTuple):
     """An event: a policy was set or removed."""
@@ -37,7 +40,7 @@ class PolicyChanged(NamedTuple):
 
 
 class Policies(Part):
-    unaffected_by = (AccountDeleted, ReadersChanged, MessageDeleted, MessagesRemoved)
+    unaffected_by = (AccountDeleted, MessageDeleted, MessagesRemoved)
 
     def __init__(self, journal: Journal) -> None:
         super().__init__(journal)
@@ -74,6 +77,15 @@ class Policies(Part):
     def _forget_room(self, state: ChatState, removed: RoomRemoved) -> None:
         if not removed.by_retention:
             self.rooms.pop(removed.key, None)
+
+    @on(ReadersChanged)
+    def _drop_owners_if_public(self, state: ChatState, changed: ReadersChanged) -> None:
+        """A public room has no owner. The limits by which one has emptied it must not remove everybody's messages."""
+        is_opened = changed.was_private and changed.members is None and state.level >= _OPENING_LEVEL
+        if is_opened and self.rooms.get(changed.key, Policy()).by_owner:
+            del self.rooms[changed.key]
+            self._journal.note(dropped := PolicyChanged(changed.key))
+            state.tell(dropped)
 
     @on(Restored)
     def _pause_or_drop(self, state: ChatState, restored: Restored) -> None:

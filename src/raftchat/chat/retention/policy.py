@@ -62,7 +62,8 @@ class Policy:
         """This policy with the named limits of the stored one. Who set `MaxAge` stays with it."""
         stored = stored or Policy()
         kept = {_MEMBERS[name][0]: getattr(stored, _MEMBERS[name][0]) for name in names}
-        return replace(self, **kept, by_owner=stored.by_owner if "MaxAge" in names else self.by_owner)
+        keeps_age = "MaxAge" in names and stored.max_age_ms is not None
+        return replace(self, **kept, by_owner=stored.by_owner if keeps_age else self.by_owner)
 
     @classmethod
     def from_json(cls, value: Any, *, cluster: bool) -> Policy:
