@@ -25,6 +25,7 @@ from raftchat.server.drivers.slack.dispatch import METHODS
 from tests.support.nodes.files import PNG
 from tests.support.rest import bearer
 from tests.support.sample import sample
+from tests.support.server.declared_writes import fields_of
 from tests.support.server.files import Archive
 from tests.support.server.mcp import META, MODERN, request
 from tests.support.server.people import PASSWORD
@@ -141,6 +142,7 @@ def walk_routes(company, token, room, user, text="hi"):
         known = {each["name"]: texts[each["name"]] for each in parameters if each["name"] in texts}
         for query in [known, *(known | {flag: "true"} for flag in flags if route.method == "GET")]:
             sent = None if route.method == "GET" else body | ({"Name": "x"} if "shortcuts" in path else {})
+            sent = sent and {name: value for name, value in sent.items() if name in fields_of(route.request)}
             answer = company.ask(route.method, f"{path}?{urlencode(query)}", token, sent)
             assert answer.status_code < 500 or route.path in ("/readyz", "/metrics"), (route.request, answer.text)
             assert '"code":"upgrade_pending"' not in answer.text, f"{route.request} was not tried"

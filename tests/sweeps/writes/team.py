@@ -1,39 +1,17 @@
-"""A closed team with one of each thing that a write can name, and the writes that the server declares."""
+"""A closed team with one of each thing that a write can name."""
 
 import contextlib
 import re
 from datetime import UTC, datetime
 
 from raftchat.chat.feature_level import raise_level
-from raftchat.config import FEATURE_LEVEL, Config
-from raftchat.server.drivers.openapi import document
-from raftchat.server.drivers.routing import declared_routes
+from raftchat.config import FEATURE_LEVEL
 from tests.support.rest import bearer
 from tests.support.server.operator import Operator
 from tests.support.server.people import FAST, login, register
 from tests.support.server.worker import running
 
-SCHEMAS = document(Config())["components"]["schemas"]
-WRITES = {route.request: route for route, _ in declared_routes() if route.method != "GET"}
 LATER, LATEST = (f"{datetime.now(UTC).year + years}-01-01T00:00:00.000Z" for years in (2, 3))
-
-
-def resolved(schema):
-    return SCHEMAS[schema["$ref"].rpartition("/")[2]] if "$ref" in schema else schema
-
-
-def body_of(request):
-    """The schema of a route's JSON body; empty if it has none."""
-    content = (WRITES[request].body or {}).get("content", {})
-    return resolved(content.get("application/json", {}).get("schema", {}))
-
-
-def fields_of(request):
-    return body_of(request).get("properties", {})
-
-
-def parameters_of(request):
-    return [each["name"] for each in WRITES[request].parameters_for(Config()) if each["in"] == "query"]
 
 
 class Team:

@@ -5,8 +5,9 @@ A new field or parameter with one of the names in `RESTRICTING` needs a row in `
 
 import pytest
 
+from tests.support.server.declared_writes import WRITES, fields_of, parameters_of
 from tests.support.server.people import PASSWORD
-from tests.sweeps.writes.team import LATER, WRITES, fields_of, parameters_of
+from tests.sweeps.writes.team import LATER
 
 RESTRICTING = {"Private", "Role", "Until", "ReadOnly", "Rooms", "Uses", "Closed", "ThreadOnly", "Thread", "InvitedOnly"}
 ACCOUNT = {"User": "eve", "Password": PASSWORD}
@@ -51,6 +52,7 @@ CASES = {
 ELSEWHERE = {
     *("PUT /team/profile", "PUT /team/member-rights", "PATCH /team/bots/{user}"),  # `test_the_rest_is_kept.py`
     *("PUT /team/default-rooms", "PUT /rooms/{room}/polls/{id}"),  # It is their only field.
+    "POST /team/setup",  # It needs a team without an administrator: `tests/unit/server/core/access/`.
     "POST /me/assistants",  # It needs an assistant's request: `tests/unit/server/drivers/oauth/`.
     # `Thread` only places what one person or bot sees.
     *("POST /rooms/{room}/commands", "POST /rooms/{room}/ephemeral", "POST /rooms/{room}/hints"),
