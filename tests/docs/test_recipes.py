@@ -125,7 +125,8 @@ class Machines:
 
     def require_closed(self, *machines: str) -> None:
         for machine in machines:
-            assert json.loads(self.run(machine, f"curl -s {API}/rooms/general"))["status"] == 401
+            as_stranger = f"curl -s -H 'X-Forwarded-For: 192.0.2.1' {API}/rooms/general"
+            assert json.loads(self.run(machine, as_stranger))["status"] == 401
 
     def texts(self, machine: str) -> list[str]:
         return [message["Message"] for message in json.loads(self.run(machine, f"{self._curl} {API}/rooms/general"))]

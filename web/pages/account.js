@@ -132,7 +132,9 @@ export class AccountPage {
   }
 
   #guestView() {
-    const { auth, mayCreateFirstAdmin, ended } = this.#app.store;
+    const { mayCreateFirstAdmin, ended, barred, guestAdmin } = this.#app.store;
+    // Before the setup, a visitor from elsewhere is refused although the team is not closed.
+    const auth = barred && guestAdmin === "elsewhere" ? "required" : this.#app.store.auth;
     const [login, register] = [this.#login, this.#register];
     const [{ store }, [provider], [factor]] = [this.#app, slots.loginProviders.items, slots.secondFactors.items];
     const mayRegister = (auth !== "required" && !provider?.isOnly) || mayCreateFirstAdmin;

@@ -12,7 +12,7 @@ import contextlib
 import socket
 from collections import deque
 from collections.abc import Callable
-from typing import Any, ClassVar
+from typing import Any, ClassVar, cast
 from uuid import uuid4
 
 from uvicorn.protocols.websockets.websockets_sansio_impl import WebSocketsSansIOProtocol
@@ -22,6 +22,7 @@ from websockets.frames import Frame, Opcode
 from websockets.http11 import Request
 
 from raftchat.config import Config
+from raftchat.net.socket_owner import PEER, Peer
 from raftchat.server.core.http.rate_limits import Connections
 from raftchat.server.core.services.fanout.hub import Detail
 
@@ -94,6 +95,7 @@ class SocketProtocol(WebSocketsSansIOProtocol):
         if not self.close_sent:
             self._bound_unsent()
             # The application's task, made just now, runs in a later iteration.
+            cast("dict[str, Any]", self.scope)[PEER] = Peer(self.transport)
             extensions: dict[str, Any] = self.scope["extensions"]
             extensions[EXTENSION] = self
 

@@ -16,7 +16,7 @@ from raftchat.chat.team.commands import set_closed, set_up
 from raftchat.server.jobs.health import news
 from tests.support.rest import bearer
 from tests.support.server.people import FAST, PASSWORD, login, register
-from tests.support.server.sockets import frames_until_closed
+from tests.support.server.sockets import frames_until_closed, watching
 from tests.support.server.team import PROXY
 from tests.support.server.worker import running
 from tests.support.waiting import wait_for
@@ -96,6 +96,12 @@ class TestBeforeSetup:
             assert other.post("/rooms/general", json=HELLO).status_code == 401
             assert other.get("/rooms/general").status_code == 401
         other.close()
+
+    def test_a_local_guests_socket_gets_messages(self, new_chat):
+        chat = new_chat()
+        with watching(chat.worker) as socket:
+            chat.client.post("/rooms/general", json=HELLO)
+            assert "hello" in socket.recv(10)
 
     def test_a_socket_from_elsewhere_must_log_in(self, new_chat):
         port = new_chat(socket_login_timeout_ms=1).worker.port
