@@ -79,7 +79,7 @@ def test_every_route_that_changes_refuses_a_read_only_token_and_no_route_writes_
         has_own_rule = route.also_reads or (
             route.path.startswith(("/slack/", "/api/")) and route.access is not Access.USUAL
         )
-        response = team.ask(route.method, path, token, None if route.method == "GET" else {"Message": "hello"})
+        response = team.ask(route.method, path, token, None if route.method == "GET" else {})
         if route.method == "GET":
             assert b"token_read_only" not in response.content or route.path == "/openapi.json", route.request
         elif route.request not in WITHOUT_TOKEN and not has_own_rule:

@@ -18,6 +18,7 @@ from raftchat.chat.rooms import access_commands
 from raftchat.config import Config
 from raftchat.server.drivers.openapi import document
 from tests.support.rest import problem
+from tests.support.server.declared_writes import fields_of
 from tests.support.server.fake_raft import record
 from tests.support.server.people import FAST, member
 from tests.support.server.sockets import frames, heard
@@ -106,6 +107,7 @@ def test_no_route_shows_a_stranger_its_name_or_its_text(house: House) -> None:
                     if path == "/logout" and token:
                         continue
                     body = None if method == "get" else {"Message": "x", "User": "bob" if token else "guest"}
+                    body = body and {name: body[name] for name in body.keys() & fields_of(f"{method.upper()} {path}")}
                     response = house.ask(method.upper(), f"{url}?{query}", token, body)
                     told = response.text + "".join(response.headers.values())
                     asked += 1

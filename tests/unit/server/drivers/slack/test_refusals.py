@@ -46,7 +46,9 @@ def arguments_for(space: Workspace, channel: str) -> dict[str, Any]:
 def errors(space: Workspace, client: WebClient, names: list[str], arguments: dict[str, Any]) -> dict[str, str]:
     """Asserts that none of the calls changes anything."""
     index = space.state.applied_index
-    found = {name: error_of(client.api_call, api_method=name, json=arguments) for name in names}
+    at_once = arguments | {"post_at": None}  # Other methods refuse it before they look at the room.
+    sent = {name: arguments if name == "chat.scheduleMessage" else at_once for name in names}
+    found = {name: error_of(client.api_call, api_method=name, json=sent[name]) for name in names}
     assert space.state.applied_index == index
     return found
 
