@@ -14,7 +14,7 @@ import { pageQuery, resultPage } from "./raftchat-search.js";
 /**
  * @typedef {{ commands?: string[], invitedOnly?: boolean, readsEmails?: boolean, home?: boolean, assistant?: boolean,
  *   shortcuts?: import("./protocol.js").BotShortcut[], manifest?: object, address?: string,
- *   requestURLs?: import("./protocol.js").BotUrlsChange, subscriptions?: import("./protocol.js").Bot["Subscriptions"] | null }} BotSettings
+ *   requestURLs?: Partial<import("./protocol.js").BotUrls>, subscriptions?: import("./protocol.js").Bot["Subscriptions"] | null }} BotSettings
  * `manifest`: of a Slack app. `subscriptions`: the only events that the bot gets; null for all.
  */
 /**
