@@ -22,8 +22,12 @@ def record(ctx: click.Context, data_dir: str) -> None:
     """Store the options of `raft-chat serve`, and log those that a restored node lacks. A failed write only warns."""
     options = {name: value for name, value in typed_values(ctx).items() if name not in _OF_ONE_START}
     for param in ctx.command.params:
-        if isinstance(param.type, GivenPath) and options.get(name := param.opts[0].removeprefix("--")):
+        if not options.get(name := param.opts[0].removeprefix("--")):
+            continue
+        if isinstance(param.type, GivenPath):
             options[name] = os.path.abspath(os.path.expanduser(options[name]))
+        elif isinstance(param, click.Option) and param.is_bool_flag:
+            options[name] = click.BOOL(str(options[name]))  # A variable spells it as text, but a flag takes no value.
     if options.get(KEYS) and not os.path.lexists(options[KEYS]):
         options[KEYS] = saved_options.HIDDEN  # A secret key may begin with a slash, and so pass for a path.
     try:

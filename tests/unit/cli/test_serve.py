@@ -12,7 +12,7 @@ from click.testing import CliRunner
 
 from raftchat.cli import main
 from raftchat.cli.param_types import Duration, Size
-from raftchat.datadir import identity, ownership
+from raftchat.datadir import identity, ownership, saved_options
 from raftchat.supervisor.supervisor import NodeSettings
 from tests.support.certificates import Authority
 from tests.support.nodes.cluster import free_port
@@ -202,6 +202,14 @@ def test_a_data_directory_is_made_for_its_owner_alone(started: list[NodeSettings
         "log": "0o700",
         "options.toml": "0o600",
     }
+
+
+def test_a_flag_from_a_variable_is_recorded_as_the_command_line_takes_it(
+    started: list[NodeSettings], tmp_path: Path
+) -> None:
+    arguments = ["--cluster", f"http://127.0.0.1:{free_port()}", "--port", "0", "--data-dir", "d"]
+    assert invoke(*arguments, RAFTCHAT_LOCAL_SETUP="1", RAFTCHAT_LOCAL_ADMIN="false")[0] == 0
+    assert saved_options.as_flags(saved_options.load(str(tmp_path / "d"))) == ["--local-setup", "--port 0"]
 
 
 def test_serve_is_what_no_subcommand_means(started: list[NodeSettings]) -> None:
