@@ -4,7 +4,7 @@ Equal values are the same. Unequal ones are the same only if they are of one of 
 
 - IDs, secrets, ports and versions. Each has one counterpart for the whole day, and IDs keep their order.
 - Positions in the log. They lie between the same IDs: entries that nobody sees may come at any moment.
-- Times. Both lie in the same step, or the same whole number of minutes from it.
+- Times. Both lie in the same step, or the same whole number of minutes from it. An expiry may be a little early.
 
 An object may have more fields than the release gave it. An empty one may not, because it is a map of data, such as
 reactions by emoji. Nothing else may differ.
@@ -31,6 +31,7 @@ _RECOVERY_CODE = r"[a-z2-7]{4}(-[a-z2-7]{4}){3}"
 _WORDS = re.compile(r"(?:[A-Z]?[a-z]++[_-]?)+|(?:[a-z]++\d{0,2}_)+[a-z]++\d{0,2}|(?:[A-Z]++_?)+")
 _LEEWAY_S = 0.05
 """How far a time may lie outside its step, because a node may date an entry by an earlier reading of its clock."""
+_RECENT_STEPS = 5
 _SEALED_SIZE = 100
 """Secrets of at least this length are encrypted data, so their lengths are not compared."""
 _DAY_S = 86_400
@@ -56,13 +57,19 @@ class Recording:
     def span_s(self):
         return self.began_s, self.steps[-1].ended_s
 
-    def steps_at(self, time_s, precision_s):
-        """Return the numbers of the steps that a time may lie in."""
+    def steps_at(self, time_s, precision_s, *, is_estimate):
+        """Return the numbers of the steps that a time may lie in.
+
+        A worker counts an expiry from its estimate of the log's time. That is behind by as long as the last entry took
+        to commit, which is no longer than one of the recent steps.
+        """
         ends = [step.ended_s for step in self.steps]
         if time_s + precision_s + _LEEWAY_S < self.began_s:
             return range(0)
-        last = min(bisect_left(ends, time_s + precision_s + _LEEWAY_S), len(ends) - 1)
-        return range(bisect_left(ends, time_s - precision_s - _LEEWAY_S), last + 1)
+        first = bisect_left(ends, time_s - precision_s - _LEEWAY_S)
+        recent = pairwise([self.began_s, *ends[: first + 1]][-_RECENT_STEPS - 1 :]) if is_estimate else ()
+        lag_s = max((ended_s - began_s for began_s, ended_s in recent), default=0)
+        return range(first, min(bisect_left(ends, time_s + precision_s + _LEEWAY_S + lag_s), len(ends) - 1) + 1)
 
 
 def differences(old, new):
@@ -183,8 +190,8 @@ class _Comparison:
     def times(self, was_s, now_s, precision_s):
         first, last = self.old.span_s
         for minutes in range(int(was_s - last) // 60 - 1, int(was_s - first) // 60 + 3):
-            steps = self.old.steps_at(was_s - 60 * minutes, precision_s)
-            others = self.new.steps_at(now_s - 60 * minutes, precision_s)
+            steps = self.old.steps_at(was_s - 60 * minutes, precision_s, is_estimate=minutes > 0)
+            others = self.new.steps_at(now_s - 60 * minutes, precision_s, is_estimate=minutes > 0)
             if max(steps.start, others.start) < min(steps.stop, others.stop):
                 return True
         return False

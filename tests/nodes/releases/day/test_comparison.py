@@ -50,6 +50,11 @@ def test_other_ids_times_ports_and_secrets_and_new_fields_are_no_difference():
     assert differences(OLD, new(New=1, text=lambda known: f'{{"New":1,"ID":{known["root"]}}}')) == []
 
 
+def test_an_expiry_may_be_early_by_as_long_as_a_recent_step_took():
+    assert differences(OLD, new(ExpiresAt=lambda known: known["at"](6 + 3600))) == []
+    assert differences(OLD, new(ExpiresAt=lambda known: known["at"](-6 + 3600))) != []
+
+
 @pytest.mark.parametrize(
     ("field", "value"),
     [
