@@ -11,6 +11,8 @@ OF_THE_LOG = r"\b\d{4}\b"
 """Matches log indexes in a command's output. They depend on the node's background work."""
 OF_FILES = r"(?<=[ (])\d[\d,.]*( [KM]iB| B| files| copied| records)|(?<=entry |above )\d+"
 """Numbers and sizes of files and entries, which depend on when the node has made its snapshots."""
+LOCAL_SETUP = r"(?<=--auth optional)(\n  --local-setup)?"
+"""Matches an option in a list of them. Only main has it, and needs it because the day sets the team up by HTTP."""
 
 
 def play(day):
@@ -147,7 +149,7 @@ def keep_the_data(day):
     # Direct rooms come in the order of their random names.
     day.note("the export", sorted(lines, key=lambda line: str(line["Members"]) if line.get("Kind") == "direct" else ""))
     day.run("guest", f"import jsonl all.jsonl --data-dir imported --cluster {peer} --address {day.url} --epoch 5")
-    day.run("guest", f"restore copy --data-dir restored --cluster {peer} --epoch 6", varies=OF_FILES)
+    day.run("guest", f"restore copy --data-dir restored --cluster {peer} --epoch 6", varies=f"{OF_FILES}|{LOCAL_SETUP}")
     day.run("guest", "trust restored")
     day.run("guest", f"serve --check --data-dir restored --cluster {peer} --port 0")
 

@@ -1,5 +1,6 @@
 """The morning, by REST: ada founds a team, bob and cyd join it, and they use every route."""
 
+from collections import Counter
 from datetime import date, timedelta
 from hashlib import sha256
 from io import BytesIO
@@ -21,6 +22,8 @@ LATER = f"{NEXT_MONTH}T09:30:00Z"
 OF_THE_MOMENT = "Store Files Disk TimeMs FlushingMs DurableIndex Lag"
 """Fields of a node's status that follow its background work."""
 BUTTON = [{"Type": "controls", "Controls": [{"Type": "button", "Name": "go", "Label": "Go"}]}]
+NEW_ACTS = ("create hook", "retry hook", "remove hook")
+"""What only main records in the audit log. These records are counted apart, because they would shift all later ones."""
 
 
 def play(day):
@@ -195,8 +198,8 @@ def share_files(day):
 def keep_rooms(day):
     day.ask("bob", "PUT /rooms/vault", Private=True)
     day.ask("bob", "POST /rooms/vault", Message="the code is 7")
-    for line in ("GET /rooms/vault/members", "PUT /rooms/vault/members/cyd"):
-        day.refuse("cyd", line)
+    day.refuse("cyd", "GET /rooms/vault/members")
+    day.refuse("cyd", "PUT /rooms/vault/members/cyd", Role="member")
     day.read("cyd", "/rooms/vault")
     day.refuse("cyd", "POST /rooms/vault", Message="let me in")
     day.ask("bob", "PUT /rooms/vault/members/cyd", Role="member")
@@ -471,9 +474,18 @@ def run_the_cluster(day):
     day.refuse("ada", "DELETE /team/former-domains/old.example.org")
 
 
+def read_the_audit_log(day):
+    records = day.ask("ada", "GET /audit?limit=1000", varies="body")
+    day.note("the audit log", [record for record in records if record["What"] not in NEW_ACTS])
+    day.note("the audit log's new acts", Counter(record["What"] for record in records if record["What"] in NEW_ACTS))
+    rows = day.ask("ada", "GET /audit?format=csv", varies="body").split("\n")
+    day.note("the audit log as CSV", [row for row in rows if not any(f",{act}," in row for act in NEW_ACTS)])
+    day.read("ada", "/audit?by=bob&limit=2", "/audit?contains=vault")
+
+
 def look_back(day):
     """The evening: what the whole day has left."""
-    day.read("ada", "/audit?limit=1000", "/audit?format=csv", "/audit?by=bob&limit=2", "/audit?contains=vault")
+    read_the_audit_log(day)
     day.read("ada", "/rooms?details=true", "/users", "/team/people")
     for who in ("ada", "bob", "cyd"):
         unread(day, who)

@@ -1,7 +1,7 @@
 """One day of REST, frames, MCP, Slack's API and commands gets the same answers from main as from the last release.
 
-After a release, change `released.LATEST` and empty `DIFFERENCES`. The test then names what that release has added and
-the day does not play yet. The day may use only what the release has.
+After a release, change `released.LATEST`, and empty `DIFFERENCES` and `rest.NEW_ACTS`. The test then names what that
+release has added and the day does not play yet. The day may use only what the release has.
 """
 
 import re
@@ -18,10 +18,62 @@ from tests.support.released import LATEST
 from tests.support.waiting import later
 
 _LEVEL = "The data format is new."
+_ORIGINS = "A page of another origin needs --allow-origins, also while there is no account."
+_ORPHANS = "A reply whose parent is gone is refused, so nothing warns of it and nothing has to ask for the refusal."
+_UNREAD = "A program's reply leaves its thread unread."
+_STORED = f"{_UNREAD} Five replies in the hall store `KeepUnread`."
+_RESET = "A reset of a password suspends hooks, bots and the mail server."
+_CREATING = "Creating a room is a step of its own, which the refusal names."
+_KEPT = "A change keeps what it leaves out, so the field has no default."
+_PREFLIGHT = "guest: OPTIONS /rooms/lobby →"
+_MCP_POST = "assistant: MCP tools/call post → body result content[0] text:"
+_KEEP_UNREAD = "assistant: MCP tools/list → body result tools post inputSchema properties KeepUnread"
+_GRANTS = "ada: raft-chat user grants --json → stdout[*] StoppedBy[0]"
+_SCHEMAS = "guest: GET /openapi.json → body components schemas"
+_EXPOSED = "Link, Location, Retry-After, X-Raft-Index, X-Layout, X-Link-Preview"
+_NO_ROOM = 'There is no room of this name, or it is private and you are not in it.", is "*`raft-chat room create NAME`*'
 DIFFERENCES = {
     "* FeatureLevel: was 6, is 7": _LEVEL,
     'ada: raft-chat * → stdout line[0]: was "node 1 leads*level 6", is "node 1 leads*level 7"': _LEVEL,
     "ada: DELETE /rooms/hall?dryrun=true → body detail: *Did you mean dry_run?*": "It names the nearest parameter.",
+    f"{_PREFLIGHT} status: was 204, is 405": _ORIGINS,
+    f"{_PREFLIGHT} headers access-control-*: was *, is (nothing)": _ORIGINS,
+    f'{_PREFLIGHT} body: was "", is *"code": "method_not_allowed"*': _ORIGINS,
+    'guest: GET /rooms/hall → body detail: was "This chat is closed to guests*`raft-chat team open`."': (
+        "A guest's refusal names the step that opens the team."
+    ),
+    'ada: raft-chat member add * → stderr line[0]: was "*options too, above all --auth.", is "*options too."': (
+        "A team is closed in its log, so a node without --auth opens nothing."
+    ),
+    f'* → headers access-control-expose-headers: was "{_EXPOSED}, X-Reply", is "{_EXPOSED}"': _ORPHANS,
+    f'{_MCP_POST} was "message_not_found: *", is "message_not_found: * To post in the room instead, *"': _ORPHANS,
+    "guest: GET /openapi.json → body paths * post responses 20* headers X-Reply: was *, is (nothing)": _ORPHANS,
+    f"{_SCHEMAS} AckFrame properties ReplyDropped: was *, is (nothing)": _ORPHANS,
+    "guest: GET /openapi.json → body paths /rooms/{room} post *form-data * RequireThread: *, is (nothing)": _ORPHANS,
+    f"{_KEEP_UNREAD} default: was false, is true": _UNREAD,
+    f"{_KEEP_UNREAD} description: *": _UNREAD,
+    "assistant: GET /me/threads/hall?ids=… → body[0] ReadID: *": _UNREAD,
+    "assistant: GET /me/threads/hall?ids=… → body[0] Unread: was 0, is 1": _UNREAD,
+    "agent: GET /me/threads/hall?ids=… → body[0] ReadID: *": _UNREAD,
+    "agent: GET /me/threads/hall?ids=… → body[0] Unread: was 0, is 2": _UNREAD,
+    "cyd: GET /me/rooms → body[0] Bytes: was 3480, is 3536": _STORED,
+    "robot: GET /me/rooms → body[0] Bytes: was 5360, is 5448": _STORED,
+    "* Bytes: was 5904, is 5992": _STORED,
+    'ada: raft-chat room list → stdout line[5]: was "* 5.8 KiB * hall *", is "* 5.9 KiB * hall *"': _STORED,
+    f'{_GRANTS} of 0, now of 1: was (nothing), is "reset"': _RESET,
+    f'{_GRANTS} of 2, now of 3: was "disable", is "reset"': _RESET,
+    '*clerk: * was "*, or the bot is disabled. *", is "*, or the bot is disabled or suspended. *"': _RESET,
+    f'{_MCP_POST} was "room_not_found: {_NO_ROOM}': _CREATING,
+    f"robot: Slack's chat.postMessage → body response_metadata messages[0]: was \"[ERROR] {_NO_ROOM}": _CREATING,
+    f"{_SCHEMAS} NewRetention properties EmptyRoomAge default: was *, is (nothing)": _KEPT,
+    f"{_SCHEMAS} NewRoomMember properties Role default: was *, is (nothing)": _KEPT,
+    f"{_SCHEMAS} BotUrls additionalProperties: was *, is (nothing)": "Only answers have it. A change is BotUrlsChange.",
+    'guest: raft-chat backup copy * → stderr line[1] of 2, now of 3: was "", is *Verifying the backup*': (
+        "Every backup is verified."
+    ),
+    'the audit log\'s new acts →: was {}, is {"create hook": 5, "retry hook": 2, "remove hook": 2}': (
+        "The audit log records hooks."
+    ),
 }
 """Each intended difference, as a pattern for its line of the failure, with the reason. `*` stands for any text."""
 LEFT_OUT = {
