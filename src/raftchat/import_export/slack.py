@@ -261,7 +261,9 @@ class SlackReader:
         archives = [each.archive for each in self._exports]
         recency_s = self._recency[export][0]
         newer = [
-            one for one, (at_s, _) in self._recency.items() if at_s >= recency_s and one.archive is not export.archive
+            one
+            for one, (at_s, _) in self._recency.items()
+            if at_s >= recency_s and one.archive is not export.archive and one.shows_deletions(export, name)
         ]
         for number, event in enumerate(events, 1):
             # Without the export's name, so that the report has what several exports share only once.

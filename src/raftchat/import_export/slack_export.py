@@ -161,6 +161,26 @@ class SlackExport:
         """Whether the export lists this conversation, and the time lies between its first and last message."""
         return room in self._room_ids and self._span_s[0] <= time_s <= self._span_s[1]
 
+    def shows_deletions(self, older: SlackExport, day: str) -> bool:
+        """Whether a message in this file of `older` was deleted if this export covers and lacks it.
+
+        The parts of an export that was split by conversation all list every conversation, but share none's messages.
+        """
+        if self._days_by_room.keys().isdisjoint(older._days_by_room):
+            return False
+        own = self._days_by_room.get(older.room_of(day), {}).get(os.path.basename(day))
+        try:
+            return own is None or type(self.archive.document(own)) is list
+        except ValueError:
+            return False
+
+    @cached_property
+    def _days_by_room(self) -> dict[str | None, dict[str, str]]:
+        found: dict[str | None, dict[str, str]] = {}
+        for name in self.days:
+            found.setdefault(self.room_of(name), {})[os.path.basename(name)] = name
+        return found
+
     @cached_property
     def _room_ids(self) -> set[str]:
         return {room["id"] for room, _ in self.rooms}

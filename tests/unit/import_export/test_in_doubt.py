@@ -181,3 +181,34 @@ def test_reset_links_are_dated_on_the_day_of_the_import(tmp_path):
     imported(tmp_path / "data", slack(tmp_path, said(1, "in 2020")), address="https://chat.example.org")
     times_ms = [each.time_ms for each in state_of(tmp_path).audit.records() if each.what == "create reset link"]
     assert [today_ms <= each <= time.time() * 1000 for each in times_ms] == [True, True]
+
+
+def test_slack_export_that_was_split_by_channel_loses_nothing(tmp_path):
+    rooms = [{"id": id, "name": name, "members": ["U1"]} for id, name in (("C1", "one"), ("C2", "two"))]
+
+    def part(room, *times):
+        files = {"users.json": [{"id": "U1", "name": "zoe"}], "channels.json": rooms}
+        files[f"{room}/2020-09-13.json"] = [said(at, str(at)) for at in times]
+        return "slack", write_zip(tmp_path / f"{room}.zip", files.items())
+
+    assert Outcome(tmp_path, part("one", 2, 3), part("two", 1, 4)).column("Message") == ["1", "2", "3", "4"]
+
+
+def test_deleted_only_message_of_a_slack_channel_stays_out(tmp_path):
+    rooms = [{"id": id, "name": name, "members": ["U1"]} for id, name in (("C1", "general"), ("C2", "quiet"))]
+
+    def export(name, more):
+        (folder := tmp_path / name).mkdir()
+        return slack(folder, said(1, "1"), said(3, "3"), more={"channels.json": rooms, **more})
+
+    old, new = export("old", {"quiet/2020-09-13.json": [said(2, "2")]}), export("new", {})
+    assert Outcome(tmp_path, old, new).column("Message") == ["1", "3"]
+
+
+def test_older_slack_export_fills_a_day_that_is_unreadable_in_the_later_one(tmp_path):
+    def export(name, days):
+        (folder := tmp_path / name).mkdir()
+        return slack(folder, said(1, "1"), more={f"general/2020-09-{day}.json": each for day, each in days.items()})
+
+    old, new = export("old", {14: [said(2, "2")]}), export("new", {14: {}, 15: [said(3, "3")]})
+    assert Outcome(tmp_path, old, new).column("Message") == ["1", "2", "3"]
