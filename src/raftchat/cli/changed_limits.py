@@ -8,7 +8,6 @@ from __future__ import annotations
 import time
 from contextlib import closing, suppress
 from dataclasses import replace
-from functools import partial
 
 import click
 
@@ -52,15 +51,12 @@ def _in_force(config: Config, data_dir: str, flags: dict[str, str]) -> tuple[tup
         with closing(_log.LogReader(copy.log_directory)) as reader:
             for segment in (*best.base, *best.tail):
                 reader.add_segment(segment.sequence, segment.base_index, segment.revision)
-            plan = partial(
-                retention.plan, state, reader, now_ms, rooms=state.policies.rooms, record_size_max_bytes=size
-            )
-            before, after = plan(cluster=present), plan(cluster=wanted)
+            lost = retention.lost_by(state, reader, now_ms, wanted, size)
     except (_log.LogError, StorageError, OSError, StopIteration) as error:
         raise NodeFailed(
             CANNOT_START, f"the new {named} cannot be checked: {error}. Start the node as before"
         ) from None
-    if (lost := after.messages - before.messages) > 0:
+    if lost:
         raise NodeFailed(
             CANNOT_START,
             f"the new {named} would remove {lost} messages for good. Start the node as before. "

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import replace
 from math import inf
 
@@ -92,6 +93,7 @@ class Retention:
     def round(self, view: LogView, state: ChatState, *, crowded: bool = False) -> None:
         """`crowded`: see `Tables.is_crowded`. Each removed row is a change, unless it waits for the vacuum."""
         self._leads = view.leads
+        self._forget_made_changes(state.policies.cluster or Policy())
         if not view.leads:
             self._time.stop_leading()
             self._counters.held_back = None
@@ -169,7 +171,7 @@ class Retention:
         policies = state.policies
         if policies.are_paused:
             return [], False
-        if (changed := self._changed_policy(policies.cluster or Policy())) is not None:
+        if (changed := self._changed_policy(state)) is not None:
             log.info("Changing the retention policy by the options", extra={"policy": changed.to_json(cluster=True)})
             return [set_retention(b"", changed)], True
         initial = initial_policy(self._config)
@@ -202,15 +204,32 @@ class Retention:
             )
         return self._first_batch(plan.commands, plan.more)
 
-    def _changed_policy(self, present: Policy) -> Policy | None:
-        """Return the policy with the options that changed at this start. A limit that was set since then stays."""
+    def _forget_made_changes(self, present: Policy) -> None:
+        """Also as a follower, which would otherwise repeat a change when it leads, and undo a later decision."""
         self._changes = {
             field: before
             for field, before in self._changes.items()
-            if getattr(present, field) == before != getattr(self._config, f"initial_{field}")
+            if getattr(present, field) != getattr(self._config, f"initial_{field}")
         }
+
+    def _changed_policy(self, state: ChatState) -> Policy | None:
+        """Return the policy with the options that changed at this start. A limit that was set since then stays.
+
+        It must remove no message at once. The start has checked that, but perhaps long ago, or with an outdated log.
+        """
+        present = state.policies.cluster or Policy()
+        self._changes = {field: before for field, before in self._changes.items() if getattr(present, field) == before}
+        if not self._changes:
+            return None
         limits = {field: getattr(self._config, f"initial_{field}") for field in self._changes}
-        return replace(present, **limits) if limits else None
+        wanted = replace(present, **limits)
+        now_ms = max(self._clock.wall_ms(), state.applied_time_ms)
+        with suppress(*self._faults):
+            if not retention.lost_by(state, self._reader, now_ms, wanted, self._config.record_size_max_bytes):
+                return wanted
+        log.warning("The changed retention options could remove messages, and are ignored; PUT /retention sets them")
+        self._changes = {}
+        return None
 
     def _is_new(self, state: ChatState) -> bool:
         """Whether the initial policy may still be set. In an older cluster, one node's flag could erase the history."""

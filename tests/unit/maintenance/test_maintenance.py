@@ -461,6 +461,28 @@ def test_changed_option_replaces_only_its_limit_and_only_once(tmp_path: Path, in
     assert store.state.policies.cluster == Policy(max_messages=2)
 
 
+def test_changed_option_of_a_follower_does_not_undo_a_later_decision(tmp_path: Path) -> None:
+    store = open_store(tmp_path, small_config(initial_max_messages=1000, changed_limits=(("max_messages", None),)))
+    store.owner.leads = False
+    for policy in (Policy(max_messages=1000), None):
+        set_policy(store, policy)
+        store.rounds(2, ms=1000)
+    store.owner.leads = True
+    store.rounds(4, ms=1000)
+    assert store.state.policies.cluster is None
+
+
+def test_changed_option_is_dropped_if_it_would_remove_messages_when_the_node_leads(tmp_path: Path) -> None:
+    store = open_store(tmp_path, small_config(initial_max_messages=2, changed_limits=(("max_messages", 1000),)))
+    store.owner.leads = False
+    set_policy(store, Policy(max_messages=1000))
+    ids = store.post("a", 5)
+    store.rounds(2, ms=1000)
+    store.owner.leads = True
+    store.rounds(4, ms=1000)
+    assert (store.state.policies.cluster, store.page("a")) == (Policy(max_messages=1000), ids)
+
+
 @pytest.mark.parametrize("how", ["old", "large"])
 def test_a_first_policy_is_none_for_a_cluster_that_has_a_history(
     tmp_path: Path, how: str, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch

@@ -121,6 +121,17 @@ def plan(
     return planner.plan(look_at_all=look_at_all, messages_max=messages_max)
 
 
+def lost_by(state: ChatState, source: Source, now_ms: int, cluster: Policy, record_size_max_bytes: int) -> int:
+    """Count the messages that this cluster policy would remove at once, beyond those that the present one does."""
+    before, after = (
+        plan(
+            state, source, now_ms, cluster=each, rooms=state.policies.rooms, record_size_max_bytes=record_size_max_bytes
+        )
+        for each in (state.policies.cluster, cluster)
+    )
+    return max(0, after.messages - before.messages)
+
+
 class _Cut(NamedTuple):
     """A room's new floor, and how much it removes."""
 
