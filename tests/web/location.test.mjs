@@ -25,6 +25,13 @@ test("only the directory of the position changes, in each container", async () =
   }
 });
 
+test("a photo with unknown first bytes is told by its type or name", async () => {
+  for (const [before, name, type] of [["FUJIFILMCCD-RAW ", "a.raf", "image/x-fuji-raf"], ["\0\0\0\x0cftypmif2", "a.heic", ""]]) {
+    const made = await withoutLocation(new File([bytes(before, JPEG)], name, { type }));
+    assert.deepEqual(made && Buffer.from(await made.arrayBuffer()), bytes(before, await cleaned(JPEG)));
+  }
+});
+
 const PLACE = "+48.8577+002.2950/";
 const number = (value) => Buffer.from(Uint32Array.of(value).buffer).reverse();
 const box = (type, ...parts) => bytes(number(8 + bytes(...parts).length), type, ...parts);

@@ -5,7 +5,7 @@
 
 import { blankMovie, BOX_HEAD_BYTES, boxAt, textOf } from "./movie-location.js";
 
-// Files are told by their first bytes: one that was dropped or pasted may have no type, or a wrong name.
+// Files are also told by their first bytes: one that was dropped or pasted may have no type, or a wrong name.
 const PHOTO = /^(?:ÿØÿ|.PNG|GIF8|RIFF[^]{4}WEBP|II\*\0|MM\0\*|[^]{4}(?:JXL |ftyp(?:hei[cxms]|hev[cx]|m[is]f1|avi[fs])))/;
 const MOVIE = /^[^]{4}(?:ftyp|moov|mdat|wide|free|skip)/;
 const MOVIE_METADATA = ["moov", "meta", "udta", "uuid"];
@@ -111,7 +111,7 @@ async function movieWithoutLocation(movie) {
 /** Resolves to null if it names no place, or is neither a photo nor a video. @param {Blob} file */
 export async function withoutLocation(file) {
   const head = textOf(new Uint8Array(await file.slice(0, BOX_HEAD_BYTES).arrayBuffer()));
-  if (PHOTO.test(head)) return photoWithoutLocation(file);
+  if (PHOTO.test(head) || isPhoto(file)) return photoWithoutLocation(file);
   return MOVIE.test(head) ? movieWithoutLocation(file) : null;
 }
 
