@@ -16,7 +16,7 @@ from typing import NamedTuple
 import msgspec
 
 from raftchat.config import Config
-from raftchat.datadir import histories, identity, incarnation, lock, removed
+from raftchat.datadir import histories, identity, incarnation, lock, removed, run_mark
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.files import write_durably
 from raftchat.datadir.identity import Identity
@@ -72,6 +72,7 @@ def take_over(
         plan = entries.plan(log, opened.hard_state_file, complete_time_ms, time.time_ns() // 1_000_000)
     former = histories.FormerMembers(plan.time_ms, list(former_urls))
     write_durably(os.path.join(data_dir, histories.FORMER), msgspec.json.encode(former))
+    run_mark.remove(data_dir)  # A directory that was moved here is the original from now on.
     epoch = opened.identity.epoch + 1 + secrets.randbelow(_EPOCHS)
     identity.store(data_dir, identity.taking_over(opened.identity, epoch, plan))
     finish(config, data_dir)

@@ -11,6 +11,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import time
 from collections.abc import Iterator
 from contextlib import closing
 from itertools import count
@@ -25,8 +26,9 @@ from raftchat.chat.feature_level import KIND_LEVEL
 from raftchat.chat.messages.keys import meta_of
 from raftchat.chat.takeovers import KIND_TAKEOVER
 from raftchat.cli import systemd
+from raftchat.cli.copied_directory import require_original
 from raftchat.config import Config
-from raftchat.datadir import identity, incarnation, ownership, removed
+from raftchat.datadir import identity, incarnation, ownership, removed, run_mark
 from raftchat.datadir.id_gap import SKIPPED_IDS
 from raftchat.datadir.lock import DirectoryLock
 from raftchat.node.open_directory import open_directory
@@ -92,6 +94,17 @@ def starts_recovered(directory: Path) -> bool:
     verified = invoke("verify", str(directory))
     assert verified.exit_code == 0, verified.output
     return True
+
+
+@pytest.mark.slow
+def test_directory_that_was_moved_before_its_recovery_counts_as_the_original(directory: Path) -> None:
+    make_node_2(old := directory.with_name("on the dead server"))
+    run_mark.renew(str(old))
+    time.sleep(0.02)  # Birth times have the resolution of the kernel's tick.
+    shutil.copytree(old, directory)
+    recover(directory)
+    require_original(str(directory))
+    assert starts_recovered(directory)
 
 
 @pytest.mark.slow
