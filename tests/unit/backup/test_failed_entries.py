@@ -157,7 +157,9 @@ def test_export_writes_the_rest_and_says_what_it_left_out(tmp_path, plant):
 def test_a_backup_is_made_but_pushes_out_no_good_one(tmp_path, plant):
     node, (index,) = with_entries(tmp_path, deletion)
     plant()
-    assert invoke("backup", str(tmp_path / "one"), "--data-dir", str(node.path)).exit_code == 0
+    single = invoke("backup", str(tmp_path / "one"), "--data-dir", str(node.path))
+    assert (single.exit_code, "The backup is kept, but damaged" in single.output) == (3, True)
+    assert any((tmp_path / "one" / "log").iterdir())
     nightly = invoke("backup", str(tmp_path / "nightly"), "--keep", "1", "--data-dir", str(node.path))
     assert nightly.exit_code == 3
     assert f"entry {index} of kind 22" in nightly.output

@@ -104,8 +104,9 @@ def test_each_body_has_one_media_type() -> None:
 
 
 def test_a_field_of_several_types_has_no_default() -> None:
-    assert "default" in PLAIN["components"]["schemas"]["NewRetention"]["properties"]["EmptyRoomAge"]
-    assert "default" not in PORTABLE["components"]["schemas"]["RetentionInput"]["properties"]["EmptyRoomAge"]
+    schemas = {"Age": {"type": ["string", "number"], "default": 1}, "Name": {"type": ["string", "null"], "default": ""}}
+    converted = portable({"components": {"schemas": schemas}})["components"]["schemas"]
+    assert {name: "default" in schema for name, schema in converted.items()} == {"Age": False, "Name": True}
 
 
 @pytest.mark.slow

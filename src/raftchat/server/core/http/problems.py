@@ -261,7 +261,7 @@ KINDS = {
         "- a role: `until_invalid`;\n"
         "- a token: `label_…` with `too_long`, `control_character` or `invisible_character`; `rooms_…`,"
         " `expires_in_invalid`;\n"
-        "- the team and invites: `name_…`, `setup_…`, `invite_…`, `uses_invalid`, `address_…`;\n"
+        "- the team and invites: `name_…`, `setup_…`, `invite_…`, `closed_invalid`, `uses_invalid`, `address_…`;\n"
         "- a hook or a bot: `target_…`, `word_…`, `allowed_invalid`, `commands_invalid`, `shortcuts_invalid`,"
         " `manifest_invalid`, `layout_invalid`, `layout_too_large`;\n"
         "- pushes: `endpoint_…`, `keys_invalid`, `page_invalid`, `contact_invalid`;\n"

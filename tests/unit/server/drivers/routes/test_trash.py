@@ -174,7 +174,7 @@ def test_a_deleted_account_does_not_come_back_and_the_last_member_takes_the_room
     assert [each["User"] for each in team.ask("GET", f"/rooms/{NAME}/members", team.zoe).json()] == ["zoe"]
     team.trash(NAME)
     assert [each["RoomName"] for each in team.ask("GET", "/users/zoe/sole-rooms", team.ada).json()] == [NAME]
-    assert team.ask("DELETE", "/users/zoe", team.ada).is_success
+    assert team.ask("DELETE", "/users/zoe?delete_rooms=true", team.ada).is_success
     assert (team.trashed(), team.state.room(NAME.encode())) == ([], None)
 
 
