@@ -30,6 +30,7 @@ class Office:
         *,
         tls: ssl.SSLContext | None = None,
         level: int = 3,
+        is_lenient: bool = True,
         **settings: Any,
     ) -> None:
         self._stack, self._ahead_s = stack, 0.0
@@ -38,7 +39,9 @@ class Office:
         self.secret_file.write_text(f"{SECRET}\n")
         own = {"oidc_client_id": CLIENT_ID, "oidc_client_secret_file": str(self.secret_file)}
         config = replace(FAST, oidc_issuer=self.provider.issuer, **own, **settings)
-        self.worker = stack.enter_context(running(directory, config=config, clock_s=self._clock_s))
+        self.worker = stack.enter_context(
+            running(directory, config=config, clock_s=self._clock_s, is_lenient=is_lenient)
+        )
         self.url = f"http://127.0.0.1:{self.worker.port}"
         self.commit(raise_level(level, "setup"))
 

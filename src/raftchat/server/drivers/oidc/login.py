@@ -13,6 +13,7 @@ from raftchat.chat.state import ChatState
 from raftchat.chat.team.invite import LEVEL as INVITES_LEVEL
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.commits import commit_account_change
+from raftchat.server.core.access.guests import awaits_setup
 from raftchat.server.core.actions.login import new_login
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.mail.queueing import note_verified
@@ -137,7 +138,8 @@ async def _uses_invite(services: Services, person: Person, digest: str) -> bool:
         refusal: str | None = "invite_invalid" if digest and invite is None else "sign_on_invite_required"
     else:
         refusal = invite.refusal(state.accounts, services.replica.log_time_ms)
-    if services.auth != "required" or person.is_admitted_by_rule:
+    is_open = services.auth != "required" and not awaits_setup(services)
+    if is_open or person.is_admitted_by_rule:
         return refusal is None and state.level >= INVITES_LEVEL
     if refusal is not None:
         raise Failed(

@@ -2,8 +2,10 @@
 
 import pytest
 
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
+from raftchat.chat.team.commands import set_closed
 from tests.support.server.company import new_company
-from tests.support.server.sign_on import code_of, who
+from tests.support.server.sign_on import code_of, opened, who
 
 __all__ = ["new_company"]
 
@@ -42,3 +44,10 @@ def test_invite_for_external_people_makes_no_member(new_company):
 def test_option_admits_without_an_invite(new_company, settings):
     office = new_company(level=7, **settings).office
     assert who(office.person("zoe", preferred_username="zoe", groups=["staff"])) == "zoe"
+
+
+def test_stranger_gets_no_account_before_the_setup(tmp_path):
+    with opened(tmp_path, level=7, is_lenient=False) as office:
+        assert code_of(office.sign_on(office.browser(), "eve")) == "sign_on_invite_required"
+        office.commit(set_closed(By(LOCAL_ADMIN, "root"), closed=False))
+        assert who(office.person("eve", preferred_username="eve")) == "eve"
