@@ -9,6 +9,7 @@ import { nameView } from "../ui/person-name.js";
 import { html } from "../ui/render.js";
 
 const LOADED_MAX = 10_000;
+const NAMED_MAX = 1000; // more names may not fit into a request
 
 /** Resolves to the room's people without the user, by name. @param {Pick<import("../app.js").App, "store" | "chat">} app @param {string} room */
 export async function othersIn({ store, chat }, room) {
@@ -33,8 +34,8 @@ export function stayingFields(users) {
   </div>`;
 }
 
-/** Returns those who were left ticked, or undefined for all. @param {string[]} users @param {Record<string, unknown>} values */
+/** Returns those who were left ticked, or undefined to let the server choose. @param {string[]} users @param {Record<string, unknown>} values */
 export function ticked(users, values) {
   const keep = users.filter((_, n) => values[n]);
-  return keep.length < users.length ? keep : undefined;
+  return !users.length || (keep.length === users.length && keep.length > NAMED_MAX) ? undefined : keep;
 }

@@ -120,7 +120,7 @@ def create(url: str, name: str) -> None:
 def private(url: str, name: str, keep: tuple[str, ...]) -> None:
     """Make NAME a private room, with you as its owner.
 
-    If it is a public room, the people who are in it stay.
+    If it is a public room, the people who are in it stay. A bot stays only if it has joined the room or was added.
     """
     with api.exit_on_error():
         lookalikes.refuse_lookalike(url, name)

@@ -15,8 +15,16 @@ def is_in_room(state: ChatState, account: int, key: bytes) -> bool:
 
 
 def people_of_public(state: ChatState, key: bytes) -> list[int]:
-    """The enabled accounts that have joined a public room."""
-    return [id for id, account in state.accounts.by_id.items() if not account.disabled and is_in_room(state, id, key)]
+    """The enabled accounts that stay in a public room which becomes private.
+
+    Being in it only by default is not enough for a bot, nor in a room without messages, where nobody loses anything.
+    """
+    has_messages = (room := state.listed_room(key)) is not None and room.count > 0
+    return [
+        id
+        for id, account in state.accounts.by_id.items()
+        if not account.disabled and (is_in_room if has_messages and not account.is_bot else takes_part)(state, id, key)
+    ]
 
 
 def takes_part(state: ChatState, account: int, key: bytes) -> bool:

@@ -9,7 +9,7 @@ from raftchat.chat.bots import options
 from raftchat.chat.errors import Refused
 from raftchat.chat.rooms import direct, my_rooms, topics
 from raftchat.chat.rooms.access_commands import KEEP_LEVEL, make_private, remove_member
-from raftchat.chat.rooms.visibility import is_in_room, people_of_public, takes_part
+from raftchat.chat.rooms.visibility import people_of_public, takes_part
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.commits import commit_account_change, commit_change
 from raftchat.server.core.access.identity import require_current
@@ -122,8 +122,8 @@ async def add_colleague(services: Services, session: Session, room: bytes, accou
     state = services.replica.state
     if account.disabled:
         raise Problem("account_not_found")
-    # External people do not see somebody who is in the room only by default.
-    if not (takes_part if state.externals else is_in_room)(state, account.id, room):
+    # Somebody who is in the room only by default is hidden from external people, and may not stay if it turns private.
+    if not takes_part(state, account.id, room):
         await _set_joined(services, session, room, account, joined=True)
 
 

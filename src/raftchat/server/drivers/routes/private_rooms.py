@@ -56,7 +56,10 @@ class Privacy(Shape):
     create: Annotated[bool | UnsetType, Rule("`true`: create a public room.", yields_to="Private")] = UNSET
     keep: Annotated[
         list[str] | UnsetType,
-        Rule("Who stays, besides you, in a public room that becomes private. Default: all who are in it."),
+        Rule(
+            "Who stays, besides you, in a public room that becomes private. Default: all who are in it. But a bot, and"
+            " anybody in a room without messages, must have joined it or been added."
+        ),
     ] = UNSET
 
     extra_schema: ClassVar[Json] = {

@@ -69,3 +69,23 @@ def test_room_with_people_stays_public_during_an_upgrade(new_company):
     assert company.code_of("PUT", "/rooms/hall", company.ada, {"Private": True}) == "upgrade_pending"
     company.must("PUT", "/rooms/hall", company.ada, {"Private": True, "Keep": []})
     assert members(company) == {"ada": "owner"}
+
+
+def test_bot_stays_only_if_it_was_added(new_company):
+    company = new_company(KEEP_LEVEL)
+    tokens = {name: company.must("POST", "/team/bots", company.ada, {"Name": name})["Token"] for name in ("log", "ci")}
+    with_hall(company)
+    company.must("PUT", "/rooms/hall/people/ci", company.ada)
+    company.must("PUT", "/rooms/hall", company.ada, {"Private": True})
+    assert members(company).keys() == {"ada", "bob", "cy", "ci"}
+    assert company.must("GET", "/rooms/hall", tokens["log"]) == []
+
+
+@pytest.mark.parametrize(("messages", "staying"), [([], {"ada"}), (["hi"], {"ada", "bob"})])
+def test_person_who_is_in_it_by_default_stays_unless_the_room_is_empty(new_company, messages, staying):
+    company = new_company(KEEP_LEVEL)
+    company.must("PUT", "/rooms/hall", company.ada, {"Create": True})
+    for text in messages:
+        company.must("POST", "/rooms/hall", company.ada, {"Message": text})
+    company.must("PUT", "/rooms/hall", company.ada, {"Private": True})
+    assert members(company).keys() == staying
