@@ -87,3 +87,11 @@ def test_a_hook_refuses_a_reply_whose_parent_is_gone_or_mistyped(forum):
         assert forum.ask("POST", url, body={"text": "m", "thread_ts": ts}).json()["code"] == "message_not_found"
     assert forum.ask("POST", f"{url}/discord?thread_id=999", body={"content": "m"}).status_code == 404
     assert forum.page().json() == []
+
+
+def test_a_hook_replies_however_the_parent_is_given(forum):
+    url, root = forum.ask("POST", "/rooms/a/hooks", forum.yan, {}).json()["URL"], forum.write(forum.zoe, "root")
+    for name in ("thread_id", "thread_ts"):
+        forum.ask("POST", f"{url}?{name}={root}", body={"text": "m"})
+    forum.ask("POST", url, body={"content": "m", "thread_ts": root})
+    assert [each.get("ReplyTo") for each in forum.page().json()] == [None, root, root, root]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import hmac
 import re
+from collections.abc import Mapping
 from itertools import chain, count
 from typing import Any
 
@@ -88,9 +89,9 @@ def _route(path: str, operation_id: str, summary: str, description: str, *parame
             api.path("secret", {"type": "string"}, "Shown once, when the hook is created."),
             *parameters,
             api.flag("wait", "With Discord's format: answer with the message."),
-            api.query(
-                "thread_id", {"type": "string"}, "The ID of the message to reply to. Slack's `thread_ts` comes first."
-            ),
+            api.query("thread_id", {"type": "string"}, "The ID of the message to reply to. `thread_ts` comes first."),
+            api.query("thread_ts", {"type": "string"}, "As in Slack's payload."),
+            api.query("channel", {"type": "string"}, "As in Slack's payload."),
             key_parameter(config),
         ],
         body=api.json_body("SlackMessage"),
@@ -149,11 +150,14 @@ async def _post(services: Services, request: Request) -> Response:
         logs.note(hook.id, "skipped", what)
         # Forges turn a hook off that keeps failing.
         return _text(services, f"Skipped: the chat does not show {what}.", 202)
-    if format is None:
-        await refuse_misdirected(services, hook, string_of(payload.get("channel")))
-    thread = request.query_params.get("thread_id")
-    if format is None and payload.get("thread_ts") not in (None, ""):
-        thread = payload["thread_ts"]
+    # In an event of another product, these names are its own data.
+    wishes: list[Mapping[str, Any]] = (
+        [request.query_params, payload] if format in (None, DISCORD) else [request.query_params]
+    )
+    for wish in wishes:
+        await refuse_misdirected(services, hook, wish.get("channel"))
+    threads = (*(wish.get("thread_ts") for wish in wishes), request.query_params.get("thread_id"))
+    thread = next((each for each in threads if each not in (None, "")), None)
     author = _author_of(services, request, hook, format, payload)
     body = {"User": author, "ReplyTo": _parent(services, hook, thread), "Message": message.markdown}
     if key is None and format and (delivery := delivery_of(request.headers)):

@@ -18,19 +18,22 @@ from raftchat.server.core.services.room_addresses import person_named, rooms_tit
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.translation import Markdown, load_catalog_for
 from raftchat.server.drivers.slack import ids
+from raftchat.slack_text.mrkdwn import string_of
 
+_CHANNELS_READ_MAX = 20
 _CHANNEL_READ_MAX = 1000
 """In characters. No name or ID is longer."""
 _PERSON_ID = re.compile(r"(?:<@|@)?([UWD]0[0-9A-Z]{7,})(?:\|.*)?>?")
 """The ID of a user or of a direct room, from this chat or from Slack itself."""
 
 
-async def refuse_misdirected(services: Services, hook: Hook, channel: str) -> None:
-    """Raises Problem `channel_is_person`, `channel_is_private`."""
-    channel = channel.strip()[:_CHANNEL_READ_MAX].encode(errors="replace").decode()
-    if code := _refusal(services.replica.state, hook, channel):
-        await _warn_owner(services, hook)
-        raise Problem(code)
+async def refuse_misdirected(services: Services, hook: Hook, given: object) -> None:
+    """`given`: a channel, or a list of them. Raises Problem `channel_is_person`, `channel_is_private`."""
+    for each in given[:_CHANNELS_READ_MAX] if isinstance(given, list) else [given]:
+        channel = string_of(each).strip()[:_CHANNEL_READ_MAX].encode(errors="replace").decode()
+        if channel and (code := _refusal(services.replica.state, hook, channel)):
+            await _warn_owner(services, hook)
+            raise Problem(code)
 
 
 def _refusal(state: ChatState, hook: Hook, channel: str) -> str | None:
@@ -45,11 +48,17 @@ def _refusal(state: ChatState, hook: Hook, channel: str) -> str | None:
         return _person_refusal(state, hook, ids.account_of(state, found[1]))
     if person := person_named(channel.removeprefix("<").encode()):
         return _person_refusal(state, hook, state.accounts.resolve(person))
-    rooms = [room] if room else rooms_titled(state, name)
+    rooms = [room] if room else rooms_titled(state, name) + _private_in_any_case(state, name)
     if not rooms and (account := state.accounts.resolve(channel)) and not account.is_bot:
         return _person_refusal(state, hook, account)
     is_private = any(key in state.access.rooms and not state.trash.holds_public(key) for key in rooms)
     return "channel_is_private" if is_private and hook.key not in rooms else None
+
+
+def _private_in_any_case(state: ChatState, name: str) -> list[bytes]:
+    """Senders made for Slack write names in lower case."""
+    wanted = name.encode().lower()
+    return [key for key in state.access.rooms if key.lower() == wanted]
 
 
 def _person_refusal(state: ChatState, hook: Hook, person: Account | None) -> str | None:

@@ -113,3 +113,18 @@ def test_a_snapshot_has_the_last_older_hook_only_at_level_6(office: Office) -> N
     assert b'"LastLegacyID":%d' % old["ID"] in office.worker.call(office.state.encode)
     office.commit(raise_level(7))
     assert b"LastLegacyID" not in office.worker.call(office.state.encode)
+
+
+@pytest.mark.parametrize(
+    ("query", "body"),
+    [
+        ("?channel=@zoe", {"text": "secret"}),
+        ("", {"content": "secret", "channel": "@zoe"}),
+        ("", {"text": "secret", "channel": ["#ops", "@zoe"]}),
+        ("", {"text": "secret", "channel": "#payroll"}),
+    ],
+)
+def test_a_hook_finds_the_channel_however_it_is_given(office: Office, query: str, body: dict[str, Any]) -> None:
+    office.ask("PUT", "/rooms/PayRoll", office.zoe, {"Private": True}).raise_for_status()
+    assert office.ask("POST", office.hook()["URL"] + query, body=body).json()["code"].startswith("channel_is_")
+    assert office.texts(room="ops") == []
