@@ -95,3 +95,8 @@ def test_a_hook_replies_however_the_parent_is_given(forum):
         forum.ask("POST", f"{url}?{name}={root}", body={"text": "m"})
     forum.ask("POST", url, body={"content": "m", "thread_ts": root})
     assert [each.get("ReplyTo") for each in forum.page().json()] == [None, root, root, root]
+
+
+@pytest.mark.parametrize("query", ["thread_ts=5", "channel=board", "To=zoe"])
+def test_a_post_is_refused_if_its_query_names_another_place(forum, query):
+    assert outcome_of(forum.ask("POST", f"/rooms/a?{query}", forum.yan, {"Message": "m"})) == "invalid_query"

@@ -108,7 +108,7 @@ async def _form(
     body=_BODY,
     extra_slashes=True,
     is_lenient=True,
-    restrictions=RESTRICTING,
+    restrictions=(*RESTRICTING, "channel", "to", "thread_ts"),
 )
 async def _post_message(services: Services, scope: Scope, receive: Receive, send: Send, segment: bytes) -> None:
     """`segment`: the raw path segment that names the room. Raises Problem, ClientGone."""
