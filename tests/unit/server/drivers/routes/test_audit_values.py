@@ -129,6 +129,7 @@ def company(new_company):
 def test_each_admin_request_is_audited_with_its_values_but_no_secret(company, caplog):
     caplog.set_level(logging.INFO)
     company.account("eve", company.ada)
+    company.must("PUT", "/rooms/hall", company.bob, {"Create": True})
     company.must("POST", "/rooms/hall", company.bob, {"Message": "hello"})
     company.must("PUT", "/rooms/board", company.bob, {"Private": True})
     for request, body, what, values in ACTS:

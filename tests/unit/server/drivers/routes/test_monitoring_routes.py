@@ -443,6 +443,7 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/rooms/{room}/people/{user}", "delete"): [("/rooms/a/people/eve", b"", 401)],
         ("/me/grants", "get"): [("/me/grants", b"", 401)],
         ("/team/grants/{id}", "delete"): [("/team/grants/hook-1", b"", 404)],
+        ("/team/grants/{id}/confirm", "post"): [("/team/grants/hook-1/confirm", b"", 409)],
         ("/users/{user}/grants", "get"): [("/users/eve/grants", b"", 404)],
         ("/users/{user}/sole-rooms", "get"): [("/users/eve/sole-rooms", b"", 404)],
         ("/users/{user}/hooks", "get"): [("/users/eve/hooks", b"", 404)],

@@ -57,8 +57,9 @@ class Desk:
 
     def use(self, path: str, body: Json, ack: Json | None = None, token: str = "") -> tuple[Json, httpx2.Response]:
         """What the bot gets, and what the person gets once the bot has acknowledged it."""
+        body = body if path.endswith(("/home", "/threads")) else {"Trigger": "tab"} | body
         with ThreadPoolExecutor(1) as pool:
-            answer = pool.submit(self.office.ask, "POST", path, token or self.office.zoe, {"Trigger": "tab"} | body)
+            answer = pool.submit(self.office.ask, "POST", path, token or self.office.zoe, body)
             while not (envelope := self.bot.next())["envelope_id"].startswith("interaction"):
                 self.bot.ack(envelope)
             self.bot.ack(envelope, **(ack or {}))
