@@ -263,5 +263,5 @@ def test_without_logins_that_count_nothing_is_private_and_that_is_said(
     page.keyboard.press("Escape")
     page.set_extra_http_headers({"X-Forwarded-For": "10.1.1.1"})
     settings(page)
-    expect(dialog.locator("#settings-remove-why")).to_contain_text("on the server's own machine")
+    expect(dialog.locator("#settings-remove-why")).to_contain_text("not set up yet")
     expect(dialog.get_by_role("button", name="Delete room")).to_have_count(0)
