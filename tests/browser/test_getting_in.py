@@ -39,6 +39,7 @@ def test_an_administrator_and_a_colleague_get_in(new_context: NewContext, new_cl
 
     for room in ("news", "ops"):
         asked(node, "PUT", f"/rooms/{room}", token_of(node, "Ada"), {"Create": True}).raise_for_status()
+    asked(node, "PUT", "/rooms/board", token_of(node, "Ada"), {"Private": True}).raise_for_status()
     open_page(ada, "team")
     defaults = ada.locator("#default-rooms")
     expect(defaults.get_by_label("general")).to_be_checked()
@@ -55,7 +56,13 @@ def test_an_administrator_and_a_colleague_get_in(new_context: NewContext, new_cl
     ada.click("#confirm-yes")
     expect(ada.locator("#invites li")).to_have_count(0)
     ada.get_by_role("button", name="Invite people").click()
-    ada.get_by_label("Number of people").select_option("1")
+    uses, private = ada.get_by_label("Number of people"), ada.locator("#new-invite").get_by_label("board")
+    expect(uses).to_have_value("0")
+    private.check()
+    expect(uses).to_have_value("1")
+    expect(uses.get_by_role("option", name="No limit")).to_be_disabled()
+    private.uncheck()
+    expect(uses.get_by_role("option", name="No limit")).to_be_enabled()
     ada.get_by_role("button", name="Create link").click()
     single = ada.input_value("#invite-value")
     ada.keyboard.press("Escape")

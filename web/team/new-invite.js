@@ -21,7 +21,7 @@ const usesText = (count) => tn("{count} person", "{count} people", count);
 const MEMBER_LIFETIMES = { "1h": lifetimeText(1, "hour"), "1d": lifetimeText(1, "day"), "7d": lifetimeText(7, "day"), "30d": lifetimeText(30, "day") };
 const LIFETIMES = { ...MEMBER_LIFETIMES, "365d": lifetimeText(1, "year") };
 const MEMBER_USES = { 1: usesText(1), 5: usesText(5), 25: usesText(25) };
-const USES = { 0: t("No limit, or 1 person with a private room"), ...MEMBER_USES, 100: usesText(100) };
+const USES = { 0: t("No limit"), ...MEMBER_USES, 100: usesText(100) };
 const ADDRESS = {
   name: "address",
   label: t("Address of this chat"),
@@ -122,6 +122,14 @@ function whoMayJoinText(uses, role, time) {
   return tn("{count} person with this link can create an account until {time}.", "{count} people with this link can create an account until {time}.", uses, { time });
 }
 
+// An invite into a private room always has a limit.
+function limitUses({ currentTarget: rooms }) {
+  const unlimited = rooms.form.querySelector('[name=uses] [value="0"]');
+  if (!unlimited) return;
+  unlimited.disabled = Boolean(rooms.querySelector(":checked"));
+  if (unlimited.disabled && unlimited.selected) rooms.form.elements.uses.value = "1";
+}
+
 function fieldsView(form, store, mail, inviteExternal, close) {
   const select = (name, label, options, chosen) => form.labelled({ name, label }, ({ id }) => html`
     <select id=${id} name=${name}>
@@ -143,7 +151,7 @@ function fieldsView(form, store, mail, inviteExternal, close) {
     ${!mail.isFilled && LOOPBACK.test(ownAddress().hostname) && form.labelled(ADDRESS, ({ id, invalid, noteID }) => html`
       <input id=${id} name="address" type="url" required value=${ownAddress().href} aria-invalid=${invalid}
         aria-describedby=${noteID} />`)}
-    ${rooms.length > 0 && html`<fieldset class="invite-rooms">
+    ${rooms.length > 0 && html`<fieldset class="invite-rooms" @change=${limitUses}>
       <legend>${t("Also add them to private rooms")}</legend>
       ${keyed(sortedNames(rooms), String, (name) => checkbox(ROOM + name, name))}
     </fieldset>`}`;
