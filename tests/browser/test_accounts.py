@@ -186,7 +186,7 @@ def test_a_login_that_ends_loses_neither_draft_nor_what_was_to_be_sent(page: Pag
     page.goto(f"{node.url}/#/board")
     expect(page.locator("#read-only")).to_contain_text("log in")
     expect(page.locator("#message")).to_be_hidden()
-    page.goto(f"{node.url}/#/general")
+    open_room(page, "general")
     assert node.texts("general") == []
     log_in(page, node, "Ada")
     expect(page.locator(".message[data-id] .text")).to_have_text(["one", "two"])

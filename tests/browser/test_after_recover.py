@@ -44,6 +44,7 @@ def test_open_page_and_bot_go_on_without_a_new_login(page: Page, new_cluster: Ca
     for node in cluster:
         node.command = [*node.command, "--public-urls", ",".join(each.url for each in cluster)]
     admin = Admin(cluster)
+    admin.ask("PUT", "/rooms/ops", {"Create": True})
     admin.ask("POST", "/rooms/ops", {"Message": "it was kept"})
     with httpx2.Client(base_url=first.url) as client:
         bot = make_bot(client, token=admin.token)

@@ -237,6 +237,7 @@ def test_on_plain_http_the_page_says_why_there_are_no_passkeys(node, new_context
 def test_an_external_person_is_invited_tagged_and_kept_to_her_rooms(node, new_context):
     token = closed_team(node)
     for room in ("general", "launch", "design"):
+        ask(node, token, "PUT", f"/rooms/{room}", {"Create": True})
         ask(node, token, "POST", f"/rooms/{room}", {"Message": f"in {room}"})
     ada, eve, bob = (new_context().pages[0] for _ in range(3))
     visit_as(ada, node, "ada")
