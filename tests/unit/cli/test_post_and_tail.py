@@ -85,7 +85,8 @@ def test_a_first_post_says_that_it_created_its_room_and_no_create_refuses(operat
 def test_a_post_names_the_person_or_the_private_room_that_it_may_have_missed(operator: Operator) -> None:
     operator.login("bob")
     operator.done("room", "private", "board")
-    for room, code, hint in (("Bob", 0, "write @Bob"), ("#Board", 1, "spelt 'board'"), ("hall ", 0, "$'hall ', which")):
+    cases = ("Bob", 1, "raft-chat post @bob"), ("#Board", 1, "mean 'board'"), ("hall ", 0, "$'hall ', which")
+    for room, code, hint in cases:
         posted = operator.run("post", room, "hello")
         assert (posted.exit_code, hint in posted.stderr) == (code, True), posted.stderr
     assert operator.run("post", "boards", "hello").stderr == "Created the room boards, which is public.\n"

@@ -208,24 +208,16 @@ def test_both_clients_warn_of_a_layout_unless_a_bot_gives_it(
 
 
 @pytest.mark.slow
-def test_both_clients_warn_of_a_reply_without_its_parent_or_refuse_it(
-    program: Program, worker: Worker, caplog: pytest.LogCaptureFixture
-) -> None:
+def test_both_clients_refuse_a_reply_without_its_parent(program: Program, worker: Worker) -> None:
     root = member(worker, "root", Role="admin")
     Office(worker).commit(raise_level(KNOWN))
     with SyncClient(f"http://127.0.0.1:{worker.port}", token=root) as chat:
-        chat.post("r", "t", reply_to=999)
-        chat.post_poll("r", "?", ["a", "b"], reply_to=999)
+        chat.post("r", "first")
         with pytest.raises(Refused, match="no message 999"):
-            chat.post("r", "t", reply_to=999, require_thread=True)
+            chat.post("r", "t", reply_to=999)
         with pytest.raises(Refused, match="no message 999"):
-            chat.post_poll("r", "?", ["a", "b"], reply_to=999, require_thread=True)
-    code = """const message = { room: "r", text: "t", replyTo: 999 };
-        await chat.post(message);
-        await chat.post({ ...message, requireThread: true }).catch(({ code }) => console.log(code));
+            chat.post_poll("r", "?", ["a", "b"], reply_to=999)
+    code = """await chat.post({ room: "r", text: "t", replyTo: 999 }).catch(({ code }) => console.log(code));
         const poll = { room: "r", question: "?", options: ["a", "b"], replyTo: 999 };
-        await chat.postPoll(poll);
-        await chat.postPoll({ ...poll, requireThread: true }).catch(({ code }) => console.log(code));"""
-    done = program(code, token=root)
-    assert [said.count("The reply went to the room") for said in (caplog.text, done.stderr)] == [2, 2]
-    assert (done.stdout, len(worker.texts("r"))) == ("message_not_found\n" * 2, 4)
+        await chat.postPoll(poll).catch(({ code }) => console.log(code));"""
+    assert (program(code, token=root).stdout, worker.texts("r")) == ("message_not_found\n" * 2, ["first"])

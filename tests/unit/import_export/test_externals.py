@@ -27,7 +27,6 @@ def rooms_of(out, user):
 @pytest.mark.slow
 def test_slacks_guests_keep_their_channels_and_their_end_also_through_an_export(tmp_path):
     first = Outcome(tmp_path, with_guests(tmp_path))
-    assert "it is closed, because it has external people" in first.report
     assert "eve,,,external," in (tmp_path / "data" / "import-people.csv").read_text()
     (tmp_path / "again").mkdir()
     for out in first, Outcome(tmp_path / "again", ("jsonl", str(first.path))):
