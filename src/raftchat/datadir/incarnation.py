@@ -115,6 +115,12 @@ def end_recovery(data_dir: str, stored: Incarnation) -> Incarnation:
     return _store(data_dir, replace(stored, recovering=NOT_RECOVERING))
 
 
+def adopt_hard_state(data_dir: str) -> None:
+    """Record that the node itself has made `hard-state` anew, so that it shows no copy. Raises OSError."""
+    with contextlib.suppress(FileNotFoundError, ValueError):  # The next start deals with a missing or corrupt `life`.
+        _store(data_dir, replace(_load(data_dir), hard_state=_fingerprints(data_dir)[1]))
+
+
 def trust(data_dir: str) -> bool:
     """Declare the directory complete, to skip recovery. False: no recovery was pending. Durable on return.
 

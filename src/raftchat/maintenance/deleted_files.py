@@ -17,7 +17,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from io import FileIO
 
 from raftchat.console.exits import CORRUPT, NodeFailed
-from raftchat.datadir import file_rescue, hard_state, lock, snapshot
+from raftchat.datadir import file_rescue, hard_state, incarnation, lock, snapshot
 from raftchat.datadir.errors import DISK_FULL, CorruptFile
 from raftchat.datadir.files import make_directory_durably, sync_directory
 from raftchat.maintenance.interfaces import Segment
@@ -86,7 +86,7 @@ class DeletedFileWatch:
             return
         if self._hard_state in missing or self._segments()[-1].path in missing:
             # Block the loop until the process ends, so that nothing more is written or acknowledged.
-            if (failure := self._restore_all()[0]) is not None:
+            if (failure := self._restore_all(is_last_write=True)[0]) is not None:
                 self._on_failed(failure)
             return
         for path in missing:
@@ -99,7 +99,7 @@ class DeletedFileWatch:
         """The error to exit with after `error`, which deleted files may have caused. Restores them first, because that
         is impossible once this process has ended. Blocks the event loop."""
         with contextlib.suppress(Exception):  # Do not mask the original error.
-            failure, _ = self._restore_all()
+            failure, _ = self._restore_all(is_last_write=True)
             if failure is not None and isinstance(error, OSError):
                 return failure
         return error
@@ -107,7 +107,7 @@ class DeletedFileWatch:
     def close(self) -> None:
         """The last check before an orderly exit. Blocks the event loop."""
         with contextlib.suppress(OSError):
-            failure, is_whole = self._restore_all()
+            failure, is_whole = self._restore_all(is_last_write=False)
             if failure is not None and not is_whole:
                 self._on_failed(failure)
         if self._newest is not None:
@@ -203,9 +203,11 @@ class DeletedFileWatch:
         held = [self._newest, *self._tables.values()]
         return next((file.fileno() for file, _ in filter(None, held) if file and file.name == path), None)
 
-    def _restore_all(self) -> tuple[NodeFailed | None, bool]:
+    def _restore_all(self, *, is_last_write: bool) -> tuple[NodeFailed | None, bool]:
         """Restore all missing files for the next start. Returns the failure to report (None if nothing was missing) and
-        whether all were restored. Raises OSError."""
+        whether all were restored. Raises OSError.
+
+        `is_last_write`: the process ends at once, so the restored files lack no vote and no acknowledged entry."""
         live = self._segments()
         missing, before = self._find_missing(live), list[str]()
         while len(missing) > len(before):
@@ -227,6 +229,9 @@ class DeletedFileWatch:
                 lost.append(f"{path}: {error.strerror}")
                 with contextlib.suppress(OSError):  # Leave no empty directory, so that a moved one can be moved back.
                     os.rmdir(os.path.dirname(path))
+        if is_last_write and not lost and self._hard_state in missing:
+            with contextlib.suppress(OSError):  # The next start then takes the directory for a copy, which is safe.
+                incarnation.adopt_hard_state(self._data_dir)
         return self._failure(missing, lost), not lost
 
     def _failure(self, missing: Sequence[str], lost: Sequence[str]) -> NodeFailed:

@@ -14,7 +14,7 @@ from raftchat import _log
 from raftchat.chat.commands import delete_message
 from raftchat.chat.feature_level import raise_level
 from raftchat.console.exits import CORRUPT, NodeFailed
-from raftchat.datadir import file_rescue, snapshot
+from raftchat.datadir import file_rescue, incarnation, snapshot
 from raftchat.datadir.hard_state import OsFile
 from raftchat.maintenance.deleted_files import DeletedFileWatch
 from tests.support.storage.data_dir import DataDir, new_segment_id
@@ -109,6 +109,15 @@ def test_what_is_written_to_comes_back_and_the_node_ends(node: DataDir, name: st
     assert failure.code == CORRUPT
     assert "start the node again" in str(failure)
     assert everything(node) == before
+
+
+def test_a_restored_hard_state_does_not_make_the_directory_a_copy(node: DataDir) -> None:
+    before = incarnation.begin(str(node.path), incarnation.NOT_RECOVERING)
+    held = OsFile(str(node.path / "hard-state"))
+    (node.path / "hard-state").unlink()
+    check(node)
+    held.close()
+    assert incarnation.resume(str(node.path)).incarnation == before.incarnation
 
 
 def test_another_file_in_place_of_the_active_one(node: DataDir) -> None:
