@@ -64,7 +64,7 @@ def make(
     data_dir.mkdir(parents=True, exist_ok=True)
     bootstrap(str(data_dir), node_id, urls)
     # It is no new member's: nobody has to confirm what it holds.
-    (data_dir / incarnation.FILE_NAME).unlink()
+    incarnation.begin(str(data_dir), incarnation.NOT_RECOVERING)
     log = _log.Log(
         log_directory(str(data_dir)),
         new_segment_id=lambda: secrets.randbits(64) | 1,
