@@ -284,9 +284,9 @@ def test_a_node_told_to_end_while_it_still_reads_its_directory_ends_at_once(
     node.wait_ready()
     node.process.terminate()
     assert node.wait() == 0
-    # To read this takes for ever.
-    (tmp_path / "d/life").unlink()
-    os.mkfifo(tmp_path / "d/life")
+    # To read this takes for ever, and only the Raft process reads it.
+    (tmp_path / "d/snapshots").mkdir(exist_ok=True)
+    os.mkfifo(tmp_path / f"d/snapshots/{99:020}-1.snapshot")
     node = start("--data-dir", "d")
     node.raft()
     began_s = time.monotonic()
