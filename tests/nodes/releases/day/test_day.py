@@ -71,6 +71,9 @@ DIFFERENCES = {
     'guest: raft-chat backup copy * → stderr line[1] of 2, now of 3: was "", is *Verifying the backup*': (
         "Every backup is verified."
     ),
+    "the export →[11] Members[2] ByDefault: was true, is false": (
+        "Adding cyd to the lobby is recorded, because it decides who stays if a room is made private."
+    ),
     'the audit log\'s new acts →: was {}, is {"create hook": 5, "retry hook": 2, "remove hook": 2}': (
         "The audit log records hooks."
     ),
