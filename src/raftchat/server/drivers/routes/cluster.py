@@ -21,6 +21,7 @@ from raftchat.ipc.membership_requests import NODE_LIMIT, URL_SIZE_MAX_BYTES, Act
 from raftchat.ipc.outcome import Failure
 from raftchat.server.core.access.administration import (
     Manager,
+    administrator,
     cluster_manager,
     is_trying_out,
     require_administrator_if_any,
@@ -204,8 +205,7 @@ async def _add_member(services: Services, request: Request) -> Response:
         url = parse_peer_url(body.decode("ascii"))
     except ValueError as error:
         raise Problem("url_invalid", f"{error}.") from None
-    manager = await _members_manager(services, request, url)
-    return await _change(services, manager, Change(Action.ADD, node, url, role == "learner"))
+    return await _change(services, request, Change(Action.ADD, node, url, role == "learner"))
 
 
 async def _members_manager(services: Services, request: Request, *new_urls: str) -> Manager:
@@ -235,9 +235,10 @@ async def _members_manager(services: Services, request: Request, *new_urls: str)
     parameters=[_MEMBER_ID, _FORCE],
 )
 async def _remove_member(services: Services, request: Request) -> Response:
-    node, manager = _node(request), await _members_manager(services, request)
+    node = _node(request)
+    await _members_manager(services, request)
     await _require_spare(services, request, node)
-    return await _change(services, manager, Change(Action.REMOVE, node))
+    return await _change(services, request, Change(Action.REMOVE, node))
 
 
 async def _require_spare(services: Services, request: Request, node: int) -> None:
@@ -255,9 +256,10 @@ async def _require_spare(services: Services, request: Request, node: int) -> Non
     parameters=[_MEMBER_ID],
 )
 async def _promote(services: Services, request: Request) -> Response:
-    node, manager = _node(request), cluster_manager(services, caller_of(request.scope))
+    node = _node(request)
+    administrator(services, caller_of(request.scope))
     await require_complete(services, node)
-    return await _change(services, manager, Change(Action.PROMOTE, node))
+    return await _change(services, request, Change(Action.PROMOTE, node))
 
 
 @api.Route(
@@ -270,9 +272,10 @@ async def _promote(services: Services, request: Request) -> Response:
     parameters=[_MEMBER_ID, _FORCE],
 )
 async def _demote(services: Services, request: Request) -> Response:
-    node, manager = _node(request), cluster_manager(services, caller_of(request.scope))
+    node = _node(request)
+    administrator(services, caller_of(request.scope))
     await _require_spare(services, request, node)
-    return await _change(services, manager, Change(Action.DEMOTE, node))
+    return await _change(services, request, Change(Action.DEMOTE, node))
 
 
 @api.Route(
@@ -289,12 +292,17 @@ async def _demote(services: Services, request: Request) -> Response:
     exclusive=True,
 )
 async def _transfer_leadership(services: Services, request: Request) -> Response:
-    manager = cluster_manager(services, caller_of(request.scope))
+    administrator(services, caller_of(request.scope))
     body = await read_body(request.scope, request.receive, services.config.body_size_max_bytes)
-    return await _change(services, manager, Change(Action.TRANSFER, _transfer_to(body, services.config)))
+    return await _change(services, request, Change(Action.TRANSFER, _transfer_to(body, services.config)))
 
 
-async def _change(services: Services, manager: Manager, change: Change) -> Response:
+async def _change(services: Services, request: Request, change: Change) -> Response:
+    """Check the caller's right again, since it may have ended while the request waited, and make the change."""
+    if change.action in (Action.ADD, Action.REMOVE):
+        manager = await _members_manager(services, request, *filter(None, [change.url]))
+    else:
+        manager = cluster_manager(services, caller_of(request.scope))
     of = f"{change.node} {change.url}".strip() if change.node else ""
     what = f"{change.action} member" if change.node else str(change.action)
     values: Values = {}
