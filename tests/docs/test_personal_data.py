@@ -19,7 +19,7 @@ ROWS = {
     "Reactions": "conversation",
     "Scheduled": "schedule files tickets",
     "Notices": "alerts directs",
-    "Account": "accounts profiles status_ends factors sign_on externals grantors bots",
+    "Account": "accounts profiles status_ends factors sign_on externals grantors bots suspensions lapses openness",
     "Logins": "renewals assistants push hooks team reset_links bot_passes bot_endpoints domain_names",
     "Mail": "mailboxes mail_queue",
     "Settings": "preferences quiet writing sections groups access my_rooms read_before done_marks threads saved",
@@ -30,7 +30,7 @@ ROWS = {
 IMPERSONAL = """
     gaps policies removed_rooms feature_level orphans health join_tokens domain clock calls vacuum takeovers restores
     offsite_copies dismissals restart_turns time_corrections devices default_rooms audit_limit mail_settings
-    bucket
+    bucket expired_rooms due_notices
 """
 OUTLAST_ACCOUNTS = "rooms changes answers purges link_previews topics room_settings emoji downloads"
 """The parts with personal data that the deletion of an account leaves alone. The page says that these stay."""
@@ -40,7 +40,7 @@ IMPERSONAL_FILES = """
     hard-state identity life ballast ballast.parts/ removed other-histories former-members member-addresses options.toml
     former-options.toml restoring cluster.key joined.json signing-secrets/ reachability dns-command-output.* crashes
     last-backup last-offsite offsite.lock found-damage failing-disk scrub damaged disk-trend upgrade outage ping-error
-    pings-paused trusted-copy LOCK
+    pings-paused trusted-copy last-run LOCK
 """
 NOT_COPIED = "Account PasswordHash Factors Avatar Scheduled SignOn Bot Mail"
 """The fields of an exported account that are secret, or that the download has in a form of its own."""

@@ -75,6 +75,7 @@ ARGUMENTS = {
     "room remove-member": [HOSTILE, HOSTILE],
     **{f"room {name}-person": [HOSTILE, HOSTILE] for name in ("add", "remove")},
     "factor remove": [HOSTILE],
+    "room create": [HOSTILE],
     "room set": [HOSTILE, "--title", HOSTILE],
     "user reset-link": [HOSTILE],
     "user revoke": [HOSTILE],

@@ -224,7 +224,7 @@ def test_all_names_come_after_an_empty_one(shared: Worker) -> None:
 )
 def test_empty_parameters_of_changes_are_refused(worker: Worker, method: str, path: str) -> None:
     worker.post("a", "m")
-    answer = worker.client.request(method, path, content=b'{"MaxMessages":0}')
+    answer = worker.client.request(method, path, content=b"" if method == "DELETE" else b'{"MaxMessages":0}')
     problem(answer, 400, "invalid_query", retryable=False)
     assert worker.texts("a") == ["m"]
     assert worker.raft.changes == []

@@ -84,6 +84,8 @@ class Side:
     """One worker's protocols, without sockets or a Raft process. Proposals and reads are decided when the test says."""
 
     def __init__(self, config: Config) -> None:
+        # Its guests have no socket that would show them to be local.
+        config = dataclasses.replace(config, auth_is_given=True)
         server = WorkerServer(
             config, open_reader=_log.LogReader, load_state=load_state, pack=_log.pack, web=web_directory()
         )

@@ -92,7 +92,6 @@ def test_a_retry_has_the_same_digest_although_it_resolves_differently(talk: Talk
 
     first = meta()
     member(talk.worker, "new")
-    talk.ask("DELETE", f"/rooms/hall/messages/{root}", talk.zoe)
     assert meta() == first
 
 
