@@ -11,6 +11,7 @@ from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.account_commands import LOOPBACK, By, Role, SessionKind
 from raftchat.chat.accounts.assistants import SetOAuth
 from raftchat.chat.accounts.factor_commands import AddPasskey, Challenge, Credential
+from raftchat.chat.accounts.grant_kinds import GrantKind
 from raftchat.chat.accounts.profiles import SetProfile, set_profile
 from raftchat.chat.accounts.purges import begin_purge
 from raftchat.chat.accounts.renewals import Token, Use
@@ -34,6 +35,7 @@ from raftchat.chat.conversation.commands import react
 from raftchat.chat.dismissals import Dismiss
 from raftchat.chat.domain import SetAccount
 from raftchat.chat.domain_names import SetPresent
+from raftchat.chat.due_notices import Topic
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files import bucket
 from raftchat.chat.files.commands import set_picture
@@ -186,6 +188,12 @@ def full_state() -> ChatState:
         else:
             apply_command(state, entry)
     state.preview_requests.waiting[1] = PreviewRequest(b"kept", 10, True)  # No post here has a principal.
+    # These parts are filled only from feature level 7 on, which the commands do not reach.
+    state.expired_rooms.keys[b"expired"] = None
+    state.suspensions.owners[GrantKind.PASSKEY, 1] = 9
+    state.lapses.lapsed.add(9)
+    state.openness.uninvited.add(10)
+    state.due_notices.add(Topic.UPGRADE)
     return state
 
 
@@ -273,6 +281,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         (
             dict.fromkeys(("Private", "Accounts", "MyRooms", "Direct", "Profiles", "ResetLinks", "SignOn", "Renewals"))
             | dict.fromkeys(("Trash", "Groups", "Externals", "Factors", "Alerts", "Sections", "Mailboxes"))
+            | dict.fromkeys(("Lapses", "Openness"))
             | NO_BOTS,
             [
                 "accounts",
@@ -295,6 +304,8 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
                 "audit",
                 "sections",
                 "mailboxes",
+                "lapses",
+                "openness",
             ],
         ),
         (dict.fromkeys(("Externals", "Factors", "Alerts")), ["externals", "factors", "alerts"]),

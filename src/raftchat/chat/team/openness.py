@@ -81,7 +81,7 @@ class Openness(Part):
 
     @on(OpennessChosen)
     def _note_choice(self, state: ChatState, chosen: OpennessChosen) -> None:
-        self._opened_earlier = not chosen.closed
+        self._opened_earlier = None
         if state.level >= CLOSING_LEVEL:
             self.opened = not chosen.closed
             self._end_setup(state, chosen.entry)
