@@ -100,7 +100,7 @@ class _OnlyMember(FileService):
     def __init__(self, data_dir: str) -> None:
         unused = cast("Any", None)
         raft = cast("Any", SimpleNamespace(node_id=1))
-        super().__init__(small_config(), data_dir, raft, unused, unused, lambda: None)
+        super().__init__(small_config(), data_dir, 1, raft, unused, unused, lambda: None)
         self._threads[1] = cast("Any", _InTurn())
 
     async def _on_majority(self, digests: Sequence[str]) -> Holding:

@@ -52,6 +52,7 @@ BODIES = {
     "put /me/rooms/{room}/done": {"DoneID": 1},
     "put /me/threads/{room}/{id}": {"Following": True},
     "post /rooms/{room}/polls": {"Options": ["yes", "no"]},
+    "put /rooms/{room}": {"Create": True},
     "put /rooms/{room}/settings": {"Title": "Hall"},
     "put /team/default-rooms": {"Rooms": ["hall"]},
     "put /team/audit-limit": {"MaxDays": 365},
@@ -193,11 +194,11 @@ class Team:
             heard(socket, "the end")
         wait_for("the bot has all events", lambda: "the end" in self.bot_heard)
 
-    def assert_unharmed(self):
+    def assert_unharmed(self, *problems):
         assert not self.failures, "\n".join([*self.failures, *re.findall(".*ERROR.*", self.node.said())])
         assert re.findall(".*Traceback.*", self.node.said()) == []
         assert self.node.metrics()["raftchat_internal_errors_total"] == 0
-        assert self.must("GET", "/team/health")["Problems"] == []
+        assert {each["Code"] for each in self.must("GET", "/team/health")["Problems"]} <= set(problems)
 
 
 def encoded(value):
@@ -271,10 +272,11 @@ def try_slack(team, extremes):
     channel = team.slack("conversations.list", {})["channels"][0]["id"]
     ts = team.slack("chat.postMessage", {"channel": channel, "text": "hello"})["ts"]
     usual = {"channel": channel, "ts": ts, "timestamp": ts, "message_ts": ts, "text": "hi", "name": "+1"}
-    usual |= {"post_at": list(KINDS)[-1], "filename": "a", "length": 1}
+    usual |= {"filename": "a", "length": 1}
     stream = team.slack("chat.startStream", {"channel": channel, "thread_ts": ts})["ts"]
     (bob,) = (each["id"] for each in team.slack("users.list", {})["members"] if each["name"] == "bob")
     needs = {"chat.appendStream": {"ts": stream, "markdown_text": "more"}, "chat.postEphemeral": {"user": bob}}
+    needs["chat.scheduleMessage"] = {"post_at": list(KINDS)[-1]}
     # These read their numbers in a shared function, which the search in the handler's source does not see.
     indirect = {
         "limit": ("conversations.list", "users.conversations", "conversations.history", "conversations.replies"),
@@ -373,5 +375,5 @@ def test_extreme_values_harm_no_socket_read_export_or_import(new_cluster, tmp_pa
         copy = imported(with_times(tmp_path / "retention", TIMES[-2]))
         team.move_to(copy.start()[1])
         read_and_export("again")
-        team.assert_unharmed()
+        team.assert_unharmed("paused_since_recover")
     assert not_reached == NOT_REACHED

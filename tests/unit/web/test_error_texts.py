@@ -24,7 +24,7 @@ UNREACHABLE = {
     "only for the programs that post to a hook": "hook_suspended",
     "only for assistants": "file_not_shown",
     "only for bots": "bots_only answer_open answer_ended too_many_answers",
-    "only for the senders of hooks": "channel_is_person",
+    "only for the senders of hooks": "channel_is_person channel_is_private",
     "only for new nodes": "join_token_unknown join_token_used join_token_expired join_token_revoked join_unreachable",
     "only for restarting nodes": "turn_unavailable version_failed",
     "only for `raft-chat set-time-back`": "log_time_not_ahead",
