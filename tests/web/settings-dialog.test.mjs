@@ -133,7 +133,7 @@ test("what goes by a policy that was tried in a dialog that is closed by then is
 });
 
 test("a room that is made private keeps its people, except those who are unticked", async () => {
-  for (const [values, keep] of [[{ 0: "on", 1: "on" }, undefined], [{ 1: "on" }, ["bob"]], [{}, []]]) {
+  for (const [values, keep] of [[{ 0: "on", 1: "on" }, ["ann", "bob"]], [{ 1: "on" }, ["bob"]], [{}, []]]) {
     const facts = async (Name) => ({ ...VAULT, Name, Private: false, Messages: 3 });
     const { settings, ask, access } = await opened({ facts, users: ["bob", "root", "ann"] });
     settings.makePrivate();
