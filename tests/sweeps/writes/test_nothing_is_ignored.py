@@ -62,7 +62,7 @@ def takes_json_or_nothing(request):
     return request not in BODY_IS_NO_REST and (WRITES[request].body is None or bool(body_of(request)))
 
 
-@pytest.mark.parametrize("request_", filter(takes_json_or_nothing, ROUTES))
+@pytest.mark.parametrize("request_", list(filter(takes_json_or_nothing, ROUTES)))
 def test_route_refuses_unknown_restrictions_in_its_body(team, request_):
     route, fields, required = WRITES[request_], fields_of(request_), body_of(request_).get("required", ())
     own = route.restrictions if route.is_lenient else fields.keys() - {*required}
