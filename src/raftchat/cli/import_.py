@@ -18,6 +18,7 @@ from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
 from raftchat.cli.start_line import tell_start
 from raftchat.console.exits import CORRUPT
+from raftchat.import_export.deleted import Decision
 from raftchat.import_export.formats import description
 from raftchat.import_export.gaps import Incomplete, gaps_in
 from raftchat.import_export.importing import FORMATS, PEOPLE, REPORT, Imported, Plan, import_exports
@@ -89,6 +90,11 @@ ambiguous, 4 not done, because it would be incomplete.
     help="Whether people of the same name in several exports are one person, where no mail address shows it.",
 )
 @click.option("--keep-deleted", is_flag=True, help="Import also the messages that a later export lacks.")
+@click.option(
+    "--maybe-deleted",
+    type=click.Choice(get_args(Decision)),
+    help="Whether to import the messages that a later export lacks, where that export may just be incomplete.",
+)
 def import_(
     sources: tuple[str, ...],
     node_id: int,
@@ -103,6 +109,7 @@ def import_(
     strict: bool,
     namesakes: Choice | None,
     keep_deleted: bool,
+    maybe_deleted: Decision | None,
 ) -> None:
     """Create the data directory for one node of a new cluster, with the original authors, times, threads, reactions and
     files.
@@ -120,7 +127,7 @@ def import_(
     with output.exit_on_error():
         base = address or (people and PeopleList(people, own, with_links=True).given_address) or own
         plan = Plan(pairs, target, node_id, cluster, epoch, passwords, download_files, people, base, closed, strict)
-        plan = replace(plan, namesakes=namesakes, keeps_deleted=keep_deleted)
+        plan = replace(plan, namesakes=namesakes, keeps_deleted=keep_deleted, maybe_deleted=maybe_deleted)
         # All nodes must write the same links, and a list of people does not tell whether its address was a guess.
         plan = replace(plan, link_address=_ANY_PAGE if base.rstrip("/") in guesses else base)
         try:

@@ -206,15 +206,15 @@ class _Export:
     def lines(self, on_progress: OnProgress, after: int) -> Iterator[dict[str, Any]]:
         state = self._state
         head = {"Export": VERSION, "ReservedNames": list(self._reserved_names()), "LeftOut": self.left_out}
-        if self._is_whole:
-            head["Covers"] = after, state.applied_index
+        keys = [key for key in self._keys if key in state.rooms]
+        messages = sum(self._count(key, after) for key in keys)
+        head |= {"Covers": (after, state.applied_index), "Messages": messages, "Partial": not self._is_whole}
         team = self._line(TeamExported(head, self._is_whole, self._copy))
         yield {name: value for name, value in team.items() if name != "Groups" or self._people is None}
         for one in sorted(self._accounts(), key=lambda account: account.name):
             yield self._line(AccountExported({"Account": one.name}, self._is_whole, self._copy, one.id))
         for key in self._keys:
             yield self._line(RoomExported({"Room": key.decode()}, self._is_whole, self._copy, key))
-        keys = [key for key in self._keys if key in state.rooms]
         total, size_bytes = sum(state.rooms[key].count for key in keys), sum(state.rooms[key].bytes for key in keys)
         done = 0
         on_progress(0, size_bytes)
@@ -247,10 +247,19 @@ class _Export:
             yield from ((id, key) for id in ids)
             after = ids[-1]
 
+    def _count(self, key: bytes, after: int) -> int:
+        """Count the lines of a room's messages in advance, so that an import notices a cut file."""
+        ids = (id for id, _ in self._ids(key) if id > after and not self._state.changes.is_deleted(id))
+        return sum(not self._state.purges.by_id or self._post(key, id) is not None for id in ids)
+
+    def _post(self, key: bytes, id: int) -> dict[str, Any] | None:
+        """Return a message as the API serves it, or None if it waits for a purge."""
+        (post,) = orjson.loads(render_messages(self._state, self._reader, key, [id]))
+        return None if any(purge.covers(id, post) for purge in self._state.purges.by_id.values()) else post
+
     def _message(self, key: bytes, id: int) -> Iterator[dict[str, Any]]:
         """Yield a message's line. One that waits for a purge has none, because an import would keep it for good."""
-        (post,) = orjson.loads(render_messages(self._state, self._reader, key, [id]))
-        if any(purge.covers(id, post) for purge in self._state.purges.by_id.values()):
+        if (post := self._post(key, id)) is None:
             self._purged.add(id)
             return
         line = {"RoomName": key.decode(), **post}

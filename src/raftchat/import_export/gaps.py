@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections import Counter
 
 from raftchat.import_export.model import (
+    CUT,
     DELETED,
     LOST_FILE,
     SAME_ID,
@@ -19,7 +20,9 @@ from raftchat.import_export.model import (
 )
 
 _FILES, _RECORDS, _MESSAGES, _ATTACHED = "file{} of messages", "unreadable record{}", "message{}", "attached file{}"
+_PARTS = "part{} of an export"
 _KINDS = {
+    CUT: _PARTS,
     UNREADABLE_FILE: _FILES,
     UNREADABLE: _RECORDS,
     **dict.fromkeys((WITHOUT_ROOM, WRONG_DATE, SAME_ID), _MESSAGES),
@@ -36,7 +39,7 @@ class Incomplete(Exception):
 
 def gaps_in(losses: Counter[str]) -> str:
     """Return the gaps in words, such as "1 file of messages, 2 attached files". Empty if there are none."""
-    counts = dict.fromkeys((_FILES, _RECORDS, _MESSAGES, _ATTACHED), 0)
+    counts = dict.fromkeys((_PARTS, _FILES, _RECORDS, _MESSAGES, _ATTACHED), 0)
     for what, count in losses.items():
         if what in _KINDS:
             counts[_KINDS[what]] += count

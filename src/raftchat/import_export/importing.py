@@ -34,7 +34,7 @@ from raftchat.datadir.files import make_directory_durably
 from raftchat.datadir.segment_files import new_segment_id
 from raftchat.import_export.archive import DAMAGED, IMPORTABLE, Archive
 from raftchat.import_export.default_rooms import add_default_rooms
-from raftchat.import_export.deleted import Overlaps
+from raftchat.import_export.deleted import Decision, Overlaps, left_out
 from raftchat.import_export.extras import Extras
 from raftchat.import_export.formats import require_format
 from raftchat.import_export.gaps import Incomplete, gaps_in
@@ -98,6 +98,7 @@ class Plan:
     namesakes: Choice | None = None
     keeps_deleted: bool = False
     """Import also the messages that a later export lacks."""
+    maybe_deleted: Decision | None = None
 
     @property
     def people_path(self) -> str:
@@ -165,7 +166,7 @@ def _import(plan: Plan, step: Step, on_found: Callable[[Counts], None], stack: E
                 staging.read(source, reader, _summing(on_progress, reader.size_bytes))
             _require_content(staging, source, kind, path)
         staging.finish()
-        overlaps = Overlaps(staging, [source.kind for source in sources])
+        overlaps = Overlaps(staging, [source.kind for source in sources], [source.path for source in sources])
         rooms = {(source, room.ref) for source, room in staging.items(Room) if not room.is_reserved}
         people = {person.name for _, person in staging.items(Person)}
         on_found(Counts(len(people), len(rooms), staging.totals()[0], len(store.hashes())))
@@ -260,14 +261,14 @@ def _write_log(
         losses[what] += 1
         report.write(f"{as_text(what)}\t{as_text(where)}\n")
 
-    for _, loss in staging.items(Loss):
+    for loss in (*(loss for _, loss in staging.items(Loss)), *overlaps.losses):
         lose(loss.what, loss.where)
-    deleted = [*staging.lacked(), *overlaps.deleted]
-    for message in dict.fromkeys(deleted):
-        lose(_KEPT if plan.keeps_deleted else _DELETED, message.where)
-    for message in overlaps.disputed:
-        lose(_KEPT, message.where)
-    staging.leave_out(() if plan.keeps_deleted else deleted)
+    lacked = [*staging.lacked(), *overlaps.deleted]
+    deleted = [] if plan.keeps_deleted else left_out(lacked, plan.maybe_deleted)
+    refs = {each[:3] for each in deleted}
+    for ref, message in {each[:3]: each for each in (*lacked, *overlaps.disputed)}.items():
+        lose(_DELETED if ref in refs else _KEPT, message.where)
+    staging.leave_out(deleted)
     work = Path(plan.data_dir, identity.IMPORTING)
     shutil.rmtree(work / "log", ignore_errors=True)
     (work / "log").mkdir()

@@ -152,6 +152,7 @@ def _head(line: Fields) -> Iterator[Item]:
     team.built_in_calls = line.get("BuiltInCalls")
     team.member_rights = line.get("MemberRights")
     team.after_id, team.last_id = convert(line.get("Covers", (0, 0)), tuple[int, int])
+    team.messages, team.is_partial = convert(line.get("Messages", 0), int), bool(line.get("Partial"))
     yield team
     yield from (Group(name, [*map(text, users)]) for name, users in (line.get("Groups") or {}).items())
     for name, picture in (line.get("Emoji") or {}).items():

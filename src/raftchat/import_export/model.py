@@ -13,6 +13,7 @@ MALFORMED = (ValueError, KeyError, IndexError, TypeError, AttributeError, Arithm
 # The losses that `gaps.py` counts.
 UNREADABLE = "unreadable record"
 UNREADABLE_FILE = "unreadable file of messages"
+CUT = "export that has fewer messages than its head line says"
 WITHOUT_ROOM = "message of a room that could not be made"
 WRONG_DATE = "message dated before 1970 or in the future"
 SAME_ID = "message with the ID of another one"
@@ -82,6 +83,10 @@ class Team:
     after_id: int = 0
     last_id: int = 0
     """The export has each message that exists with an ID above `after_id`, and up to this one. 0: it does not say."""
+    messages: int = 0
+    """How many messages the export had when it was written. 0: it does not say."""
+    is_partial: bool = False
+    """The export has only the rooms and people that one reader sees."""
 
 
 @dataclass(slots=True)
@@ -238,7 +243,9 @@ class Message:
     archive: int = 0
     """The number of its archive, among those of one Slack workspace."""
     covered_by: list[int] = field(default_factory=list)
-    """The other archives that are no older, and cover its room and time. If one of them lacks it, it was deleted."""
+    """The other archives that are no older, and cover its room and time. If one lacks it, it was perhaps deleted."""
+    day_in: list[int] = field(default_factory=list)
+    """Those of them that have a file for its room and day. If one of these lacks it, it was deleted."""
 
 
 @dataclass(slots=True)

@@ -271,8 +271,10 @@ class SlackReader:
             for item in checked(self._event(room, event, where), f"{self._where(export, name)}, message {number}"):
                 if len(archives) > 1 and isinstance(item, Message):
                     item.archive = archives.index(export.archive)
-                    covering = (each.archive for each in newer if each.covers(room, float(item.ref)))
-                    item.covered_by = sorted(set(map(archives.index, covering)))
+                    covering = [each for each in newer if each.covers(room, float(item.ref))]
+                    item.covered_by = sorted({archives.index(each.archive) for each in covering})
+                    if not item.is_partial:  # An edit or a quote may be in the file of another day.
+                        item.day_in = [archives.index(each.archive) for each in covering if each.same_day(export, name)]
                 yield item
 
     def _event(self, room: str, event: dict[str, Any], where: str) -> Iterator[Item]:

@@ -162,17 +162,21 @@ class SlackExport:
         return room in self._room_ids and self._span_s[0] <= time_s <= self._span_s[1]
 
     def shows_deletions(self, older: SlackExport, day: str) -> bool:
-        """Whether a message in this file of `older` was deleted if this export covers and lacks it.
+        """Whether a message in this file of `older` may have been deleted if this export covers and lacks it.
 
         The parts of an export that was split by conversation all list every conversation, but share none's messages.
         """
         if self._days_by_room.keys().isdisjoint(older._days_by_room):
             return False
-        own = self._days_by_room.get(older.room_of(day), {}).get(os.path.basename(day))
+        own = self.same_day(older, day)
         try:
             return own is None or type(self.archive.document(own)) is list
         except ValueError:
             return False
+
+    def same_day(self, older: SlackExport, day: str) -> str | None:
+        """Return this export's file for the conversation and day of a file of `older`."""
+        return self._days_by_room.get(older.room_of(day), {}).get(os.path.basename(day))
 
     @cached_property
     def _days_by_room(self) -> dict[str | None, dict[str, str]]:

@@ -43,7 +43,7 @@ from raftchat.import_export.model import (
     printable,
 )
 
-LAYOUT = 11
+LAYOUT = 12
 """Of the file. An import that another version began starts again."""
 UNREADABLE_MAX = 50_000
 """Records of one export. With more it is something else, and naming each would take long."""
@@ -60,11 +60,13 @@ CREATE TABLE IF NOT EXISTS messages (
 CREATE TABLE IF NOT EXISTS parents (source INTEGER, room TEXT, ref TEXT, PRIMARY KEY (source, room, ref));
 CREATE TABLE IF NOT EXISTS linked (source INTEGER, room TEXT, ref TEXT, PRIMARY KEY (source, room, ref));
 CREATE TABLE IF NOT EXISTS lacked (
-    source INTEGER, room TEXT, ref TEXT, archive INTEGER, PRIMARY KEY (source, room, ref, archive)
+    source INTEGER, room TEXT, ref TEXT, archive INTEGER, has_day INTEGER, PRIMARY KEY (source, room, ref, archive)
 );
 """
 _SAME_MESSAGE = "messages a JOIN messages b ON a.time_ms = b.time_ms AND a.user = b.user AND a.source != b.source"
 _ONE_MESSAGE = "WHERE source = ? AND room = ? AND ref = ?"
+_NO_DAY = "it has no file for that conversation and day"
+DAY_MS = 86_400_000
 
 T = TypeVar("T", bound=Item)
 Ref = tuple[int, str, str]
@@ -78,6 +80,8 @@ class Doubtful(NamedTuple):
     room: str
     ref: str
     where: str
+    doubt: str
+    """Why the later export may just be incomplete. Empty: the message was deleted."""
 
 
 class Shared(NamedTuple):
@@ -88,6 +92,8 @@ class Shared(NamedTuple):
     first_ms: int
     last_ms: int
     has_same_refs: bool
+    last_row: int
+    """The place of the last of them in the first export, as in `only_in`."""
 
 
 class Staging:
@@ -161,7 +167,8 @@ class Staging:
         row = *ref, message.time_ms, message.user, orjson.dumps(message)
         if self._db.execute("INSERT OR IGNORE INTO messages VALUES (?, ?, ?, ?, ?, ?)", row).rowcount:
             # Readers begin with the newest export, so no newer one has this message.
-            self._db.executemany("INSERT INTO lacked VALUES (?, ?, ?, ?)", ((*ref, one) for one in message.covered_by))
+            lacking = ((*ref, one, one in message.day_in) for one in message.covered_by)
+            self._db.executemany("INSERT INTO lacked VALUES (?, ?, ?, ?, ?)", lacking)
             return
         self._db.execute(f"DELETE FROM lacked {_ONE_MESSAGE} AND archive = ?", (*ref, message.archive))
         old = Message(**orjson.loads(self._db.execute(f"SELECT body FROM messages {_ONE_MESSAGE}", ref).fetchone()[0]))
@@ -231,9 +238,11 @@ class Staging:
 
     def lacked(self) -> list[Doubtful]:
         """Return the messages that an archive in their `covered_by` lacks."""
-        query = "SELECT DISTINCT source, room, ref, time_ms, user FROM lacked JOIN messages USING (source, room, ref)"
+        columns = "source, room, ref, time_ms, user, max(has_day)"
+        query = f"SELECT {columns} FROM lacked JOIN messages USING (source, room, ref) GROUP BY 1, 2, 3"
         return [
-            Doubtful(source, room, ref, _where(room, *rest)) for source, room, ref, *rest in self._db.execute(query)
+            Doubtful(source, room, ref, _where(room, time_ms, user), "" if has_day else _NO_DAY)
+            for source, room, ref, time_ms, user, has_day in self._db.execute(query)
         ]
 
     def leave_out(self, messages: Iterable[Doubtful]) -> None:
@@ -246,7 +255,7 @@ class Staging:
 
     def shared(self, source: int, other: int) -> list[Shared]:
         same = "total(a.ref = b.ref AND a.ref NOT LIKE 'line %') >= min(count(DISTINCT a.ref), count(DISTINCT b.ref))"
-        columns = f"a.room, b.room, min(a.time_ms), max(a.time_ms), {same}"
+        columns = f"a.room, b.room, min(a.time_ms), max(a.time_ms), {same}, max(a.rowid)"
         query = f"SELECT {columns} FROM {_SAME_MESSAGE} WHERE +a.source = ? AND +b.source = ? GROUP BY 1, 2"
         return [Shared(*row) for row in self._db.execute(query, (source, other))]
 
@@ -266,12 +275,22 @@ class Staging:
 
     def only_in(
         self, room: tuple[int, str], other: tuple[int, str], by: Literal["ref", "time_ms"]
-    ) -> Iterator[tuple[str, int, str]]:
-        """Yield `ref`, time and description of each message in `room` that `other` lacks, compared `by` that."""
+    ) -> Iterator[tuple[str, int, int, str]]:
+        """Yield `ref`, time, place and description of each message in `room` that `other` lacks, compared `by` that."""
         query = "SELECT {} FROM messages WHERE source = ? AND room = ?"
-        query = f"{query.format('ref, time_ms, user')} AND {by} NOT IN ({query.format(by)})"
-        for ref, time_ms, user in self._db.execute(query, (*room, *other)):
-            yield ref, time_ms, _where(room[1], time_ms, user)
+        query = f"{query.format('ref, time_ms, rowid, user')} AND {by} NOT IN ({query.format(by)})"
+        for ref, time_ms, row, user in self._db.execute(query, (*room, *other)):
+            yield ref, time_ms, row, _where(room[1], time_ms, user)
+
+    def days(self, source: int, room: str) -> set[int]:
+        """Return the days since 1970 on which a room has messages."""
+        query = f"SELECT DISTINCT time_ms / {DAY_MS} FROM messages WHERE source = ? AND room = ?"
+        return {day for (day,) in self._db.execute(query, (source, room))}
+
+    def ends_with_newest(self, source: int) -> bool:
+        """Whether no message of an export is newer than its last one."""
+        query = "SELECT time_ms, max(rowid) FROM messages WHERE source = ?"
+        return bool(self._db.execute(query, (source,)).fetchone()[0] == self.span_ms(source)[1])
 
     def refs(self, source: int) -> Iterator[str]:
         return (ref for (ref,) in self._db.execute("SELECT ref FROM messages WHERE source = ?", (source,)))

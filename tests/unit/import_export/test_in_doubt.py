@@ -1,5 +1,6 @@
 """Where exports are ambiguous, an import keeps people apart, rooms private and deleted messages out, or refuses."""
 
+import json
 import time
 
 import pytest
@@ -7,7 +8,7 @@ import pytest
 from raftchat.datadir.id_gap import SKIPPED_IDS
 from raftchat.import_export.gaps import Incomplete
 from raftchat.import_export.model import BadExport
-from tests.support.storage.exports import Outcome, imported, lines, said, slack, write_zip
+from tests.support.storage.exports import Outcome, exported, imported, lines, said, slack, write_zip
 from tests.unit.import_export.mattermost import bulk, channel, line, posted, team, user
 from tests.unit.import_export.outcomes import readable, reported, state_of
 
@@ -129,8 +130,8 @@ def own_export(folder, name, ids, **head):
     [
         pytest.param([1, 2, 3], [1, 3], {}, [1, 3], id="in between"),
         pytest.param([1, 2], [1, 3], {}, [1, 3], id="last of the older"),
-        pytest.param([1, 2, 3], [2], {"Covers": [0, 5]}, [2], id="at both ends"),
-        pytest.param([1, 2], [2, 3], {"Covers": [1, 5]}, [1, 2, 3], id="before --after"),
+        pytest.param([1, 2, 3], [2], {"Covers": [0, 5], "Messages": 1}, [2], id="at both ends"),
+        pytest.param([1, 2], [2, 3], {"Covers": [1, 5], "Messages": 2}, [1, 2, 3], id="before --after"),
         pytest.param([1, 2], [1, SKIPPED_IDS + 1], {}, [1, 2, SKIPPED_IDS + 1], id="lost by a restore"),
         pytest.param([1, 2, 4], [1, 3, 4], {}, [1, 2, 3, 4], id="neither is later"),
     ],
@@ -194,7 +195,15 @@ def test_slack_export_that_was_split_by_channel_loses_nothing(tmp_path):
     assert Outcome(tmp_path, part("one", 2, 3), part("two", 1, 4)).column("Message") == ["1", "2", "3", "4"]
 
 
-def test_deleted_only_message_of_a_slack_channel_stays_out(tmp_path):
+def decided(folder, sources, cause, choice):
+    """Return the imported texts, after the import was refused without a choice."""
+    with pytest.raises(BadExport, match=f"{cause}.* --maybe-deleted"):
+        imported(folder / "data", *sources)
+    return Outcome(folder, *sources, maybe_deleted=choice).column("Message")
+
+
+@pytest.mark.parametrize(("choice", "expected"), [("keep", ["1", "2", "3"]), ("drop", ["1", "3"])])
+def test_day_that_a_later_slack_export_lacks_needs_a_decision(tmp_path, choice, expected):
     rooms = [{"id": id, "name": name, "members": ["U1"]} for id, name in (("C1", "general"), ("C2", "quiet"))]
 
     def export(name, more):
@@ -202,7 +211,58 @@ def test_deleted_only_message_of_a_slack_channel_stays_out(tmp_path):
         return slack(folder, said(1, "1"), said(3, "3"), more={"channels.json": rooms, **more})
 
     old, new = export("old", {"quiet/2020-09-13.json": [said(2, "2")]}), export("new", {})
-    assert Outcome(tmp_path, old, new).column("Message") == ["1", "3"]
+    assert decided(tmp_path, (old, new), "no file for", choice) == expected
+
+
+def test_mattermost_export_that_may_be_cut_needs_a_decision(tmp_path):
+    """Mattermost writes posts in the order of their random IDs."""
+
+    def export(name, *times):
+        posts = (posted(at, str(at)) for at in times)
+        return bulk(tmp_path, team(), channel("harvest"), user("zoe"), *posts, name=name)
+
+    sources = export("old.jsonl", 5, 4, 1, 2), export("new.jsonl", 5, 1)
+    assert decided(tmp_path, sources, "cut", "keep") == ["1", "2", "5"]
+
+
+def test_day_that_an_earlier_import_may_have_lost_needs_a_decision(tmp_path):
+    day_s = 86_400
+    own = "jsonl", str(Outcome(tmp_path, slack(tmp_path, said(0, "1"), said(2 * day_s, "3"))).path)
+    (folder := tmp_path / "again").mkdir()
+    whole = slack(folder, said(0, "1"), said(day_s, "2"), said(2 * day_s, "3"))
+    assert decided(folder, (own, whole), "that day", "keep") == ["1", "2", "3"]
+
+
+def test_cut_export_is_incomplete_and_shows_no_deletion(tmp_path):
+    whole = Outcome(tmp_path, own_export(tmp_path, "first", [1, 2, 3])).path
+    cut = tmp_path / "cut.jsonl"
+    cut.write_text("".join(whole.read_text().splitlines(keepends=True)[:-2]))
+    with pytest.raises(Incomplete, match="1 part of an export"):
+        imported(tmp_path / "alone", ("jsonl", str(cut)), strict=True)
+    (folder := tmp_path / "both").mkdir()
+    assert Outcome(folder, ("jsonl", str(whole)), ("jsonl", str(cut))).column("Message") == ["1", "2", "3"]
+
+
+def test_export_with_an_unreadable_line_needs_a_decision(tmp_path):
+    values = HEAD, {"Account": "bob"}, {"Room": "general"}, post(1, "1"), post(2, "2", PostedAt="?"), post(3, "3")
+    sources = own_export(tmp_path, "old", [1, 2, 3]), jsonl(tmp_path, *values)
+    assert decided(tmp_path, sources, "unreadable", "keep") == ["1", "2", "3"]
+
+
+@pytest.mark.parametrize("reader", ["", "eve"])
+def test_later_export_of_one_reader_removes_no_account_and_no_message(tmp_path, reader):
+    people = {"Account": "bob"}, {"Account": "max"}, {"Account": "eve", "Role": "external"}
+    rooms = [
+        {"Room": name, "Kind": "private", "Members": [{"User": each} for each in members]}
+        for name, members in (("board", ["max"]), ("client", ["bob", "eve"]))
+    ]
+    posts = post(1, "1"), post(2, "2", "board", "max"), post(3, "3", "client"), post(4, "4"), post(5, "5", "client")
+    first = Outcome(tmp_path, jsonl(tmp_path, HEAD, *people, {"Room": "general"}, *rooms, *posts))
+    earlier = first.path.read_text().splitlines()[:-2]
+    old = jsonl(tmp_path, HEAD, *map(json.loads, earlier[1:]), name="old")
+    (folder := tmp_path / "both").mkdir()
+    out = Outcome(folder, old, ("jsonl", str(exported(tmp_path / "data", seen_by=reader))))
+    assert (readable(folder, out)["max"] >= {"1", "2"}, "3" in out.column("Message")) == (True, True)
 
 
 def test_older_slack_export_fills_a_day_that_is_unreadable_in_the_later_one(tmp_path):
