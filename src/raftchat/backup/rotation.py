@@ -11,17 +11,17 @@ import fcntl
 import os
 import re
 import shutil
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
-from raftchat._log import LogError
+from raftchat._log import Entry, LogError, LogReader
 from raftchat.backup.backup import backup as make_backup
-from raftchat.backup.copies import Copy
+from raftchat.backup.copies import NO_CANDIDATE, Copy
 from raftchat.backup.emptiness import is_empty
 from raftchat.backup.failed_entries import replayed
 from raftchat.backup.path_overlap import require_apart
-from raftchat.datadir import hard_state, identity
+from raftchat.datadir import hard_state, identity, incarnation
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.file_store import FileStore
 from raftchat.datadir.files import make_directory_durably, sync_directory
@@ -79,7 +79,7 @@ def is_set_back(new: Path) -> bool:
     if own is None or other is None:
         return False
     if own == other:  # A cluster that loses all its directories begins again under the same id.
-        return _last_index(new) < _commit_index(latest)
+        return _last_index(new) < _commit_index(latest) or (_diverge(new, latest) and not is_empty(str(latest)))
     # Only an empty directory begins in epoch 1. A restore or an import was somebody's decision.
     return own[1] == 1 and not is_empty(str(latest))
 
@@ -174,7 +174,50 @@ def _others(new: Path, name: re.Pattern[str]) -> list[Path]:
     """The backups that the new one may replace, newest first."""
     # The new one is not among them, so it stays even if the clock was set back. Backups of another cluster stay, too:
     # a single node that lost its directory begins an empty one, and must not rotate the real history away.
-    return _of_cluster(new.parent, name, _origins(new))
+    origins = _origins(new)
+    found = _of_cluster(new.parent, name, origins)
+    return [path for path in found if _origins(path)[0] != origins[0] or not _diverge(new, path)]
+
+
+def _diverge(one: Path, other: Path) -> bool:
+    """Whether two backups differ in the first committed entry that both still have. False if that cannot be read."""
+    if (own := _incarnation(one)) is not None and own == _incarnation(other):
+        return False  # They are of one directory, so no log has to be read.
+    try:
+        with _committed(one) as first_of_one, _committed(other) as first_of_other:
+            ours = first_of_one(1)
+            while ours and (theirs := first_of_other(ours.index)):
+                if theirs.index == ours.index:
+                    return (ours.term, ours.time_ms) != (theirs.term, theirs.time_ms)
+                ours = first_of_one(theirs.index)
+    except (OSError, StorageError, LogError, IndexError):
+        pass
+    return False
+
+
+@contextlib.contextmanager
+def _committed(backup: Path) -> Iterator[Callable[[int], Entry | None]]:
+    """Yield a function that finds the first committed entry from an index on. Compaction leaves gaps."""
+    copy = Copy(str(backup))
+    if (best := next(copy.candidates(), None)) is None:
+        raise StorageError(f"{backup}: {NO_CANDIDATE}")
+    last_index, segments = min(best.last_index, _commit_index(backup)), (*best.base, *best.tail)
+    with contextlib.closing(LogReader(copy.log_directory)) as reader:
+        for segment in segments:
+            reader.add_segment(segment.sequence, segment.base_index, segment.revision)
+
+        def first_from(index: int) -> Entry | None:
+            index = max(index, segments[0].base_index)
+            return next(iter(reader.entries(index, last_index, 1)), None) if index <= last_index else None
+
+        yield first_from
+
+
+def _incarnation(backup: Path) -> int | None:
+    try:
+        return incarnation.decode((backup / incarnation.FILE_NAME).read_bytes()).incarnation
+    except (OSError, ValueError):
+        return None
 
 
 def _of_cluster(folder: Path, name: re.Pattern[str], origins: list[tuple[str, int] | None]) -> list[Path]:

@@ -44,6 +44,7 @@ class DataDir:
         hard_state.create(str(path / "hard-state"))
         self.log = _log.Log(str(path / "log"), new_segment_id=new_segment_id, segment_size_bytes=segment_size_bytes)
         self.term = 3
+        self.began_ms = 1_700_000_000_000
         self.log_last_index = 0
         """When it was closed, as is `final_state`."""
         self.final_state = ChatState()
@@ -58,16 +59,16 @@ class DataDir:
             value = f'"User":"u","Message":"{text}"'.encode()
             meta = meta_of(key.encode(), room.encode(), value) if key is not None else b""
             record = _log.pack(KIND_POST, room.encode(), value, meta)
-            assert self.log.append(record, self.term, 1_700_000_000_000 + index) == (index, index)
+            assert self.log.append(record, self.term, self.began_ms + index) == (index, index)
             if meta:
-                self.keys.add(index, 1_700_000_000_000 + index, meta)
+                self.keys.add(index, self.began_ms + index, meta)
             self.posts.setdefault(room, {})[index] = text
         self.sync()
 
     def remove(self, room: str) -> None:
         index = self.log.last_index + 1
         record = _log.pack(KIND_REMOVE_ROOM, room.encode(), b"")
-        assert self.log.append(record, self.term, 1_700_000_000_000 + index) == (index, index)
+        assert self.log.append(record, self.term, self.began_ms + index) == (index, index)
         del self.posts[room]
         self.sync()
 
