@@ -86,7 +86,7 @@ class DeletedFileWatch:
             return
         if self._hard_state in missing or self._segments()[-1].path in missing:
             # Block the loop until the process ends, so that nothing more is written or acknowledged.
-            if (failure := self._restore_all(is_last_write=True)[0]) is not None:
+            if (failure := self._restore_all()[0]) is not None:
                 self._on_failed(failure)
             return
         for path in missing:
@@ -99,15 +99,15 @@ class DeletedFileWatch:
         """The error to exit with after `error`, which deleted files may have caused. Restores them first, because that
         is impossible once this process has ended. Blocks the event loop."""
         with contextlib.suppress(Exception):  # Do not mask the original error.
-            failure, _ = self._restore_all(is_last_write=True)
+            failure, _ = self._restore_all()
             if failure is not None and isinstance(error, OSError):
                 return failure
         return error
 
     def close(self) -> None:
-        """The last check before an orderly exit. Blocks the event loop."""
+        """The last check before an orderly exit, after the last write. Blocks the event loop."""
         with contextlib.suppress(OSError):
-            failure, is_whole = self._restore_all(is_last_write=False)
+            failure, is_whole = self._restore_all()
             if failure is not None and not is_whole:
                 self._on_failed(failure)
         if self._newest is not None:
@@ -203,11 +203,11 @@ class DeletedFileWatch:
         held = [self._newest, *self._tables.values()]
         return next((file.fileno() for file, _ in filter(None, held) if file and file.name == path), None)
 
-    def _restore_all(self, *, is_last_write: bool) -> tuple[NodeFailed | None, bool]:
+    def _restore_all(self) -> tuple[NodeFailed | None, bool]:
         """Restore all missing files for the next start. Returns the failure to report (None if nothing was missing) and
         whether all were restored. Raises OSError.
 
-        `is_last_write`: the process ends at once, so the restored files lack no vote and no acknowledged entry."""
+        The process must write nothing afterwards, or the restored files could lack a vote or an acknowledged entry."""
         live = self._segments()
         missing, before = self._find_missing(live), list[str]()
         while len(missing) > len(before):
@@ -229,7 +229,7 @@ class DeletedFileWatch:
                 lost.append(f"{path}: {error.strerror}")
                 with contextlib.suppress(OSError):  # Leave no empty directory, so that a moved one can be moved back.
                     os.rmdir(os.path.dirname(path))
-        if is_last_write and not lost and self._hard_state in missing:
+        if not lost and self._hard_state in missing:
             with contextlib.suppress(OSError):  # The next start then takes the directory for a copy, which is safe.
                 incarnation.adopt_hard_state(self._data_dir)
         return self._failure(missing, lost), not lost

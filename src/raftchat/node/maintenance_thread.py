@@ -371,6 +371,9 @@ class MaintenanceThread:
         for thread in (self._thread, self._indexer):
             if thread.is_alive():
                 await self._loop.run_in_executor(None, thread.join)
+
+    def restore_deleted_files(self) -> None:
+        """See `DeletedFileWatch.close`. Call this after `close`, once the log and the hard state are written."""
         self._deleted_files.close()
 
     def explained(self, error: Exception) -> Exception:

@@ -522,6 +522,7 @@ class RaftProcess:
         self._driver.stopping = True
         await self._maintenance.close()
         self._disk.close()
+        self._maintenance.restore_deleted_files()
         if self._is_unused():  # A post may have been waiting for its turn.
             discard_log(self._child.data_dir)
             join(self._child.data_dir, former)
@@ -659,6 +660,7 @@ class RaftProcess:
         self._disk.close()
         last = self._raft.hard_state
         self._opened.hard_state_file.write(last.term, last.vote, last.commit)
+        self._maintenance.restore_deleted_files()
         await self._peers.close()
         self._stopped.set()
 

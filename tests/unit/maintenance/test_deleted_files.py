@@ -111,11 +111,15 @@ def test_what_is_written_to_comes_back_and_the_node_ends(node: DataDir, name: st
     assert everything(node) == before
 
 
-def test_a_restored_hard_state_does_not_make_the_directory_a_copy(node: DataDir) -> None:
+@pytest.mark.parametrize("is_stopping", [False, True])
+def test_a_restored_hard_state_does_not_make_the_directory_a_copy(node: DataDir, is_stopping: bool) -> None:
     before = incarnation.begin(str(node.path), incarnation.NOT_RECOVERING)
     held = OsFile(str(node.path / "hard-state"))
     (node.path / "hard-state").unlink()
-    check(node)
+    if is_stopping:
+        DeletedFileWatch(str(node.path), node.log.segments, lambda error: None, pause=lambda seconds: None).close()
+    else:
+        check(node)
     held.close()
     assert incarnation.resume(str(node.path)).incarnation == before.incarnation
 
