@@ -126,6 +126,7 @@ test("what goes by a policy that was tried in a dialog that is closed by then is
   const going = answered();
   const { settings, ask } = await opened({ tryPolicy: going.call });
   settings.policy.save();
+  await settled();
   assert.equal(going.calls.length, 1);
   settings.dialog.close();
   await going.answer({ Messages: 0, Bytes: 0, Rooms: [], Truncated: false });

@@ -115,15 +115,30 @@ test("what is asked of a node about a room", async () => {
     return [`${method} ${url.pathname}${url.search}${body ? ` ${body}` : ""}`, await done];
   };
   assert.deepEqual(await asked(() => retentionCalls(chat, () => "a b").policy(), 200, POLICY), ["GET /rooms/a%20b/retention", POLICY]);
-  assert.equal((await asked(() => api.tryPolicy({ MaxAge: "1d" }), 200, {}))[0], 'PUT /rooms/r/retention?dry_run=true {"MaxAge":"1d"}');
-  assert.equal((await asked(() => api.setPolicy({}), 200, {}))[0], "PUT /rooms/r/retention {}");
   assert.deepEqual(await asked(() => api.removePolicy(), 204), ["DELETE /rooms/r/retention", null]);
   assert.deepEqual(await asked(() => chat.deleteRoom("r"), 204), ["DELETE /rooms/r", null]);
   assert.deepEqual(await asked(() => roomFacts(chat, "r"), 200, [PUBLIC]), ["GET /rooms?details=true&prefix=r&limit=1", PUBLIC]);
   assert.deepEqual(await asked(() => roomFacts(chat, "r", { all: true }), 200, [{ Name: "r2" }]), ["GET /rooms?details=true&prefix=r&limit=1&all=true", null]);
   const opened = await asked(() => chat.setPrivate("r", false), 200, { Name: "r", Private: false });
   assert.equal(opened[0], 'PUT /rooms/r {"Private":false}');
-  assert.equal((await asked(() => retentionCalls(chat).tryPolicy({}), 200, {}))[0], "PUT /retention?dry_run=true {}");
+});
+
+test("a change of retention is sent with the other limits as they are stored now", async () => {
+  const world = new World();
+  const chat = new RaftChat({ nodes: ["http://n1:1"], io: world.io });
+  const sent = async (done) => {
+    await world.settle();
+    assert.equal(world.request.method ?? "GET", "GET");
+    world.request.answer(200, { MaxAge: 60, MaxMessages: 5, MaxBytes: 9 });
+    await world.settle();
+    const { method, url, body } = world.request;
+    world.request.answer(200, {});
+    await done;
+    return `${method} ${url.pathname}${url.search} ${body}`;
+  };
+  const [change, whole] = [{ MaxMessages: 7, MaxBytes: null }, '{"MaxAge":60,"MaxMessages":7,"MaxBytes":null}'];
+  assert.equal(await sent(retentionCalls(chat, () => "r").setPolicy(change)), `PUT /rooms/r/retention ${whole}`);
+  assert.equal(await sent(retentionCalls(chat).tryPolicy(change)), `PUT /retention?dry_run=true ${whole}`);
 });
 
 test("what a policy would delete, in words", () => {

@@ -42,11 +42,17 @@ export async function roomFacts(chat, room, { all = false } = {}) {
   return rooms[0]?.Name === room ? rooms[0] : null;
 }
 
+/**
+ * Sends a change with the other limits as they are now, because a node of 0.6.0 removes those that are left out.
+ * @param {Chat} chat @param {object} change @param {{ room?: string, dryRun?: boolean }} options
+ */
+const changeRetention = async (chat, change, options) => chat.setRetention({ ...(await chat.retention(options)), ...change }, options);
+
 /** What a `PolicyForm` calls. @param {Chat} chat @param {() => string | undefined} room undefined: the cluster's. */
 export const retentionCalls = (chat, room = () => undefined) => ({
   policy: () => chat.retention({ room: room() }),
-  tryPolicy: (/** @type {object} */ policy) => chat.setRetention(policy, { room: room(), dryRun: true }),
-  setPolicy: (/** @type {object} */ policy) => chat.setRetention(policy, { room: room() }),
+  tryPolicy: (/** @type {object} */ policy) => changeRetention(chat, policy, { room: room(), dryRun: true }),
+  setPolicy: (/** @type {object} */ policy) => changeRetention(chat, policy, { room: room() }),
   tryRemoval: () => chat.deleteRetention({ room: room(), dryRun: true }),
   removePolicy: () => chat.deleteRetention({ room: room() }),
 });
