@@ -55,6 +55,8 @@ class RetentionChange(NamedTuple):
     """Only if the cluster has never had one (flags at bootstrap)."""
     keep: Sequence[str] = ()
     """The limits that stay as they are stored."""
+    keeps_pause: bool = False
+    """No administrator has confirmed the policy, so it does not resume retention."""
 
 
 class MessageChange(NamedTuple):
@@ -135,10 +137,12 @@ def remove_room(key: bytes, if_last_id: int | None = None) -> Command:
     return Command(KIND_REMOVE_ROOM, key, b"" if if_last_id is None else orjson.dumps({"IfLastID": if_last_id}))
 
 
-def set_retention(key: bytes, policy: Policy | None, *, if_unset: bool = False, keep: Sequence[str] = ()) -> Command:
+def set_retention(
+    key: bytes, policy: Policy | None, *, if_unset: bool = False, keep: Sequence[str] = (), keeps_pause: bool = False
+) -> Command:
     """Set or remove (None) a room's policy, or the cluster's if `key` is empty. `if_unset` is for the cluster only.
 
-    `keep`: the names of the limits that stay as they are stored. It needs `KEEP_LEVEL`.
+    `keep`: the names of the limits that stay as they are stored. It and `keeps_pause` need `KEEP_LEVEL`.
     """
     assert not (key and if_unset)
     if policy is None:
@@ -150,6 +154,8 @@ def set_retention(key: bytes, policy: Policy | None, *, if_unset: bool = False, 
         value["ByOwner"] = True
     if keep:
         value["Keep"] = list(keep)
+    if keeps_pause:
+        value["KeepPause"] = True
     return Command(KIND_RETENTION, key, orjson.dumps(value))
 
 
@@ -193,7 +199,9 @@ def parse_retention(key: bytes, value: bytes) -> RetentionChange:
         raise ValueError("ByOwner must be true or false, and is only for a room's policy")
     if not set(keep := convert(given.pop("Keep", []), list[str])) <= set(limit_names(cluster=not key)):
         raise ValueError("Keep must name limits of this policy")
-    return RetentionChange(replace(Policy.from_json(given, cluster=not key), by_owner=by_owner), if_unset, keep)
+    keeps_pause = convert(given.pop("KeepPause", False), bool)
+    policy = replace(Policy.from_json(given, cluster=not key), by_owner=by_owner)
+    return RetentionChange(policy, if_unset, keep, keeps_pause)
 
 
 def _object(value: bytes) -> dict[str, Any]:

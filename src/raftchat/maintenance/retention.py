@@ -16,7 +16,7 @@ from math import inf
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.commands import Command, set_retention
 from raftchat.chat.retention import retention
-from raftchat.chat.retention.policy import Policy
+from raftchat.chat.retention.policy import KEEP_LEVEL, Policy
 from raftchat.chat.retention.retention_clock import Doubt
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
@@ -169,11 +169,13 @@ class Retention:
 
     def _commands(self, state: ChatState) -> tuple[list[Command], bool]:
         policies = state.policies
-        if policies.are_paused:
+        if policies.are_paused and state.level < KEEP_LEVEL:
             return [], False
         if (changed := self._changed_policy(state)) is not None:
             log.info("Changing the retention policy by the options", extra={"policy": changed.to_json(cluster=True)})
-            return [set_retention(b"", changed)], True
+            return [set_retention(b"", changed, keeps_pause=policies.are_paused)], True
+        if policies.are_paused:
+            return [], False
         initial = initial_policy(self._config)
         if initial is not None and not policies.cluster_was_set and self._is_new(state):
             log.info("Setting the cluster's first retention policy", extra={"policy": initial.to_json(cluster=True)})

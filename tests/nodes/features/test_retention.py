@@ -18,6 +18,7 @@ import httpx2
 import pytest
 
 from bench import history
+from raftchat.backup.failed_entries import state_in
 from tests.nodes.features.history_removal import HISTORY_MIB, RATE_PER_S, disk, drop_history_under_posts, grow
 from tests.nodes.retention_kit import (
     Rooms,
@@ -238,3 +239,41 @@ def test_restart_follows_a_changed_limit_unless_that_removes_messages(new_cluste
     node.stop()
     refused = run_command([*node.command, "--max-messages", "1"], cwd=node.directory, timeout=30)
     assert (refused.returncode, "the new --max-messages would remove 2 messages" in refused.stderr) == (3, True)
+
+
+def test_first_start_after_a_restore_follows_a_changed_limit(new_cluster: Callable[..., Cluster]) -> None:
+    node = new_cluster(1, "--max-messages", "2").start()[1]
+    wait_for("the first policy", lambda: node.get("/retention").json()["MaxMessages"] == 2)
+    node.stop()
+    former = node.data_dir.rename(node.directory / "former")
+    peer_url = node.command[node.command.index("--cluster") + 1]
+    restore = ["restore", str(former), "--data-dir", str(node.data_dir), "--cluster", peer_url]
+    assert run_command([*raft_chat(), *restore], cwd=node.directory, timeout=60).returncode == 0
+    node.set_option("--max-messages", "1")
+    node.start()
+    node.wait_ready()
+    wait_for("the new limit", lambda: node.get("/retention").json()["MaxMessages"] == 1)
+    node.stop()
+    assert state_in(str(node.data_dir)).policies.are_paused
+
+
+@pytest.mark.parametrize("is_set_by_hand", [False, True])
+def test_upgrade_raises_a_limit_to_the_option_that_was_ignored(
+    new_cluster: Callable[..., Cluster], is_set_by_hand: bool
+) -> None:
+    node = new_cluster(1, "--max-messages", "2").start()[1]
+    wait_for("the first policy", lambda: node.get("/retention").json()["MaxMessages"] == 2)
+    if is_set_by_hand:
+        put(node, "/retention", {"MaxMessages": 2})
+    node.stop()
+    # As 0.6.0 leaves a directory after a restart with another value.
+    (node.data_dir / "options.toml").write_text('max-messages = "1000"\n')
+    (node.data_dir / "last-run").unlink()
+    node.set_option("--max-messages", "1000")
+    node.start()
+    node.wait_ready()
+    ids = [node.must_post("general", text) for text in "abc"]
+    if is_set_by_hand:
+        wait_for("the removal", lambda: len(node.texts("general")) < len(ids))
+    else:
+        wait_for("the new limit", lambda: node.get("/retention").json()["MaxMessages"] == 1000)

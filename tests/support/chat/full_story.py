@@ -285,7 +285,9 @@ class FullStory(Story):
             set_marks([mark, mark._replace(room=pick(ROOMS).decode(), notify=pick(NOTIFY))]),
             *[set_marks([mark._replace(account=self._one_of([*people, 1]), added_by=mark.account)])] * (level > 3),
             commands.set_retention(key, policy, keep=pick(((), ("MaxAge", "MaxFileBytes"))) * (level >= 7)),
-            commands.set_retention(b"", Policy(max_rooms=3, max_file_bytes=25), if_unset=pick((True, False))),
+            commands.set_retention(
+                b"", Policy(max_rooms=3, max_file_bytes=25), if_unset=pick((True, False)), keeps_pause=level >= 7
+            ),
             files.note_upload(attachment(pick("123") * 64, TEXT, 10), DAY_MS),
             orphans.forget_orphans(self.state.applied_time_ms + DAY_MS),
             ChangeSettings(pick((None, "", "ü")), pick((None, False)), pick(MAYBE)).command(key),

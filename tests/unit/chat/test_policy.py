@@ -169,11 +169,11 @@ def test_policies_survive_json_and_the_log(policy, if_unset):
     assert Policy.from_json(policy.to_json(cluster=True), cluster=True) == policy
     command = set_retention(b"", policy, if_unset=if_unset)
     assert (command.kind, command.key) == (KIND_RETENTION, b"")
-    assert parse_retention(b"", command.value) == (policy, if_unset, [])
+    assert parse_retention(b"", command.value) == (policy, if_unset, [], False)
     own = Policy(max_age_ms=policy.max_age_ms, max_messages=policy.max_messages, max_bytes=policy.max_bytes)
-    assert parse_retention(b"a", set_retention(b"a", policy).value) == (own, False, [])
+    assert parse_retention(b"a", set_retention(b"a", policy).value) == (own, False, [], False)
     owners = replace(own, by_owner=True)
-    assert parse_retention(b"a", set_retention(b"a", owners).value) == (owners, False, [])
+    assert parse_retention(b"a", set_retention(b"a", owners).value) == (owners, False, [], False)
     with pytest.raises(ValueError, match="ByOwner"):
         parse_retention(b"", set_retention(b"a", owners).value)
-    assert parse_retention(b"a", set_retention(b"a", None).value) == (None, False, ())
+    assert parse_retention(b"a", set_retention(b"a", None).value) == (None, False, (), False)

@@ -56,7 +56,7 @@ class Policies(Part):
 
     @command(KIND_RETENTION)
     def _set(self, state: ChatState, entry: Entry) -> None:
-        policy, if_unset, keep = parse_retention(entry.key, entry.value)
+        policy, if_unset, keep, keeps_pause = parse_retention(entry.key, entry.value)
         if if_unset and self.cluster_was_set:
             return
         keeps_a_limit = Policy().keeping(self.cluster, keep).removes_messages
@@ -64,7 +64,7 @@ class Policies(Part):
             policy = policy.keeping(self.rooms.get(entry.key) if entry.key else self.cluster, keep)
         if not entry.key:
             self.cluster, self.cluster_was_set = policy, True
-            if not keeps_a_limit:  # Nobody has confirmed that one.
+            if not (keeps_a_limit or keeps_pause):  # Nobody has confirmed that one.
                 self._resume(state)
         elif policy is not None:
             self.rooms[entry.key] = policy
