@@ -1,7 +1,8 @@
 """Closes a team unless somebody has opened it on purpose. `team.py` has the setting itself.
 
 From feature level 7 on, the entry that makes the first administrator closes the team, and disables the accounts that
-have registered themselves until then. The entry that raises the level closes an older team that never chose.
+have registered themselves until then, unless the team was opened for them. The entry that raises the level closes an
+older team that never chose.
 """
 
 from __future__ import annotations
@@ -60,7 +61,7 @@ class Openness(Part):
         self.opened = False
         """Somebody has opened the team on purpose. Always false below `CLOSING_LEVEL`: ask `is_opened`."""
         self.uninvited: set[int] = set()
-        """The accounts that have registered themselves while there was no administrator."""
+        """The accounts that have registered themselves while there was no administrator, and nobody opened the team."""
         self._opened_earlier: bool | None = None
         """Caches `_was_opened` for `is_opened`. It is in no snapshot, so no command may depend on it."""
 
@@ -83,13 +84,15 @@ class Openness(Part):
     def _note_choice(self, state: ChatState, chosen: OpennessChosen) -> None:
         self._opened_earlier = None
         if state.level >= CLOSING_LEVEL:
+            if not chosen.closed:
+                self.uninvited.clear()
             self.opened = not chosen.closed
             self._end_setup(state, chosen.entry)
 
     @on(AccountCreated)
     def _note_uninvited(self, state: ChatState, created: AccountCreated) -> None:
         entry = created.entry
-        is_early = state.level >= CLOSING_LEVEL and not state.accounts.admins
+        is_early = state.level >= CLOSING_LEVEL and not (state.accounts.admins or self.opened)
         if is_early and entry.kind == KIND_ACCOUNT and AccountAct.parse(entry).by is None:
             self.uninvited.add(entry.index)
 

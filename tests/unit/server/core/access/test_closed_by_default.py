@@ -158,6 +158,23 @@ class TestSetup:
         assert ["disabled: eve." in each for each in chat.notices(ada)] == [True] * is_closed
         assert not chat.state.due_notices
 
+    @pytest.mark.parametrize("way", ["new account", "existing account", "closed before"])
+    def test_closing_keeps_the_accounts_of_a_team_that_was_opened_on_purpose(self, new_chat, way):
+        chat = new_chat()
+        assert register(chat.worker, "bob").status_code == 201
+        chat.commit(set_closed(ROOT, closed=False))
+        for name in ("ada", "eve"):
+            assert register(chat.worker, name).status_code == 201
+        if way == "closed before":
+            chat.commit(set_closed(ROOT, closed=True))
+        if way == "new account":
+            assert register(chat.worker, "zoe", Setup=CODE, Closed=True).status_code == 201
+        else:
+            wish, ada = {"Setup": CODE, "Closed": True}, bearer(login(chat.worker, "ada"))
+            assert chat.client.post("/team/setup", json=wish, headers=ada).status_code == 204
+        assert chat.guest(PROXY) == REFUSED
+        assert [each.name for each in chat.state.accounts.by_id.values() if each.disabled] == []
+
     def test_a_guests_refusal_names_the_command_that_opens_the_team(self, new_chat):
         chat = new_chat()
         chat.commit(ADA)
