@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
+from raftchat.chat.accounts.logins import is_suspended
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -170,13 +171,14 @@ class Push(Part):
         return self._by_url.get(url)
 
     def of_administrators(self, state: ChatState, now_ms: float) -> list[Device]:
-        """List the administrators' devices whose logins have not ended. There are none while pushes are off."""
+        """List the administrators' devices whose logins still work. There are none while pushes are off."""
         return [
             device
             for account, devices in self.of.items()
             if self.is_on and state.accounts.by_id[account].is_admin
             for device in devices
             if self.is_live(state, device, now_ms)
+            and not is_suspended(state, state.accounts.by_id[account].sessions[device.session])
         ]
 
     def is_live(self, state: ChatState, device: Device, time_ms: float) -> bool:

@@ -24,8 +24,11 @@ def has_password_login(services: Services, account: Account) -> bool:
 def is_upheld(services: Services, account: Account) -> bool:
     """Whether the account has a way in by password, or a login that the provider of single sign-on still upholds.
 
-    Without either, the person may have left the company, so mails must tell them nothing more of the chat.
+    Without either, or after a lapse, the person may have left the company, so mails must tell them nothing more of the
+    chat.
     """
+    if account.id in services.replica.state.lapses.lapsed:
+        return False
     now_ms, identity = services.replica.log_time_ms, services.replica.state.sign_on.identities.get(account.id)
     logins = (account.sessions.get(id) for id in (identity.logins if identity else ()))
     return has_password_login(services, account) or any(each and each.expires_ms > now_ms for each in logins)

@@ -15,6 +15,7 @@ from typing import NamedTuple
 import orjson
 
 from raftchat.chat.accounts.accounts import Account
+from raftchat.chat.accounts.logins import is_suspended
 from raftchat.chat.attention import rule
 from raftchat.chat.attention.push import Device
 from raftchat.chat.attention.rule import Fields, Reason
@@ -230,7 +231,7 @@ class Backlog:
         if account is None or fields is None or waiting.time_ms + TTL_S * 1000 < now_ms:
             return None
         session = account.sessions.get(device.session)
-        if session is None or not self._services.visibility.sees(session, waiting.key):
+        if session is None or is_suspended(state, session) or not self._services.visibility.sees(session, waiting.key):
             return None
         if waiting.is_call and not self._is_called(account, waiting.key, fields):
             return None

@@ -7,6 +7,7 @@ from urllib.parse import urlsplit
 import pytest
 
 from raftchat.chat.accounts.account_commands import Role, register
+from raftchat.chat.accounts.lapses import Lapse
 from raftchat.chat.accounts.sign_on import Import
 from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.attention.quiet import SetQuiet
@@ -120,6 +121,16 @@ def test_person_whose_single_sign_on_has_ended_learns_only_the_number_of_message
     mail = mailed.server.take("ann@example.org")
     assert mail.subject == "raft-chat: 1 unread message"
     assert [word for word in ("secret", "merger", "zoe") if word in mail.text + mail.html] == []
+
+
+def test_person_whose_single_sign_on_has_lapsed_gets_no_text_in_spite_of_a_password(mailed: Mailed):
+    yan = mailed.account("yan")
+    mailed.state.lapses.vouched_ms[yan] = 1
+    mailed.commit(Lapse(yan, 1).command())
+    mailed.write(mailed.zoe, "@yan the secret", "merger")
+    mailed.wait(DELAY_S)
+    mail = mailed.server.take(YAN)
+    assert [word for word in ("secret", "merger", "zoe") if word in mail.subject + mail.text + mail.html] == []
 
 
 def test_link_unsubscribes_by_post_but_not_when_a_scanner_opens_it(mailed: Mailed):

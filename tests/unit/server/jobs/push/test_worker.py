@@ -11,6 +11,7 @@ from functools import partial
 import pytest
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
+from raftchat.chat.accounts.lapses import Lapse
 from raftchat.chat.accounts.sign_on import Identity
 from raftchat.chat.addresses import allow_list, is_allowed, target_of
 from raftchat.chat.attention.push import SERVICES, SetPolicy
@@ -486,3 +487,18 @@ def test_keyword_in_a_room_that_one_has_left_is_not_pushed(away: Away) -> None:
     away.ask("PUT", "/me/settings", away.yan, {"Keywords": ["outage"]})
     away.write(away.zoe, "an outage", "b")
     assert away.texts_until_last() == []
+
+
+def test_device_of_a_suspended_api_token_gets_no_push_until_the_token_works_again(away: Away):
+    away.commit(raise_level(FEATURE_LEVEL))
+    yan = away.account("yan")
+    of_token = away.subscribe(away.ask("POST", "/me/tokens", away.yan, {}).json()["Token"], away.other)
+    away.state.lapses.vouched_ms[yan] = 1
+    away.commit(Lapse(yan, 1).command())
+    away.write(away.zoe, "@yan a secret")
+    assert away.texts_until_last() == ["@yan a secret"], "a login has its pushes for as long as it can read"
+    wait_for("nothing waits", lambda: not any(queue.messages for each in BACKLOGS for queue in each.queues.values()))
+    away.worker.call(lambda: away.state.lapses.note_vouched(away.state, yan, 2))
+    away.write(away.zoe, "@yan welcome back")
+    wait_for("the push", lambda: "@yan welcome back" in of_token.texts)
+    assert of_token.texts == ["@yan welcome back"]
