@@ -195,6 +195,22 @@ def test_a_login_that_ends_loses_neither_draft_nor_what_was_to_be_sent(page: Pag
     assert node.texts("general", limit=10) == ["one", "two"]
 
 
+def test_a_revoked_login_hides_the_open_private_rooms_draft_until_its_owner_returns(page: Page, node: Node) -> None:
+    register(node, "Ada")
+    token = token_of(node, "Ada")
+    ask(node, token, "PUT", "/rooms/board", {"Private": True})
+    log_in(page, node, "Ada")
+    open_room(page, "board")
+    page.fill("#message", "a secret")
+    httpx2.delete(f"{node.url}/me/sessions", headers={"Authorization": f"Bearer {token}"}, verify=NO_TLS)
+    expect(page.locator("#login-note")).to_contain_text("Your text is saved")
+    expect(page.locator("#message")).to_be_hidden()
+    log_in(page, node, "Ada")
+    open_room(page, "board")
+    expect(page.locator("#message")).to_be_visible()
+    expect(page.locator("#message")).to_have_value("a secret")
+
+
 @pytest.mark.sampled(group="medium")
 def test_a_logout_erases_drafts_files_and_unsent_messages_of_all_tabs(page: Page, node: Node) -> None:
     register(node, "Ada")

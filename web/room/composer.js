@@ -65,7 +65,7 @@ export class Composer {
   #owner = 0;
   #room = "";
   #isInInbox = false;
-  #wasStored = false; // it began with something that was written earlier
+  #wasStored = false; // it has something that was written before it opened, or before the user changed
   #draft = "";
   #reply = null; // { replyTo, thread }: what the draft answers
   #isShared = false; // a thread's reply also goes to the room
@@ -239,6 +239,8 @@ export class Composer {
       this.#timeline.on(() => this.#timeline.thread && this.#timeline.quotes.want(this.#timeline.thread)),
       this.#timeline.on(() => this.#reply && draw()),
       this.#store.on("owner", follow),
+      // A login may be revoked because somebody else has this device.
+      this.#store.on("account", () => (this.#wasStored = this.#isFilled)),
       this.#store.on("page", follow),
       this.#store.on("rooms", soon(draw)),
       this.#store.on("uploads", soon(draw)),
@@ -275,7 +277,7 @@ export class Composer {
     this.#room = this.#timeline.room;
     this.#stored = new StoredDraft(this.#owner, this.#place);
     ({ text: this.#draft, reply: this.#reply, edit: this.#edit } = this.#stored.known);
-    this.#wasStored = Boolean(this.#draft || this.#edit || !this.tray.isEmpty);
+    this.#wasStored = this.#isFilled;
     this.#showText();
   }
 
@@ -433,6 +435,10 @@ export class Composer {
         <button type="button" aria-label=${t("Cancel reply")} aria-keyshortcuts="Escape" title=${t("Esc")}
           @click=${() => this.#setReply(null)}>${t("Cancel")}</button>
       </p>`;
+  }
+
+  get #isFilled() {
+    return Boolean(this.#draft || this.#edit || !this.tray.isEmpty);
   }
 
   // An edit that was begun stays in sight, so that its text is not lost.
