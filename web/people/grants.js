@@ -11,6 +11,7 @@ import { html, keyed } from "../ui/render.js";
 
 const ABOUT = t("Revoke anything that an intruder or a former member could still use. For a bot that you still need, create new tokens instead, and check its request URLs.");
 const ABOUT_SUSPENDED = t("A password reset suspended these, because an intruder could have set them up. Confirm the ones that you recognize, and revoke the others.");
+const UNSUSPENDED = t("An intruder may still get in: a password reset suspends nothing until all servers are upgraded.");
 const UNLISTED = t("The tokens and invites that this account created could not be listed, and may still work.");
 const REVOKED = new Map([
   ["account", t("The account is disabled. Check the access that it has given, too.")],
@@ -57,13 +58,13 @@ export async function showGrants(app, user, change = "", before = []) {
   const all = new Map(now.map((grant) => [grant.ID, grant]));
   for (const grant of before) if (!all.has(grant.ID)) all.set(grant.ID, grant);
   const left = [...all.values()].filter(({ StoppedBy }) => !(/** @type {string[]} */ (StoppedBy).includes(change)));
-  if (!change || left.length) (dialog ??= new GrantsDialog(app)).show(user, left, Boolean(change));
+  if (!change || left.length) (dialog ??= new GrantsDialog(app)).show(user, left, change);
 }
 
 class GrantsDialog {
   #app;
   #user = "";
-  #isLeft = false;
+  #change = "";
   /** @type {Grant[]} */
   #grants = [];
   /** @type {Dialog} */
@@ -76,9 +77,9 @@ class GrantsDialog {
     app.store.on("account", () => app.store.account || this.#dialog.close());
   }
 
-  /** @param {string | undefined} user @param {Grant[]} grants @param {boolean} isLeft */
-  show(user, grants, isLeft) {
-    [this.#user, this.#grants, this.#isLeft] = [user ?? "", grants, isLeft];
+  /** @param {string | undefined} user @param {Grant[]} grants @param {string} change What has left these, if anything. */
+  show(user, grants, change) {
+    [this.#user, this.#grants, this.#change] = [user ?? "", grants, change];
     this.#form.reset();
     this.#dialog.show();
   }
@@ -141,10 +142,11 @@ class GrantsDialog {
   #view() {
     const [suspended, grants] = [this.#grants.filter((each) => each.Suspended), this.#grants.filter((each) => !each.Suspended)];
     const secrets = grants.filter(({ Kind, Orphaned }) => Kind !== "account" && !Orphaned);
-    const about = grants.length ? sentences((this.#isLeft || suspended.length > 0) && /* Translators: Said of the tokens and invites below. */ t("These still work."), ABOUT) : t("There are no tokens or invites.");
+    const about = grants.length ? sentences((this.#change !== "" || suspended.length > 0) && /* Translators: Said of the tokens and invites below. */ t("These still work."), ABOUT) : t("There are no tokens or invites.");
     const title = this.#user ? tx("Tokens and invites created by {user}", { user: html`<bdi>${this.#user}</bdi>` }) : t("Tokens and invites you created");
     return html`${this.#dialog.heading(title)}
       <div class="form">
+        ${this.#change === "reset" && secrets.length > 0 && html`<p class="status-line bad" role="alert">${UNSUSPENDED}</p>`}
         ${suspended.length > 0 && this.#suspendedView(suspended)}
         ${(grants.length > 0 || !suspended.length) && html`<p class="help" id=${suspended.length ? null : "grants-about"}>${about}</p>`}
         ${this.#form.status()}

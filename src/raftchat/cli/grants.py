@@ -68,6 +68,9 @@ def reported(
     orphans = [grant for grant in left if grant.get("Orphaned")]
     _show("Without a maker (`raft-chat user revoke ID` ends one):", orphans)
     if secrets := [grant for grant in left if grant["Kind"] != "account" and not grant.get("Orphaned")]:
+        if change == "reset":  # From feature level 7 on, a reset leaves none of these.
+            output.echo("A thief may still get in: a reset suspends nothing until all nodes are upgraded.", err=True)
+            output.echo("Revoke what you do not trust, or reset once more after the upgrade.", err=True)
         _show("Still working:", secrets)
         output.echo("Programs may depend on these. To end them:", err=True)
         output.echo(f"  raft-chat user revoke {shlex.join(str(grant['ID']) for grant in secrets)}", err=True)

@@ -255,8 +255,8 @@ async def _set_role(services: Services, request: Request) -> Response:
     "Set the password of an account",
     answers=api.COMMITTED,
     errors=(*_ACT_ERRORS, 413, 415, 422),
-    description=f"{api.ADMINISTRATORS} All its sessions end, and its other grants are suspended. {_GRANTS}"
-    f" {_NEEDS_LOGIN}",
+    description=f"{api.ADMINISTRATORS} All its sessions end. From feature level 7 on, its other grants are suspended."
+    f" {_GRANTS} {_NEEDS_LOGIN}",
     body=api.json_body(Password),
 )
 async def _reset_password(services: Services, request: Request) -> Response:

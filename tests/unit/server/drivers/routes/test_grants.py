@@ -169,6 +169,7 @@ def test_reset_command_lists_what_it_suspends_and_confirm_resumes_it(team: Team,
     told = team.cli("user", "reset", "ann", "--password-file", str(tmp_path / "new")).stderr
     assert "Outgoing hook in quiet" in told.partition("The reset suspends")[2]
     assert "Still working" not in told
+    assert "A thief may" not in told
     lines = team.cli("user", "grants", "ann").stdout.splitlines()
     team.cli("user", "confirm", *(line.split()[0] for line in lines if line.endswith("(to be confirmed)")))
     assert working() == OF_PERSON
@@ -298,6 +299,7 @@ def test_reset_command_prints_the_line_that_ends_the_rest(team: Team, tmp_path: 
     result = team.cli("user", "reset", "ann", "--password-file", str(tmp_path / "new"))
     assert result.stdout == "ann has another password.\n"
     assert "API token of root" in result.stderr.partition("Still working")[0]
+    assert "A thief may still get in" in result.stderr
     team.cli(*result.stderr.splitlines()[-1].split()[1:])
     assert working() == {"account"}
     assert "Account eve: created" in team.cli("user", "grants", "ann").stdout
