@@ -8,7 +8,7 @@ import { html } from "../ui/render.js";
 
 /** @typedef {import("../app.js").App} App */
 
-const USER = { name: "user", label: t("Your name or mail address"), maxlength: 254, autocomplete: "username", codes: /^user_/ };
+const USER = { name: "user", label: t("Your name or e-mail address"), maxlength: 254, autocomplete: "username", codes: /^user_/ };
 const NO_MAIL = t("Links go only to an address that you have confirmed here. If you have none, or never had a password, ask an administrator for a link.");
 
 class Forgotten {

@@ -9,7 +9,7 @@ import { html } from "../ui/render.js";
 
 /** @typedef {import("../protocol.js").MyMail} MyMail */
 
-const ADDRESS = { name: "email", label: t("Mail address"), mode: "email", autocomplete: "email", codes: /^email_/ };
+const ADDRESS = { name: "email", label: t("E-mail address"), mode: "email", autocomplete: "email", codes: /^email_/ };
 const OWN_PASSWORD = {
   ...PASSWORD, name: "password", label: t("Your password"), hint: t("It is needed because this address can reset your password."), codes: /^(login_failed|password_)/,
 };
@@ -87,7 +87,7 @@ export class OwnMail {
   async #remove() {
     const { ask, chat, find } = this.#app;
     const explain = t("You get no more mail from this chat, and cannot reset a forgotten password yourself.");
-    if (!(await ask(t("Remove your mail address?"), { explain, yes: t("Remove"), danger: true }))) return;
+    if (!(await ask(t("Remove your e-mail address?"), { explain, yes: t("Remove"), danger: true }))) return;
     if (await this.#change(this.#actions, () => chat.removeMailAddress(), t("Your address was removed."))) find("mail-address-email")?.focus();
   }
 

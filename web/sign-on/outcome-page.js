@@ -17,7 +17,7 @@ const TEXTS = new Map(Object.entries({
   sign_on_not_admitted: t("Your login provider knows you, but you are not admitted to this chat. Ask an administrator."),
   sign_on_invite_required: t("This chat is only for invited people. Ask an administrator for an invite link, and sign on from there."),
   sign_on_external: t("You seem to be an external person in this chat, so log in with your password. If you have none, or you belong to the team, ask an administrator for an invite."),
-  sign_on_suspended: t("Your account was reset. Log in with the new password and confirm your sign-on, or ask an administrator for a reset link."),
+  sign_on_suspended: t("Single sign-on is suspended for your account, because your password was reset. Log in with the new password and confirm the sign-on when you are asked. If you have no password, ask an administrator for a reset link."),
   sign_on_return_invalid: t("The link that you followed leads away from this chat."),
   invite_invalid: t("Your invite link was revoked. Ask an administrator for a new one."),
   invite_expired: t("Your invite link has expired. Ask an administrator for a new one."),

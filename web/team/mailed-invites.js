@@ -14,7 +14,7 @@ import { html } from "../ui/render.js";
 const PER_REQUEST = 100;
 const FIELD = {
   name: "mail",
-  label: t("Mail addresses"),
+  label: t("E-mail addresses"),
   hint: t("Each gets an invite for one person. Leave this empty for a link that you pass on yourself."),
   codes: /^(email_|too_many_mails)/,
 };
@@ -41,8 +41,8 @@ export class AddressField {
   /** Returns the errors for `Form.reject`, or null. */
   check() {
     const { addresses, unreadable } = readAddresses(this.#text);
-    if (!unreadable.length) return this.isFilled && !addresses.length ? { mail: t("This email address is not valid.") } : null;
-    return { mail: t("Correct or remove what is not a mail address: {entries}", { entries: listText(unreadable.slice(0, 5).map((entry) => entry.slice(0, 80))) }) };
+    if (!unreadable.length) return this.isFilled && !addresses.length ? { mail: t("This e-mail address is not valid.") } : null;
+    return { mail: t("Correct or remove what is not an e-mail address: {entries}", { entries: listText(unreadable.slice(0, 5).map((entry) => entry.slice(0, 80))) }) };
   }
 
   /** @param {Form} form */

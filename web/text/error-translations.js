@@ -41,7 +41,7 @@ const COMPLETE = {
   sign_on_not_admitted: t("Your group or email domain has no access to this chat."),
   sign_on_other_person: t("You are logged in to your login provider as someone else."),
   sign_on_invite_required: t("This chat is only for invited people. Ask an administrator for an invite link, and sign on from there."),
-  sign_on_suspended: t("Your account was reset. Log in with the new password and confirm your sign-on, or ask an administrator for a reset link."),
+  sign_on_suspended: t("Single sign-on is suspended for your account, because your password was reset. Log in with the new password and confirm the sign-on when you are asked. If you have no password, ask an administrator for a reset link."),
   sign_on_external: t("External people cannot get a member’s account through single sign-on."),
 
   setup_invalid: t("This is not this chat’s setup link. Each server writes the link to its log when it starts."),
@@ -58,7 +58,7 @@ const COMPLETE = {
   not_external: t("Only external people can be removed from a public room. Others leave by themselves."),
   auth_required: t("The servers run with {flag}, so only invited people get in either way.", { flag: /* untranslated */ "--auth required" }),
   externals_exist: t("Before you open the team, deactivate its external people and revoke their invites."),
-  email_invalid: t("This email address is not valid."),
+  email_invalid: t("This e-mail address is not valid."),
   mail_off: t("This chat sends no mail. An administrator can set that up, or turn it on."),
   mail_link_invalid: t("This link is incomplete, was already used or replaced, or belongs to another account."),
   mail_link_expired: t("This link has expired. Ask for a new one in your settings."),

@@ -74,7 +74,7 @@ def test_the_upgrade_closes_the_team_to_guests_alone_and_says_so_once(tmp_path):
                 return [each for each in notices_in(asked(first, "GET", INBOX, ada).json()) if "Upgraded" in each]
 
             (notice,) = wait_for("the notice", notices, 60)
-            for words in ("The team is closed now", "Incoming hooks now", "--oidc-allow-everybody", "API tokens"):
+            for words in ("The team is closed now", "Incoming webhooks now", "--oidc-allow-everybody", "API tokens"):
                 assert words in notice
             for token in (bob, bot):
                 ask(first, token, "POST", "/rooms/general", {"Message": "still here"})

@@ -102,7 +102,7 @@ def _mail(catalog: Catalog, state: ChatState, account: Account) -> Iterator[Gran
     """A confirmed address gets reset links, and the messages that the account has missed."""
     is_way_in = account.password_hash or state.suspensions.has(GrantKind.MAIL, account.id)
     if (address := state.mailboxes.of(account.id).address) and is_way_in and not account.disabled:
-        text = catalog.t("Mail address {email}, which can reset the password", email=address)
+        text = catalog.t("E-mail address {email}, which can reset the password", email=address)
         yield _grant(GrantKind.MAIL, account.id, text, None, _LEAVING)
 
 

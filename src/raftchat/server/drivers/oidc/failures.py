@@ -18,7 +18,7 @@ declare("sign_on_other_person", Kind(403, False, "The person at the provider doe
 declare("sign_on_external", Kind(403, False, "The person seems to be an external one, and gets no member's account."))
 declare(
     "sign_on_suspended",
-    Kind(403, False, "The account was reset. Log in with its new password or a reset link, and confirm the sign-on."),
+    Kind(403, False, "The password was reset. Log in with the new one or a reset link, and confirm the sign-on."),
 )
 declare("sign_on_unavailable", Kind(503, True, "The provider is down, slow or misconfigured. The node's log says why."))
 

@@ -55,7 +55,8 @@ def _uninvited_kept(services: Services, words: Markdown) -> str:
     if Topic.UNINVITED_KEPT not in services.replica.state.due_notices.topics:
         return ""
     return words.t(
-        "Anybody could register before the setup. Check under Team settings › Users that you know everybody."
+        "Until this team had an administrator, anybody could register an account. Check under Team settings › Users"
+        " that you know all accounts."
     )
 
 
@@ -72,23 +73,26 @@ def _uninvited(services: Services, words: Markdown) -> str:
 
 def _new_rooms(services: Services, words: Markdown) -> str:
     return words.t(
-        "A post no longer creates a room. If a script posts to new rooms, create them first, such as with {command}.",
-        command="`raft-chat room create`",
+        "Posting to a room that does not exist no longer creates that room. If one of your scripts posts to new"
+        " rooms, create each room first, in the chat or with {command}.",
+        command="`raft-chat room create NAME`",
     ) * (services.auth == "required")
 
 
 def _incoming_hooks(services: Services, words: Markdown) -> str:
     return words.t(
-        "Incoming hooks now refuse messages for a person or a private room, and replies to missing messages, instead of"
-        " posting them in their own room. A hook's log shows each refusal."
+        "Incoming webhooks now refuse a message that is addressed to a person or to another private room, or that"
+        " replies to a message that does not exist. Until now, such a message appeared in the webhook's own room,"
+        " where the wrong people could read it. Each webhook's log shows what it has refused."
     ) * any(not hook.url for hook in services.replica.state.hooks.by_id.values())
 
 
 def _invites(services: Services, words: Markdown) -> str:
     state = services.replica.state
     return words.t(
-        "Unlimited invites for external people or private rooms now work once, so those that were used have ended. So"
-        " have invites by which a disabled or deleted account came."
+        "Some of your invite links may have stopped working. A link for external people or private rooms now admits"
+        " only one person, unless a number of uses was set for it. Any link also stops working once an account that"
+        " joined with it is disabled or deleted. If somebody still needs to join, send them a new link."
     ) * any(invite.used for invite in state.team.invites.values())
 
 
@@ -96,24 +100,27 @@ def _newcomers(services: Services, words: Markdown) -> str:
     config = services.config
     has_rule = config.oidc_allowed_groups or config.oidc_allowed_domains or config.oidc_allow_everybody
     return words.t(
-        "Single sign-on now gives a newcomer an account only with an invite. To admit everybody whom your provider"
-        " knows, start the servers with {option}.",
+        "People who have no account yet now need an invite link to join by single sign-on. To let in everybody who"
+        " can log in at your sign-on provider, start the servers with {option}.",
         option="`--oidc-allow-everybody`",
     ) * bool(config.oidc_issuer and not has_rule)
 
 
 def _leavers(services: Services, words: Markdown) -> str:
     return words.t(
-        "The API tokens of people who have only single sign-on now pause a week after your provider last confirmed"
-        " them. People who have left the allowed groups are disabled."
+        "The chat now asks your single sign-on provider regularly whether each person still has access. If somebody"
+        " has left the allowed groups, their account is disabled. If the provider does not confirm a person for a"
+        " week, and that person has no password, their API tokens, assistants and outgoing webhooks are suspended"
+        " until they log in again. A script that must keep running should therefore use a bot's token."
     ) * bool(services.config.oidc_issuer)
 
 
 def _earlier_resets(services: Services, words: Markdown) -> str:
     return words.t(
-        "A password reset now suspends the account's mail address, passkeys and hooks. Earlier resets did not, so if an"
-        " account was ever stolen, check it with {command}.",
-        command="`raft-chat user grants`",
+        "Resetting a password now also suspends the account's e-mail address, passkeys and webhooks until their owner"
+        " confirms them, because an intruder could have added them. Resets before this upgrade left all of these"
+        " working. If an account was ever broken into, list what still gives access to it with {command}.",
+        command="`raft-chat user grants NAME`",
     ) * _has_reset_account(services.replica.state)
 
 

@@ -41,9 +41,9 @@ def alert_text(pending: Pending, words: Markdown) -> str:
         )
     if pending.alert is Alert.GRANTS_SUSPENDED:
         return "🔐 " + words.t(
-            "Your password was reset. An intruder could have set up things like webhooks, passkeys or a mail address,"
-            " so yours are suspended. Confirm those that you know under Settings › Account. If somebody else was in"
-            " your account, also check Settings › Two-step login, and replace your recovery codes."
+            "Your password was reset. An intruder could have set up things like webhooks, passkeys or an e-mail"
+            " address, so yours are suspended. Confirm those that you know under Settings › Account. If somebody else"
+            " was in your account, also check Settings › Two-step login, and replace your recovery codes."
         )
     has_new_codes = pending.alert is Alert.TOTP_ADDED and detail
     return "🔐 " + sentences(

@@ -229,8 +229,8 @@ class TestUpgrade:
         chat.commit(raise_level(KNOWN))
         (notice,) = chat.notices(ada)
         assert "The team is closed now" in notice
-        assert "no longer creates a room" in notice
-        assert not re.search("hook|invites|sign-on|reset", notice), "the team has none of these"
+        assert "no longer creates that room" in notice
+        assert not re.search("hook|invite|sign-on|reset", notice), "the team has none of these"
         assert chat.notices(ada) == [notice]
         assert chat.client.post("/rooms/general", json={"Message": "hi"}, headers=bearer(bob)).status_code == 201
 
