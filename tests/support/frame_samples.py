@@ -71,6 +71,12 @@ CASES: list[tuple[FrameType, bytes, Callable[[memoryview], object], object]] = [
     (FrameType.BAD_INDEX, frames.encode_bad_index(3), frames.decode_u64, 3),
     (FrameType.JOIN_PORT, frames.encode_numbered(FrameType.JOIN_PORT, 7), frames.decode_u64, 7),
     (FrameType.JOIN, frames.encode_numbered(FrameType.JOIN, 7, b"{}"), frames.decode_numbered, (7, b"{}")),
+    (
+        FrameType.FIND_POST,
+        frames.encode_find_post(7, b"m" * 24, b"o" * 16),
+        frames.decode_find_post,
+        (7, b"m" * 24, b"o" * 16),
+    ),
     (FrameType.SUSPECT, frames.encode_suspect("log/é.log"), bytes, "log/é.log".encode()),
     (FrameType.FAULT, frames.encode_fault("KeyError while testing"), bytes, b"KeyError while testing"),
     (FrameType.COMMIT, frames.encode_commit(2**64 - 1), frames.decode_u64, 2**64 - 1),

@@ -10,6 +10,7 @@ stream, and the functions encode and decode bodies.
 | PROPOSE   | worker | u64 batch, then unstamped records (docs/log-format.md) |
 | PROPOSE_KEYED | worker | u64 batch, u64 count, a digest of each idempotency key's alternative form, the records |
 | PROPOSE_NEXT | worker | u64 index, then as PROPOSE_KEYED: refused unless this node can append it now, at index + 1 |
+| FIND_POST | worker | u64 context, a post's `meta`, its key's other digest: STATUS_IS then has `KeyTable.find_post` |
 | READ      | worker | u64 context: one linearizable read, for all requests that wait |
 | STATUS    | worker | u64 context |
 | VIEW      | worker | u64 context: as STATUS, and a follower asks the leader how far the members are |
@@ -116,6 +117,7 @@ class FrameType(IntEnum):
     FILES = 44
     FILES_ARE = 45
     PROPOSE_NEXT = 46
+    FIND_POST = 47
 
 
 class Refusal(IntEnum):
@@ -180,6 +182,7 @@ _LEADER = Struct("<QQBB")
 _ACCEPTED = Struct("<QQQQ")
 _ATTEMPT = Struct(f"<QB{WHO_SIZE_BYTES}s{WHO_SIZE_BYTES}s")
 _ATTEMPTED = Struct("<QI")
+_FIND_POST = Struct(f"<Q{KEY_SIZE_BYTES + _U64.size}s{KEY_SIZE_BYTES}s")
 
 
 def _frame(kind: FrameType, body: bytes = b"") -> bytes:
@@ -209,6 +212,10 @@ def encode_propose_next(last_index: int, batch: int, record: bytes, other: bytes
     `other`: the digest of the idempotency key's alternative form; empty for a record without a key.
     """
     return encode_numbered(FrameType.PROPOSE_NEXT, last_index, _2_U64.pack(batch, bool(other)) + other + record)
+
+
+def encode_find_post(context: int, meta: bytes, other: bytes) -> bytes:
+    return _frame(FrameType.FIND_POST, _FIND_POST.pack(context, meta, other))
 
 
 def encode_read(context: int) -> bytes:
@@ -351,6 +358,11 @@ def decode_propose_keyed(body: memoryview) -> tuple[int, memoryview, bytes]:
     if len(body) < start:
         raise BadFrame(f"PROPOSE_KEYED of {len(body)} bytes for {count} keys")
     return batch, body[start:], bytes(body[_2_U64.size : start])
+
+
+def decode_find_post(body: memoryview) -> tuple[int, bytes, bytes]:
+    """Context, `meta`, and the digest of the key's other form."""
+    return cast("tuple[int, bytes, bytes]", _unpack(_FIND_POST, body))
 
 
 def decode_signal(body: memoryview) -> tuple[bool, bytes]:

@@ -268,6 +268,10 @@ class Driver:
         """Number of idempotency keys evicted early since this process started."""
         return self._keys.forgotten_early if self._keys is not None else 0
 
+    def find_post(self, meta: bytes, other: bytes) -> tuple[int, int, bool] | None:
+        """See `KeyTable.find_post`."""
+        return None if self._keys is None else self._keys.find_post(meta, other)
+
     @property
     def caught_up(self) -> bool:
         """A leader is known, and this node has reached the commit index that it last asked for."""

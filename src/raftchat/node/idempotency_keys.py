@@ -136,6 +136,16 @@ class KeyTable:
         committed = one.post_id <= self._commit_index()
         return Accepted(0, one.post_id, 0 if committed else self._log.term_at(one.post_id), one.time_ms)
 
+    def find_post(self, meta: bytes, other: bytes) -> tuple[int, int, bool] | None:
+        """The ID and time of the same post under either form of its key, and whether it is committed.
+
+        Any node can tell, from its own log. `other`: as for `in_known_form`.
+        """
+        self.follow()
+        now_ms = self._log.last_time_ms
+        known = self._keys.find(meta, now_ms) or self._keys.find(other + meta[KEY_SIZE_BYTES:], now_ms)
+        return (known.post_id, known.time_ms, known.post_id <= self._commit_index()) if known and known.same else None
+
     def in_known_form(self, records: Buffer, others: bytes) -> Buffer:
         """Rewrite each key under whose other form (`forms_of`) the same post was made before to that form.
 

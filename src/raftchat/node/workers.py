@@ -13,6 +13,8 @@ from functools import partial
 from itertools import count
 from typing import Any, cast
 
+import orjson
+
 from raftchat._log import Segment, suspects
 from raftchat.chat.accounts.attempts import LoginSource
 from raftchat.config import MIB, Config
@@ -295,6 +297,9 @@ class Worker(Outbox, asyncio.Protocol):
             case FrameType.FILES:
                 context, request = file_requests.decode_request(body)
                 workers.on_files(request, partial(self._send_files_answer, context))
+            case FrameType.FIND_POST:
+                context, meta, other = frames.decode_find_post(body)
+                self._send_status(context, orjson.dumps(workers.requests.find_post(meta, other)))
             case FrameType.JOIN_PORT:
                 self._send_status(frames.decode_u64(body), workers.describe_join_port())
             case FrameType.JOIN:

@@ -145,6 +145,10 @@ class FakeRaft(asyncio.Protocol):
                 self._propose(batch, records)
             elif kind == FrameType.PROPOSE_NEXT:
                 self._propose_next(*frames.decode_numbered(body))
+            elif kind == FrameType.FIND_POST:
+                context, meta, other = frames.decode_find_post(body)
+                found = None if self.keys is None else self.keys.find_post(meta, other)
+                self.send(frames.encode_status_is(context, json.dumps(found).encode()))
             elif kind == FrameType.READ:
                 self._read(frames.decode_u64(body))
             elif kind in (FrameType.STATUS, FrameType.VIEW):

@@ -56,6 +56,17 @@ class Draft(NamedTuple):
     members: Members = MappingProxyType({})
 
 
+class ParentGone(Problem):
+    """Refuses a reply, unless it repeats one that was posted while its parent was there (`posting.first_answer`)."""
+
+    value = b""
+    """The post without its thread, as idempotency keys compare it. It must never be proposed."""
+
+    def __init__(self, room: bytes, parent: int) -> None:
+        super().__init__("message_not_found", f"{message_not_found(room, parent).detail} {_WITHOUT_PARENT}")
+        self.room = room
+
+
 def require_text(services: Services, text: str) -> None:
     """Raises Problem unless it could be the text of a message."""
     try:
@@ -153,7 +164,7 @@ def conversation_members(
         with reading():
             Following.of(services).begin_to_reply(room, root)
     elif type(parent) is int:
-        raise Problem("message_not_found", f"{message_not_found(room, parent).detail} {_WITHOUT_PARENT}")
+        raise ParentGone(room, parent)
     elif parent is not None or body.get("ThreadOnly"):
         raise Problem("message_not_found", f"A reply needs a message's ID in ReplyTo, as a number. {_WITHOUT_PARENT}")
     text = body.get("Message") if mentioning is None else mentioning

@@ -24,8 +24,8 @@ from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.errors import Refused
-from raftchat.chat.messages.keys import key_after
-from raftchat.chat.messages.message import AUTHOR_MARKS_LEVEL, MEMBERS_LEVEL, Members, post_value
+from raftchat.chat.messages.keys import digest_of, forms_of, key_after, meta_of
+from raftchat.chat.messages.message import AUTHOR_MARKS_LEVEL, MEMBERS_LEVEL, Members, post_value, repeatable
 from raftchat.ipc.outcome import Failure, Outcome, Posted
 from raftchat.server.core.access.commits import outcome_of
 from raftchat.server.core.access.identity import require_current
@@ -43,6 +43,7 @@ from raftchat.server.core.actions.auto_join import Joining
 from raftchat.server.core.actions.confirmations import Confirmations, is_accepted
 from raftchat.server.core.actions.message_fields import (
     Draft,
+    ParentGone,
     conversation_members,
     has_awaited_members,
     needs_preparing,
@@ -62,14 +63,22 @@ Upload = AbstractAsyncContextManager[tuple[dict[str, Any], Sequence[IncomingFile
 
 async def post(services: Services, writer: Writer, room: bytes, body: Any, key: bytes | None = None) -> Posted:
     """Post a decoded `NewMessage`. On return a majority has it. Raises Problem."""
-    return await commit(services, writer.session, room, await prepare(services, writer, room, body), key)
+    try:
+        value = await prepare(services, writer, room, body)
+    except ParentGone as gone:
+        return await first_answer(services, writer.session, gone, key)
+    return await commit(services, writer.session, room, value, key)
 
 
 async def post_draft(
     services: Services, writer: Writer, room: bytes, draft: Draft, body: dict[str, Any], key: bytes | None = None
 ) -> Posted:
     """`post` for a driver that has caught up. `body`: a `NewMessage` without its text."""
-    return await commit(services, writer.session, room, await prepare_draft(services, writer, room, draft, body), key)
+    try:
+        value = await prepare_draft(services, writer, room, draft, body)
+    except ParentGone as gone:
+        return await first_answer(services, writer.session, gone, key)
+    return await commit(services, writer.session, room, value, key)
 
 
 async def prepare_draft(services: Services, writer: Writer, room: bytes, draft: Draft, body: dict[str, Any]) -> bytes:
@@ -87,7 +96,10 @@ async def post_as_hook(
     `mentioning`: the part of the text that may mention somebody. `hook`: the message's member `Hook`.
     """
     refuse_account(services.replica.state, room)
-    members = conversation_members(services, None, room, body, mentioning) | {"Hook": hook}
+    try:
+        members = _with_conversation(services, None, room, body, {"Hook": hook}, mentioning)
+    except ParentGone as gone:
+        return await first_answer(services, None, gone, key, hook["ID"])
     try:
         value = post_value(body, services.config, members)
     except Refused as refused:
@@ -128,16 +140,15 @@ def _checked_value(
 ) -> bytes:
     _require_right(services, session, room)
     refuse_dropped_restriction(room, body)
+    if session is not None and type(body) is dict and "User" not in body:
+        body["User"] = session.account.name
     if members is not None:
-        members = {**conversation_members(services, session, room, body, mentioning), **members}
+        members = _with_conversation(services, session, room, body, members, mentioning)
     if session is None:
         if services.watches_guests:
             members = {**(members or {}), "Guest": True}
-    else:
-        if session.account.is_bot and services.replica.state.level >= AUTHOR_MARKS_LEVEL:
-            members = {**(members or {}), "Bot": True}
-        if type(body) is dict and "User" not in body:
-            body["User"] = session.account.name
+    elif session.account.is_bot and services.replica.state.level >= AUTHOR_MARKS_LEVEL:
+        members = {**(members or {}), "Bot": True}
     try:
         value = post_value(body, services.config, members)
     except Refused as refused:
@@ -148,6 +159,18 @@ def _checked_value(
         is_own_name = session is not None and session.account.name == body["User"]
         return _admitted_value(services, room, body, body["User"] if is_own_name else "", members or {}) or value
     return value
+
+
+def _with_conversation(
+    services: Services, session: Session | None, room: bytes, body: Any, members: Members, mentioning: str | None
+) -> Members:
+    """Add `conversation_members`. Raises Problem, such as ParentGone with its `value`."""
+    try:
+        return {**conversation_members(services, session, room, body, mentioning), **members}
+    except ParentGone as gone:
+        with suppress(Refused):
+            gone.value = repeatable(post_value(body, services.config, members))
+        raise
 
 
 def _admitted_value(services: Services, room: bytes, body: Any, user: str, members: Members) -> bytes | None:
@@ -255,6 +278,25 @@ async def commit(
         outcome = await final_outcome(services, session, room, value, key, outcome, hook)
     if isinstance(outcome, Failure):
         raise failed(services, outcome, keyed=key is not None)
+    return outcome
+
+
+async def first_answer(
+    services: Services, session: Session | None, gone: ParentGone, key: bytes | None, hook: int = 0
+) -> Posted:
+    """The answer that a reply got while its parent was there. Raises `gone` if it was not posted, or Problem."""
+    if key is None or not gone.value:
+        raise gone
+    stored, other = forms_of(key_owner(services, session, gone.value, hook), key)
+    outcome = await services.link.find_post(meta_of(stored, gone.room, gone.value), digest_of(other))
+    if outcome is None:
+        raise gone
+    if isinstance(outcome, Failure):
+        raise failed(services, outcome, keyed=True)
+    await services.wait_applied(outcome.id)
+    if not is_accepted(services.replica.state, gone.room, outcome.id):
+        # Then a retry may have posted it under the next key, as in `final_outcome`.
+        return await first_answer(services, session, gone, key_after(key, outcome.id), hook)
     return outcome
 
 

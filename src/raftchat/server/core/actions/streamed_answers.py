@@ -15,7 +15,7 @@ from raftchat.ipc.outcome import Posted
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.actions import posting
 from raftchat.server.core.actions.editing import edit_command
-from raftchat.server.core.actions.message_fields import Draft, require_text
+from raftchat.server.core.actions.message_fields import Draft, ParentGone, require_text
 from raftchat.server.core.actions.read_access import (
     message_not_found,
     reach_message,
@@ -54,8 +54,11 @@ async def start_answer(
     if sum(answer.bot == bot for answer in services.replica.state.answers.open.values()) >= OPEN_MAX:
         raise Problem("too_many_answers")
     _require_fit(services, text)
-    value = posting.check(services, writer, room, body | {"Message": _shown(text)}, {"Streaming": OPEN})
-    posted = await posting.commit(services, writer.session, room, value, key)
+    try:
+        value = posting.check(services, writer, room, body | {"Message": _shown(text)}, {"Streaming": OPEN})
+        posted = await posting.commit(services, writer.session, room, value, key)
+    except ParentGone as gone:
+        posted = await posting.first_answer(services, writer.session, gone, key)
     try:
         await AnswerTails.of(services).begin(posted.id, Tail(text))
     except Problem:  # The message exists, so only a key makes a repeat safe.

@@ -17,10 +17,12 @@ from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.identity import Credential
 from raftchat.server.core.access.origins import Cors, login_is_on
+from raftchat.server.core.actions.message_fields import ParentGone
 from raftchat.server.core.actions.posting import (
     check,
     check_caught_up,
     final_outcome,
+    first_answer,
     is_final,
     must_wait,
     prepare_caught_up,
@@ -104,14 +106,21 @@ class PostCycle(FastCycle):
 
     def _check(self, writer: Writer, room: bytes, body: Any) -> None:
         room = room_meant(self._services.replica.state, writer.session, room)
-        value = check_caught_up(self._services, writer, room, body)
+        try:
+            value = check_caught_up(self._services, writer, room, body)
+        except ParentGone:
+            value = None  # Looking for an earlier attempt takes a task.
         if value is None:
             self._in_task(self._prepare(writer, room, body))
         else:
             self._propose(writer.session, room, value)
 
     async def _prepare(self, writer: Writer, room: bytes, body: Any) -> None:
-        value = await prepare_caught_up(self._services, writer, room, body)
+        try:
+            value = await prepare_caught_up(self._services, writer, room, body)
+        except ParentGone as gone:
+            self._decided(await first_answer(self._services, writer.session, gone, self._key))
+            return
         self._warning_lines = lines(post_warnings(writer.session, body, value))
         self._propose(writer.session, room, value)
 

@@ -16,7 +16,7 @@ from raftchat.config import Config
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.identity import session_of
 from raftchat.server.core.actions import posting
-from raftchat.server.core.actions.message_fields import RESTRICTING
+from raftchat.server.core.actions.message_fields import RESTRICTING, ParentGone
 from raftchat.server.core.actions.writing import admit
 from raftchat.server.core.files.forms import form_boundary, read_form
 from raftchat.server.core.files.receiving import IncomingFile, receiving
@@ -116,18 +116,21 @@ async def _post_message(services: Services, scope: Scope, receive: Receive, send
     # Not `caller_of`: a post has no use for the caller's place, which takes time to find.
     writer = admit(services, Caller(session_of(scope), scope.get("client")))
     key = idempotency_key(scope["headers"], services.config.key_size_max_bytes)
-    if (boundary := form_boundary(scope)) is not None:
-        room = await find_room_meant(services, writer.session, services.room_of_segment(segment))
-        value = await posting.prepare_upload(services, writer, room, _form(services, scope, receive, boundary))
-        warnings = []
-        began_s = services.clock_s()  # The time of an upload says nothing about the node.
-    else:
-        body = await read_body(scope, receive, services.config.body_size_max_bytes)
-        room, given = services.room_of_segment(segment), json_of(body)
-        room = await find_room_meant(services, writer.session, room)
-        value = await posting.prepare(services, writer, room, given)
-        warnings = post_warnings(writer.session, given, value)
-    outcome = await posting.commit(services, writer.session, room, value, key)
+    warnings = []
+    try:
+        if (boundary := form_boundary(scope)) is not None:
+            room = await find_room_meant(services, writer.session, services.room_of_segment(segment))
+            value = await posting.prepare_upload(services, writer, room, _form(services, scope, receive, boundary))
+            began_s = services.clock_s()  # The time of an upload says nothing about the node.
+        else:
+            body = await read_body(scope, receive, services.config.body_size_max_bytes)
+            room, given = services.room_of_segment(segment), json_of(body)
+            room = await find_room_meant(services, writer.session, room)
+            value = await posting.prepare(services, writer, room, given)
+            warnings = post_warnings(writer.session, given, value)
+        outcome = await posting.commit(services, writer.session, room, value, key)
+    except ParentGone as gone:
+        outcome = await posting.first_answer(services, writer.session, gone, key)
     services.counters.observe_post(services.clock_s() - began_s)
     answer, location = created(segment, outcome)
     headers = [

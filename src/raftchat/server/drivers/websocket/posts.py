@@ -19,8 +19,8 @@ from raftchat.chat.text import room_key
 from raftchat.ipc.outcome import Failure, Outcome, Posted
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.rights import may_be_refused
-from raftchat.server.core.actions.message_fields import needs_preparing
-from raftchat.server.core.actions.posting import check, final_outcome, is_final, prepare_caught_up
+from raftchat.server.core.actions.message_fields import ParentGone, needs_preparing
+from raftchat.server.core.actions.posting import check, final_outcome, first_answer, is_final, prepare_caught_up
 from raftchat.server.core.actions.writing import Writer, admit, failed, key_owner, principal_of, propose
 from raftchat.server.core.http.idempotency import check_key
 from raftchat.server.core.http.problems import Problem, refused_name
@@ -147,13 +147,20 @@ class SocketPosts:
         if self._login.revoked:
             self._end(post.key, None)
             return
+        services = self._services
         try:
-            room = room_meant(self._services.replica.state, post.writer.session, post.room)
+            room = room_meant(services.replica.state, post.writer.session, post.room)
             body = parsed(post.frame)
-            value = await prepare_caught_up(self._services, post.writer, room, _without_room(body))
-            self._propose(post.writer, post.key, room, value)
+            try:
+                value = await prepare_caught_up(services, post.writer, room, _without_room(body))
+            except ParentGone as gone:
+                key = None if post.key is None else _checked(post.key, services.config.key_size_max_bytes)
+                first = await first_answer(services, post.writer.session, gone, key)
+                self._decided(post.key, services.clock_s(), first)
+            else:
+                self._propose(post.writer, post.key, room, value)
         except Exception as error:
-            self._end(post.key, self._services.faults.problem_of("checking a post", error))
+            self._end(post.key, services.faults.problem_of("checking a post", error))
 
     def _check_and_propose(self, writer: Writer, key: str | None, room: bytes, body: dict[str, Any]) -> None:
         if self._login.revoked:

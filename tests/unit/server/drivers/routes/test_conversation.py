@@ -90,8 +90,11 @@ def test_a_retry_has_the_same_digest_although_it_resolves_differently(talk: Talk
         number = httpx2.post(url, json=body, headers={"Idempotency-Key": "k"}, trust_env=False).json()["ID"]
         return talk.worker.call(lambda: talk.worker.server._replica.reader.entries(number, number)[0].meta)
 
+    talk.worker.call(talk.worker.raft.know_keys)
     first = meta()
     member(talk.worker, "new")
+    assert meta() == first
+    talk.ask("DELETE", f"/rooms/hall/messages/{root}", talk.zoe)
     assert meta() == first
 
 

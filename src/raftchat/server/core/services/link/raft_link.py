@@ -19,6 +19,7 @@ from typing import Any, NamedTuple, cast
 import orjson
 from msgspec import Struct
 
+from raftchat.common.units import rfc3339
 from raftchat.config import Config
 from raftchat.ipc import file_requests, frames
 from raftchat.ipc.file_requests import Holding
@@ -178,6 +179,18 @@ class RaftLink(PostLink, asyncio.Protocol):
         """What a join token needs (`node/newcomers.py`). Raises as `status`."""
         answer = await self._ask(partial(frames.encode_numbered, FrameType.JOIN_PORT), timeout_ms)
         return dict(orjson.loads(answer))
+
+    async def find_post(self, meta: bytes, other: bytes) -> Outcome | None:
+        """The outcome of the same post under the same key, if this node's log has one. Proposes nothing."""
+        timeout_ms = self._config.request_timeout_ms
+        try:
+            answer = await self._ask(lambda context: frames.encode_find_post(context, meta, other), timeout_ms)
+        except (TimeoutError, ConnectionError):
+            return Failure.UNKNOWN
+        if (found := orjson.loads(answer)) is None:
+            return None
+        id, time_ms, is_committed = found
+        return Posted(id, rfc3339(time_ms), before=True) if is_committed else Failure.UNKNOWN
 
     def answer_join(self, context: int, answer: bytes) -> None:
         self._send(frames.encode_numbered(FrameType.JOIN, context, answer))
