@@ -140,7 +140,46 @@ def test_posts_and_hooks_ignore_what_does_not_restrict(new_team):
     assert len(team.must("GET /rooms/hall")) == 8
 
 
-@pytest.mark.parametrize("more", [{"Channel": "@zoe"}, {"THREAD_TS": "1"}, {"response_type": "ephemeral"}], ids=str)
+NO_PARENT = [{"ReplyTo": 0}, {"ReplyTo": ""}, {"ReplyTo": False}, {"ReplyTo": 0, "Thread": 0, "ThreadOnly": False}]
+OFF = [{"private": False}, {"ThreadOnly": "False"}, {"dry_run": "no"}]
+
+
+@pytest.mark.parametrize("more", [*NO_PARENT, *OFF, {"ReplyCount": 2}, {"ThreadCount": 2}, {"Unread": 1}], ids=str)
+def test_post_with_a_field_that_restricts_nothing_goes_to_the_room(team, more):
+    body = {"Message": "m", **more}
+    answers = [team.ask("POST /rooms/hall", body) for _ in range(4)]
+    answers.append(team.ask("POST /rooms/hall", files={name: (None, str(value)) for name, value in body.items()}))
+    assert [answer.status_code for answer in answers] == [201] * 5
+    assert [list(each) for each in team.must("GET /rooms/hall?limit=5")] == [["ID", "PostedAt", "User", "Message"]] * 5
+
+
+@pytest.mark.parametrize("more", [{"ThreadOnly": True}, {"RequireThread": True}], ids=str)
+def test_post_that_insists_on_a_thread_is_refused_with_an_empty_parent(team, more):
+    for parent in (0, "", False):
+        assert refusal(team, "POST /rooms/{room}", {"Message": "m", "ReplyTo": parent, **more}) == "message_not_found"
+
+
+@pytest.mark.parametrize("name", ["Reply", "InReplyTo", "RelpyTo", "reply_id", "reply_to_message_id"])
+def test_post_that_misnames_its_parent_is_refused(team, name):
+    assert refusal(team, "POST /rooms/{room}", {"Message": "m", name: team.message}) == "body_unknown_member"
+
+
+def test_post_may_have_any_field_of_a_served_message(team):
+    served = team.must("GET /openapi.json")["components"]["schemas"]["Message"]["properties"]
+    body = dict.fromkeys(served.keys() - fields_of("POST /rooms/{room}").keys(), 1)
+    team.must("POST /rooms/hall", body | {"Message": "m", "ReplyTo": team.message})
+
+
+@pytest.mark.parametrize("name", ["channel", "Channel", "CHANNEL"])
+def test_hook_heeds_its_channel_in_any_letter_case(new_team, name):
+    request = f"POST {new_team.hook}"
+    for channel, code in (("#hall", None), ("hall", None), ("@zoe", "channel_is_person")):
+        for body, query in (({name: channel}, {}), ({}, {name: channel})):
+            answer = new_team.ask(request, {"text": "m", **body}, params=query)
+            assert (None if answer.is_success else answer.json()["code"]) == code
+
+
+@pytest.mark.parametrize("more", [{"THREAD_TS": "1"}, {"response_type": "ephemeral"}], ids=str)
 def test_hook_refuses_misspelt_restrictions_of_slacks_format(team, more):
     assert refusal(team, "POST /hooks/{id}/{secret}", {"text": "secret", **more}) == "body_unknown_member"
 

@@ -9,7 +9,7 @@ from raftchat.server.core.actions.link_previews import DROPPED, has_lost_preview
 from raftchat.server.core.actions.message_fields import has_layout
 from raftchat.server.core.http.security import Headers
 
-REQUIRE_THREAD = "Has no effect: a reply whose parent is gone always gets `message_not_found`."
+REQUIRE_THREAD = "Refuses a `ReplyTo` that is 0, empty or false. One whose message is gone is always refused."
 
 
 def layout_warning(session: Session | None, body: dict[str, Any]) -> Headers:

@@ -27,7 +27,7 @@ from raftchat.server.core.actions.read_access import message_not_found, thread_o
 from raftchat.server.core.actions.thread_followers import Following
 from raftchat.server.core.files.storing import named_files, names_files
 from raftchat.server.core.http.problems import Problem, refused_body, upgrade_pending
-from raftchat.server.core.http.unknown_names import RESTRICTIONS, dropped_restriction, unknown_member
+from raftchat.server.core.http.unknown_names import RESTRICTIONS, dropped_restriction, is_set, unknown_member
 from raftchat.server.core.services.search import reading
 from raftchat.server.core.services.services import Services
 
@@ -42,7 +42,7 @@ _POSTED_SET = frozenset(_POSTED)
 _ELSEWHERE = RESTRICTIONS | {
     *("room", "roomname", "channel", "to", "recipient", "recipients", "visibility", "hidden", "confidential"),
     *("at", "until", "expiresin", "expiresat", "ttl"),
-    *("thread", "threadid", "threadts", "parent", "parentid", "rootid"),
+    *("thread", "threadid", "threadts", "parent", "parentid", "rootid", "replyid", "replytomessageid"),
 }
 """The names by which a writer means other readers, another place or another time than the post would get."""
 
@@ -154,7 +154,7 @@ def conversation_members(
         ):
             root = parent  # Below that level, a reply to an expired thread begins a new one. That one goes on.
         members = {"ReplyTo": parent, "Thread": root}
-        if body.get("ThreadOnly"):
+        if is_set(body.get("ThreadOnly")):
             if state.level < THREADS_LEVEL:
                 raise upgrade_pending()
             members["ThreadOnly"] = True
@@ -163,9 +163,10 @@ def conversation_members(
             members["KeepUnread"] = True
         with reading():
             Following.of(services).begin_to_reply(room, root)
-    elif type(parent) is int:
+    elif type(parent) is int and parent:
         raise ParentGone(room, parent)
-    elif parent is not None or body.get("ThreadOnly"):
+    elif is_set(parent) or is_set(body.get("ThreadOnly")) or (parent is not None and body.get("RequireThread") is True):
+        # An empty `ReplyTo` is what typed languages send for none.
         raise Problem("message_not_found", f"A reply needs a message's ID in ReplyTo, as a number. {_WITHOUT_PARENT}")
     text = body.get("Message") if mentioning is None else mentioning
     # A longer text is about to be refused.

@@ -24,10 +24,17 @@ RESTRICTIONS = frozenset(
 may have as data, such as `expires_at`, are not among them."""
 _SIMILARITY_MIN = 0.7
 """Above this, a name counts as a typo. ExpiresAt and ExpiresIn are similar, User and Role are not."""
+_REFUSED_SIMILARITY_MIN = 0.8
+"""A lenient write is refused only for a closer typo. InReplyTo means ReplyTo, and ReplyCount does not."""
 _COMPARED_MAX = 20
 """The unknown names of one request that are compared for typos, which is slow."""
 _NAME_MAX = 40
-_OFF = ("false", "0")
+_OFF = ("false", "no", "0")
+
+
+def is_set(value: object) -> bool:
+    """Whether a value asks for something. A form or a query spells false as text."""
+    return bool(value) and not (isinstance(value, str) and value.lower() in _OFF)
 
 
 def plain(name: str) -> str:
@@ -35,10 +42,10 @@ def plain(name: str) -> str:
     return "".join(filter(str.isalnum, name[:_NAME_MAX])).casefold()
 
 
-def meant_by(written: str, names: Collection[str]) -> str | None:
+def meant_by(written: str, names: Collection[str], similarity_min: float = _SIMILARITY_MIN) -> str | None:
     """The one of `names` that `written` misspells, if any."""
     best = max(names, key=lambda name: _similarity(plain(written), name), default=None)
-    return best if best is not None and _similarity(plain(written), best) > _SIMILARITY_MIN else None
+    return best if best is not None and _similarity(plain(written), best) > similarity_min else None
 
 
 @lru_cache(maxsize=4096)
@@ -56,10 +63,11 @@ def dropped_restriction(
 
     A value such as false or null restricts nothing.
     """
-    unknown = [name for name, value in given.items() if name not in known and value and value not in _OFF]
+    unknown = [name for name, value in given.items() if name not in known and is_set(value)]
     spellings = {*restrictions, *map(plain, guarded)}
     exact = next((name for name in unknown if plain(name) in spellings), None)
-    return exact or next((name for name in islice(unknown, _COMPARED_MAX) if meant_by(name, guarded)), None)
+    typos = (name for name in islice(unknown, _COMPARED_MAX) if meant_by(name, guarded, _REFUSED_SIMILARITY_MIN))
+    return exact or next(typos, None)
 
 
 def unknown_member(written: str, members: Collection[str], parameters: Collection[str] = (), of: str = "") -> Problem:

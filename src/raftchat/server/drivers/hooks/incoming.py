@@ -154,10 +154,10 @@ async def _post(services: Services, request: Request) -> Response:
     wishes: list[Mapping[str, Any]] = (
         [request.query_params, payload] if format in (None, DISCORD) else [request.query_params]
     )
-    for wish in wishes:
-        await refuse_misdirected(services, hook, wish.get("channel"))
+    for channel in (value for wish in wishes for name, value in wish.items() if name.lower() == "channel"):
+        await refuse_misdirected(services, hook, channel)
     threads = (*(wish.get("thread_ts") for wish in wishes), request.query_params.get("thread_id"))
-    thread = next((each for each in threads if each not in (None, "")), None)
+    thread = next((each for each in threads if each), None)
     author = _author_of(services, request, hook, format, payload)
     body = {"User": author, "ReplyTo": _parent(services, hook, thread), "Message": message.markdown}
     if key is None and format and (delivery := delivery_of(request.headers)):
@@ -238,7 +238,7 @@ def _active_hook(services: Services, request: Request) -> Hook:
 
 def _parent(services: Services, hook: Hook, given: Any) -> int | None:
     """`given`: a `ts` as Slack's API gives it, or an ID, which may have a fraction. Raises Problem."""
-    if given in (None, ""):
+    if given is None:
         return None
     ts = string_of(given)
     parent = parent_of(services.replica, hook.key, ts) if _SLACK_TS.fullmatch(ts) else None

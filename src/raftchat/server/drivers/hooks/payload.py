@@ -136,7 +136,7 @@ def _escaped(string: str) -> str:
 
 def refuse_dropped_restriction(payload: dict[str, Any]) -> None:
     """Raises Problem `body_unknown_member` if a message asks for fewer readers than a hook's post would get."""
-    written = dropped_restriction(payload, ("channel", "thread_ts"), RESTRICTIONS | {"channel", "threadts"})
+    written = dropped_restriction(payload, ("thread_ts",), RESTRICTIONS | {"threadts"})
     if written is None and str(payload.get("response_type")).lower() == "ephemeral":
         written = "response_type"
     if written is not None:

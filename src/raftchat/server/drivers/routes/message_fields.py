@@ -18,8 +18,7 @@ def posted_schemas() -> dict[str, Json]:
     return {
         "ReplyTo": {
             "description": "The ID of the message that this answers, or of a thread whose first message is gone."
-            " Anything else but null gets 404 `message_not_found`. If an earlier attempt had an unknown outcome, that"
-            " may still have posted the reply."
+            " Null, 0, false and an empty string mean none. Anything else gets 404 `message_not_found`."
         },
         "ThreadOnly": {"description": "`true`: the reply stays in its thread. Without `ReplyTo` it is refused."},
         "KeepUnread": {

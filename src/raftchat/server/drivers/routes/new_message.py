@@ -27,6 +27,7 @@ from raftchat.server.core.http.body import read_body
 from raftchat.server.core.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.query import whole_number
+from raftchat.server.core.http.unknown_names import is_set
 from raftchat.server.core.services.room_addresses import find_room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.posted import CREATED, REPLAYED, created
@@ -63,7 +64,7 @@ async def _form(
         parent = fields.get("ReplyTo", "")
         # Text that is no ID stays, so that it is refused. A form spells null as text.
         body: dict[str, Any] = {**fields, "ReplyTo": None if parent in ("", "null") else whole_number(parent) or parent}
-        body["ThreadOnly"] = fields.get("ThreadOnly", "").lower() not in ("", "false", "0")
+        body["ThreadOnly"] = is_set(fields.get("ThreadOnly"))
         if session_of(scope) is None:
             body.setdefault("User", _NAMELESS)
         yield body, upload.files
