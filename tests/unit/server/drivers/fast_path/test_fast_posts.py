@@ -192,7 +192,7 @@ async def test_require_thread_keeps_the_fast_path_and_refuses_a_reply_whose_pare
     await team.worker.settle()
     assert ("ID" in answer(connection), len(team.values())) == (True, 1)
     team.worker.append(delete_message(b"a", reply, 0))
-    (refused,) = await team.send(strict)
+    (refused,) = await team.send(request(ReplyTo=reply, ThreadOnly=True, RequireThread=True))
     team.raft.commit()
     await team.worker.settle()
     assert answer(refused)["code"] == "message_not_found"
