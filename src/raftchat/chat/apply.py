@@ -16,6 +16,7 @@ from raftchat.chat.errors import BadCommand, UnknownKind, blame_entry
 from raftchat.chat.events import AccountCreated
 from raftchat.chat.messages.message import members_of
 from raftchat.chat.rooms._posts import apply_plain_posts, are_rightful
+from raftchat.chat.rooms.expired_rooms import is_missing_in_closed_team
 from raftchat.chat.rooms.my_rooms import KIND_MARKS
 from raftchat.chat.rooms.rooms import Replied, RichPost
 from raftchat.chat.rooms.settings import PostRefused
@@ -170,17 +171,25 @@ def _apply_posts(state: ChatState, source: Source, last_index: int, runs: Sequen
     if _count_if_plain(state, runs, last_index):
         _apply_members_at(state, source, [index for run in runs for index in run.referring])
         return
-    doubted = (run for run in runs if not are_rightful(state, run.principals, run.key, run.last_time_ms))
+    doubted = (run for run in runs if _is_doubtful(state, run))
     doubtful = sorted(index for run in doubted for index in run.indexes)
     if not doubtful:
         _apply_rightful(state, source, last_index, runs)
         return
     for index in doubtful:
         (post,) = source.entries(index, index)
-        if refusal := principals.refusal(state, post):
+        refusal = principals.refusal(state, post)
+        if refusal or is_missing_in_closed_team(state, post.key):
             _advance_rightful(state, source, index - 1)
-            _refuse_post(state, source, post, refusal)
+            if refusal := refusal or principals.missing_room(state, post):
+                _refuse_post(state, source, post, refusal)
     _advance_rightful(state, source, last_index)
+
+
+def _is_doubtful(state: ChatState, run: Run) -> bool:
+    if run.kind == KIND_POST and run.principals and is_missing_in_closed_team(state, run.key):
+        return True
+    return not are_rightful(state, run.principals, run.key, run.last_time_ms)
 
 
 def _count_if_plain(state: ChatState, runs: Sequence[Run], last_index: int) -> bool:

@@ -21,6 +21,7 @@ from raftchat.chat.entries import Entry
 from raftchat.chat.messages.keys import META_SIZE_BYTES
 from raftchat.chat.rooms._posts import are_rightful
 from raftchat.chat.rooms.access_commands import RoomRole
+from raftchat.chat.rooms.expired_rooms import is_awaited, is_missing_in_closed_team
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
@@ -112,6 +113,15 @@ class ValidPrincipals:
 
 _Verdict = str | tuple[float, bool]
 """An error code; or the time at which the right expires, and whether it holds in all public rooms."""
+
+
+def missing_room(state: ChatState, post: Entry) -> str | None:
+    """Return `room_not_found` if a session's post would begin a room in a closed team, as after that room's removal.
+
+    Unlike `refusal`, this depends on the posts before it, which must have been applied.
+    """
+    is_missing = session_of(state, post) is not None and is_missing_in_closed_team(state, post.key)
+    return "room_not_found" if is_missing and not is_awaited(state, post.key) else None
 
 
 def _judge(state: ChatState, principal: int, key: bytes, time_ms: int) -> _Verdict:

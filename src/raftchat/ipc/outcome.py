@@ -41,6 +41,7 @@ class Failure(Enum):
     ADMIN_ONLY = auto()
     ACCOUNT_DISABLED = auto()
     HOOK_NOT_FOUND = auto()
+    ROOM_NOT_FOUND = auto()
 
     @property
     def is_refusal(self) -> bool:

@@ -31,6 +31,20 @@ if TYPE_CHECKING:
 LEVEL = 7
 NAMES_MAX = 10_000
 """Beyond it, the oldest names are forgotten."""
+FIRST_ROOM = b"general"
+"""The web client and the manual begin there, so no team has to create it."""
+
+
+def is_awaited(state: ChatState, key: bytes) -> bool:
+    """Whether retention has removed the room, or a hook or a scheduled message was accepted for it."""
+    if key in state.expired_rooms.keys or state.hooks.of_room(key):
+        return True
+    return any(not (item.failure or item.is_reminder) for item in state.schedule.rows.messages_for(key))
+
+
+def is_missing_in_closed_team(state: ChatState, key: bytes) -> bool:
+    """Whether a session's post may begin this room only if it `is_awaited`."""
+    return state.team.closed and state.level >= LEVEL and key != FIRST_ROOM and not state.is_listed(key)
 
 
 class ExpiredRooms(Part):

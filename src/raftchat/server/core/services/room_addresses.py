@@ -15,13 +15,12 @@ import orjson
 
 from raftchat.chat.accounts import names
 from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.rooms.expired_rooms import FIRST_ROOM, is_awaited
 from raftchat.chat.state import ChatState
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.search import reading
 from raftchat.server.core.services.services import Services
 
-_FIRST_ROOM = b"general"
-"""The web client and the manual begin there, so no team has to create it."""
 _PERSON = re.compile(r"[\s#]*[@\N{FULLWIDTH COMMERCIAL AT}]\s*(\S.*)")
 
 
@@ -70,7 +69,7 @@ def new_room_refusal(services: Services, session: Session | None, key: bytes) ->
         return Problem(
             "room_lookalike", f"There is no room {name!r}. Did you mean {meant.decode()!r}? {how_to_create(name)}"
         )
-    if key == _FIRST_ROOM and not titled:
+    if key == FIRST_ROOM and not titled:
         return None
     if (account := state.accounts.resolve(name)) is not None and services.visibility.sees_person(session, account):
         return _is_person(key, account.name)
@@ -81,23 +80,17 @@ def new_room_refusal(services: Services, session: Session | None, key: bytes) ->
 
 def refuse_new_room(services: Services, session: Session | None, key: bytes) -> None:
     """Raises Problem `room_is_person`, `room_lookalike` or `room_not_found`, unless the room may come back."""
-    refusal = new_room_refusal(services, session, key)
-    if refusal is not None and (person_named(key) or not _is_awaited(services.replica.state, key)):
-        raise refusal
+    if (refusal := new_room_refusal(services, session, key)) is not None:
+        with reading():
+            may_come_back = not person_named(key) and is_awaited(services.replica.state, key)
+        if not may_come_back:
+            raise refusal
 
 
 def rooms_titled(state: ChatState, name: str) -> list[bytes]:
     """Return the rooms with this title, in any letter case, whoever may see them."""
     wanted = " ".join(name.lstrip("# ").split()).casefold()
     return [key for key, each in state.room_settings.of.items() if each.title and each.title.casefold() == wanted]
-
-
-def _is_awaited(state: ChatState, key: bytes) -> bool:
-    """Whether retention has removed the room, or a hook or a scheduled message was accepted for it."""
-    if key in state.expired_rooms.keys or state.hooks.of_room(key):
-        return True
-    with reading():
-        return any(not (item.failure or item.is_reminder) for item in state.schedule.rows.messages_for(key))
 
 
 def _private_lookalike(state: ChatState, session: Session | None, name: str) -> bytes | None:

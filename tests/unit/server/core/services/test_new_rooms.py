@@ -134,3 +134,29 @@ def test_an_empty_private_room_that_is_made_public_stays_in_a_closed_team(closed
     closed.put(closed.zoe, "plans")
     assert closed.put(closed.zoe, "plans", private=False).status_code == 200
     assert closed.post(closed.bob, room="plans").status_code == 201
+
+
+def post_behind(team, room, command):
+    """Post to a room, with a command in the log before it that the worker has not applied when it checks the post."""
+    raft = team.worker.raft
+    team.worker.call(lambda: raft.append(team.worker.server._services.pack(*command)))
+    return team.post(team.zoe, room=room)
+
+
+def test_a_post_that_races_the_removal_of_its_room_does_not_bring_it_back_in_a_closed_team(team):
+    team.post(team.zoe, room="ops").raise_for_status()
+    answer = post_behind(close(team), "ops", remove_room(b"ops"))
+    assert (answer.status_code, answer.json().get("code")) == (404, "room_not_found")
+    assert "ops" not in rooms(team)
+    team.worker.check_snapshot()
+
+
+def test_a_post_that_races_retention_brings_its_room_back_in_a_closed_team(team):
+    last_id = team.post(team.zoe, room="ops").json()["ID"]
+    assert post_behind(close(team), "ops", remove_room(b"ops", if_last_id=last_id)).status_code == 201
+
+
+def test_a_post_that_races_the_removal_of_its_room_replays_as_it_did_below_level_7(worker):
+    team = open_team(worker, level=6)
+    team.post(team.zoe, room="ops").raise_for_status()
+    assert post_behind(close(team), "ops", remove_room(b"ops")).status_code == 201
