@@ -77,3 +77,18 @@ def test_revoking_all_spares_the_bot_of_a_deleted_administrator(new_context: New
     page.click("#confirm-yes")
     expect(page.get_by_role("dialog", name="Tokens and invites you created")).to_contain_text("Revoked.")
     expect(page.locator("#grants-list bdi")).to_have_text(["Tokens of the bot deploy (maker deleted)"])
+
+
+@pytest.mark.sampled(group="medium")
+def test_a_reset_that_suspends_nothing_says_that_an_intruder_may_remain(new_context: NewContext, node: Node) -> None:
+    register(node, "root", Role="admin")
+    register(node, "ann", token=token_of(node, "root"))
+    page = visit_as(new_context().pages[0], node, "root")
+    below_level_7 = {"ID": "passkey-9", "Kind": "passkey", "Description": "Passkey", "StoppedBy": ["disable", "delete"]}
+    page.route("**/users/ann/grants*", lambda route: route.fulfill(json=[below_level_7]))
+    open_page(page, "users")
+    page.get_by_role("button", name="Actions for ann").click()
+    page.get_by_role("menuitem", name="Reset password").click()
+    page.get_by_role("dialog").get_by_label("New password").fill("another secret")
+    page.click("#confirm-yes")
+    expect(page.get_by_role("dialog", name="created by ann")).to_contain_text("An intruder may still get in")
