@@ -8,11 +8,14 @@ import re
 
 import click
 import pytest
+from msgspec.structs import fields as struct_fields
 from websockets.sync.client import connect
 
 from raftchat.cli import main
+from raftchat.server.core.feeds.feed import declared_feeds
 from raftchat.server.drivers.mcp.methods import TOOLS
 from raftchat.server.drivers.slack.dispatch import METHODS
+from raftchat.server.drivers.websocket.frames import FROM_CLIENT, LoginRequest, PostRequest
 from tests.support.command_line import every_command
 from tests.support.rest import bearer
 from tests.support.server.declared_writes import WRITES, body_of, fields_of, parameters_of, resolved
@@ -187,6 +190,29 @@ def test_hook_refuses_misspelt_restrictions_of_slacks_format(team, more):
 def test_hook_replies_to_the_thread_in_its_query_in_slacks_format_too(new_team):
     new_team.must(f"POST {new_team.hook}?thread_id={new_team.message}", {"text": "m"})
     assert new_team.must("GET /rooms/hall")[-1]["ReplyTo"] == new_team.message
+
+
+def frames_besides_posts():
+    """Each frame's flag and shape. A login changes nothing."""
+    yield from (("compact", shape) for shape in FROM_CLIENT if shape not in (PostRequest, LoginRequest))
+    yield from ((feed.flag, shape) for feed in declared_feeds() for shape in feed.takes)
+
+
+@pytest.mark.parametrize(("flag", "shape"), list(frames_besides_posts()))
+def test_frame_refuses_unknown_restrictions_inside_and_beside_its_object(team, flag, shape):
+    name, inner = shape.name(), struct_fields(struct_fields(shape)[0].type)
+    usual = {each.encode_name: "hall" for each in inner if each.required}
+    if name in ("Read", "Claim"):
+        usual["ID"] = team.message
+    misspelt = {spelling for each in inner if not each.required for spelling in spellings(each.encode_name)}
+    url = f"ws://127.0.0.1:{team.worker.port}/ws?{flag}=true"
+    with team.unchanged(), connect(url, additional_headers=bearer(team.zoe)) as socket:
+        for unknown in {*RESTRICTIONS, "Thread", *misspelt}:
+            for frame in ({name: usual | {unknown: True}}, {name: usual, unknown: True}):
+                socket.send(json.dumps(frame))
+                while "Error" not in (answer := json.loads(socket.recv(10))):
+                    pass
+                assert answer["Error"]["code"] == "body_unknown_member", frame
 
 
 def test_upload_refuses_a_restriction_in_its_form(team):

@@ -19,6 +19,7 @@ from raftchat.chat.text import room_key
 from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.server.core.access.rights import login_required, require_room
 from raftchat.server.core.actions.read_marks import marks_per_record, prepare_mark, require_space
+from raftchat.server.core.feeds.frame import refuse_unknown_fields
 from raftchat.server.core.http.problems import Problem, failed_change, refused_name
 from raftchat.server.core.http.query import INDEX_MAX
 from raftchat.server.core.services.fanout.hub import Sink, text_frame
@@ -67,11 +68,13 @@ class SocketMarks:
         self._sink.write(text_frame(orjson.dumps({"Error": problem.in_frame(), "Key": None, "Read": echo})))
 
     def _parse(self, payload: str) -> tuple[bytes, int]:
-        read = parsed(payload)["Read"]
+        frame = parsed(payload)
+        read = frame["Read"]
         if type(read) is not dict or type(read.get("RoomName")) is not str:
             raise Problem("room_missing", "Read must be an object with a RoomName and an ID.", kind="invalid_body")
         if type(read.get("ID")) is not int or not 0 <= read["ID"] <= INDEX_MAX:
             raise Problem("read_id_invalid", "ID must be the ID of a message, or 0.", kind="invalid_body")
+        refuse_unknown_fields(frame, "Read", ("RoomName", "ID"))
         try:
             return self._batches.key_of(read["RoomName"]), read["ID"]
         except Refused as refused:

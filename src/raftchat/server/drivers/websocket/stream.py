@@ -37,7 +37,7 @@ from raftchat.server.core.access.rights import covers, require_rooms, settle_gue
 from raftchat.server.core.feeds.conversation import ConversationFeed
 from raftchat.server.core.feeds.feed import Feed, Subscription, declared_feeds
 from raftchat.server.core.feeds.focus import ROOMS_MAX, FocusFeed, shown_keys
-from raftchat.server.core.feeds.frame import Frame
+from raftchat.server.core.feeds.frame import Frame, refuse_unknown_fields
 from raftchat.server.core.feeds.late_previews import LatePreviewsFeed
 from raftchat.server.core.feeds.me import MeFeed
 from raftchat.server.core.http.problems import Problem, no_leader, refused_name
@@ -180,7 +180,8 @@ class Stream:
 
             def take_at_once(payload: str | bytes) -> bool:
                 with services.faults.contained("handling a client's frame", socket.fail):
-                    return bool(take_mark and take_mark(payload)) or _feed_takes(subscription, takers, payload)
+                    is_mark = bool(take_mark and take_mark(payload))
+                    return is_mark or _feed_takes(subscription, takers, posts.answers, payload)
                 return True
 
             socket.shortcut = take_at_once
@@ -347,17 +348,26 @@ def _tell_login(subscription: Subscription, feeds: list[Feed]) -> None:
             feed.logged_in(subscription, session)
 
 
-def _feed_takes(subscription: Subscription, takers: dict[str, tuple[Feed, type[Frame]]], payload: str | bytes) -> bool:
+def _feed_takes(
+    subscription: Subscription,
+    takers: dict[str, tuple[Feed, type[Frame]]],
+    answers: SocketAnswers,
+    payload: str | bytes,
+) -> bool:
     """Hand a client's frame to the feed that takes it. Returns False if there is none, or the frame is malformed."""
     first = _FIRST_FIELD.match(payload) if isinstance(payload, str) else None
     if first is None or first[1] not in takers:
         return False
     feed, shape = takers[first[1]]
     try:
-        frame = msgspec.convert(orjson.loads(payload), shape)
+        frame = msgspec.convert(given := orjson.loads(payload), shape)
+        refuse_unknown_fields(given, first[1], msgspec.structs.astuple(frame)[0].__struct_encode_fields__)
     except (ValueError, msgspec.ValidationError):
         return False
-    feed.received(subscription, frame)
+    except Problem as problem:
+        answers.refuse(None, problem)
+    else:
+        feed.received(subscription, frame)
     return True
 
 
