@@ -52,7 +52,7 @@ BODIES = {
     "put /me/rooms/{room}/done": {"DoneID": 1},
     "put /me/threads/{room}/{id}": {"Following": True},
     "post /rooms/{room}/polls": {"Options": ["yes", "no"]},
-    "put /rooms/{room}": {"Create": True},
+    "put /rooms/{room}": {"Private": True, "Keep": ["bob"]},
     "put /rooms/{room}/settings": {"Title": "Hall"},
     "put /team/default-rooms": {"Rooms": ["hall"]},
     "put /team/audit-limit": {"MaxDays": 365},
@@ -90,6 +90,7 @@ class Team:
         self.document = self.client.get("/openapi.json").json()
         self.schemas = self.document["components"]["schemas"]
         self.failures = []
+        self.side_rooms = itertools.count()
 
     def found(self):
         register(self.node, "ada", Role="admin")
@@ -176,6 +177,10 @@ class Team:
         user = "robot" if "/bots/" in path else "eve"
         names = {"room": "hall", "user": user, "emoji": "👍", "secret": self.hook["URL"].rpartition("/")[2]}
         names["format"] = "slack"
+        if (method, path) == ("put", "/rooms/{room}"):
+            # `Keep` counts only while a room is public, and `hall` has to stay so.
+            names["room"] = f"side-{next(self.side_rooms)}"
+            self.must("PUT", f"/rooms/{names['room']}", {"Create": True})
         filled = re.sub(r"{(\w+)}", lambda found: encoded((names | given["path"]).get(found[1], "x")), path)
         query = urlencode(given["query"], doseq=True, errors="surrogatepass")
         return self.ask(method, f"{filled}?{query}", given.get("body"), token).is_success
