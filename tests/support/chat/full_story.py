@@ -679,7 +679,9 @@ class FullStory(Story):
                 bot, options=options, changed_options=pick((None, ("home",) if state.level >= 7 else None)), **by
             ).command(),
             bots.create_bot("bot3", (), bots.Tokens(self._digest(), self._digest()), self.by, http=http),
-            bots.ChangeBot(bot, http=http, **by).command(),
+            bots.ChangeBot(
+                bot, http=http, kept_urls=("commands",) if state.level >= 7 and error else None, **by
+            ).command(),
             bot_endpoints.EventsSent(
                 [bot_endpoints.Sent(bot, started_at, pick((0, last)), not error, tried)],
                 (given_up,) if error and state.level >= bot_endpoints.GIVEN_UP_LEVEL else (),

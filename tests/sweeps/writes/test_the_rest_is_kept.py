@@ -10,6 +10,7 @@ import pytest
 
 from raftchat.chat.bots.bots import ChangeBot
 from raftchat.chat.bots.options import Options
+from raftchat.chat.bots.request_urls import Http, RequestUrls
 from raftchat.chat.commands import set_retention
 from raftchat.chat.retention.policy import Policy
 from raftchat.cli import main
@@ -294,6 +295,15 @@ def test_concurrent_changes_of_a_bots_options_both_stay(new_team):
     with during(new_team.worker, Wait.COMMIT, ChangeBot(bot, options=Options(True), by=by, address="").command()):
         changed = new_team.must("PATCH /team/bots/robot", {"Home": True})
     assert (changed["InvitedOnly"], changed["Home"]) == (True, True)
+
+
+def test_concurrent_changes_of_a_bots_request_urls_both_stay(new_team):
+    first_values(new_team, "PATCH /team/bots/{user}")
+    by, bot = (shown(new_team, path)["ID"] for path in ("/me", "/team/bots"))
+    other = ChangeBot(bot, http=Http(RequestUrls(interactivity=OTHER_ORIGIN)), by=by, address="")
+    with during(new_team.worker, Wait.COMMIT, other.command()):
+        changed = new_team.must("PATCH /team/bots/robot", {"RequestURLs": {"Commands": {"/a": ORIGIN}}})
+    assert changed["RequestURLs"] == {"Events": "", "Interactivity": OTHER_ORIGIN, "Commands": {"/a": ORIGIN}}
 
 
 def test_bot_keeps_the_request_urls_that_are_left_out(new_team):

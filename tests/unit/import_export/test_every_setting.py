@@ -84,7 +84,7 @@ SETTINGS = {
     # Bots and hooks
     "CreateBot.user ChangeBot.disabled": (Reported("bot: its messages keep"), Brought("accounts/ci/Bot")),
     "CreateBot.tokens ChangeBot.tokens": (LACKS, Reported("tokens of a bot")),
-    "CreateBot.commands,http,options ChangeBot.commands,http,options,changed_options": both(LACKS),
+    "CreateBot.commands,http,options ChangeBot.commands,http,options,changed_options,kept_urls": both(LACKS),
     "Options.invited_only,home,assistant,reads_emails,shortcuts,attachments_as_text,subscriptions": both(LACKS),
     "CreateHook.label": (Reported("integration"), LACKS),
     # Rooms

@@ -38,7 +38,7 @@ from raftchat.chat.accounts.grant_kinds import GrantKind
 from raftchat.chat.accounts.names import guards
 from raftchat.chat.audit.record import AuditRecord, Values
 from raftchat.chat.bots.options import OptionName, Options, OptionsSet
-from raftchat.chat.bots.request_urls import Http, HttpSet
+from raftchat.chat.bots.request_urls import Http, HttpSet, RequestUrls, UrlName
 from raftchat.chat.bots.subscriptions import EVENT_NAMES, SubscriptionsAdded
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
@@ -104,6 +104,8 @@ class ChangeBot(BotAct, tag="change"):
     http: Omittable[Http] = None
     changed_options: Omittable[tuple[OptionName, ...]] = None
     """From `CHANGED_OPTIONS_LEVEL` on: only these of `options` count, so a concurrent change of others stays."""
+    kept_urls: Omittable[tuple[UrlName, ...]] = None
+    """From `CHANGED_OPTIONS_LEVEL` on: these of `http.urls` do not count, for the same reason."""
 
 
 def create_bot(
@@ -242,6 +244,10 @@ class Bots(Part):
             done.append("new tokens")
         elif given.http is not None:
             done.append("set request URLs")
+        if given.kept_urls and given.http is not None and given.http.urls is not None:
+            endpoint = state.bot_endpoints.by_bot.get(bot.id)
+            urls = RequestUrls() if endpoint is None else endpoint.urls
+            given.http.urls = replace(given.http.urls, **{name: getattr(urls, name) for name in given.kept_urls})
         if given.tokens is not None or given.http is not None:
             state.tell(HttpSet(bot.id, entry.index, given.http or Http(), given.tokens is not None))
         if given.disabled not in (None, bot.account.disabled):

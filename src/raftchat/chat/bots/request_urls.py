@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 from msgspec import field
 
@@ -16,6 +16,9 @@ ADDRESS_LEVEL = 6
 """From this level on, a bot without request URLs keeps its address too."""
 _SIZE_MAX = 16_000
 """Characters in all URLs and commands of one bot, which must fit into a record."""
+
+
+UrlName = Literal["events", "interactivity", "commands"]
 
 
 class RequestUrls(Value):

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import Annotated, NamedTuple
+from typing import Annotated, NamedTuple, get_args
 
 from msgspec import UNSET, UnsetType, field
 from starlette.requests import Request
 
 from raftchat.chat.addresses import target_of
 from raftchat.chat.bots.bots import Bot
-from raftchat.chat.bots.request_urls import ADDRESS_LEVEL, LEVEL, Http, RequestUrls, checked_urls
+from raftchat.chat.bots.request_urls import ADDRESS_LEVEL, LEVEL, Http, RequestUrls, UrlName, checked_urls
 from raftchat.chat.errors import Refused
 from raftchat.config import Config
 from raftchat.server.core.access.administration import administrator, require_password_login
@@ -40,10 +40,16 @@ class BotUrlsChange(Shape):
     commands: Annotated[dict[str, str] | UnsetType, _COMMANDS] = UNSET
 
 
+def urls_kept(change: BotUrlsChange) -> tuple[UrlName, ...]:
+    """The URLs that the change leaves as they are."""
+    removes_all = change in (BotUrlsChange(), BotUrlsChange(commands={}))
+    return () if removes_all else tuple(name for name in get_args(UrlName) if getattr(change, name) is UNSET)
+
+
 def urls_after(services: Services, bot: Bot | None, change: BotUrlsChange | None) -> ListedUrls:
     """The bot's request URLs once the change is made."""
     endpoint = None if bot is None else services.replica.state.bot_endpoints.by_bot.get(bot.id)
-    removes_all = change in (BotUrlsChange(), BotUrlsChange(commands={}))
+    removes_all = change is not None and not urls_kept(change)
     old, new = RequestUrls() if endpoint is None or removes_all else endpoint.urls, change or BotUrlsChange()
     return (
         old.events if new.events is UNSET else new.events,

@@ -43,6 +43,7 @@ from raftchat.server.drivers.routes.team.bot_urls import (
     check_address,
     http_change,
     urls_after,
+    urls_kept,
     with_new_secret,
 )
 from raftchat.slack_text.manifest import read_manifest
@@ -214,8 +215,11 @@ async def _change_bot(services: Services, request: Request) -> Response:
     commands, options = await _settings(services, change, bot)
     called = await _http(services, request, change, bot)
     command = ChangeBot(bot.id, commands, given(change.disabled), None, options, called.http, **requester(by))
-    if options is not None and services.replica.state.level >= CHANGED_OPTIONS_LEVEL:
-        command.changed_options = options.changed_from(old)
+    if services.replica.state.level >= CHANGED_OPTIONS_LEVEL:
+        if options is not None:
+            command.changed_options = options.changed_from(old)
+        if (urls := given(change.request_urls)) is not None:
+            command.kept_urls = urls_kept(urls) or None
     await commit_account_change(services, session_of(request.scope), command.command())
     return json_response(services, BotShape.of(services, bot, called))
 
