@@ -180,28 +180,28 @@ def _others(new: Path, name: re.Pattern[str]) -> list[Path]:
 
 
 def _diverge(one: Path, other: Path) -> bool:
-    """Whether two backups differ in the first committed entry that both still have. False if that cannot be read."""
+    """Whether two backups differ in the first dated entry that both still have. False if that cannot be read."""
     if (own := _incarnation(one)) is not None and own == _incarnation(other):
         return False  # They are of one directory, so no log has to be read.
     try:
-        with _committed(one) as first_of_one, _committed(other) as first_of_other:
+        with _entry_finder(one) as first_of_one, _entry_finder(other) as first_of_other:
             ours = first_of_one(1)
             while ours and (theirs := first_of_other(ours.index)):
-                if theirs.index == ours.index:
-                    return (ours.term, ours.time_ms) != (theirs.term, theirs.time_ms)
-                ours = first_of_one(theirs.index)
+                if theirs.index == ours.index and ours.time_ms:  # Every log begins with a no-op without a time.
+                    return ours.time_ms != theirs.time_ms
+                ours = first_of_one(max(theirs.index, ours.index + 1))
     except (OSError, StorageError, LogError, IndexError):
         pass
     return False
 
 
 @contextlib.contextmanager
-def _committed(backup: Path) -> Iterator[Callable[[int], Entry | None]]:
-    """Yield a function that finds the first committed entry from an index on. Compaction leaves gaps."""
+def _entry_finder(backup: Path) -> Iterator[Callable[[int], Entry | None]]:
+    """Yield a function that finds the first entry from an index on. Compaction leaves gaps."""
     copy = Copy(str(backup))
     if (best := next(copy.candidates(), None)) is None:
         raise StorageError(f"{backup}: {NO_CANDIDATE}")
-    last_index, segments = min(best.last_index, _commit_index(backup)), (*best.base, *best.tail)
+    last_index, segments = best.last_index, (*best.base, *best.tail)
     with contextlib.closing(LogReader(copy.log_directory)) as reader:
         for segment in segments:
             reader.add_segment(segment.sequence, segment.base_index, segment.revision)

@@ -98,16 +98,17 @@ def test_new_chat_of_a_lost_directory_replaces_no_backup(node, folder, tmp_path,
 def test_longer_new_chat_of_a_cluster_with_the_same_id_replaces_no_backup(node, folder, tmp_path) -> None:
     def back_up(directory: DataDir, posts: int) -> int:
         directory.post("a", posts)
-        (directory.path / hard_state.FILE_NAME).write_bytes(hard_state.initial(node.term, directory.log.last_index))
         command = ["backup", str(folder), "--keep", "1", "--data-dir", str(directory.path)]
         return CliRunner().invoke(main, command).exit_code
 
     anew = DataDir(tmp_path / "anew")
     anew.began_ms += 86_400_000
+    for each in (node, anew):  # Every cluster begins with the same no-op, which has no time.
+        each.log.append(_log.pack(1, b"", b""), each.term, 0)
     assert [back_up(node, 5), back_up(anew, 6)] == [0, 1]
     (folder / "latest").rename(tmp_path / "former")
     assert [back_up(anew, 1), back_up(anew, 1)] == [0, 0]
-    assert sorted(verify(str(path)).last_index for path in folder.glob("*Z")) == [5, 8]
+    assert sorted(verify(str(path)).last_index for path in folder.glob("*Z")) == [6, 9]
 
 
 def test_restored_chat_takes_over_latest(node: DataDir, folder: Path, tmp_path: Path) -> None:
