@@ -148,21 +148,30 @@ def _discover() -> _DiscoveredUrl:
     """Choose a node on this machine. Raises ClickException.
 
     The default port wins if a node is there. Otherwise the first trusted node is used, if all trusted nodes belong to
-    one cluster. Nodes that serve no loopback address count only if there is no other.
+    one cluster. Nodes that serve no loopback address count only if there is no other. Among several clusters,
+    RAFTCHAT_DATA_DIR chooses, because --url would bypass the admin socket.
     """
     nodes = local_nodes.running()
     if not any(node.is_trusted for node in nodes):
         nodes += [node for node in admin_sockets.running() if node.is_trusted]
     trusted = [node for node in nodes if node.is_trusted]
+    has_choice = len({node.cluster for node in trusted}) > 1
+    if has_choice and (data_dir := os.environ.get("RAFTCHAT_DATA_DIR")):
+        if (chosen := admin_sockets.node_of(expand_home(data_dir))) is None:
+            raise click.ClickException(f"no node that you may administer runs on {data_dir} (RAFTCHAT_DATA_DIR)")
+        return _DiscoveredUrl(chosen.url)
     if not nodes or any(node.url == DEFAULT_URL for node in trusted) or _is_node(DEFAULT_URL):
         return _DiscoveredUrl(DEFAULT_URL)
     others = [f"{node.url} (user {node.uid})" for node in nodes if not node.is_trusted]
     left_out = ", ".join(others[:SHOWN_MAX]) + ", …" * (len(others) > SHOWN_MAX)
     if not trusted:
         raise click.ClickException(f"only other users run nodes on this machine; choose one with --url: {left_out}")
-    if len({node.cluster for node in trusted}) > 1:
+    if has_choice:
         places = ", ".join(node.url for node in trusted)
-        raise click.UsageError(f"nodes of several clusters run on this machine; choose one with --url: {places}")
+        raise click.UsageError(
+            f"nodes of several clusters run on this machine; choose one with --url: {places}. "
+            "To administer one without a token, name its data directory in RAFTCHAT_DATA_DIR instead"
+        )
     found = _DiscoveredUrl(trusted[0].url)
     found.notice = f"Asking node {trusted[0].id}, which runs on this machine: {found}"
     if others:
@@ -393,6 +402,7 @@ def _way_without_token(url: str, request: Request, refusal: str) -> str:
     if _OF_A_PERSON.match(request.selector):
         return ""
     nodes = [node for node, _ in admin_sockets.find() if node.is_trusted or node.url == DEFAULT_URL]
+    has_choice = len({node.cluster for node in nodes}) > 1
     # A public name may lead to this machine's node. Another port of this machine does not.
     if (asked := urlsplit(url)).hostname in ("localhost", "127.0.0.1", "::1"):
         nodes = [node for node in nodes if urlsplit(node.url).port == asked.port]
@@ -404,6 +414,8 @@ def _way_without_token(url: str, request: Request, refusal: str) -> str:
         steps.append("without --url")
     if names := [name for name in ("RAFTCHAT_URL", "RAFTCHAT_TOKEN", "RAFTCHAT_TOKEN_FILE") if os.environ.get(name)]:
         steps.append(f"after `unset {' '.join(names)}`")
+    if has_choice and steps:
+        steps.append("with its data directory in RAFTCHAT_DATA_DIR")
     return f"Or administer this machine's node without a token: run this {', '.join(steps)}." if steps else ""
 
 

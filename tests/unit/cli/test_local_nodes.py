@@ -15,7 +15,7 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.cli import api, local_nodes
+from raftchat.cli import admin_sockets, api, local_nodes
 from raftchat.cli.local_nodes import LocalNode, announced, running
 from tests.support.certificates import Authority
 from tests.support.command_line import every_command, invoke
@@ -196,7 +196,20 @@ def test_nodes_of_several_clusters_are_named_and_none_is_asked(run: Callable[...
     result = invoke("status")
     assert result.exit_code == 2
     assert "choose one with --url" in result.stderr
+    assert "RAFTCHAT_DATA_DIR" in result.stderr
     assert all(url in result.stderr for url in urls)
+
+
+def test_a_data_directory_chooses_among_several_clusters(
+    run: Callable[..., str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(api, "DEFAULT_URL", run("127.0.0.1"))
+    drill = run("127.0.0.1", cluster=OTHER)
+    monkeypatch.setattr(admin_sockets, "node_of", {"drill": LocalNode(OTHER, 1, drill, 0)}.get)
+    monkeypatch.setenv("RAFTCHAT_DATA_DIR", "drill")
+    assert f"no node answers at {drill}" in asked()
+    monkeypatch.setenv("RAFTCHAT_DATA_DIR", "dril")
+    assert "no node that you may administer runs on dril" in asked()
 
 
 def test_the_port_that_was_always_the_default_is_still_meant(
