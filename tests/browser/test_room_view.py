@@ -6,7 +6,7 @@ import httpx2
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.support.browser.page import enter, log_in, open_room, room_link
+from tests.support.browser.page import create_room, enter, log_in, open_room, room_link
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register, token_of
 from tests.support.plain import NO_TLS
@@ -135,3 +135,10 @@ def test_a_room_offers_a_start_joining_and_marking_as_unread(page: Page, node: N
     expect(page.locator(".divider + .message .text")).to_have_text("two")
     open_room(page, "general")
     expect(room_link(page, "ops")).to_have_attribute("data-unread", "2")
+
+
+@pytest.mark.sampled(group="short")
+def test_a_name_typed_with_a_hash_makes_no_second_room(page: Page, node: Node) -> None:
+    node.must_post("hr", "hello")
+    create_room(page, "#hr", wait=False)
+    expect(page.locator("#create-status")).to_have_text("A public room with this name already exists: hr.")

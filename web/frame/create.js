@@ -42,7 +42,9 @@ export function mountCreate({ store, session, chat, find }) {
     if (busy) return;
     busy = true;
     draw();
-    const work = create(cleanName(find("create-name").value), find("create-private").checked, despiteSimilar);
+    // People type a name as messages show it, and "#hr" would be a second room beside "hr".
+    const name = cleanName(cleanName(find("create-name").value).replace(/^#+/, ""));
+    const work = create(name, find("create-private").checked, despiteSimilar);
     const outcome = await work.catch((problem) => ({ problem: errorText(problem) }));
     busy = false;
     if (!dialog.open) return;

@@ -82,7 +82,7 @@ def create(
         raise click.UsageError("--uses, --address and --qr are for a printed link, not for --mail.")
     with api.exit_on_error():
         for room in rooms:
-            lookalikes.refuse_lookalike(url, room)
+            lookalikes.refuse_misspelt(url, room)
         if by_mail:
             _mail_invites(url, body | {"Mail": recipients} | ({"Language": language} if language else {}))
             return

@@ -45,10 +45,24 @@ def refuse_lookalike(url: str, room: str) -> None:
         )
 
 
+def refuse_misspelt(url: str, room: str) -> None:
+    """Like `refuse_lookalike`, for a command that takes `#hr` literally, and would leave `hr` as it is."""
+    if room.startswith("#") and (bare := room.lstrip("#")) and not is_listed(url, room):
+        raise api.RequestFailed(
+            f"there is no room {as_typed(room)}. Write the name without #: {as_typed(bare)}. Nothing was done"
+        )
+    refuse_lookalike(url, room)
+
+
+def is_listed(url: str, room: str) -> bool:
+    """Whether the caller sees a room of exactly this name. Raises RequestFailed."""
+    return room in api.ask(url, f"/rooms?{urlencode({'prefix': room, 'limit': 1})}")
+
+
 def rooms(url: str, name: str) -> list[str]:
     """Visible rooms that look like `name`. Empty if `name` itself exists, or if listing fails."""
     try:
-        if name in api.ask(url, f"/rooms?{urlencode({'prefix': name, 'limit': 1})}"):
+        if is_listed(url, name):
             return []
         wanted = names.looks(name)
         return [other for other in _all(url, "/rooms", ROOMS_PAGE) if names.looks(other) == wanted and other != name]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import Any
 from urllib.parse import quote, urlencode
 
@@ -106,7 +107,7 @@ def defaults(url: str, names: tuple[str, ...], is_all: bool, is_none: bool) -> N
 def create(url: str, name: str) -> None:
     """Create the public room NAME. For a private one, use `private`."""
     with api.exit_on_error():
-        lookalikes.refuse_lookalike(url, name)
+        lookalikes.refuse_misspelt(url, name)
         made = api.require_object(url, api.send(url, _path(name), "PUT", {"Create": True}), "Private")
     if made["Private"]:
         raise click.ClickException(f"{name} exists already, and stays private")
@@ -123,7 +124,7 @@ def private(url: str, name: str, keep: tuple[str, ...]) -> None:
     If it is a public room, the people who are in it stay. A bot stays only if it has joined the room or was added.
     """
     with api.exit_on_error():
-        lookalikes.refuse_lookalike(url, name)
+        lookalikes.refuse_misspelt(url, name)
         answer = api.send(url, _path(name), "PUT", {"Private": True, **({"Keep": list(keep)} if keep else {})})
         kept = api.require_object(url, answer).get("Kept")
     output.echo(f"{name} is private.")
@@ -137,7 +138,7 @@ def private(url: str, name: str, keep: tuple[str, ...]) -> None:
 def public(url: str, name: str) -> None:
     """Make NAME public again. It must have no messages."""
     with api.exit_on_error():
-        lookalikes.refuse_lookalike(url, name)
+        lookalikes.refuse_misspelt(url, name)
         api.send(url, _path(name), "PUT", {"Private": False})
     output.echo(f"{name} is everybody's.")
 
@@ -173,6 +174,19 @@ def _members(url: str, name: str) -> list[dict[str, Any]]:
         return found
 
 
+@contextmanager
+def _not_for_public(url: str, name: str, instead: str) -> Iterator[None]:
+    """The routes of members answer for a public room as for a missing one. Raises RequestFailed."""
+    try:
+        yield
+    except api.RequestFailed as error:
+        if error.code != "room_not_found" or not lookalikes.is_listed(url, name):
+            raise
+        raise api.RequestFailed(
+            f"{name} is a public room, which has no members. See `raft-chat room {instead} --help`"
+        ) from None
+
+
 @room.command(
     "add-member", epilog=example("raft-chat room add-member board bob", "raft-chat room add-member board bob --owner")
 )
@@ -184,7 +198,7 @@ def _members(url: str, name: str) -> list[dict[str, Any]]:
 )
 def add_member(url: str, name: str, user: str, owner: bool | None) -> None:
     """Add USER to the private room NAME."""
-    with api.exit_on_error(), lookalikes.hints(url, room=name, user=user):
+    with api.exit_on_error(), lookalikes.hints(url, room=name, user=user), _not_for_public(url, name, "add-person"):
         role = {} if owner is None else {"Role": "owner" if owner else "member"}
         member = api.require_object(url, api.send(url, _member_path(name, user), "PUT", role), *MEMBER_FIELDS)
     output.echo(f"{member['User']} is in {name}{' and owns it' if member['Role'] == 'owner' else ''}.")
@@ -196,7 +210,7 @@ def add_member(url: str, name: str, user: str, owner: bool | None) -> None:
 @click.argument("user")
 def remove_member(url: str, name: str, user: str) -> None:
     """Remove USER from the private room NAME. Name yourself to leave."""
-    with api.exit_on_error(), lookalikes.hints(url, room=name, user=user):
+    with api.exit_on_error(), lookalikes.hints(url, room=name, user=user), _not_for_public(url, name, "remove-person"):
         api.send(url, _member_path(name, user), "DELETE")
     output.echo(f"{user} is not in {name}.")
 

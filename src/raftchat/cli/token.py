@@ -125,7 +125,7 @@ def create(
     body = {"Label": label, "Rooms": list(rooms) or None, "ExpiresIn": expires_in, "ReadOnly": read_only}
     with api.exit_on_error(), lookalikes.hints(url, user=user):
         for room in rooms:
-            lookalikes.refuse_lookalike(url, room)
+            lookalikes.refuse_misspelt(url, room)
         answer = _with_token(url, api.send(url, f"{_account_path(user)}/tokens", "POST", body))
         if read_only and answer.get("ReadOnly") is not True:
             # An older node ignores the wish, and has made a token that may write.

@@ -143,3 +143,29 @@ def test_a_lookalike_is_neither_administered_nor_offered_as_the_one_that_may_be_
         result = operator.run("user", *command)
         assert (result.exit_code, "There is no such account" in result.stderr) == (1, True), command
         assert "Did you mean" not in result.stderr
+
+
+def test_a_name_typed_with_a_hash_makes_no_second_room(operator: Operator) -> None:
+    member(operator.worker, "zoe", Role="admin")
+    operator.login("zoe")
+    operator.worker.create_rooms("hr", "#real")
+    for command in (
+        ["room", "private", "#hr"],
+        ["room", "create", "#hr"],
+        ["invite", "create", "--room", "#hr"],
+        ["token", "create", "--room", "#hr"],
+    ):
+        result = operator.run(*command)
+        assert (result.exit_code, "Write the name without #: hr." in result.stderr) == (1, True), command
+    operator.done("room", "private", "#real")
+    assert [room["Name"] for room in json.loads(operator.done("room", "list", "--json"))] == ["#real", "hr"]
+
+
+def test_the_commands_for_members_say_that_a_room_is_public(operator: Operator) -> None:
+    member(operator.worker, "zoe")
+    operator.login("zoe")
+    operator.worker.post("ops", "hello")
+    for verb in ("add", "remove"):
+        said = operator.run("room", f"{verb}-member", "ops", "zoe").stderr
+        assert f"ops is a public room, which has no members. See `raft-chat room {verb}-person --help`" in said
+    assert "is a public room" not in operator.run("room", "add-member", "op", "zoe").stderr
