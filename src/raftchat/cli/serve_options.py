@@ -16,11 +16,10 @@ from raftchat.peers.security import PeerFiles
 
 STORE_EPILOG = """
 \b
-Keep messages for 30 days, at most 10 GiB of them, and empty rooms for a day:
+Keep messages for 30 days, at most 10 GiB of them, and emptied rooms for a day:
   raft-chat --id 1 … --max-age 30d --max-bytes 10GiB --empty-room-age 1d
 
-These options set the first retention policy of a new cluster. They are ignored, with a log line, if the cluster has a
-message older than a day, has more than 10000 entries, or ever had a policy. Use PUT /retention for a running cluster.
+PUT /retention changes these limits while the cluster runs.
 """
 
 
@@ -63,7 +62,7 @@ def store_options(function: F) -> F:
                 "--empty-room-age",
                 "initial_empty_room_age_ms",
                 type=Age(),
-                help="Remove a room that is empty for this long.  "
+                help="Remove a room this long after retention emptied it.  "
                 f"[default: {format_duration(EMPTY_ROOM_AGE_DEFAULT_MS)}] {of_policy}",
             ),
             option(
