@@ -77,7 +77,7 @@ def post(
     """
     if streams := [path for path in paths if not os.path.isfile(path)]:
         raise click.UsageError(f"{streams[0]} is no regular file, so it could not be sent again: save it to a file")
-    if not text and not paths and sys.stdin is not None and sys.stdin.isatty():
+    if not text and not paths and _is_at_terminal():
         raise click.UsageError("there is nothing to post: give TEXT or --file, or pipe a text into the command")
     message = _standard_input() if text == ("-",) or not (text or paths) else " ".join(text)
     if not message.strip() and not paths:
@@ -85,9 +85,14 @@ def post(
     key = uuid.uuid4().hex if key is None else key
     with chat_client.connected(urls, timeout_ms) as chat:
         message.encode()  # Raises for an argument that is not UTF-8, before anything is uploaded.
+        is_bare_name = not room.startswith(("#", "@"))
         room = chat.resolve_room(room)
         if (is_new := chat_client.is_unseen(chat, room)) and must_exist:
             raise api.RequestFailed(f"you see no room {room}, so nothing was posted", "room_not_found")
+        # A script may well post to a room `support` beside an account of that name, so only a person is asked.
+        if is_bare_name and not is_new and _is_at_terminal() and _has_account(chat, room):
+            output.echo(f"{room} is both a room and an account. For a direct message, post to @{room}.", err=True)
+            click.confirm(f"Post to the room #{room}, for all its readers?", abort=True, err=True)
         is_namesake = room.startswith("@") and _has_account(chat, room[1:])
         user = _login_name() if user is None and api.token() is None else user
         files = [_upload(chat, path) for path in paths]
@@ -106,6 +111,10 @@ def post(
         click.echo(terminal.as_json({"ID": posted.id, "PostedAt": at, "Key": key, "Replayed": posted.before}))
     else:
         output.echo(str(posted.id))
+
+
+def _is_at_terminal() -> bool:
+    return sys.stdin is not None and sys.stdin.isatty()
 
 
 def _has_account(chat: SyncClient, name: str) -> bool:

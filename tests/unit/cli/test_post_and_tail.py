@@ -73,6 +73,21 @@ def test_a_post_says_so_if_a_room_takes_the_place_of_a_person(operator: Operator
     assert operator.run("post", "@alerts", "hello").stderr == ""
 
 
+def test_a_post_asks_at_a_terminal_if_its_room_has_the_name_of_an_account(
+    operator: Operator, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    operator.login("yan")
+    for room in ("bob", "ops"):
+        operator.worker.call(lambda room=room: operator.worker.raft.post(room, "from an earlier release"))
+    operator.done("post", "bob", "by a script")
+    monkeypatch.setattr("raftchat.cli.post._is_at_terminal", lambda: True)
+    asked = operator.run("post", "bob", "hunter2", stdin="\n")
+    assert (asked.exit_code, "post to @bob" in asked.stderr) == (1, True)
+    assert operator.run("post", "bob", "confirmed", stdin="y\n").exit_code == 0
+    assert operator.run("post", "#bob", "named").stderr == operator.run("post", "ops", "hello").stderr == ""
+    assert [post["Message"] for post in posts(operator, "bob")][1:] == ["by a script", "confirmed", "named"]
+
+
 def test_a_first_post_says_that_it_created_its_room_and_no_create_refuses(operator: Operator) -> None:
     refused = operator.run("post", "genral", "hello", "--no-create")
     assert (refused.exit_code, "no room genral" in refused.stderr, posts(operator)) == (1, True, [])
