@@ -79,6 +79,26 @@ def _new_rooms(services: Services, words: Markdown) -> str:
     ) * (services.auth == "required")
 
 
+def _expired_rooms(services: Services, words: Markdown) -> str:
+    """The state has no trace of most such rooms, so a post cannot bring them back (`chat/rooms/expired_rooms.py`)."""
+    policies = services.replica.state.policies
+    return words.t(
+        "If retention removed a room before the upgrade and a script still posts to it, create that room again."
+    ) * (services.auth == "required" and bool(policies.cluster or policies.rooms))
+
+
+def _namesakes(services: Services, words: Markdown) -> str:
+    state = services.replica.state
+    keys = (key for key in state.rooms if key not in state.access.rooms and key not in state.my_rooms.created)
+    accounts = {name: state.accounts.resolve(name.removeprefix("@")) for name in map(bytes.decode, keys)}
+    names = _listed(name for name, account in accounts.items() if account is not None and not account.is_bot)
+    return names and words.t(
+        "These public rooms have a person's name, so they may contain posts that were meant as direct messages:"
+        " {names}. If you delete such a room, later posts to its name are refused.",
+        names=names,
+    )
+
+
 def _incoming_hooks(services: Services, words: Markdown) -> str:
     return words.t(
         "Incoming webhooks now refuse a message that is addressed to a person or to another private room, or that"
@@ -129,5 +149,5 @@ def _has_reset_account(state: ChatState) -> bool:
     return any(each.password_hash and each.password_id != each.id for each in state.accounts.by_id.values())
 
 
-_CHANGES = (_new_rooms, _incoming_hooks, _invites, _newcomers, _leavers, _earlier_resets)
+_CHANGES = (_new_rooms, _expired_rooms, _namesakes, _incoming_hooks, _invites, _newcomers, _leavers, _earlier_resets)
 """What an upgrade to feature level 7 may change, besides closing the team."""

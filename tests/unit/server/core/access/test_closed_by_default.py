@@ -11,7 +11,9 @@ from websockets.sync.client import connect
 
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import IMPORT_ADDRESS, LOCAL_ADMIN, LOOPBACK, By, Role
+from raftchat.chat.commands import set_retention
 from raftchat.chat.feature_level import KNOWN, raise_level
+from raftchat.chat.retention.policy import Policy
 from raftchat.chat.team.commands import set_closed, set_up
 from raftchat.server.jobs.health import news
 from tests.support.rest import bearer
@@ -240,3 +242,16 @@ class TestUpgrade:
         chat.commit(raise_level(KNOWN))
         assert chat.notices(login(chat.worker, "ada")) == []
         assert not chat.state.due_notices
+
+
+def test_the_upgrades_notice_names_public_rooms_that_have_a_persons_name(new_chat):
+    chat = new_chat(level=6)
+    for room in ("bob", "ops"):
+        chat.client.post(f"/rooms/{room}", json=HELLO).raise_for_status()
+    register(chat.worker, "bob").raise_for_status()
+    register(chat.worker, "ada").raise_for_status()
+    chat.commit(account_commands.set_role(chat.state.accounts.resolve("ada").id, Role.ADMIN, ROOT))
+    chat.commit(set_retention(b"", Policy(max_messages=1000)), raise_level(KNOWN))
+    (notice,) = chat.notices(login(chat.worker, "ada"))
+    assert "meant as direct messages: bob." in notice
+    assert "If retention removed a room before the upgrade" in notice
