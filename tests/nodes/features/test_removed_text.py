@@ -79,7 +79,7 @@ def store_and_remove(cluster: Cluster) -> None:
     do("PUT", "/me/profile", {"Status": "oldstatus"})
     later = {"RoomName": "general", "At": (datetime.now(UTC) + timedelta(days=1)).isoformat()}
     scheduled = do("POST", "/me/scheduled", {"Message": "scheduledword", **later}).json()["ID"]
-    do("POST", "/me/reminders", {"Message": "noteword", **later}, leaving)
+    do("POST", "/me/reminders", {"Message": "noteword", "At": later["At"]}, leaving)
     hook = do("POST", "/rooms/general/hooks", {"Label": "hookname"}).json()["ID"]
     fill()
     deleted += [say("general", "deletedword"), attach("general", "deleted")]

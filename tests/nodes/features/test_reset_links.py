@@ -33,10 +33,11 @@ def test_link_survives_its_leader_works_once_and_ends_at_a_restore(new_cluster: 
     address, _, code = run("user", "reset-link", "bob", "--address", "https://chat.example.org/").rpartition("/")
     assert address == "https://chat.example.org/#//reset"
     leader.kill()
-    body = {"Code": code, "Password": "a new password"}
+    link = {"Code": code}
     wait_for(
-        "a leader", lambda: all(asked(one, "POST", "/login/reset/check", body=body).is_success for one in others), 60
+        "a leader", lambda: all(asked(one, "POST", "/login/reset/check", body=link).is_success for one in others), 60
     )
+    body = {**link, "Password": "a new password"}
     with ThreadPoolExecutor(4) as pool:
         answers = pool.map(lambda node: asked(node, "POST", "/login/reset", body=body).status_code, others * 2)
     assert sorted(answers) == [200, 403, 403, 403]
