@@ -18,7 +18,7 @@ from raftchat.server.core.actions.announcements import admit_curating
 from raftchat.server.core.actions.read_access import reach_room
 from raftchat.server.core.actions.writing import Writer, logged_in
 from raftchat.server.core.http.problems import Problem, refused_body
-from raftchat.server.core.services.room_addresses import refuse_account
+from raftchat.server.core.services.room_addresses import refuse_address
 from raftchat.server.core.services.services import Services
 
 
@@ -84,7 +84,7 @@ def _people(services: Services, session: Session, names: list[str]) -> dict[int,
 async def create_public(services: Services, session: Session | None, room: bytes) -> None:
     """From a worker that has caught up. The session's account joins it. Raises Problem."""
     state = services.replica.state
-    refuse_account(state, room)
+    refuse_address(state, room)
     joined = session is None or state.my_rooms.record(session.account.id, room).joined
     if room not in state.my_rooms.created or not joined:
         await commit_account_change(services, session, my_rooms.create_room(room))
@@ -98,7 +98,7 @@ async def create_private(
     `keep`: the names of those who stay in a public room. None: all who are in it.
     """
     state, own = services.replica.state, session.account.id
-    refuse_account(state, room)
+    refuse_address(state, room)
     staying: bool | list[int] = False
     # The log refuses everybody else a name that is in use.
     if session.account.is_admin and state.is_listed(room) and room not in state.access.rooms:

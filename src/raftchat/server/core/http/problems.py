@@ -282,7 +282,9 @@ KINDS = {
     "channel_is_private": Kind(
         422, False, "The payload's `channel` names a private room that is not the hook's. Create a hook in that room."
     ),
-    "room_lookalike": Kind(422, False, "No room has this name. It is a title, or resembles your private room's."),
+    "room_lookalike": Kind(
+        422, False, "No room has this name. It is a title, resembles your private room's, or is a new name with `#`."
+    ),
     "invalid_name": Kind(
         422,
         False,

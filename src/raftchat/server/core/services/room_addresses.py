@@ -1,8 +1,8 @@
 """What a name means where a client names a room, and when it may begin a new one.
 
-`#general` is the room `general`, and `@bob` is a person, unless a room has exactly that name. Requests that create,
-change or delete a room take `#general` literally. A room that begins with a post is public, so a wrong name would
-publish what was meant for a private room or for one person.
+`#general` is the room `general`, and `@bob` is a person, unless a room has exactly that name. Requests that change
+or delete a room take `#general` literally, and those that create one refuse it. A room that begins with a post is
+public, so a wrong name would publish what was meant for a private room or for one person.
 """
 
 from __future__ import annotations
@@ -53,6 +53,16 @@ def refuse_account(state: ChatState, key: bytes) -> None:
     """Raise Problem `room_is_person` for a new room `@name` of an account: it would get that account's messages."""
     if not state.is_listed(key) and (name := person_named(key)) and state.accounts.resolve(name) is not None:
         raise Problem("room_is_person", f"{key.decode()!r} is the address of a person. Choose another room name.")
+
+
+def refuse_address(state: ChatState, key: bytes) -> None:
+    """Raise Problem for a new room `@ada` or `#board`, which would get the messages for ada or for `board`.
+
+    Each name with `#` is refused, since the answer must not tell whether a private room exists.
+    """
+    refuse_account(state, key)
+    if key.startswith(b"#") and not state.is_listed(key):
+        raise Problem("room_lookalike", f"{key.decode()!r} is the address of a room. Write the name without #.")
 
 
 def new_room_refusal(services: Services, session: Session | None, key: bytes) -> Problem | None:
@@ -116,6 +126,7 @@ def _is_person(key: bytes, name: str) -> Problem:
 
 
 def how_to_create(name: str) -> str:
+    name = name.lstrip("#") or "NAME"
     return (
         f"To create it as a public room, run `raft-chat room create {shlex.quote(name)}`, or"
         f' PUT /rooms/{quote(name, safe="")} with {{"Create":true}}.'

@@ -98,7 +98,8 @@ class RoomMember(Shape):
         "With `Create`, everybody who may post under this name creates a public room. The room is listed until it is"
         " removed, even without messages. A private room stays as it is. A cluster has at most"
         f" {my_rooms.CREATED_MAX:,} created rooms and creates none beyond its `MaxRooms` (409 `too_many_rooms`)."
-        " No new room may have an account's address, such as `@ada`, as its name (422 `room_is_person`).\n\n"
+        " No new room may have an account's address, such as `@ada`, as its name (422 `room_is_person`), or a name"
+        " that begins with `#` (422 `room_lookalike`).\n\n"
         'If the body also has `Private`, `Create` is ignored. `"Private":true` needs a name that is not in use (409'
         " `room_in_use`); only administrators can make an existing public room private. Its people become its"
         " members. Whoever `Keep` leaves out loses their hooks, saved messages and marks there, and an unknown name in"

@@ -51,6 +51,15 @@ def test_a_room_that_begins_with_an_at_sign_still_takes_posts(team):
     assert team.create("@bob", team.zoe).status_code == 200
 
 
+@pytest.mark.parametrize("room", [f"#{NAME}", "#missing"])
+def test_nobody_creates_the_room_that_would_catch_the_messages_for_a_private_room(team, room):
+    for answer in (team.create(quote(room), team.yan), team.put(team.yan, quote(room))):
+        assert answer.json()["code"] == "room_lookalike"
+    answer = team.ask("POST", "/api/conversations.create", team.yan, {"name": room})
+    assert answer.json()["error"] == "invalid_name_specials"
+    assert rooms(team) == [NAME]
+
+
 def test_nobody_creates_the_room_that_would_catch_the_messages_for_an_account(team):
     assert team.create("@bob", team.yan).json()["code"] == "room_is_person"
     assert team.put(team.yan, "@BOB").json()["code"] == "room_is_person"
@@ -109,7 +118,7 @@ def test_routes_that_read_or_mark_messages_answer_alike_with_a_hash_sign(team):
 def test_a_misspelt_private_room_becomes_public_only_if_it_is_created_first(team, room):
     assert codes(team, team.yan, room) == {"room_lookalike"}
     assert rooms(team) == [NAME]
-    assert team.create(quote(room), team.yan).status_code == 201
+    assert team.create(quote(room.lstrip("#")), team.yan).status_code == 201
     assert codes(team, team.yan, room) == {POSTED}
 
 

@@ -139,7 +139,7 @@ async def _join(call: Call) -> Json:
     "conversations.create",
     writes=True,
     restrictions=["is_private"],
-    errors={"room_in_use": "name_taken", "room_private": "name_taken"},
+    errors={"room_in_use": "name_taken", "room_private": "name_taken", "room_lookalike": "invalid_name_specials"},
 )
 async def _create(call: Call) -> Json:
     services, session = call.services, call.session
