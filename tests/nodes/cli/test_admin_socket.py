@@ -186,6 +186,14 @@ def test_a_command_waits_for_restarted_workers(node: Node) -> None:
     assert "alice" in succeeds("user", "list")
 
 
+def test_the_setup_disables_no_account_that_root_has_added() -> None:
+    with own_cluster(1) as cluster:
+        node = cluster.start()[1]
+        succeeds("user", "add", "bob", "--password-file", password_file(node))
+        add_administrator(node)
+        assert log_in(node, "bob")
+
+
 def test_without_a_majority_status_works_and_changes_say_why_they_fail(monkeypatch: pytest.MonkeyPatch) -> None:
     with own_cluster(2, "--auth", "required") as cluster:
         with_limits(cluster[1], leader_wait_max_ms=500)

@@ -21,7 +21,7 @@ from raftchat.chat.accounts.names import check_account_name
 from raftchat.chat.errors import Refused
 from raftchat.chat.team.commands import set_up
 from raftchat.config import Config
-from raftchat.server.core.access.administration import administers_by_socket, administrator, require_password_login
+from raftchat.server.core.access.administration import administrator, require_password_login
 from raftchat.server.core.access.caller import Place
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.guests import NOT_SET_UP, is_too_early
@@ -187,7 +187,8 @@ def _registrar(services: Services, request: Request, role: Role) -> By | None:
     """The administrator who creates the account; None if the client registers itself. Raises Problem."""
     session = session_of(request.scope)
     is_admin = session is not None and session.account.is_admin and session.rooms is None
-    if role is not Role.MEMBER or is_admin or administers_by_socket(services, caller_of(request.scope)):
+    is_operator = session is None and caller_of(request.scope).place is Place.ADMIN_SOCKET
+    if role is not Role.MEMBER or is_admin or is_operator:
         by = administrator(services, caller_of(request.scope))
         if role is Role.ADMIN:
             require_password_login(by, caller_of(request.scope))
