@@ -60,6 +60,11 @@ def test_nothing_that_posts_later_takes_a_missing_room_in_a_closed_team(closed, 
     assert closed.ask("POST", path, closed.zoe, body).json()["code"] == "room_not_found"
 
 
+def test_an_invite_takes_no_missing_room_in_a_closed_team(closed):
+    assert closed.ask("POST", "/invites", closed.ada, {"Rooms": ["valut"]}).json()["code"] == "room_not_found"
+    assert closed.ask("POST", "/invites", closed.ada, {"Rooms": ["general"]}).status_code == 201
+
+
 def test_slack_mcp_and_a_topic_create_no_room_and_name_the_step_that_does(closed):
     tool = {"name": "post", "arguments": {"RoomName": "valut", "Message": "secret"}}
     for method, path, body in (

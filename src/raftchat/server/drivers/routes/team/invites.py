@@ -12,7 +12,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.accounts.account_commands import By, Role, requester
-from raftchat.chat.accounts.accounts import ACCOUNTS_MAX
+from raftchat.chat.accounts.accounts import ACCOUNTS_MAX, Session
 from raftchat.chat.errors import Refused
 from raftchat.chat.mail.commands import QueueInvite
 from raftchat.chat.team import commands
@@ -42,6 +42,7 @@ from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.http.shape import Rule, Shape, given, parse
 from raftchat.server.core.mail.secret import new_link
 from raftchat.server.core.services.link.pending import rfc3339
+from raftchat.server.core.services.room_addresses import refuse_new_room
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.translation import language_of
 from raftchat.server.core.views.accounts import EndOfAccess, end_of_access
@@ -219,7 +220,7 @@ async def _create_invite(services: Services, request: Request) -> Response:
     if is_member:
         admit(services, caller_of(request.scope))
         _require_member_bounds(services, by, wish)
-    await _require_joinable(services, wish.rooms or [], must_exist=wish.role == "external")
+    await _require_joinable(services, session_of(request.scope), wish.rooms or [], must_exist=wish.role == "external")
     until_ms = await checked_end_ms(services, session_of(request.scope), Role(wish.role), wish.until)
     lifetime_ms, is_external = wish.lifetime_ms or _LIFETIME_DAYS * 86_400_000, wish.role == "external"
     if wish.mail is not None:
@@ -308,13 +309,14 @@ def _require_member_bounds(services: Services, by: By, wish: InviteWish) -> None
             raise Problem("room_not_found", f"There is no room {room!r} that you can add people to.")
 
 
-async def _require_joinable(services: Services, rooms: list[str], *, must_exist: bool) -> None:
+async def _require_joinable(services: Services, session: Session | None, rooms: list[str], *, must_exist: bool) -> None:
     await services.wait_current()
     state = services.replica.state
     for room in rooms:
         key = room.encode()
         if state.access.is_vacant(key) or key in state.directs.people or (must_exist and not state.is_listed(key)):
             raise Problem("room_not_found", f"There is no room {room!r} that people can join.")
+        refuse_new_room(services, session, key)
 
 
 def own_address(request: Request, config: Config) -> str:
