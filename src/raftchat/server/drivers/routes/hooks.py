@@ -162,7 +162,10 @@ async def _create_hook(services: Services, request: Request) -> Response:
     require_visible(services, session, key := addressed_room_of(services, request))
     refuse_new_room(services, session, key)
     if target and (origin := target_of(target).origin) not in services.replica.state.hooks.allowed:
-        raise Problem("address_not_allowed", f"An administrator has to allow {origin} first.")
+        raise Problem(
+            "address_not_allowed",
+            f"An administrator has to allow {origin} first: `raft-chat hook outgoing --allow {origin}`.",
+        )
     random = services.random_bytes(TOKEN_SIZE_BYTES)
     secret = SECRET_PREFIX + base64.b64encode(random).decode() if target else random.hex()
     stored = secret if target else digest_of(secret.encode()).hex()
