@@ -11,7 +11,7 @@ import segno
 
 from raftchat.cli import api, lookalikes, output
 from raftchat.cli.api import example
-from raftchat.cli.param_types import Number
+from raftchat.cli.param_types import Lifetime, Number
 from raftchat.cli.until import NEVER, end_text, until_option
 from raftchat.console import terminal
 from raftchat.peers.listen import is_loopback
@@ -42,7 +42,7 @@ def invite() -> None:
 @api.url_option
 @click.option("--mail", "by_mail", is_flag=True, help="Mail each ADDRESS its own invite, instead of printing a link.")
 @click.option("--language", metavar="TAG", help="Of the mails, such as de.  [default: your own, else English]")
-@click.option("--expires-in", help="Lifetime, such as 30d.  [default: 7d]")
+@click.option("--expires-in", type=Lifetime(), help="Lifetime, such as 30d.  [default: 7d]")
 @click.option(
     "--uses",
     type=Number(1),

@@ -162,6 +162,14 @@ class Age(click.ParamType):  # type: ignore[type-arg]  # generic only in newer v
             self.fail(f"{value!r} is not an age; write it with its unit: 90s, 15m, 12h or 30d", param, ctx)
 
 
+class Lifetime(Age):
+    """An `Age` as it was typed, for `ExpiresIn`. The API would read `7` as seconds."""
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
+        super().convert(value, param, ctx)
+        return value
+
+
 class PositiveSize(Size):
     """A size of at least one byte."""
 

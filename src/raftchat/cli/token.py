@@ -10,7 +10,7 @@ import click
 
 from raftchat.cli import api, lookalikes, output
 from raftchat.cli.api import example
-from raftchat.cli.param_types import Number
+from raftchat.cli.param_types import Lifetime, Number
 from raftchat.cli.secrets import check_out, out_option, password_option, read_password, try_password, write_token
 from raftchat.console import terminal
 
@@ -109,7 +109,7 @@ def logout(url: str) -> None:
 @click.option("--label", default="", help="A note on the token's purpose.")
 @click.option("--room", "rooms", multiple=True, help="Limit the token to this room. May be repeated.")
 @click.option("--read-only", is_flag=True, help="The token can read, but changes nothing.")
-@click.option("--expires-in", help="Lifetime, such as 30d.  [default: 90d]")
+@click.option("--expires-in", type=Lifetime(), help="Lifetime, such as 30d.  [default: 90d]")
 @out_option
 def create(
     url: str,

@@ -12,6 +12,7 @@ import click
 from raftchat.cli import api, grants, lookalikes, output, team
 from raftchat.cli.api import example
 from raftchat.cli.consent import require_consent
+from raftchat.cli.param_types import Lifetime
 from raftchat.cli.secrets import password_option, read_password, try_password
 from raftchat.cli.until import NEVER, end_text, until_option
 from raftchat.config import Config
@@ -375,7 +376,7 @@ def _has_factor(url: str, name: str) -> bool:
 )
 @api.url_option
 @click.argument("name")
-@click.option("--expires-in", help="Lifetime, such as 30d.  [default: 7d]")
+@click.option("--expires-in", type=Lifetime(), help="Lifetime, such as 30d.  [default: 7d]")
 @click.option("--address", help="Where people reach the chat.  [default: from --public-urls of the node, else --url]")
 def reset_link(url: str, name: str, expires_in: str | None, address: str | None) -> None:
     """Print a link with which NAME chooses a password, or connects single sign-on.

@@ -67,6 +67,11 @@ def test_many_accounts_are_listed_page_by_page(operator: Operator, monkeypatch: 
     assert [user["User"] for user in json.loads(operator.done("user", "list", "--json"))] == list("abcde")
 
 
+@pytest.mark.parametrize("command", ["invite create", "token create", "user reset-link bob"])
+def test_a_lifetime_without_a_unit_is_refused(operator: Operator, command: str) -> None:
+    assert "write it with its unit" in operator.run(*command.split(), "--expires-in", "7").stderr
+
+
 def test_tokens_are_made_listed_and_revoked(operator: Operator) -> None:
     operator.with_password("user", "add", "alice")
     operator.login("alice")
