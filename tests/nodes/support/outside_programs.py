@@ -59,7 +59,7 @@ def answering(net, name, ping_s=2):
     first = net.machines[0]
     tokens = {"TOKEN": net.token}
     for room in ("general", "answers"):
-        net.request(first, "POST", f"/rooms/{room}", json={"Message": "hello"})
+        net.request(first, "PUT", f"/rooms/{room}", json={"Create": True}).raise_for_status()
     if name == "bolt":
         bot = net.request(first, "POST", "/team/bots", json={"Name": f"robot{time.time_ns()}"}).json()
         tokens = {"TOKEN": bot["Token"], "APP_TOKEN": bot["AppToken"]}
