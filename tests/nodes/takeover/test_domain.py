@@ -43,7 +43,7 @@ def test_recover_finds_a_majority_behind_a_blocked_peer_port_and_both_histories_
     with Internet() as net:
         first, _, third = net.three().machines
         assert third.node.stop() == 0
-        net.request(first, "POST", "/rooms/ops", json={"Message": "kept"}).raise_for_status()
+        net.request(first, "POST", "/rooms/general", json={"Message": "kept"}).raise_for_status()
         command = ["recover", "--data-dir", third.node.data_dir, "--wait", "0", "--yes"]
         for ports, refusal in (((12379, 80), "serves at https://10.0.0."), ((12379, 443), "runs at http://10.0.0.")):
             block(net, *ports)
@@ -58,7 +58,7 @@ def test_recover_finds_a_majority_behind_a_blocked_peer_port_and_both_histories_
             assert machine.ask("/team/dns")["Verdict"] == "wrong"
         block(net)
         wait_for("the survivor ends", lambda: not third.node.running(), 60)
-        assert [each["Message"] for each in first.ask("/rooms/ops")] == ["kept"]
+        assert [each["Message"] for each in first.ask("/rooms/general")] == ["kept"]
         wait_for("the alarm ends", lambda: ("two_histories", None) not in first.problems(), 90)
 
 
