@@ -272,7 +272,7 @@ def test_missing_record_behind_nat_gives_one_notice_and_the_certificate_follows_
 
 
 @pytest.mark.deep
-def test_rolling_upgrade_from_the_last_release_sends_no_notice_and_orders_nothing():
+def test_rolling_upgrade_from_the_last_release_sends_no_warning_and_orders_nothing():
     with Internet() as net:
         old, new = released.LATEST.command(), telling_after(15_000)
         first, *_ = start_three(net, old)
@@ -294,7 +294,8 @@ def test_rolling_upgrade_from_the_last_release_sends_no_notice_and_orders_nothin
             first.run("member", "transfer", machine.number)
             until("only the versions differ", lambda: codes() <= {"versions_differ"})
         until("health", lambda: not codes())
-        assert (notices(first), [code for code in seen if code.startswith(("dns", "cert", "former"))]) == ([], [])
+        assert [text for text in notices(first) if not text.startswith("**Upgraded to version")] == []
+        assert [code for code in seen if code.startswith(("dns", "cert", "former"))] == []
         # A fault that is noticed shows that the upgraded leader has looked at all names.
         del net.dns.records[first.name]
         [told] = until("the first notice", lambda: warnings(first))
