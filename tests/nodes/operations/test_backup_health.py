@@ -59,7 +59,8 @@ class Server:
         return [hint["Code"] for hint in self.health("Hints")]
 
     def notices(self) -> list[str]:
-        return notices_in(self.machine.ask(INBOX))
+        """Without the news of an upgrade, which a restore of an older backup is."""
+        return [text for text in notices_in(self.machine.ask(INBOX)) if not text.startswith("**Upgraded to version")]
 
     def wait_until_resolved(self, notices: int) -> None:
         wait_for("the notice of the end", lambda: "healthy again" in self.notices()[-1])
