@@ -84,7 +84,8 @@ def test_setup_waits_for_the_last_node_of_the_release(new_cluster: Callable[...,
     wish = setup(new, Closed=True)
     assert asked(new, "POST", "/users", body=wish).json()["code"] == "upgrade_pending"
     for node in (new, old):
-        assert not asked(node, "POST", "/team/check", body=wish).raise_for_status().json().get("MayClose")
+        facts = asked(node, "POST", "/team/check", body={"Setup": wish["Setup"]}).raise_for_status().json()
+        assert not facts.get("MayClose")
         assert asked(node, "POST", "/login", body=ADA).status_code == 401
 
     asked(new, "POST", "/users", body=wish | {"Closed": False}).raise_for_status()
