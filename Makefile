@@ -1,5 +1,7 @@
 # GNU make. `make` alone lists the targets; PYTHON names the interpreter the virtual environment is made from.
-PYTHON ?= python3
+# A later Python also works, if pip finds a build of orjson for it: that needs glibc 2.39, or Rust.
+TESTED_PYTHON := python$(file < .python-version)
+PYTHON ?= $(shell $(TESTED_PYTHON) -V >/dev/null 2>&1 && echo $(TESTED_PYTHON) || echo python3)
 export PYTHON
 # Many images set it: then each process of each node would compile the sources anew.
 unexport PYTHONDONTWRITEBYTECODE
@@ -82,7 +84,7 @@ help:
 	@echo "make deb rpm         dist/: the packages for this machine's processor"
 	@echo "make image           dist/: the container image for this machine's processor"
 	@echo "make clients         dist/: the Python client's wheel, and the npm package"
-	@echo "make wheels          dist/: x86-64 and aarch64 (or PYTHONS=\"python3.11 …\")"
+	@echo "make wheels          dist/: x86-64 and aarch64 (or PYTHONS=\"python3.14 …\")"
 	@echo "make wheels-test     a release, and its manual, in empty systems, as root"
 	@echo "make catalogs        extracts the texts, and lists those without a translation"
 	@echo "make reference       docs/reference/, from the descriptions in the code"
@@ -164,7 +166,7 @@ pins: $(VENV)/.created
 
 node_modules/.installed: package.json package-lock.json
 	@sh scripts/prerequisites quick-test
-	@command -v npm >/dev/null || { echo "The checks of the web client need Node.js 18.18 or later, with npm." >&2; exit 1; }
+	@command -v npm >/dev/null || { echo "The checks of the web client need Node.js 26 or later, with npm." >&2; exit 1; }
 	@echo "installing ESLint and tsc"
 	@npm ci --ignore-scripts --no-audit --no-fund --loglevel=error >/dev/null
 	@touch $@
