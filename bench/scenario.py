@@ -4,16 +4,14 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any
 
 from pytest_benchmark.fixture import BenchmarkFixture
 
 from bench import report
 
-T = TypeVar("T")
 
-
-def run_once(benchmark: BenchmarkFixture, scenario: Callable[..., T], *arguments: Any) -> T:
+def run_once[T](benchmark: BenchmarkFixture, scenario: Callable[..., T], *arguments: Any) -> T:
     result: T = benchmark.pedantic(scenario, arguments, rounds=1, iterations=1)
     return result
 

@@ -183,7 +183,7 @@ def new(language: str) -> None:
     """Create an empty catalog for a tag such as nl or pt-PT."""
     try:
         locale = Locale.parse(language.replace("-", "_"))
-    except (ValueError, UnknownLocaleError):
+    except ValueError, UnknownLocaleError:
         raise click.BadParameter("expected a language tag that CLDR knows, such as nl or pt-PT") from None
     if (path := path_of(str(locale))).exists():
         raise click.ClickException(f"{path} exists already")

@@ -76,7 +76,7 @@ async def create_stream(host: str, port: int, deadline_s: float = 40) -> None:
             answer = await request(host, port, f"$JS.API.STREAM.CREATE.{STREAM}", configuration)
             if "error" not in answer:
                 return
-        except (TimeoutError, OSError):
+        except TimeoutError, OSError:
             answer = {"error": "no answer"}
         if time.monotonic() - began > deadline_s:
             raise TimeoutError(f"no stream: {answer['error']}")

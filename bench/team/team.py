@@ -11,7 +11,7 @@ import time
 from collections import Counter
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from dataclasses import dataclass
-from typing import Any, TypeVar
+from typing import Any
 
 import argon2
 import orjson
@@ -25,7 +25,6 @@ ADMINISTRATOR, PASSWORD = "administrator", "a password for benchmarks"
 POSTERS = 32
 _QUIET_S = 1.2
 """A node holds frames back for up to a second."""
-T = TypeVar("T")
 
 
 @dataclass
@@ -43,7 +42,7 @@ class Cost:
         return sum(self.by_node_s.values())
 
 
-async def each(things: Iterable[T], work: Callable[[T], Awaitable[Any]], at_once: int | None = None) -> None:
+async def each[T](things: Iterable[T], work: Callable[[T], Awaitable[Any]], at_once: int | None = None) -> None:
     waiting = list(things)
     queue = iter(waiting)
 

@@ -88,7 +88,7 @@ class Steady:
             connection.request("POST", f"/rooms/{room}", body)
             response = connection.getresponse()
             answer = response.read()
-        except (OSError, http.client.HTTPException):
+        except OSError, http.client.HTTPException:
             connection.close()
             if not may_fail:
                 raise

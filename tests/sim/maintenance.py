@@ -225,7 +225,7 @@ class SimMaintenance:
         records = b"".join(pack(*command) for command in commands)
         try:
             first_index, _ = self._node.raft.propose(records, self._node.driver.log_time_ms)
-        except (NotLeader, Overloaded, OSError):  # The driver, through which a real one goes, puts up with a full disk.
+        except NotLeader, Overloaded, OSError:  # The driver, through which a real one goes, puts up with a full disk.
             return None
         self._reached["retention planned"] += 1
         self._node.wake()

@@ -253,7 +253,7 @@ class SimNode:
             return False
         try:
             self.raft.transfer_leadership(to)
-        except (NotLeader, ValueError):
+        except NotLeader, ValueError:
             return False
         self.wake()
         return True

@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any, TypeVar
-
-T = TypeVar("T", int, str)
+from typing import Any
 
 
-def check(met: Sequence[T], was: Sequence[T], now: Sequence[T]) -> None:
+def check[T: (int, str)](met: Sequence[T], was: Sequence[T], now: Sequence[T]) -> None:
     assert list(met) == sorted(set(met)), "not in order, or not once"
     stayed = set(was) & set(now)
     assert stayed <= set(met), f"missed: {sorted(stayed - set(met))[:10]}"

@@ -21,6 +21,6 @@ def listed(*patterns: str) -> list[Path]:
             text=True,
             check=True,
         )
-    except (OSError, subprocess.CalledProcessError):
+    except OSError, subprocess.CalledProcessError:
         pytest.skip("no git checkout: which files belong to the project is not known")
     return [path for name in listing.stdout.splitlines() if os.path.lexists(path := ROOT / name)]

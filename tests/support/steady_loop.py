@@ -6,9 +6,7 @@ import asyncio
 import selectors
 import time
 from collections.abc import Coroutine
-from typing import Any, TypeVar
-
-T = TypeVar("T")
+from typing import Any
 
 _WAIT_MAX_S = 0.01
 _ITERATION_S = 0.000_1
@@ -41,7 +39,7 @@ class SteadyLoop(asyncio.SelectorEventLoop):
         return self._timing.now_s
 
 
-def run_steadily(work: Coroutine[Any, Any, T]) -> T:
+def run_steadily[T](work: Coroutine[Any, Any, T]) -> T:
     """`asyncio.run` in a `SteadyLoop`."""
     with asyncio.Runner(loop_factory=SteadyLoop) as runner:
         return runner.run(work)

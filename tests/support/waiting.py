@@ -7,14 +7,11 @@ import threading
 import time
 from collections.abc import Callable
 from concurrent.futures import Future
-from typing import TypeVar
-
-T = TypeVar("T")
 
 _PAUSE_MIN_S, _PAUSE_MAX_S = 0.005, 0.2
 
 
-def wait_for(what: str, probe: Callable[[], T | None], timeout_s: float = 30, interval_s: float | None = None) -> T:
+def wait_for[T](what: str, probe: Callable[[], T | None], timeout_s: float = 30, interval_s: float | None = None) -> T:
     """Return the probe's first true result. Raises TimeoutError.
 
     Without an `interval_s` each pause is a tenth of the wait so far. Most probes are requests, which take CPU time from
@@ -37,7 +34,7 @@ async def until(what: str, probe: Callable[[], object], timeout_s: float = 30) -
         await asyncio.sleep(_PAUSE_MIN_S)
 
 
-def later(function: Callable[[], T]) -> Future[T]:
+def later[T](function: Callable[[], T]) -> Future[T]:
     """Call the function in a thread of its own."""
     done: Future[T] = Future()
 

@@ -94,7 +94,7 @@ test("nodes that are all slow to greet are given more time", async () => {
   const chat = new RaftChat({ nodes: [HOME], token: "t", io: world.io });
   chat.setNodeNames(NAMES);
   chat.start();
-  for (let [socket, age] = [null, 0]; age < 30; age = socket === world.socket ? age + 1 : 0) {
+  for (let socket, age = 0; age < 30; age = socket === world.socket ? age + 1 : 0) {
     assert.ok(world.sockets.length <= 2);
     socket = world.socket;
     for (const probe of asked(world, "readyz")) probe.answer(200, {});

@@ -94,7 +94,7 @@ def backup(
         before = copy.files_done
         try:
             return copy.make(stored)
-        except (FileNotFoundError, CorruptLog):
+        except FileNotFoundError, CorruptLog:
             stalled = stalled + 1 if copy.files_done == before else 0
             if stalled == ATTEMPTS:
                 raise

@@ -15,6 +15,6 @@ def is_empty(directory: str) -> bool:
     """Whether the chat in a backup or data directory has no room and no account. False if it cannot be read."""
     try:
         state = state_in(directory) if hard_state.commit_hint(directory) % SKIPPED_IDS <= _ENTRIES_MAX else None
-    except (OSError, ValueError, StorageError):
+    except OSError, ValueError, StorageError:
         return False
     return state is not None and not (len(state.rooms) or state.accounts.by_id)

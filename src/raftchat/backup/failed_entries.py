@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from dataclasses import dataclass
 from datetime import UTC, datetime
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from raftchat._log import LogError
 from raftchat.backup.copies import Copy, RecoveryCandidate
@@ -20,7 +20,6 @@ from raftchat.datadir import snapshot
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.identity import Identity
 
-T = TypeVar("T")
 Tolerated = tuple[type[BadEntry], ...]
 
 FAILURES_MAX = 100
@@ -55,7 +54,7 @@ class Replayed(NamedTuple):
     """Why each was left out."""
 
 
-def beside_failures(attempt: Callable[[set[int]], T], tolerated: Tolerated) -> tuple[T, list[BadEntry]]:
+def beside_failures[T](attempt: Callable[[set[int]], T], tolerated: Tolerated) -> tuple[T, list[BadEntry]]:
     """Repeat `attempt(indexes to leave out)` until no entry fails with one of these errors. Raises TooManyFailures."""
     failures: dict[int, BadEntry] = {}
     while True:
@@ -106,5 +105,5 @@ def state_in(directory: str, own: Identity | None = None) -> ChatState | None:
     try:
         best = next((copy := Copy(directory, own)).candidates(), None)
         return None if best is None else replayed(copy, best, best.last_index, ()).state
-    except (OSError, ValueError, StorageError, LogError, BadEntry, NewerState):
+    except OSError, ValueError, StorageError, LogError, BadEntry, NewerState:
         return None

@@ -156,7 +156,7 @@ def newest_time(source: str, folder: Path, now_utc: datetime) -> datetime | None
     try:
         names = [path.name for path in _of_cluster(folder, _DATED, _origins(Path(source))[:1])]
         times = [datetime.strptime(name, _TIME_FORMAT).replace(tzinfo=UTC) for name in names]
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     return max((time for time in times if time <= now_utc), default=None)
 
@@ -190,7 +190,7 @@ def _diverge(one: Path, other: Path) -> bool:
                 if theirs.index == ours.index and ours.time_ms:  # Every log begins with a no-op without a time.
                     return ours.time_ms != theirs.time_ms
                 ours = first_of_one(max(theirs.index, ours.index + 1))
-    except (OSError, StorageError, LogError, IndexError):
+    except OSError, StorageError, LogError, IndexError:
         pass
     return False
 
@@ -216,7 +216,7 @@ def _entry_finder(backup: Path) -> Iterator[Callable[[int], Entry | None]]:
 def _incarnation(backup: Path) -> int | None:
     try:
         return incarnation.decode((backup / incarnation.FILE_NAME).read_bytes()).incarnation
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
 
 
@@ -230,14 +230,14 @@ def _of_cluster(folder: Path, name: re.Pattern[str], origins: list[tuple[str, in
 def _commit_index(backup: Path) -> int:
     try:
         return hard_state.commit_hint(str(backup))
-    except (OSError, StorageError):
+    except OSError, StorageError:
         return 0
 
 
 def _last_index(backup: Path) -> int:
     try:
         return next((each.last_index for each in Copy(str(backup)).candidates()), 0)
-    except (OSError, StorageError, LogError):
+    except OSError, StorageError, LogError:
         return 0
 
 
@@ -274,6 +274,6 @@ def _origins(backup: Path) -> list[tuple[str, int] | None]:
     """Return cluster and epoch, followed by those that `raft-chat recover` has ended. [None]: they are unreadable."""
     try:
         stored = identity.load(str(backup))
-    except (OSError, StorageError):
+    except OSError, StorageError:
         stored = None
     return [None] if stored is None else [(stored.cluster_id, each) for each in (stored.epoch, *stored.ended_epochs)]

@@ -57,7 +57,7 @@ def identity_of(source: str, *, incomplete: bool) -> tuple[Identity, str]:
     for state_path in snapshot.paths(directories[1]):
         try:
             state = snapshot.load(state_path)
-        except (StorageError, OSError):
+        except StorageError, OSError:
             continue
         epochs.append((state.epoch, state.cluster_id))
     epoch, cluster_id = max(epochs, default=(UNKNOWN_EPOCH, "unknown"))
@@ -205,7 +205,7 @@ def _durable_hint(source: str) -> int:
         return 0
     try:
         return hard_state.commit_hint(source)
-    except (StorageError, OSError):
+    except StorageError, OSError:
         return 0
 
 
@@ -219,7 +219,7 @@ def _files(log_directory: str, names: Sequence[SegmentName]) -> tuple[list[Segme
             files.append(segment_files.read_header(path))
         except NewerFormat:
             raise
-        except (LogError, OSError):
+        except LogError, OSError:
             unknown.append(path)
     rebuilt = {}
     previous = 0

@@ -46,7 +46,7 @@ def copied_files(directory: str) -> CopiedFiles:
     """Nothing is missing if the directory's state cannot be read."""
     try:
         return _copied_files(directory)
-    except (StorageError, _log.LogError, OSError, ValueError, NewerState, BadEntry):
+    except StorageError, _log.LogError, OSError, ValueError, NewerState, BadEntry:
         # `verify` and `restore` report these themselves, or they come from a node that replaces its files meanwhile.
         return CopiedFiles([])
 

@@ -460,7 +460,7 @@ class _Verifier:
             failures = [error]
         except TooManyFailures as error:
             self._report.unreadable.append(Finding(place, None, str(error)))
-        except (StorageError, LogError, OSError, ValueError, NewerState):
+        except StorageError, LogError, OSError, ValueError, NewerState:
             pass  # A running node has replaced these files, or a start names the snapshot that it cannot decode.
         self._report.unreadable += [Finding(place, None, failure.reason, failure.remedy) for failure in failures]
 

@@ -42,7 +42,7 @@ class BucketObjects:
         except NoSuchObject:
             # Some stores report a missing bucket only when it is listed.
             return ABSENT_BESIDE_FILES if self._s3.list(FOLDER, "", 1)[0] else ABSENT
-        except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+        except msgspec.DecodeError, UnicodeDecodeError, RecursionError:
             self._s3.list(FOLDER, "", 1)  # This tells a damaged marker from a web server that answers everything.
             reason = f"the store returns a damaged {MARKER}. If that lasts, delete it, and run raft-chat bucket claim"
             raise BucketFailed("wrong_bytes", reason) from None
@@ -61,7 +61,7 @@ class BucketObjects:
         self._s3.put(object_name(digest, generation), file, size_bytes, digest)
         try:
             return self.read(BucketObject(digest, generation, size_bytes))
-        except (NoSuchObject, DamagedObject):
+        except NoSuchObject, DamagedObject:
             raise BucketFailed("wrong_bytes", "the store does not return the bytes that it was just given") from None
 
     def read(self, wanted: BucketObject, write: Callable[[bytes], object] = len) -> BucketObject:

@@ -262,7 +262,7 @@ def _as_bucket_failure() -> Iterator[None]:
     except exceptions.SSLError as error:
         reason = getattr(error.args[0], "verify_message", "") or getattr(error.args[0], "reason", "") or "it broke off"
         raise BucketFailed("tls", f"there is no TLS connection to the store ({reason})") from None
-    except (exceptions.NameResolutionError, socket.gaierror):
+    except exceptions.NameResolutionError, socket.gaierror:
         raise BucketFailed("unreachable", "the store's name cannot be resolved") from None
     except exceptions.ProxyError:
         raise BucketFailed("unreachable", "--outgoing-proxy does not connect to the store") from None

@@ -8,12 +8,10 @@ from functools import reduce
 from itertools import groupby, islice
 from operator import getitem
 from types import GeneratorType
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 import orjson
-
-T = TypeVar("T", int, bytes)
 
 SLICE = 1_000
 """Elements encoded per call, which takes about a millisecond."""
@@ -59,7 +57,7 @@ def element(*members: Any, rows: int) -> list[Any] | tuple[Any, ...]:
     return tuple([list(member) if type(member) is GeneratorType else member for member in members])
 
 
-def in_order(values: Iterable[T]) -> Iterator[T]:
+def in_order[T: (int, bytes)](values: Iterable[T]) -> Iterator[T]:
     """Like `sorted`, but sorts in slices."""
     rest = iter(values)
     return heapq.merge(*iter(lambda: sorted(islice(rest, SLICE)), []))

@@ -21,7 +21,7 @@ large state would outlive its use.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
-from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 
 from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.entries import Entry
@@ -34,12 +34,10 @@ from raftchat.table.table import Table
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
-P = TypeVar("P", bound="Part")
-E = TypeVar("E")
-Apply = Callable[[P, "ChatState", Entry], str | None]
+type Apply[P: Part] = Callable[[P, ChatState, Entry], str | None]
 """Returns the error code that tells why the command had no effect. Raises ValueError, changing nothing, if it is
 malformed."""
-Handle = Callable[[P, "ChatState", E], None]
+type Handle[P: Part, E] = Callable[[P, ChatState, E], None]
 
 
 class CommandKind(NamedTuple):
@@ -57,7 +55,7 @@ class CommandKind(NamedTuple):
     Then `restore --up-to-fault` skips the entry, instead of ending there."""
 
 
-def command(
+def command[P: Part](
     kind: int,
     *,
     since_level: int = FEATURE_LEVEL_FIRST,
@@ -76,7 +74,7 @@ def command(
     return declare
 
 
-def on(event: type[E]) -> Callable[[Handle[P, E]], Handle[P, E]]:
+def on[P: Part, E](event: type[E]) -> Callable[[Handle[P, E]], Handle[P, E]]:
     """Declares the method that handles events of this class."""
     if event is Exported:
         raise TypeError("no event is of the class Exported itself: handle one of its subclasses")

@@ -16,7 +16,7 @@ def zone_named(name: str) -> tzinfo:
     """Return the named time zone. Return UTC if the name is empty or unknown to this machine."""
     try:
         return _zone_class()(name) if name else UTC
-    except (KeyError, ValueError, OSError):
+    except KeyError, ValueError, OSError:
         return UTC
 
 

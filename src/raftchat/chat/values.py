@@ -18,7 +18,7 @@ older node nor a snapshot can hold.
 from __future__ import annotations
 
 from functools import cache
-from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Self, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Self, TypeVar
 
 import msgspec
 import orjson
@@ -35,7 +35,7 @@ Digest = Annotated[str, msgspec.Meta(pattern=r"\A[0-9a-f]{64}\Z")]
 """A SHA-256."""
 # For a member whose default is None. It may be left out, but a stored null is refused.
 if TYPE_CHECKING:
-    Omittable: TypeAlias = T | None
+    type Omittable[T] = T | None
 else:
     Omittable = Annotated[T, "omittable"]
 
@@ -44,7 +44,7 @@ def encode(value: object) -> bytes:
     return orjson.dumps(msgspec.to_builtins(value))
 
 
-def decode(shape: type[T], value: bytes) -> T:
+def decode[T](shape: type[T], value: bytes) -> T:
     """Raises ValueError unless the JSON has exactly this shape."""
     return msgspec.convert(orjson.loads(value), shape)
 

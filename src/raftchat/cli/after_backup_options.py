@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Any
 
 import click
 
 from raftchat.cli.param_types import Age
-from raftchat.cli.settings import F, option
+from raftchat.cli.settings import option
 from raftchat.common import shell_command
 from raftchat.common.units import format_duration
 from raftchat.config import Config
@@ -41,7 +42,7 @@ class CommandTimeout(Age):
         return timeout_ms
 
 
-def after_backup_options(function: F) -> F:
+def after_backup_options[F: Callable[..., Any]](function: F) -> F:
     """Add both options. The command receives them under the field names of `Config`."""
     function = option(
         "--after-backup-timeout",

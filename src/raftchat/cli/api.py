@@ -462,7 +462,7 @@ def _problem(error: HTTPError) -> tuple[str, str]:
         problem = json.load(error)
         code = str(problem.get("code", ""))
         return with_remedy(str(problem["detail"]), code, retryable=bool(problem.get("retryable"))), code
-    except (ValueError, KeyError, TypeError, AttributeError):
+    except ValueError, KeyError, TypeError, AttributeError:
         return error.reason, ""
 
 

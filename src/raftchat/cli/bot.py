@@ -68,7 +68,7 @@ def _read_manifest(ctx: click.Context, param: click.Parameter, path: str | None)
         return None if path is None else json.loads(text_files.read(path))
     except text_files.Unreadable as error:
         raise click.BadParameter(str(error)) from None
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise click.BadParameter(
             "this is not JSON; Slack's page of the app shows the manifest in that form too"
         ) from None

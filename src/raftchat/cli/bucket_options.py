@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Container
+from collections.abc import Callable, Container
 from typing import Any
 
 import click
 
 from raftchat.cli.param_types import Age, OptionalPath, Size, expand_home
-from raftchat.cli.settings import F, option
+from raftchat.cli.settings import option
 from raftchat.common.units import format_duration, format_size
 from raftchat.config import BUCKET_OBJECT_MAX_BYTES, Config
 
@@ -51,7 +51,7 @@ class _Keep(Age):
         return keep_ms
 
 
-def bucket_access_options(function: F, purpose: str = _PURPOSE) -> F:
+def bucket_access_options[F: Callable[..., Any]](function: F, purpose: str = _PURPOSE) -> F:
     """Add the bucket and its keys. The command receives them under the field names of `Config`."""
     bucket = option(
         f"--{BUCKET}",
@@ -72,7 +72,7 @@ def bucket_access_options(function: F, purpose: str = _PURPOSE) -> F:
     return bucket(keys(function))
 
 
-def bucket_options(function: F) -> F:
+def bucket_options[F: Callable[..., Any]](function: F) -> F:
     limits = Config()
     cache = option(
         f"--{CACHE}",

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from typing import Any
 
 import click
 
 from raftchat.cli import api
 from raftchat.cli.param_types import Duration
-from raftchat.cli.settings import F, Setting
+from raftchat.cli.settings import Setting
 from raftchat.client import ClientError, Refused, SyncClient, Unreachable
 
 _NODE_TIMEOUT_MAX_S = 15.0
@@ -17,7 +18,7 @@ _NODES_TRIED = 3
 """Within --timeout, even if each of them hangs."""
 
 
-def options(function: F) -> F:
+def options[F: Callable[..., Any]](function: F) -> F:
     """Add `--url` and `--timeout`. The command receives `urls` and `timeout_ms`."""
     urls = click.option(
         "--url",
@@ -69,7 +70,7 @@ def connected(urls: list[str], timeout_ms: int) -> Iterator[SyncClient]:
             raise click.UsageError("an argument is not UTF-8") from None
         except (ClientError, ValueError) as error:
             raise api.RequestFailed(str(error)) from None
-        except (LookupError, TypeError):
+        except LookupError, TypeError:
             raise api.RequestFailed(f"the server at {' or '.join(urls)} is not raft-chat") from None
 
 

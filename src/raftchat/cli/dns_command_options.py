@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import os
 import subprocess
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 import click
 
 from raftchat.cli.param_types import Age, OptionalPath
-from raftchat.cli.settings import F, option
+from raftchat.cli.settings import option
 from raftchat.common import text_files
 from raftchat.common.units import format_duration
 from raftchat.config import Config
@@ -37,7 +38,7 @@ class _Timeout(Age):
         return timeout_ms
 
 
-def dns_command_options(function: F) -> F:
+def dns_command_options[F: Callable[..., Any]](function: F) -> F:
     command = option(
         f"--{COMMAND}",
         type=_BarePath(),

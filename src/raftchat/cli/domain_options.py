@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import errno
 import re
-from collections.abc import Container
+from collections.abc import Callable, Container
 from typing import Any
 
 import click
 
 from raftchat.cli.dns_command_options import COMMAND, dns_command_options
-from raftchat.cli.settings import F, option
+from raftchat.cli.settings import option
 from raftchat.config import Config
 from raftchat.console.exits import CANNOT_START, NodeFailed
 from raftchat.net.public_ports import HTTP_PORT, HTTPS_PORT, listening
@@ -42,7 +42,7 @@ class _DirectoryUrl(click.ParamType):  # type: ignore[type-arg]  # generic only 
         return url
 
 
-def domain_options(function: F) -> F:
+def domain_options[F: Callable[..., Any]](function: F) -> F:
     domain = option(
         "--domain",
         type=_DomainName(),

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Callable
 from typing import Any
 
 import click
@@ -10,13 +11,13 @@ import click
 from raftchat.cli.bucket_options import bucket_access_options
 from raftchat.cli.outgoing_options import ProxyUrl
 from raftchat.cli.param_types import GivenPath
-from raftchat.cli.settings import F, option
+from raftchat.cli.settings import option
 from raftchat.cli.source_directory import installed_directory
 from raftchat.config import Config
 from raftchat.import_export.exported_files import BucketAccess
 
 
-def export_bucket_options(function: F) -> F:
+def export_bucket_options[F: Callable[..., Any]](function: F) -> F:
     file = GivenPath(dir_okay=False)
     for add in (
         click.option("--no-bucket", is_flag=True, help="List the files that are only in the bucket as missing."),

@@ -5,7 +5,7 @@ from __future__ import annotations
 import logging
 import os
 import secrets
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
@@ -15,7 +15,7 @@ from click.core import ParameterSource
 
 from raftchat.cli.help import NODE_OPTION_GROUPS
 from raftchat.cli.param_types import GivenPath
-from raftchat.cli.settings import F, option, typed_values
+from raftchat.cli.settings import option, typed_values
 from raftchat.common import text_files
 from raftchat.common.units import parse_peer_url
 from raftchat.console.exits import CANNOT_START, NodeFailed
@@ -45,7 +45,7 @@ SHARED_OF_BUCKET = ("files-bucket", "files-cache", "files-keep")
 """Sent apart from those too, for the same reason in 0.5.0. Never the keys: whoever has a token would get them."""
 
 
-def join_options(function: F) -> F:
+def join_options[F: Callable[..., Any]](function: F) -> F:
     for add in reversed(
         [
             option(

@@ -110,7 +110,7 @@ class NodeProcess(NamedTuple):
     def has_ended(self) -> bool:
         try:
             return self._status("State")[0] in "ZX"
-        except (FileNotFoundError, ProcessLookupError):
+        except FileNotFoundError, ProcessLookupError:
             return True
 
 

@@ -57,7 +57,7 @@ class OlderNode:
     def _ask(self, url: str) -> ClusterView | None:
         try:
             view = cluster_info.fetch(url, self._id, self._security)
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return None
         return view if (view.cluster_id, view.epoch) == (self._view.cluster_id, self._view.epoch) else None
 
@@ -70,7 +70,7 @@ class OlderNode:
         try:
             with opener.open(self._view.api + path, timeout=_TIMEOUT_S) as response:
                 return str(response.read(), errors="replace")
-        except (OSError, ValueError, http.client.HTTPException):
+        except OSError, ValueError, http.client.HTTPException:
             return ""
 
 
@@ -81,7 +81,7 @@ def find(data_dir: str, process: NodeProcess) -> OlderNode | None:
             return None
         security = _security(data_dir, process)
         view = cluster_info.fetch(stored.own_url, stored.member_id, security)
-    except (OSError, ValueError, NodeFailed, StorageError):
+    except OSError, ValueError, NodeFailed, StorageError:
         return None
     return OlderNode(stored.member_id, view, security) if view.is_serving is None else None
 

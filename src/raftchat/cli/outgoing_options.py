@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import os
 import re
+from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
 import click
 
 from raftchat.cli.param_types import GivenPath
-from raftchat.cli.settings import F, option
+from raftchat.cli.settings import option
 from raftchat.common import text_files
 from raftchat.config import Config
 from raftchat.console.exits import CANNOT_START, NodeFailed
@@ -53,7 +54,7 @@ def _absolute(ctx: click.Context, param: click.Parameter, path: str | None) -> s
     return os.path.abspath(path) if path else ""
 
 
-def outgoing_options(function: F) -> F:
+def outgoing_options[F: Callable[..., Any]](function: F) -> F:
     for add in reversed(
         [
             option(

@@ -140,7 +140,7 @@ def _standard_input() -> str:
 def _login_name() -> str:
     try:
         return getpass.getuser()
-    except (KeyError, OSError):  # In a container, the user may have no name.
+    except KeyError, OSError:  # In a container, the user may have no name.
         raise click.UsageError("a guest needs a name: give --user") from None
 
 

@@ -142,7 +142,7 @@ class _Restart:
                 node_process.restart_service()
             else:
                 os.kill(process.pid, REEXEC_SIGNAL)
-        except (click.ClickException, OSError):
+        except click.ClickException, OSError:
             if self.has_turn:
                 with contextlib.suppress(api.RequestFailed):  # Then the turn expires.
                     ask_node(self.data_dir, "/raft/turn/release", {"Ticket": self.ticket})

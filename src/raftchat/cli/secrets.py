@@ -9,23 +9,20 @@ import codecs
 import os
 import sys
 from collections.abc import Callable
-from typing import BinaryIO, TypeVar, cast
+from typing import Any, BinaryIO, cast
 
 import click
 
 from raftchat.cli import output
 from raftchat.cli.api import RequestFailed
 from raftchat.cli.param_types import GivenPath
-from raftchat.cli.settings import F
 from raftchat.common import text_files
-
-T = TypeVar("T")
 
 _LINKS_MAX = 40
 """The longest chain of symbolic links that Linux follows: path_resolution(7)."""
 
 
-def password_option(name: str = "--password-file") -> Callable[[F], F]:
+def password_option[F: Callable[..., Any]](name: str = "--password-file") -> Callable[[F], F]:
     return click.option(
         name,
         type=GivenPath(exists=True, dir_okay=False, allow_dash=True),
@@ -54,7 +51,7 @@ def read_password(path: str | None, *, prompt: str = "Password", confirm: bool =
     return line
 
 
-def try_password(path: str | None, password: str, ask: Callable[[str], T]) -> T:
+def try_password[T](path: str | None, password: str, ask: Callable[[str], T]) -> T:
     """Call `ask(password)`. If the login fails, retry with the file's byte order mark in front. Raises RequestFailed.
 
     Earlier versions took the mark as part of the password, and created accounts with it.

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Callable
 from pathlib import Path
+from typing import Any
 
 import click
 from click.core import ParameterSource
 
 from raftchat.cli.param_types import Age, GivenPath, Number, PositiveSize, Rate, Size
-from raftchat.cli.settings import F, option
+from raftchat.cli.settings import option
 from raftchat.common.units import format_duration, format_size
 from raftchat.config import EMPTY_ROOM_AGE_DEFAULT_MS, FLAGS, MIB, Config
 from raftchat.peers.security import PeerFiles
@@ -23,7 +25,7 @@ PUT /retention changes these limits while the cluster runs.
 """
 
 
-def limit_options(function: F) -> F:
+def limit_options[F: Callable[..., Any]](function: F) -> F:
     """Add the options of `config.FLAGS`. The command receives them under the field names of `Config`."""
     limits = Config()
     for name, field, text in reversed(FLAGS):
@@ -33,7 +35,7 @@ def limit_options(function: F) -> F:
     return function
 
 
-def store_options(function: F) -> F:
+def store_options[F: Callable[..., Any]](function: F) -> F:
     """Add the storage options. The command receives them under the field names of `Config`."""
     limits = Config()
     of_policy = "A changed value changes the cluster's policy, unless it would remove messages at once."
@@ -100,7 +102,7 @@ def store_options(function: F) -> F:
     return function
 
 
-def backup_options(function: F) -> F:
+def backup_options[F: Callable[..., Any]](function: F) -> F:
     """Add the options for backups. The command receives them under the field names of `Config`."""
     limits = Config()
     for add in reversed(
@@ -154,7 +156,7 @@ Or they use TLS, with certificates from the cluster's own authority:
 """
 
 
-def peer_options(function: F) -> F:
+def peer_options[F: Callable[..., Any]](function: F) -> F:
     """Add the options for peer authentication. `peer_files_of` takes their values."""
     for name, text in reversed(
         {

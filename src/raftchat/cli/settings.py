@@ -11,7 +11,7 @@ import logging
 import re
 import tomllib
 from collections.abc import Callable, Mapping
-from typing import Any, TypeVar
+from typing import Any
 
 import click
 from click.core import ParameterSource
@@ -37,7 +37,6 @@ SECRET_OPTION = re.compile(r"ping[-_ ]?url|after[-_ ]?backup(?![-_ ]?timeout)", 
 """Matches the names of the options whose values may hold a secret, in any spelling."""
 _KEYS_OPTION = re.compile(r"files[-_ ]?bucket[-_ ]?keys|aws_[a-z_]+", re.IGNORECASE)
 """Matches the names whose values may be a bucket's keys by mistake: `--files-bucket-keys`, and those in its file."""
-F = TypeVar("F", bound=Callable[..., Any])
 _PLACES = "raftchat.places"
 """Key in a context's `meta`: option → its location in the TOML file."""
 
@@ -63,7 +62,7 @@ class Setting(click.Option):
             value = str(value)
         try:
             return super().type_cast_value(ctx, value)
-        except (TypeError, AttributeError):  # A value of TOML that no command line can give: a list, a table, a date.
+        except TypeError, AttributeError:  # A value of TOML that no command line can give: a list, a table, a date.
             raise click.BadParameter(f"{value!r} has the wrong type: write one number or text", ctx, self) from None
 
 
@@ -73,14 +72,14 @@ def typed_values(ctx: click.Context) -> dict[str, Any]:
     return values
 
 
-def option(name: str, *names: str, **attributes: Any) -> Callable[[F], F]:
+def option[F: Callable[..., Any]](name: str, *names: str, **attributes: Any) -> Callable[[F], F]:
     """`click.option` with the environment variable that belongs to it, and its default shown."""
     variable = PREFIX + name.lstrip("-").replace("-", "_").upper()
     attributes.setdefault("show_default", attributes.get("default") is not None)
     return click.option(name, *names, cls=Setting, envvar=variable, show_envvar=False, **attributes)
 
 
-def config_option(function: F) -> F:
+def config_option[F: Callable[..., Any]](function: F) -> F:
     """`--config FILE`, read before all others."""
     return click.option(
         "--config",

@@ -5,14 +5,14 @@ from __future__ import annotations
 import logging
 import os
 import stat
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any
 
 import click
 
 from raftchat.cli.param_types import Age, GivenPath
-from raftchat.cli.settings import F, option
+from raftchat.cli.settings import option
 from raftchat.common import permissions, text_files
 from raftchat.common.units import format_duration
 from raftchat.config import Config
@@ -58,7 +58,7 @@ class Names(click.ParamType):  # type: ignore[type-arg]  # generic only in newer
         return names
 
 
-def sign_on_options(function: F) -> F:
+def sign_on_options[F: Callable[..., Any]](function: F) -> F:
     """Add the options. The command receives them under the field names of `Config`, for `settings_of`."""
     defaults = Config()
     for add in reversed(

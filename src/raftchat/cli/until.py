@@ -30,7 +30,7 @@ def end_text(until: str | None) -> str:
         return "with no last day"
     try:
         end = datetime.fromisoformat(until).astimezone()
-    except (TypeError, ValueError, OverflowError):
+    except TypeError, ValueError, OverflowError:
         return f"until {until}"
     return f"until {end:%Y-%m-%d %H:%M}" if end.hour or end.minute else f"until {(end - timedelta(hours=1)).date()}"
 

@@ -80,7 +80,7 @@ def oldest_message(state: bytes, runs: Sequence[Run]) -> int:
     """The ID of the oldest message. 0 also for a state of a newer version, which the node reports when it starts."""
     try:
         return first_message(ChatState.decode(state, runs))
-    except (NewerState, ValueError):
+    except NewerState, ValueError:
         return 0
 
 

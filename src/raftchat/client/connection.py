@@ -319,5 +319,5 @@ def problem_of(response: httpx2.Response) -> Problem:
     try:
         value = response.json()
         return Problem(response.status_code, value["code"], value["detail"], value["retryable"])
-    except (ValueError, LookupError, TypeError):
+    except ValueError, LookupError, TypeError:
         return Problem(response.status_code, detail=response.reason_phrase)

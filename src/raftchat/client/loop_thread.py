@@ -16,9 +16,7 @@ import weakref
 from collections.abc import Awaitable, Callable, Coroutine
 from concurrent.futures import Future
 from math import inf
-from typing import Any, Generic, TypeVar
-
-T = TypeVar("T")
+from typing import Any
 
 _LOOK_S = 0.1
 """How often a waiting caller wakes. Ctrl-C does not end a wait by itself on Windows, or in a task of asyncio."""
@@ -29,7 +27,7 @@ class Closed(RuntimeError):
         super().__init__("the client is closed")
 
 
-class Call(Generic[T]):
+class Call[T]:
     """Work for the loop's thread, and its result.
 
     Ctrl-C can interrupt the caller between any two steps. So the caller creates no coroutine, which might never be
@@ -87,7 +85,7 @@ class LoopThread:
         self._stop = weakref.finalize(self, self._loop.call_soon_threadsafe, self._loop.stop)
         self._stop.atexit = False
 
-    def _hand_over(self, schedule: Callable[[], T]) -> T:
+    def _hand_over[T](self, schedule: Callable[[], T]) -> T:
         if os.getpid() != self._pid:
             raise RuntimeError("a SyncClient does not survive a fork: create one in each process")
         if threading.current_thread() is self._thread:
@@ -97,11 +95,11 @@ class LoopThread:
                 raise Closed
             return schedule()
 
-    def begin(self, call: Call[T]) -> None:
+    def begin[T](self, call: Call[T]) -> None:
         """Begin the call, unless it has begun. Raises Closed, and RuntimeError where the caller would wait for ever."""
         self._hand_over(lambda: self._loop.call_soon_threadsafe(call._begin))
 
-    def start(self, work: Coroutine[Any, Any, T]) -> Future[T]:
+    def start[T](self, work: Coroutine[Any, Any, T]) -> Future[T]:
         """Like `begin`, but not safe from Ctrl-C. It stays, with `wait` and `result`, because releases have it."""
         try:
             return self._hand_over(lambda: asyncio.run_coroutine_threadsafe(work, self._loop))
@@ -109,7 +107,7 @@ class LoopThread:
             work.close()
             raise
 
-    def run(self, work: Callable[[], Awaitable[T]] | Coroutine[Any, Any, T]) -> T:
+    def run[T](self, work: Callable[[], Awaitable[T]] | Coroutine[Any, Any, T]) -> T:
         """Wait for the result. Ctrl-C cancels the work."""
         call = Call(work if callable(work) else lambda: work)
         try:
@@ -155,7 +153,7 @@ def wait(future: Future[Any], timeout_s: float | None = None) -> bool:
     return future.done() or _poll(lambda pause_s: concurrent.futures.wait([future], pause_s).done, timeout_s)
 
 
-def result(future: Future[T]) -> T:
+def result[T](future: Future[T]) -> T:
     """Return the result of a finished future from `LoopThread.start`."""
     if future.cancelled():
         raise Closed

@@ -8,7 +8,7 @@ import logging
 import re
 from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from datetime import datetime
-from typing import Any, TypeVar, cast, overload
+from typing import Any, cast, overload
 from urllib.parse import quote
 
 from raftchat.client.addresses import AddressCalls
@@ -19,10 +19,9 @@ from raftchat.client.types import File, Layout, Message, Page, Posted
 log = logging.getLogger(__name__)
 
 _PAGE_LIMIT = 1000
-_F = TypeVar("_F", bound=Callable[..., Any])
 
 
-def _user_may_come_first(post: _F) -> _F:
+def _user_may_come_first[F: Callable[..., Any]](post: F) -> F:
     """Also take the released order of arguments: `post(room, user, text)`."""
 
     @functools.wraps(post)
@@ -32,7 +31,7 @@ def _user_may_come_first(post: _F) -> _F:
             return await post(self, room, *text, user=user, **named)
         return await post(self, *given, **named)
 
-    return cast("_F", either)
+    return cast("F", either)
 
 
 def warn_of_dropped_fields(headers: Mapping[str, str]) -> None:

@@ -247,7 +247,7 @@ class Stream:
                 untrusted.add(url)
                 if len(untrusted) == len(set(nodes.urls)):
                     raise Unreachable(f"{url}: {error}") from error
-            except (OSError, TimeoutError, WebSocketException, Unreachable):
+            except OSError, TimeoutError, WebSocketException, Unreachable:
                 pass
             finally:
                 if self.node is not None:
@@ -456,5 +456,5 @@ def _problem(error: InvalidStatus) -> Problem:
     try:
         value = json.loads(response.body or b"")
         return Problem(response.status_code, value["code"], value["detail"], value["retryable"])
-    except (ValueError, LookupError, TypeError):
+    except ValueError, LookupError, TypeError:
         return Problem(response.status_code, detail=response.reason_phrase)

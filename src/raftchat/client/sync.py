@@ -12,7 +12,7 @@ import inspect
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterator, Sequence
 from random import Random
 from ssl import SSLContext
-from typing import Any, Concatenate, ParamSpec, Self, TypeVar
+from typing import Any, Concatenate, Self
 
 import httpx2
 
@@ -23,10 +23,6 @@ from raftchat.client.loop_thread import Call, Closed, LoopThread
 from raftchat.client.stream import Stream
 from raftchat.client.timing import Clock
 from raftchat.client.types import Event
-
-P = ParamSpec("P")
-T = TypeVar("T")
-_F = TypeVar("_F", bound=Callable[..., Any])
 
 
 class SyncStream:
@@ -110,11 +106,11 @@ class SyncStream:
         self._coming = None
 
 
-async def _next(items: AsyncIterator[T]) -> T | None:
+async def _next[T](items: AsyncIterator[T]) -> T | None:
     return await anext(items, None)
 
 
-def _like(method: Callable[..., Any], twin: _F) -> _F:
+def _like[F: Callable[..., Any]](method: Callable[..., Any], twin: F) -> F:
     """Give `twin` the name, docstring and signature of `method`, for `help`."""
     signature = inspect.signature(method)
     functools.update_wrapper(twin, method)
@@ -124,14 +120,16 @@ def _like(method: Callable[..., Any], twin: _F) -> _F:
     return twin
 
 
-def _call(method: Callable[Concatenate[Client, P], Coroutine[Any, Any, T]]) -> Callable[Concatenate[SyncClient, P], T]:
+def _call[**P, T](
+    method: Callable[Concatenate[Client, P], Coroutine[Any, Any, T]],
+) -> Callable[Concatenate[SyncClient, P], T]:
     def call(self: SyncClient, /, *args: P.args, **kwargs: P.kwargs) -> T:
         return self._loop.run(lambda: method(self._client, *args, **kwargs))
 
     return _like(method, call)
 
 
-def _each(
+def _each[**P, T](
     method: Callable[Concatenate[Client, P], AsyncIterator[T]],
 ) -> Callable[Concatenate[SyncClient, P], Iterator[T]]:
     def each(self: SyncClient, /, *args: P.args, **kwargs: P.kwargs) -> Iterator[T]:
@@ -142,7 +140,7 @@ def _each(
     return _like(method, each)
 
 
-def _stream(method: Callable[Concatenate[Client, P], Stream]) -> Callable[Concatenate[SyncClient, P], SyncStream]:
+def _stream[**P](method: Callable[Concatenate[Client, P], Stream]) -> Callable[Concatenate[SyncClient, P], SyncStream]:
     def stream(self: SyncClient, /, *args: P.args, **kwargs: P.kwargs) -> SyncStream:
         return SyncStream(method(self._client, *args, **kwargs), self._loop, self._client)
 

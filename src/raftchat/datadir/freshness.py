@@ -49,7 +49,7 @@ def _ask(data_dir: str) -> bool | None:
             if uid not in (0, os.geteuid(), os.stat(data_dir).st_uid):
                 return None
             return sock.recv(len(FRESH)) == FRESH
-        except (ConnectionRefusedError, PermissionError):
+        except ConnectionRefusedError, PermissionError:
             return None
         except OSError:  # The node hangs, or has just ended.
             return False

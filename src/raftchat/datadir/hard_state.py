@@ -170,7 +170,7 @@ def was_written(data_dir: str) -> bool:
     """Whether a node has written the file since its creation. False if it is unreadable: opening it reports that."""
     try:
         found = read_slots(data_dir)
-    except (OSError, StorageError):
+    except OSError, StorageError:
         return False
     return any(slot is not None and slot.sequence > _FIRST_SEQUENCES[-1] for slot in found)
 

@@ -87,7 +87,7 @@ def is_copy(data_dir: str) -> bool | None:
     """Whether the directory is a copy that was not started yet. None: `life` is missing or corrupt. Raises OSError."""
     try:
         return _shows_copy(data_dir, _load(data_dir))
-    except (FileNotFoundError, ValueError):
+    except FileNotFoundError, ValueError:
         return None
 
 
@@ -106,7 +106,7 @@ def is_refilling(data_dir: str) -> bool:
     """Whether the member has dropped or never had its log, and has not recovered yet. Raises OSError."""
     try:
         return _load(data_dir).recovering in (*BEGAN_EMPTY, MAKES_ROOM)
-    except (FileNotFoundError, ValueError):
+    except FileNotFoundError, ValueError:
         return False
 
 

@@ -73,7 +73,7 @@ class Incoming:
         try:
             with open(os.path.join(self.path, "manifest"), "rb") as file:
                 files: dict[str, list[int]] = orjson.loads(file.read())["Files"]
-        except (OSError, ValueError, KeyError, TypeError):
+        except OSError, ValueError, KeyError, TypeError:
             return {}
         return files if isinstance(files, dict) else {}
 
@@ -204,7 +204,7 @@ def install(data_dir: str) -> int | None:
     try:
         with open(complete, "rb") as file:
             index = orjson.loads(file.read())["Index"]
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         raise CorruptFile(
             complete, "cannot be read; remove the directory it is in, and the snapshot will come again"
         ) from None

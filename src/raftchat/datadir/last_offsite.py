@@ -124,7 +124,7 @@ def _is_locked(data_dir: str) -> bool:
     with contextlib.suppress(OSError), open(os.path.join(data_dir, LOCK_NAME), "rb") as file:
         try:
             os.lockf(file.fileno(), os.F_TEST, 0)
-        except (BlockingIOError, PermissionError):
+        except BlockingIOError, PermissionError:
             return True
     return False
 

@@ -78,7 +78,7 @@ def still_locks(directory: str, fd: int) -> bool:
     another process could take the lock."""
     try:
         status = os.stat(os.path.join(directory, FILE_NAME))
-    except (FileNotFoundError, NotADirectoryError):
+    except FileNotFoundError, NotADirectoryError:
         return False
     except OSError:
         return True  # Unknown. The next read or write there reports the error.
@@ -90,7 +90,7 @@ def _is_alive(owner: str) -> bool:
         return False
     try:
         os.kill(int(owner), 0)
-    except (ProcessLookupError, OverflowError):
+    except ProcessLookupError, OverflowError:
         return False
     except PermissionError:
         return True

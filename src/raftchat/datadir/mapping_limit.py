@@ -31,7 +31,7 @@ def limit(proc: str = PROC) -> int:
     try:
         with open(os.path.join(proc, "sys/vm/max_map_count"), "rb") as file:
             return int(file.read())
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return 0
 
 
@@ -77,5 +77,5 @@ class MappingMonitor:
         try:
             with open(os.path.join(self._proc, "self/maps"), "rb", buffering=0) as file:
                 return sum(chunk.count(b"\n") for chunk in iter(lambda: file.read(_CHUNK_BYTES), b""))
-        except (OSError, MemoryError):
+        except OSError, MemoryError:
             return 0

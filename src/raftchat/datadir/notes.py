@@ -5,22 +5,19 @@ from __future__ import annotations
 import contextlib
 import os
 import tempfile
-from typing import TypeVar
 
 import msgspec
 
 from raftchat.datadir.files import sync_directory
 
-T = TypeVar("T")
-
 _SIZE_MAX_BYTES = 1 << 20
 
 
-def read(data_dir: str, name: str, shape: type[T]) -> T | None:
+def read[T](data_dir: str, name: str, shape: type[T]) -> T | None:
     try:
         with open(os.path.join(data_dir, name), "rb") as file:
             return msgspec.json.decode(file.read(_SIZE_MAX_BYTES), type=shape)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
 
 

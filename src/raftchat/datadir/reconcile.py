@@ -56,7 +56,7 @@ def last_membership(log_directory: str, snapshot_index: int) -> bytes | None:
 def _has_table(snapshot_path: str) -> bool:
     try:
         table_files.open_all(os.path.dirname(snapshot_path), snapshot.tables_of(snapshot_path))
-    except (CorruptFile, CorruptLog):
+    except CorruptFile, CorruptLog:
         return False
     return True
 

@@ -108,7 +108,7 @@ def decode(data: bytes, path: str) -> int:
     """The index of the removal. Raises CorruptFile."""
     try:
         index = orjson.loads(data)["Index"]
-    except (orjson.JSONDecodeError, KeyError, TypeError):
+    except orjson.JSONDecodeError, KeyError, TypeError:
         index = None
     if type(index) is not int:
         raise CorruptFile(path, "not a valid record of this node's removal from its cluster")

@@ -35,5 +35,5 @@ def is_outdated(data_dir: str) -> bool:
     try:
         inode, born_ns = map(int, path.read_bytes().split())
         return is_different_file((inode, born_ns), fingerprint_of(str(path))) is True
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False

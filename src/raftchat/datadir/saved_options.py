@@ -42,7 +42,7 @@ def load(data_dir: str, name: str = FILE_NAME) -> dict[str, Any]:
     """Return the recorded options. A file that is missing or damaged has none."""
     try:
         return tomllib.loads(Path(data_dir, name).read_text("utf-8"))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return {}
 
 

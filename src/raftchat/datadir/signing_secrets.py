@@ -23,7 +23,7 @@ def read(data_dir: str, digest: str) -> str | None:
     """Return the secret with this digest, or None if its file is missing, unreadable or damaged."""
     try:
         secret = Path(data_dir, FOLDER, digest).read_bytes().decode()
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     return secret if digest_of(secret) == digest else None
 

@@ -26,7 +26,7 @@ def is_unused(data_dir: str) -> bool:
             return False
         log = os.path.join(data_dir, "log")
         return all(_is_empty(os.path.join(log, name)) for name in os.listdir(log) if is_segment(name))
-    except (OSError, ValueError, StorageError, LogError):
+    except OSError, ValueError, StorageError, LogError:
         return False
 
 

@@ -29,7 +29,7 @@ def checked_members(given: dict[str, Any], text: str, config: Config, lose: Lose
             members["Layout"] = checked_layout(members["Layout"])
         # Mentions and files need space too.
         fitting_record(encode_post("", text, members) + bytes(config.message_size_max_bytes), config)
-    except (Refused, orjson.JSONEncodeError):
+    except Refused, orjson.JSONEncodeError:
         lose("buttons or blocks of a message: invalid or too large", where)
         return {}
     return members

@@ -73,7 +73,7 @@ def add_mailbox(log: NewLog, account: Account, given: Any, lose: Lose, *, is_mer
     try:
         wanted = msgspec.convert(given, _Mailbox)
         address = wanted.confirmed and checked_address(wanted.confirmed)
-    except (ValueError, Refused):
+    except ValueError, Refused:
         lose("mail settings of a person: invalid, so the person gets no mail", account.name)
         wanted, address = _Mailbox(missed=False, removed=True), ""
     known = log.state.mailboxes.of(account.id)

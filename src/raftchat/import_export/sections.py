@@ -29,7 +29,7 @@ def add_sections(log: NewLog, staging: Staging, roster: Roster, lose: Lose) -> N
             try:
                 section = msgspec.convert(given, _Section)
                 name = checked_name(section.name)
-            except (msgspec.ValidationError, Refused):
+            except msgspec.ValidationError, Refused:
                 lose("section: section_invalid", person.name)
                 continue
             if refusal := log.refusal_of(AddSection(account.id, name, section.collapsed).command()):

@@ -404,7 +404,7 @@ class SlackReader:
                     raise FileNotFoundError(errno.ENOENT, f"Slack answers {error.code}") from None
                 why = f"it answers {error.code}"
                 pause_s = max(pause_s, retry_after_s(error.headers.get("Retry-After"), error.headers.get("Date")))
-            except (FileNotFoundError, http.client.InvalidURL, UnicodeError):
+            except FileNotFoundError, http.client.InvalidURL, UnicodeError:
                 raise FileNotFoundError(errno.ENOENT, "its link is not valid any more") from None
             except (OSError, http.client.HTTPException) as error:
                 why = str(error)

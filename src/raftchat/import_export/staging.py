@@ -12,7 +12,7 @@ import time
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from itertools import islice
-from typing import Any, Literal, NamedTuple, TypeVar
+from typing import Any, Literal, NamedTuple
 
 import orjson
 
@@ -68,7 +68,6 @@ _ONE_MESSAGE = "WHERE source = ? AND room = ? AND ref = ?"
 _NO_DAY = "it has no file for that conversation and day"
 DAY_MS = 86_400_000
 
-T = TypeVar("T", bound=Item)
 Ref = tuple[int, str, str]
 """The number of an export, a room's `ref`, and a message's."""
 
@@ -307,7 +306,7 @@ class Staging:
             self._db.execute(f"DELETE FROM {table}")
         self._db.commit()
 
-    def items(self, kind: type[T]) -> Iterator[tuple[int, T]]:
+    def items[T: Item](self, kind: type[T]) -> Iterator[tuple[int, T]]:
         """Each with the number of its export, in the order of reading."""
         query = "SELECT source, body FROM items WHERE kind = ? ORDER BY rowid"
         make: Callable[..., T] = kind

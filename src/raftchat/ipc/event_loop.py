@@ -6,11 +6,8 @@ import asyncio
 import socket
 from collections.abc import Callable
 from concurrent.futures import Future
-from typing import TypeVar
 
 import uvloop
-
-T = TypeVar("T")
 
 
 async def serve_socket(protocol_factory: Callable[[], asyncio.Protocol], sock: socket.socket) -> None:
@@ -26,7 +23,7 @@ async def serve_socket(protocol_factory: Callable[[], asyncio.Protocol], sock: s
         sock.detach()
 
 
-def call_on_loop(loop: asyncio.AbstractEventLoop, function: Callable[[], T]) -> T:
+def call_on_loop[T](loop: asyncio.AbstractEventLoop, function: Callable[[], T]) -> T:
     """Return the result of `function`, or raise its exception. Calling this on the loop itself would deadlock.
 
     Raises RuntimeError if the loop is closed.

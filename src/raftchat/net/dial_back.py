@@ -69,7 +69,7 @@ async def why_unreachable(url: str, claim: bytes, *, answers: bool) -> str:
                     return ""
     except TimeoutError:
         return "no answer in time"
-    except (socket.gaierror, UnicodeError):
+    except socket.gaierror, UnicodeError:
         return "that name is not known there"
     except ConnectionRefusedError:
         return "connection refused" if answers else ""

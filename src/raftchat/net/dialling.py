@@ -9,7 +9,7 @@ import socket
 import ssl
 from collections.abc import Callable, Coroutine, Sequence
 from itertools import chain, zip_longest
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 HEAD_START_S = 0.25
 """For one address, before the next is tried beside it."""
@@ -18,9 +18,6 @@ _NO_WAY = (errno.ENETUNREACH, errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT)
 
 class _Closable(Protocol):
     def close(self) -> None: ...
-
-
-C = TypeVar("C", bound=_Closable)
 
 
 def client_context() -> ssl.SSLContext:
@@ -57,7 +54,7 @@ def _addresses(found: Sequence[tuple[Any, ...]]) -> list[str]:
     return list(dict.fromkeys(f"{a[0]}%{a[3]}" if len(a) > 3 and a[3] else str(a[0]) for *_, a in found))
 
 
-async def race(addresses: Sequence[str], connect: Callable[[str], Coroutine[Any, Any, C]]) -> C:
+async def race[C: _Closable](addresses: Sequence[str], connect: Callable[[str], Coroutine[Any, Any, C]]) -> C:
     """The first connection that succeeds, by "Happy Eyeballs", which uvloop lacks. Raises OSError.
 
     IPv6 and IPv4 take turns, so a family whose packets are dropped costs one head start.
@@ -89,7 +86,7 @@ async def race(addresses: Sequence[str], connect: Callable[[str], Coroutine[Any,
     raise min(errors, key=lambda error: (not isinstance(error, ssl.SSLError), error.errno in _NO_WAY))
 
 
-def _close_loser(attempt: asyncio.Task[C]) -> None:
+def _close_loser[C: _Closable](attempt: asyncio.Task[C]) -> None:
     if not attempt.cancelled() and attempt.exception() is None:
         attempt.result().close()
 

@@ -26,6 +26,6 @@ def retry_after_s(retry_after: str | None, date: str | None, longest_s: float = 
 def _time(http_date: str) -> datetime | None:
     try:
         time = parsedate_to_datetime(http_date)
-    except (ValueError, TypeError, IndexError, OverflowError):
+    except ValueError, TypeError, IndexError, OverflowError:
         return None
     return time if time.tzinfo is not None else time.replace(tzinfo=UTC)

@@ -45,6 +45,6 @@ class ClockSync:
             return int(subprocess.run(command, capture_output=True, check=True, timeout=_TIMEOUT_S).stdout)
         except subprocess.CalledProcessError:
             self._due_s = float("inf")  # The filter stays, and each kill may leave a core dump.
-        except (OSError, ValueError, subprocess.TimeoutExpired):
+        except OSError, ValueError, subprocess.TimeoutExpired:
             pass
         return 0

@@ -59,5 +59,5 @@ class LevelGate:
         try:
             # A version before 0.5.0 does not say whether it serves.
             return all(self.ask(url).is_serving is not False for url in urls)
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return False

@@ -12,7 +12,6 @@ import threading
 import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future
-from typing import TypeVar
 
 from raftchat import _log
 from raftchat.chat.commands import Command
@@ -42,8 +41,6 @@ from raftchat.node.membership import rules
 from raftchat.node.workers import Workers
 from raftchat.raft import Raft, Role
 from raftchat.search.indexer import Extent, IndexerThread
-
-T = TypeVar("T")
 
 
 class LogOwnerProxy:
@@ -90,7 +87,7 @@ class LogOwnerProxy:
         if taken is not None:
             self._offer(taken, self._better_below(owned.segments(), taken))
 
-    def _on_loop(self, function: Callable[[], T]) -> T:
+    def _on_loop[T](self, function: Callable[[], T]) -> T:
         return call_on_loop(self._loop, function)
 
     def view(self) -> LogView:

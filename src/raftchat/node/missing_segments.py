@@ -40,7 +40,7 @@ def _was_removed_since(log_directory: str, opened: _log.Log, state: ChatState, b
             reader.add_segment(segment.sequence, segment.base_index, segment.revision)
         if later.applied_index < opened.last_index:
             advance(later, reader, later.applied_index + 1, opened.last_index)
-    except (_log.LogError, BadEntry):
+    except _log.LogError, BadEntry:
         return True  # The error is reported when these entries are applied.
     finally:
         reader.close()

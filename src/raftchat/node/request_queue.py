@@ -10,7 +10,7 @@ from bisect import insort
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from math import inf
-from typing import Generic, Protocol, TypeVar
+from typing import Protocol
 
 from raftchat.ipc.frames import Accepted, Buffer, Refusal
 
@@ -59,10 +59,7 @@ class PendingRead(QueuedRequest):
     context: int = field(compare=False)
 
 
-T = TypeVar("T", bound=QueuedRequest)
-
-
-class RequestQueue(Generic[T]):
+class RequestQueue[T: QueuedRequest]:
     """A queue in arrival order, which is also deadline order."""
 
     def __init__(self, limit_bytes: int) -> None:

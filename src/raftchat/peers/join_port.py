@@ -68,7 +68,7 @@ class _Newcomer(asyncio.Protocol):
                 request.address = str((self.transport.get_extra_info("peername") or [""])[0])
                 self.transport.pause_reading()
                 self._decide(request, self._reply)
-        except (TlsFailed, ValueError, RecursionError):
+        except TlsFailed, ValueError, RecursionError:
             self.transport.abort()
 
     def _reply(self, answer: JoinAnswer) -> None:

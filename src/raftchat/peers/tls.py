@@ -49,7 +49,7 @@ class Tls:
             # Each read takes one whole record. A read without input raises, which costs as much as decrypting.
             while self._in.pending and (part := self._object.read(RECORD_MAX_BYTES)):
                 plaintext.append(part)
-        except (ssl.SSLWantReadError, ssl.SSLZeroReturnError):
+        except ssl.SSLWantReadError, ssl.SSLZeroReturnError:
             pass  # More data is needed, or the peer closed TLS and the connection will end.
         except ssl.SSLError as error:
             raise TlsFailed(_reason(error)) from None

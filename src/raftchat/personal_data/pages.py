@@ -99,7 +99,7 @@ class Pages:
     def _time(self, text: str) -> str:
         try:
             return f"{datetime.fromisoformat(text).astimezone(self._zone):%Y-%m-%d %H:%M}"
-        except (ValueError, OverflowError):
+        except ValueError, OverflowError:
             return text
 
     def _text(self, value: Any, name: str = "") -> str:

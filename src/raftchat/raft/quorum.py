@@ -4,9 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 from enum import Enum
-from typing import TypeVar
-
-Value = TypeVar("Value", int, float)
 
 
 class Tally(Enum):
@@ -20,7 +17,7 @@ def majority(voters: int) -> int:
     return voters // 2 + 1
 
 
-def reached_by_majority(values: Sequence[Value]) -> Value:
+def reached_by_majority[Value: (int, float)](values: Sequence[Value]) -> Value:
     """The highest value that a majority of these has reached: of match indexes, what may be committed (figure 3.1).
 
     Cython twin: `raft/_steady.pyx::advance_commit`.

@@ -130,7 +130,7 @@ class Search:
     def has_advanced(self) -> bool:
         return self.resume_before != self._before
 
-    def steps(self) -> Generator[None, None, None]:
+    def steps(self) -> Generator[None]:
         for segment in reversed(self._reader.mapped(self._last_index) if self._first_id < self._before else ()):
             if self._is_done(segment.last_index):
                 break

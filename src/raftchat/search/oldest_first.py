@@ -43,7 +43,7 @@ class OldestFirst(Search):
     def has_advanced(self) -> bool:
         return self._searched is None or self._searched >= self._first_id
 
-    def steps(self) -> Generator[None, None, None]:
+    def steps(self) -> Generator[None]:
         segments = self._reader.mapped(self._last_index) if self._first_id < self._before else []
         for only_edits in (True, False) if self._state.changes else (False,):
             self._only_edits = only_edits

@@ -172,7 +172,7 @@ def _run_child(parent_pid: int, stdin: socket.socket) -> NoReturn:
             _keep_descriptors([stdin.detach(), *received], [0, *map(int, numbers)])
             _set_title(module)
             spawn.run(module)
-    except (Exception, KeyboardInterrupt):
+    except Exception, KeyboardInterrupt:
         traceback.print_exc()
         sys.exit(RUNTIME)
     sys.exit(DONE)
@@ -202,7 +202,7 @@ def _command_line_addresses() -> range:
     try:
         fields = Path("/proc/self/stat").read_bytes().rpartition(b")")[2].split()
         return range(int(fields[_ARGUMENTS_AT]), int(fields[_ARGUMENTS_AT + 1]))
-    except (OSError, IndexError):
+    except OSError, IndexError:
         return range(0)
 
 

@@ -114,7 +114,7 @@ class WorkerRunner:
             self.process = process = await self._start(self.number, theirs.fileno())
             try:
                 await self._connect(self.number, ours.fileno())
-            except (OSError, RaftGone):
+            except OSError, RaftGone:
                 # The worker is useless without its connection.
                 with contextlib.suppress(ProcessLookupError):
                     process.kill()

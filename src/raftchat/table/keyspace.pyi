@@ -9,11 +9,11 @@ than the rest of a key. An empty one sets no bound.
 
 from array import array
 from collections.abc import Iterator, Sequence
-from typing import Any, TypeAlias, final
+from typing import Any, final
 
 from raftchat.table.table import Table
 
-_Fields: TypeAlias = tuple[int | bytes, ...]
+type _Fields = tuple[int | bytes, ...]
 
 @final
 class Keyspace:

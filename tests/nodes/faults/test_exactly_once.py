@@ -70,7 +70,7 @@ class Client:
                 return None
             response = connection.getresponse()
             answer = json.loads(response.read())
-        except (OSError, http.client.HTTPException, ValueError):
+        except OSError, http.client.HTTPException, ValueError:
             return None
         finally:
             connection.close()

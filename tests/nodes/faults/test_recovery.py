@@ -28,7 +28,7 @@ SEED = 20240301
 def status(node: Node) -> dict[str, object]:
     try:
         told: dict[str, object] = node.get("/raft").json()
-    except (httpx2.TransportError, ValueError):
+    except httpx2.TransportError, ValueError:
         return {}
     return told
 

@@ -11,7 +11,7 @@ import os
 import time
 from collections.abc import Callable, Sequence
 from itertools import cycle
-from typing import Any, TypeVar
+from typing import Any
 
 import httpx2
 import pytest
@@ -24,7 +24,6 @@ from tests.support.pagination import check, identity
 from tests.support.plain import NO_TLS
 from tests.support.rest import links
 
-T = TypeVar("T", int, str)
 MESSAGES = int(os.environ.get("WALK_MESSAGES", "5000"))
 ROOMS = MESSAGES // 20
 LONG = history.room_name(0)
@@ -40,7 +39,7 @@ rewrite."""
 WALKS_MAX_S = 120
 
 
-def walk(clients: Sequence[httpx2.Client], path: str, rel: str, name: Callable[[Any], T]) -> list[T]:
+def walk[T: (int, str)](clients: Sequence[httpx2.Client], path: str, rel: str, name: Callable[[Any], T]) -> list[T]:
     """What is met, in ascending order whichever way it goes."""
     pages: list[list[T]] = []
     url: str | None = path

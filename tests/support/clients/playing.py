@@ -121,5 +121,9 @@ def _contains(found: Any, expected: Any) -> bool:
     if isinstance(expected, dict):
         return isinstance(found, dict) and all(_contains(found.get(name), each) for name, each in expected.items())
     if isinstance(expected, list):
-        return isinstance(found, list) and len(found) == len(expected) and all(map(_contains, found, expected))
+        return (
+            isinstance(found, list)
+            and len(found) == len(expected)
+            and all(map(_contains, found, expected, strict=True))
+        )
     return found == expected

@@ -211,7 +211,7 @@ class Directory:
                 with self.no_return():
                     self.active.file.sync()
             self._disk.rename(spare.path, path)
-        except (OSError, ValueError):
+        except OSError, ValueError:
             self.discard(spares, number)
             raise
         with self.no_return():
@@ -246,7 +246,7 @@ class Directory:
                 raise ValueError(f"{compacted.path} is not what was compacted")
             if compacted.path != path:
                 self._disk.rename(compacted.path, path)
-        except (OSError, ValueError):
+        except OSError, ValueError:
             with contextlib.suppress(OSError):
                 self._unlink(compacted.path)
             raise

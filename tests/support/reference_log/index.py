@@ -264,7 +264,7 @@ def has_index(segment: SegmentOnDisk, *, disk: Disk | None = None) -> bool:
     disk = disk if disk is not None else OsDisk()
     try:
         open_index(disk, SegmentFile.open_path(disk, segment.path), segment.last_index)
-    except (OSError, LogError, CorruptIndex):
+    except OSError, LogError, CorruptIndex:
         return False
     return True
 

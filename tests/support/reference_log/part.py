@@ -70,7 +70,7 @@ class Part:
         self.index, self.bad_index = None, False
         try:
             self.index = open_index(self._disk, self.file(), self.last_index)
-        except (CorruptIndex, FileNotFoundError):
+        except CorruptIndex, FileNotFoundError:
             self.distrust()
             return False
         self.notes = None

@@ -31,7 +31,7 @@ from raftchat.server.server import WorkerServer
 from tests.support.server.client import Client
 from tests.support.server.fake_raft import FakeRaft
 from tests.support.server.remembered import remember_between_workers
-from tests.support.waiting import T, wait_for
+from tests.support.waiting import wait_for
 
 remember_between_workers()
 
@@ -103,7 +103,7 @@ class Worker:
         encoded = self.call(self.server._replica.state.encode)
         assert ChatState.decode(encoded).encode() == encoded
 
-    def call(self, function: Callable[[], T]) -> T:
+    def call[T](self, function: Callable[[], T]) -> T:
         async def run() -> T:
             return function()
 

@@ -199,7 +199,7 @@ class Receive(Operation):
         with mock.patch("secrets.randbits", side_effect=ids):
             try:
                 receiver.gather(newest)
-            except (_log.LogError, StorageError, BadTransfer):
+            except _log.LogError, StorageError, BadTransfer:
                 receiver.gather(newest)  # A part of a file was torn: it comes once more.
         Incoming(str(root / "data")).complete(newest.index)
         say("complete")

@@ -126,7 +126,7 @@ def fuzz_values(seed: int) -> Counter[str]:
     with tempfile.TemporaryDirectory(prefix="raft-chat-fuzz-") as name:
         log = _log.Log(name, new_segment_id=itertools.count(1).__next__, segment_size_bytes=1 << 20)
         metas = [random.randbytes(random.choice((0, 1, 3, 8, 9, 24, 25, 32, 33))) for _ in values]
-        log.append(b"".join(map(partial(_log.pack, _log.KIND_POST, b"a"), values, metas)), 1, 1)
+        log.append(b"".join(map(partial(_log.pack, _log.KIND_POST, b"a"), values, metas, strict=True)), 1, 1)
         with closing(_log.LogReader(name)) as reader:
             for segment in log.segments():
                 reader.add_segment(segment.sequence, segment.base_index)

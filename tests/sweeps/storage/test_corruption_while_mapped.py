@@ -183,7 +183,7 @@ def test_no_message_is_left_out_because_the_size_of_one_before_it_rotted(fast_di
             flip(fd, offset, bit)
             try:
                 passed += [entry.index for entry in reader.entries(wanted[0], wanted[-1])] == [*wanted]
-            except (_log.CorruptLog, IndexError):
+            except _log.CorruptLog, IndexError:
                 refused += 1
             flip(fd, offset, bit)
     os.close(fd)

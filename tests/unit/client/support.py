@@ -7,7 +7,7 @@ import contextlib
 import json
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine
 from random import Random
-from typing import Any, TypeVar
+from typing import Any
 
 import httpx2
 from websockets.asyncio.server import Server, ServerConnection, serve
@@ -16,7 +16,6 @@ from raftchat.client import Client
 from tests.support.steady_loop import run_steadily
 
 AT = "2026-01-31T12:00:00.000Z"
-T = TypeVar("T")
 
 
 def post(id: int, room: str = "r", text: str | None = None) -> str:
@@ -116,5 +115,5 @@ async def node(*handlers: Handler) -> AsyncIterator[tuple[str, list[str]]]:
         yield f"http://127.0.0.1:{port}", paths
 
 
-def run(work: Coroutine[Any, Any, T]) -> T:
+def run[T](work: Coroutine[Any, Any, T]) -> T:
     return run_steadily(asyncio.wait_for(work, 60))

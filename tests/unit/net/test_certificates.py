@@ -39,7 +39,7 @@ def test_what_is_no_certificate_is_told_and_nothing_else_happens(authority: Auth
                 bad[rng.randrange(len(bad))] = rng.randrange(256)
         try:
             _times(bytes(bad))
-        except (ValueError, IndexError):
+        except ValueError, IndexError:
             continue
     for text in (
         "",

@@ -87,7 +87,7 @@ class Chaos:
             texts = [str(self.proposed + i) for i in range(self.random.randrange(1, 5))]
             self.cluster.post(node.id, *texts)
             self.proposed += len(texts)
-        except (NotLeader, Overloaded):
+        except NotLeader, Overloaded:
             pass
 
     def read(self, node: Node) -> None:
@@ -108,7 +108,7 @@ class Chaos:
             else:
                 to = membership.demote(changed)
             node.raft.propose_membership(to, 0)
-        except (NotLeader, ChangeRefused, ValueError):
+        except NotLeader, ChangeRefused, ValueError:
             pass
 
     def collect(self, node: Node) -> None:

@@ -16,7 +16,7 @@ Most spare tokens lost a race, and nobody has them. But one may belong to a proc
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from raftchat.chat.events import TimeSetBack
 from raftchat.chat.values import Digest
@@ -27,8 +27,6 @@ SPARE_AGE_MS = 14 * 86_400_000
 TOKENS_MAX = 500
 """The most tokens in each list of `LiveTokens`. A further one displaces the oldest. Each list has its own limit, so
 that a process that refreshes often cannot displace the token of an idle one."""
-
-T = TypeVar("T")
 
 
 class Expiring(NamedTuple):
@@ -85,5 +83,5 @@ def _unexpired(tokens: Iterable[Expiring], time_ms: float) -> list[Expiring]:
     return [each for each in tokens if time_ms < each.expires_ms]
 
 
-def _newest(tokens: list[T]) -> tuple[T, ...]:
+def _newest[T](tokens: list[T]) -> tuple[T, ...]:
     return tuple(tokens[-TOKENS_MAX:])

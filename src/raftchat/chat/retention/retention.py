@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import heapq
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Any, NamedTuple, Protocol, TypeVar
+from typing import Any, NamedTuple, Protocol
 
 from msgspec import Struct, field
 
@@ -18,8 +18,6 @@ from raftchat.chat.entries import Entry
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import ChatState
-
-T = TypeVar("T", bytes, tuple[int, bytes])
 
 _STILL_ACTIVE_MS = 60_000
 _COMMAND_OVERHEAD_BYTES = 64
@@ -194,7 +192,7 @@ class _Planner:
         self._write()
         return self._plan
 
-    def _least(self, found: Iterable[T]) -> list[T]:
+    def _least[T: (bytes, tuple[int, bytes])](self, found: Iterable[T]) -> list[T]:
         """The smallest items, ascending: as many as rooms may still be changed, plus one so `_take` sees a rest.
 
         A full sort would hold the GIL throughout. With 500,000 rooms, that silences a leader until it is deposed.

@@ -127,7 +127,7 @@ class Upgrade:
             python = versions.python(current) if current else ""
         try:
             number, level = systemd.run(python, "-I", "-c", _PRINT_VERSION).split()
-        except (click.ClickException, OSError):
+        except click.ClickException, OSError:
             python, number = sys.executable, versions.number(current) if current else _REINSTALLED
         else:
             if int(level) < data.feature_level(self._data_dir):

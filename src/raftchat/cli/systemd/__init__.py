@@ -107,7 +107,7 @@ def _require_runnable(uid: int, gid: int) -> None:
     command = [sys.executable, "-I", "-m", "raftchat", "--version"]
     try:
         subprocess.run(command, user=uid, group=gid, extra_groups=[], capture_output=True, check=True)
-    except (OSError, subprocess.CalledProcessError):
+    except OSError, subprocess.CalledProcessError:
         raise click.ClickException(
             f"The account {USER} cannot run raft-chat with {sys.executable}. Install Python and raft-chat where all "
             "users can read them, for example in /opt/raft-chat, with umask 022."

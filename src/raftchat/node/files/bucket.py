@@ -16,7 +16,7 @@ from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import closing, suppress
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 
@@ -37,7 +37,6 @@ from raftchat.node.files.local import LocalFiles
 
 log = logging.getLogger(__name__)
 
-T = TypeVar("T")
 
 _DAY_MS = 86_400_000
 _READERS = 8
@@ -229,7 +228,7 @@ class NodeBucket:
         self._fetched_bytes += len(data or b"")
         return holding, data or b""
 
-    def _with_any_copy(
+    def _with_any_copy[T](
         self, digest: str, known: BucketObject | None, use: Callable[[BucketObject], T]
     ) -> tuple[Holding, T | None]:
         """Use the first intact object of a file. If that is not `known`, the cluster learns of its loss."""
@@ -242,7 +241,7 @@ class NodeBucket:
                     with suppress(NoSuchObject, DamagedObject):
                         return Holding.STORED, use(copy)
                     self._confirm_loss(copy, is_known=copy is known)
-        except (BucketFailed, _OtherBucket):
+        except BucketFailed, _OtherBucket:
             return Holding.FAILED, None
         return Holding.FAILED if self._is_in_use and not self._has_team_marker else Holding.NOWHERE, None
 
@@ -321,7 +320,7 @@ class NodeBucket:
         return None
 
     @staticmethod
-    def _run(threads: ThreadPoolExecutor, function: Callable[..., T], *arguments: Any) -> asyncio.Future[T]:
+    def _run[T](threads: ThreadPoolExecutor, function: Callable[..., T], *arguments: Any) -> asyncio.Future[T]:
         return asyncio.get_running_loop().run_in_executor(threads, function, *arguments)
 
 

@@ -10,7 +10,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from raftchat.chat.files.objects import BucketObject
 from raftchat.config import Config
@@ -31,7 +31,6 @@ if TYPE_CHECKING:
 
 log = logging.getLogger(__name__)
 
-T = TypeVar("T")
 
 _THREADS = 32
 _ASK_INTERVAL_MS = 250
@@ -141,7 +140,7 @@ class FileService:
         request = {"Want": "piece", "Hash": digest, "Offset": part.start, "Size": len(part)}
         return self._in_thread(_ANY_PEER, self.local.puller.piece, request)
 
-    def _in_thread(self, member: int, function: Callable[..., T], *arguments: Any) -> asyncio.Future[T]:
+    def _in_thread[T](self, member: int, function: Callable[..., T], *arguments: Any) -> asyncio.Future[T]:
         return self._loop.run_in_executor(self._threads[member], function, *arguments)
 
     async def _on_majority(self, digests: Sequence[str]) -> Holding:

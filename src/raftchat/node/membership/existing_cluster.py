@@ -54,7 +54,7 @@ class ExistingCluster:
         for url in self._others:
             try:
                 views[url] = self._ask(url)
-            except (OSError, ValueError):
+            except OSError, ValueError:
                 continue  # The peer transport logs why the node is unreachable.
         found, problem = choose_cluster(self._identity, views)
         if problem and self._log_throttle.seen(problem, now_s) is not None:

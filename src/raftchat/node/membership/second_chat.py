@@ -102,7 +102,7 @@ class SecondChat:
         """This node's identity in the cluster at `url`. None: that does not answer, or has no such member."""
         try:
             view = await asyncio.to_thread(self._ask, url)
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return None
         node = self._identity.member_id
         return joined_by(view, node) if view.members.get(node) == self._identity.own_url else None

@@ -34,7 +34,7 @@ def committed(directory: str, commit_index: int) -> CommittedLog:
     """For answering another member. Without a readable chain of segments, it has no entries."""
     try:
         live = live_segments(directory)
-    except (_log.LogError, OSError):
+    except _log.LogError, OSError:
         live = []
     ends = [*(file.base_index - 1 for file in live[1:]), commit_index]
     segments = [
@@ -73,7 +73,7 @@ def last_index_max(directory: str, commit_index: int) -> int | None:
     paths = segment_files.paths(directory)
     try:
         file = header(paths[-1])
-    except (IndexError, _log.CorruptLog):
+    except IndexError, _log.CorruptLog:
         return None
     last_index = file.last_index
     if not file.revision:

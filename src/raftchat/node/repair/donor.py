@@ -98,7 +98,7 @@ class Donor:
             if found.gaps:
                 suspects.add(segment.path)
             return segment_gaps.read_batch(found, first_index, last_index, PIECE_BYTES)
-        except (LogError, FileNotFoundError):
+        except LogError, FileNotFoundError:
             return None
 
     def _snapshot(self, first_index: int, last_index: int, *, checks: bool) -> dict[str, Any]:

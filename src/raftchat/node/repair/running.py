@@ -142,7 +142,7 @@ class Repairer:
             live[path] = None
             try:
                 live |= dict.fromkeys(os.path.join(self._snapshots, table.name) for table in snapshot.tables_of(path))
-            except (StorageError, OSError):
+            except StorageError, OSError:
                 continue  # Checking the snapshot tells whether it is damaged or was replaced.
         return live
 
@@ -185,7 +185,7 @@ class Repairer:
             index_file.check(data, path, segment.segment_id)
         except FileNotFoundError:
             return
-        except (StorageError, OSError):
+        except StorageError, OSError:
             self._node.distrust_index(segment.sequence)
 
     def _check(self, path: str, on_bytes: OnBytes = lambda count: None, *, from_disk: bool = False) -> bool:

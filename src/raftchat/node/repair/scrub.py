@@ -27,7 +27,7 @@ class ScrubSchedule:
         try:
             with open(self._path, "rb") as file:
                 self._done = int(file.read(32))
-        except (OSError, ValueError):
+        except OSError, ValueError:
             self.finish(wall_ms() // self._slot_ms)
 
     def due(self) -> int | None:

@@ -110,7 +110,7 @@ class Tally:
                 else:
                     entries = log.entries(index + 1, last_index, _STEP_BYTES)
                     index = entries[-1].index
-            except (_log.LogError, OSError):  # The scrub reports the damage.
+            except _log.LogError, OSError:  # The scrub reports the damage.
                 held.is_partial = True
                 return
             for entry in entries:

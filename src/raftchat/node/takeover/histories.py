@@ -209,7 +209,7 @@ class Histories:
                     )
                     age_ms = self._host.now_ms() - time_ms
                     forks[epoch] = Fork(index, term, age_ms if age_ms >= 0 else None)
-                except (IndexError, _log.LogError):
+                except IndexError, _log.LogError:
                     forks[epoch] = Fork(index, 0, None)
         return forks
 

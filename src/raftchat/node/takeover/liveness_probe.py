@@ -100,7 +100,7 @@ def _sign(way: Way, own: Identity) -> Sign | None:
             is_other_member = found and found.cluster_id == own.cluster_id and found.node != own.member_id
             return Sign(found.node, url, False) if found and is_other_member and found.epoch != 0 else None
         answer = orjson.loads(body)
-    except (OSError, ValueError, http.client.HTTPException):
+    except OSError, ValueError, http.client.HTTPException:
         return None
     if not isinstance(answer, dict):
         return None

@@ -140,7 +140,7 @@ async def calling(whom: str, timeout_s: float) -> AsyncIterator[None]:
         why = str(error)
     except TimeoutError:
         raise TimedOut(f"The {whom} did not answer in time.") from None
-    except (socket.gaierror, UnicodeError):
+    except socket.gaierror, UnicodeError:
         why = f"The {whom}'s name cannot be resolved."
     except ssl.SSLCertVerificationError as error:
         why = f"The {whom}'s certificate is not accepted: {error.verify_message[:100].rstrip('.')}."
@@ -176,7 +176,7 @@ async def connect(
     try:
         async with asyncio.timeout(_OPTIONAL_LOOKUP_TIMEOUT_S if by_name else None):
             found = await (resolve or dialling.resolve)(target.host, target.port)
-    except (socket.gaierror, TimeoutError):
+    except socket.gaierror, TimeoutError:
         if not config.outgoing_proxy or tls is None:
             raise
         if not by_name:

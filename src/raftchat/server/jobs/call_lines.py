@@ -196,7 +196,7 @@ class CallLines:
         try:
             account = services.replica.state.accounts.by_id[author]
             value = check_as(services, account, key, {"Message": summary.text()}, summary.to_members())
-        except (KeyError, Problem):
+        except KeyError, Problem:
             return 0
         outcome = await outcome_of(partial(propose, services, b"", idempotency_key), Command(KIND_POST, key, value))
         if isinstance(outcome, Failure):

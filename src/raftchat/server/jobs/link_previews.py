@@ -89,7 +89,7 @@ class LatePreviews:
                 preview = await self._fetch(id, request)
                 if is_current():
                     await self._add(id, request, preview)
-            except (NoPreview, Refused):
+            except NoPreview, Refused:
                 pass
             except Problem as problem:
                 if problem.code != "disk_full":  # That may last, and each new try would call the site.
@@ -126,7 +126,7 @@ class LatePreviews:
             await file.add(picture)
             await file.finish()
             await store_on_majority(self._services, [file])
-        except (Problem, OSError):
+        except Problem, OSError:
             return None
         finally:
             await file.close()

@@ -81,7 +81,7 @@ def has_all(found: Any, expected: Any) -> bool:
     if isinstance(expected, dict):
         return all(name in found and has_all(found[name], member) for name, member in expected.items())
     if isinstance(expected, list):
-        return len(found) == len(expected) and all(map(has_all, found, expected))
+        return len(found) == len(expected) and all(map(has_all, found, expected, strict=True))
     return bool(found == expected)
 
 

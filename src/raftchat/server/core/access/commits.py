@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
-from typing import TypeVar
 
 from raftchat.chat import values
 from raftchat.chat.accounts.account_commands import bind_to_session
@@ -16,12 +15,11 @@ from raftchat.server.core.access.rights import require_writable
 from raftchat.server.core.http.problems import failed_change, refused_command
 from raftchat.server.core.services.services import Services
 
-_Record = TypeVar("_Record")
 _OnCommit = Callable[[Posted], None] | None
 
 
-def outcome_of(
-    propose: Callable[[_Record, Callable[[Outcome], None]], None], record: _Record, on_commit: _OnCommit = None
+def outcome_of[R, Record](
+    propose: Callable[[R, Callable[[Outcome], None]], None], record: R, on_commit: _OnCommit = None
 ) -> asyncio.Future[Outcome]:
     """Call a `propose` method of `RaftLink`. `on_commit` runs at once on success, before the waiting task resumes."""
     decided: asyncio.Future[Outcome] = asyncio.get_running_loop().create_future()

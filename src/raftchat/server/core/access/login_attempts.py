@@ -46,7 +46,7 @@ async def begin_attempt(services: Services, caller: Caller, name: str) -> Attemp
         wait_ms = await services.link.attempt(
             attempt.account, attempt.address, near=attempt.near, timeout_ms=services.config.request_timeout_ms
         )
-    except (ConnectionError, TimeoutError):
+    except ConnectionError, TimeoutError:
         raise no_leader() from None
     if wait_ms:
         services.counters.logins_refused += 1

@@ -79,7 +79,7 @@ async def _sealed_preview(
         try:
             async with asyncio.timeout(_PICTURE_WAIT_S):
                 await store_on_majority(services, named=sizes_of(pictures))
-        except (Problem, TimeoutError):
+        except Problem, TimeoutError:
             return without_picture(preview)
     return preview
 

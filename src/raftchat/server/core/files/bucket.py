@@ -28,7 +28,7 @@ async def member_reports(services: Services) -> list[dict[str, Any]]:
     """Return what each member says of itself. One that does not answer has no `Version`. Raises Problem."""
     try:
         return list((await services.link.status(services.config.status_timeout_ms, view=True))["Members"])
-    except (TimeoutError, ConnectionError):
+    except TimeoutError, ConnectionError:
         raise Problem("raft_process_silent") from None
 
 

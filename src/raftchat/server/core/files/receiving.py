@@ -6,7 +6,7 @@ import asyncio
 import logging
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager, suppress
-from typing import Any, TypeVar
+from typing import Any
 
 from starlette.types import Receive, Scope
 
@@ -29,7 +29,6 @@ from raftchat.server.core.services.services import Services
 
 log = logging.getLogger(__name__)
 
-T = TypeVar("T")
 
 _DIMENSIONS_LEVEL = 3
 """Older nodes add no dimensions, so a post that is repeated at one of them would not match its idempotency key."""
@@ -91,7 +90,7 @@ class IncomingFile:
         if self._writing is not None:
             await asyncio.shield(self._writing)  # The descriptor must stay open while the thread uses it.
 
-    def _in_thread(self, function: Callable[..., T], *arguments: Any) -> asyncio.Future[T]:
+    def _in_thread[T](self, function: Callable[..., T], *arguments: Any) -> asyncio.Future[T]:
         return asyncio.get_running_loop().run_in_executor(WorkerFiles.of(self._services).writers, function, *arguments)
 
     def _write(self, pieces: list[bytes], is_last: bool) -> None:

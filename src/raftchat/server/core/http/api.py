@@ -19,7 +19,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import KW_ONLY, dataclass, field
 from enum import Enum, auto
-from typing import Annotated, Any, TypeVar
+from typing import Annotated, Any
 
 from msgspec import Meta
 
@@ -29,7 +29,6 @@ from raftchat.server.core.http.shape import REFERENCE, SUFFIX, Rule, Shape
 
 Json = dict[str, Any]
 Handler = Callable[..., Any]
-_Handler = TypeVar("_Handler", bound=Handler)
 
 METHODS = ("DELETE", "GET", "PATCH", "POST", "PUT")
 """HEAD comes with GET."""
@@ -96,7 +95,7 @@ class Route:
     """A small PUT, PATCH or DELETE whose usual requests skip ASGI (`server/drivers/fast_path/commands.py`). Its handler
     must return a response with its whole body."""
 
-    def __call__(self, handler: _Handler) -> _Handler:
+    def __call__[H: Handler](self, handler: H) -> H:
         if self.method not in METHODS or not self.path.startswith("/"):
             raise ValueError(f"{self.request!r} is not a method and a path, such as 'GET /rooms'")
         if self.request in ROUTES:

@@ -13,7 +13,7 @@ from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.http.security import Headers
-from raftchat.server.core.http.shape import S, parse
+from raftchat.server.core.http.shape import Shape, parse
 
 IS_UPLOAD = "raftchat.is_upload"
 """Key in the scope, set by a route: the body may take any time, as long as it keeps arriving."""
@@ -93,7 +93,7 @@ def require_unencoded(scope: Scope, name: bytes, value: bytes) -> None:
         )
 
 
-async def read_shape(request: Request, config: Config, shape: type[S], *, is_optional: bool = False) -> S:
+async def read_shape[S: Shape](request: Request, config: Config, shape: type[S], *, is_optional: bool = False) -> S:
     """The body as this shape, whatever its Content-Type says. Raises Problem, ClientGone."""
     return parse(shape, await read_object(request, config, is_optional=is_optional), config)
 

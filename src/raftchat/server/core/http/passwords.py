@@ -10,7 +10,7 @@ import os
 import unicodedata
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from typing import TYPE_CHECKING, Annotated, TypeVar
+from typing import TYPE_CHECKING, Annotated
 
 from raftchat.chat.errors import Refused
 from raftchat.config import KIB, Config
@@ -19,8 +19,6 @@ from raftchat.server.core.http.shape import Json, Rule
 
 if TYPE_CHECKING:
     from argon2 import PasswordHasher
-
-T = TypeVar("T")
 
 
 def _normalized(password: str, config: Config) -> str:
@@ -77,7 +75,7 @@ class Passwords:
             hasher = self._prepared()
             try:
                 return hasher.verify(self._dummy_hash if password_hash is None else password_hash, password)
-            except (VerificationError, InvalidHashError):
+            except VerificationError, InvalidHashError:
                 return False
 
         return await self._run(verify)
@@ -90,7 +88,7 @@ class Passwords:
     def close(self) -> None:
         self._pool.shutdown(wait=False, cancel_futures=True)
 
-    async def _run(self, work: Callable[[], T]) -> T:
+    async def _run[T](self, work: Callable[[], T]) -> T:
         self.require_capacity()
         self._waiting += 1
         try:

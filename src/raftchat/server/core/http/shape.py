@@ -16,7 +16,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from dataclasses import KW_ONLY, dataclass
 from functools import cache, cached_property
-from typing import Any, ClassVar, TypeVar, get_args
+from typing import Any, ClassVar, get_args
 
 import msgspec
 from msgspec import NODEFAULT, UNSET
@@ -26,8 +26,6 @@ from raftchat.config import Config
 from raftchat.server.core.http.problems import Problem, refused_body
 
 Json = dict[str, Any]
-S = TypeVar("S", bound="Shape")
-T = TypeVar("T")
 
 REFERENCE = "#/components/schemas/{name}"
 SUFFIX = "Shape"
@@ -70,13 +68,13 @@ class Rule:
     """2.0 does not count as 2, though JSON Schema says that it does."""
 
 
-def parse(shape: type[S], body: Json, config: Config) -> S:
+def parse[S: "Shape"](shape: type[S], body: Json, config: Config) -> S:
     """Raises Problem."""
     values = {member.attribute: member.read(body, config) for member in _members_of(shape)}
     return shape(**{attribute: value for attribute, value in values.items() if value is not UNSET})
 
 
-def given(value: T | msgspec.UnsetType) -> T | None:
+def given[T](value: T | msgspec.UnsetType) -> T | None:
     """None if the member is missing."""
     return None if value is UNSET else value
 

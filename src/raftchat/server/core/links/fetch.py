@@ -181,7 +181,7 @@ class Fetch:
         may_use = partial(may_connect, self._allowed, target) if self._allowed else is_public
         try:
             connection = await connect(self._config, target, may_use, self._resolve)
-        except (InternalAddress, socket.gaierror):
+        except InternalAddress, socket.gaierror:
             raise NoPreview(_NOT_PUBLIC) from None
         connection.answer_max_bytes = 2 * PAGE_MAX_BYTES
         return connection

@@ -31,7 +31,7 @@ class NodeProcesses(Collector):
     def collect(self) -> Iterable[Metric]:
         try:
             seconds = _cpu_seconds(self._pid)
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return self._here.collect()  # What is there of /proc depends on the kernel and the container.
         return self._collect(seconds)
 

@@ -149,7 +149,7 @@ class AnswerTails(Feature):
     async def _status(self) -> dict[str, Any]:
         try:
             return await self._services.link.status(self._services.config.status_timeout_ms)
-        except (TimeoutError, ConnectionError):
+        except TimeoutError, ConnectionError:
             raise no_leader() from None
 
     async def _current_voters(self) -> frozenset[int]:

@@ -12,15 +12,13 @@ from collections import deque
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from itertools import islice
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from raftchat.config import Config
 from raftchat.server.core.http.body import ClientGone, ClientState
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.monitoring.counters import Counters
 from raftchat.server.core.services.time_slices import TimeSlices
-
-T = TypeVar("T")
 
 _SLICE_MIN_S, _SLICE_MAX_S = 0.001, 0.1
 _SHARE = 1 / 2
@@ -65,7 +63,7 @@ class ReadQueue(TimeSlices):
     def _first(self) -> _Read:
         return next(iter(self._reads.values()))[0]
 
-    async def run(self, client: Requester, work: Callable[[TimeSlices], Awaitable[T]]) -> T:
+    async def run[T](self, client: Requester, work: Callable[[TimeSlices], Awaitable[T]]) -> T:
         """The result of `work`, which must wait for nothing but its slices. Raises ClientGone, Problem, as `work` does.
 
         The state may change between the end of `work` and the return, so check rights afterwards.

@@ -7,11 +7,9 @@ from __future__ import annotations
 
 import base64
 from collections.abc import Callable
-from typing import TypeVar
 
 import msgspec
 
-T = TypeVar("T")
 _NONCE_SIZE_BYTES = 12
 
 
@@ -22,7 +20,7 @@ def seal(value: object, key: bytes, context: str, random_bytes: Callable[[int], 
     return base64url(nonce + AESGCM(key).encrypt(nonce, msgspec.json.encode(value), context.encode()))
 
 
-def unseal(text: str, key: bytes, context: str, shape: type[T]) -> T | None:
+def unseal[T](text: str, key: bytes, context: str, shape: type[T]) -> T | None:
     """None if the text was changed, or the key or the context differs."""
     from cryptography.exceptions import InvalidTag
     from cryptography.hazmat.primitives.ciphers.aead import AESGCM
@@ -31,7 +29,7 @@ def unseal(text: str, key: bytes, context: str, shape: type[T]) -> T | None:
         sealed = base64.urlsafe_b64decode(f"{text}==")
         plain = AESGCM(key).decrypt(sealed[:_NONCE_SIZE_BYTES], sealed[_NONCE_SIZE_BYTES:], context.encode())
         return msgspec.json.decode(plain, type=shape)
-    except (ValueError, InvalidTag):
+    except ValueError, InvalidTag:
         return None
 
 

@@ -17,7 +17,7 @@ def reading() -> Iterator[None]:
     """Turns the log's read errors into Problem `unreadable`."""
     try:
         yield
-    except (Problem, ClientGone):
+    except Problem, ClientGone:
         raise
     except Exception as error:
         log.error("The log cannot be searched: %s", error, extra={"error": type(error).__name__})

@@ -36,7 +36,7 @@ class Signals:
         try:
             name, *values = orjson.loads(payload)
             handler, types = self._handlers[name]
-        except (ValueError, TypeError, KeyError):
+        except ValueError, TypeError, KeyError:
             log.debug("Ignoring an unknown signal")  # A newer version may have more of them.
             return
         if tuple(map(type, values)) == types:

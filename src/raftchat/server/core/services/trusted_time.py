@@ -50,7 +50,7 @@ async def trusted_time(services: Services) -> TrustedTime:
     """Ask the Raft process for the time that it trusts. Raises Problem, also if this node is not the leader."""
     try:
         status = await services.link.status(services.config.status_timeout_ms)
-    except (TimeoutError, ConnectionError):
+    except TimeoutError, ConnectionError:
         raise Problem("raft_process_silent") from None
     if "Clock" not in status:  # The package was upgraded under a running 0.4.0, which then restarted this worker.
         return TrustedTime(services.time_ms())

@@ -93,9 +93,9 @@ def _candidates(replica: Replica, index: KeywordIndex, key: bytes, ids: Sequence
     edited = {entry: number for number, (entry, deleted) in changed.items() if not deleted}
     try:
         posts = reader.posts(key, [each for each in index.not_ruled_out(ids) if each not in changed])
-        entries = {each.index: each for each in chain(posts, *map(reader.entries, edited, edited))}
+        entries = {each.index: each for each in chain(posts, *map(reader.entries, edited, edited, strict=True))}
         return [(edited.get(each, each), _text_of(entries[each])) for each in index.candidates(entries.values())]
-    except (LogError, OSError, LookupError, ValueError):
+    except LogError, OSError, LookupError, ValueError:
         return [(number, _present_text(replica, key, number)) for number in ids]
 
 
@@ -108,5 +108,5 @@ def _present_text(replica: Replica, key: bytes, message_id: int) -> str:
     """Return a message's text after its last edit. It is empty if the message is deleted or damaged."""
     try:
         return str((replica.stored_fields(key, message_id) or {}).get("Message", ""))
-    except (LogError, OSError, LookupError, ValueError):
+    except LogError, OSError, LookupError, ValueError:
         return ""  # The tail reports the damage, and counts the message as unread.

@@ -53,7 +53,7 @@ def _parse_always(protocol: FastConnection, data: bytes) -> bool:
     return False
 
 
-class HttpProtocol(FastConnection, HttpToolsProtocol):
+class HttpProtocol(FastConnection, HttpToolsProtocol):  # type: ignore[misc]  # Transports pass no memoryview.
     limits: ClassVar[Config]
     select_cycle: ClassVar[CycleSelector]
     head_cache: ClassVar[RequestHeadCache]

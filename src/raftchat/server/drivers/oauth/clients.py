@@ -100,7 +100,7 @@ def register(body: bytes) -> dict[str, Any]:
     """Return the answer to a registration. Raises OAuthError."""
     try:
         metadata = msgspec.json.decode(body, type=_Metadata)
-    except (ValueError, msgspec.DecodeError, RecursionError):
+    except ValueError, msgspec.DecodeError, RecursionError:
         raise OAuthError("invalid_client_metadata", "Send a JSON object with redirect_uris and client_name.") from None
     # The others are left out and not refused, because a client may list URIs that it will not use here.
     redirects = [*filter(None, map(Redirect.parse, metadata.redirect_uris))]

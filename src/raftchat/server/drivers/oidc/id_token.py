@@ -73,6 +73,6 @@ def _decoded(token: str, keys: list[Any], issuer: str, client_id: str, leeway_s:
                 leeway=leeway_s,
                 options={"require": ["iss", "sub", "aud", "exp", "iat"], "enforce_minimum_key_length": True},
             )
-        except (jwt.InvalidSignatureError, jwt.InvalidKeyError, jwt.PyJWKError):
+        except jwt.InvalidSignatureError, jwt.InvalidKeyError, jwt.PyJWKError:
             continue
     raise UnknownKey(f"the ID token's signature is from none of the provider's keys (kid {quoted(kid)})")

@@ -58,7 +58,7 @@ async def raft_status(services: Services, timeout_ms: int, code: str, *, view: b
     """The Raft process's status report; for `view` see `RaftLink.status`. Raises Problem `code` if none arrives."""
     try:
         return await services.link.status(timeout_ms, view=view)
-    except (TimeoutError, ConnectionError):
+    except TimeoutError, ConnectionError:
         raise Problem(code, "The Raft process of this node does not answer.") from None
 
 

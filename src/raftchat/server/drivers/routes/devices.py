@@ -60,7 +60,7 @@ def _checked_keys(keys: dict[str, Any], config: Config) -> dict[str, str]:
     try:
         point, secret = protocol.from_text(keys["p256dh"]), protocol.from_text(keys["auth"])
         protocol.device_key(point)
-    except (KeyError, TypeError, ValueError):
+    except KeyError, TypeError, ValueError:
         secret = b""
     if len(secret) != protocol.SECRET_BYTES:
         raise Refused("keys_invalid", "keys must have p256dh and auth in Base64, as the browser gave them.")

@@ -143,7 +143,7 @@ async def _health_gauges(services: Services) -> HealthGauges | None:
     """None if the Raft process has stopped answering."""
     try:
         assessment = assess(services, await services.link.status(services.config.status_timeout_ms, view=True))
-    except (TimeoutError, ConnectionError):
+    except TimeoutError, ConnectionError:
         return None
     facts, found = assessment.facts, Counter(finding.code for finding in assessment.findings)
     backups_ms = {node: backup.time_ms for node, backup in facts.kept_backups.items()}

@@ -73,7 +73,7 @@ async def _create_join_token(services: Services, request: Request) -> Response:
     replaced_url = members.pop(replaces).url if replaces else ""
     try:
         port = await services.link.join_port(timeout_ms)
-    except (TimeoutError, ConnectionError):
+    except TimeoutError, ConnectionError:
         raise Problem("raft_process_silent") from None
     if not port["Fingerprint"]:
         raise Problem("join_by_certificate")

@@ -15,7 +15,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property, partial
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 import orjson
 from starlette.types import Scope
@@ -39,7 +39,6 @@ from raftchat.server.drivers.slack import ids
 from raftchat.server.drivers.slack.errors import SlackError, invalid_argument
 from raftchat.server.drivers.slack.shapes import Json, Shapes
 
-T = TypeVar("T")
 Handler = Callable[["Call"], Awaitable[Json]]
 
 
@@ -211,7 +210,7 @@ class Call:
         """Count a further write of the same call. Raises Problem as `admit`."""
         admit(self.services, self.caller)
 
-    async def queued(self, queue: ReadQueue, read: Callable[[TimeSlices], Awaitable[T]]) -> T:
+    async def queued[T](self, queue: ReadQueue, read: Callable[[TimeSlices], Awaitable[T]]) -> T:
         """Run an expensive read in slices. Rights may change meanwhile. Raises as `ReadQueue.run`."""
         return await queue.run(Requester(self.session.account.id, partial(client_state, self.scope)), read)
 

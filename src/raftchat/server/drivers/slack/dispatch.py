@@ -218,7 +218,7 @@ async def _parts(request: Request, body: bytes) -> Json:
     try:
         form = MultiPartParser(request.headers, stream(), max_files=0, max_fields=_FIELDS_MAX, max_part_size=len(body))
         return dict(await form.parse())
-    except (MultiPartException, ValueError):
+    except MultiPartException, ValueError:
         raise SlackError("invalid_form_data") from None
 
 

@@ -89,7 +89,7 @@ def _verified(services: Services, secret: str) -> tuple[Session, _SignedUpload] 
     encoded, _, signature = secret.partition(".")
     try:
         signed = msgspec.msgpack.decode(urlsafe_b64decode(encoded + "=="), type=_SignedUpload)
-    except (ValueError, msgspec.DecodeError):
+    except ValueError, msgspec.DecodeError:
         return None
     account = services.replica.state.accounts.by_id.get(signed.account)
     session = None if account is None else account.sessions.get(signed.session)

@@ -58,7 +58,7 @@ def _shorten_variables(code: str, shared: Set[str]) -> str:
     # A call of `t` marks a text for the catalogs.
     short = (f"{letter}{round or ''}" for round in count() for letter in ascii_letters if letter != "t")
     names = dict(zip(filter(declared.__contains__, used), (name for name in short if name not in used), strict=False))
-    parts[1::2] = map(names.get, words, words)
+    parts[1::2] = map(names.get, words, words, strict=True)
     return "".join(parts)
 
 

@@ -75,7 +75,7 @@ class Resume:
                 last = max(self._position, changed[-1].position)  # Its entry may have changed further messages.
             try:
                 frames = self._source(changed).frames(self._position + 1, last, self._names, self._floor_of)
-            except (IndexError, FileNotFoundError):
+            except IndexError, FileNotFoundError:
                 # The log has dropped entries whose removal this worker has not applied yet. It soon will.
                 now_s = self._services.clock_s()
                 if unreadable_until_s is None:
@@ -116,7 +116,7 @@ class Resume:
         new one would stop at the same frame."""
         try:
             yield
-        except (LogError, OSError, IndexError):
+        except LogError, OSError, IndexError:
             raise  # `run` handles read errors.
         except Exception as error:
             self._services.faults.note("rendering a message", error)

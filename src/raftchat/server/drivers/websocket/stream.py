@@ -362,7 +362,7 @@ def _feed_takes(
     try:
         frame = msgspec.convert(given := orjson.loads(payload), shape)
         refuse_unknown_fields(given, first[1], msgspec.structs.astuple(frame)[0].__struct_encode_fields__)
-    except (ValueError, msgspec.ValidationError):
+    except ValueError, msgspec.ValidationError:
         return False
     except Problem as problem:
         answers.refuse(None, problem)

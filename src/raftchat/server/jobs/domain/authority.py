@@ -288,7 +288,7 @@ def _refusal(answer: requests.Response) -> AuthorityFailed:
         problem = answer.json()
         code = problem["type"].removeprefix(messages.ERROR_PREFIX)
         raw = f"{problem.get('detail') or code} (HTTP {status})"
-    except (ValueError, KeyError, TypeError, AttributeError):
+    except ValueError, KeyError, TypeError, AttributeError:
         code, raw = "", f"HTTP {status} {answer.reason} from {answer.url}"
     # With 503, Let's Encrypt's `rateLimited` means that it is overloaded.
     if status >= HTTPStatus.INTERNAL_SERVER_ERROR or status == HTTPStatus.REQUEST_TIMEOUT:

@@ -7,7 +7,7 @@ import threading
 import time
 from collections.abc import Callable
 from concurrent.futures import Future
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from raftchat.config import Config
 from raftchat.server.jobs.domain.failures import AuthorityFailed
@@ -15,7 +15,6 @@ from raftchat.server.jobs.domain.failures import AuthorityFailed
 if TYPE_CHECKING:
     from raftchat.server.jobs.domain.authority import Authority
 
-T = TypeVar("T")
 
 _PAUSES_S = (0.25, 0.5, 1.0, 2.0, 4.0, 8.0)
 _RETRYING_MAX_S = 20.0
@@ -40,7 +39,7 @@ def connect(config: Config, directory: str, key: str = "") -> Authority:
     return Authority(config, directory, key)
 
 
-async def call(function: Callable[[], T], retries: int = len(_PAUSES_S)) -> T:
+async def call[T](function: Callable[[], T], retries: int = len(_PAUSES_S)) -> T:
     """Run the function in a thread, and again after a passing error. Raises the last AuthorityFailed."""
     deadline_s = 0.0
     for pause_s in _PAUSES_S[:retries]:
@@ -55,7 +54,7 @@ async def call(function: Callable[[], T], retries: int = len(_PAUSES_S)) -> T:
     return await in_thread(function)
 
 
-def in_thread(function: Callable[[], T]) -> asyncio.Future[T]:
+def in_thread[T](function: Callable[[], T]) -> asyncio.Future[T]:
     """Run the function in a daemon thread. In the loop's pool, a slow authority would delay requests and the exit."""
     done: Future[T] = Future()
     done.set_running_or_notify_cancel()

@@ -77,7 +77,7 @@ class HttpPort:
                 http.receive_data(await reader.readuntil(b"\r\n\r\n"))
                 if isinstance(request := http.next_event(), h11.Request):
                     writer.write(_response(request, *await self._answer(request)))
-        except (OSError, EOFError, asyncio.LimitOverrunError, h11.ProtocolError):
+        except OSError, EOFError, asyncio.LimitOverrunError, h11.ProtocolError:
             pass
         finally:
             del self._open[writer]

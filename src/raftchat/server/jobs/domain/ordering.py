@@ -70,7 +70,7 @@ class Ordering:
                         await self._step()
                     else:
                         self._stop()
-                except (Problem, TimeoutError, ConnectionError):
+                except Problem, TimeoutError, ConnectionError:
                     continue  # The cluster has no leader for now, or a full disk. Health tells of both.
                 except Exception as error:
                     services.faults.note("checking the certificates", error)  # The orders under way go on.

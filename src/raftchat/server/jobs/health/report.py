@@ -99,7 +99,7 @@ def _lag_ms(services: Services, member: Member) -> int:
         return 0
     try:
         entries = replica.entries(match_index + 1, replica.applied_index, 0)
-    except (LogError, OSError):
+    except LogError, OSError:
         return 0  # The damage is a problem of its own.
     return int(replica.log_time_ms) - entries[0].time_ms if entries else 0
 

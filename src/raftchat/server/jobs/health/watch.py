@@ -82,7 +82,7 @@ class HealthWatch:
                 if not only_crashes or await self._has_untold_crash_loop():
                     await self.check()
                 failure = ""
-            except (TimeoutError, ConnectionError):
+            except TimeoutError, ConnectionError:
                 continue  # The Raft process hangs or has ended, so another node will lead.
             except Problem as problem:
                 if problem.code != failure:

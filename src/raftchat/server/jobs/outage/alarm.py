@@ -129,7 +129,7 @@ class Alarm:
                 return
             try:
                 await self._tell_end(outage)
-            except (Problem, TimeoutError):
+            except Problem, TimeoutError:
                 return  # The next check tries again.
             log.info("The outage is over, and the administrators were told")
         self._outage, self._worked_ms = None, self._services.time_ms()

@@ -43,7 +43,7 @@ class PostCheck(Feature):
                 is_confirmed = await services.keeps_up()
         try:
             report = await services.link.status(config.status_timeout_ms, view=True)
-        except (TimeoutError, ConnectionError):
+        except TimeoutError, ConnectionError:
             return Obstacle(
                 only_here(services.link.node_id or 0),
                 # Translators: "Its" is a server's. Raft is a name.

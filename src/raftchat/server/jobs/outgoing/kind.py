@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from enum import Enum, auto
-from typing import NamedTuple, Protocol, TypeVar
+from typing import NamedTuple, Protocol
 
 from raftchat.chat.addresses import target_of
 from raftchat.chat.commands import Command
@@ -30,7 +30,6 @@ class Receiver(Protocol):
         """When this changes, the sender drops what it has not reported, and starts again from `cursor`."""
 
 
-R = TypeVar("R", bound=Receiver)
 Post = Callable[[Headers, bytes], Awaitable[Answer]]
 """Sends one request to the receiver."""
 
@@ -67,7 +66,7 @@ class Report(NamedTuple):
     """The latest since the last report, oldest first."""
 
 
-class Kind(Protocol[R]):
+class Kind[R: Receiver](Protocol):
     """Its methods read the worker's chat state. Only `run`, `prepare` and `exchange` wait."""
 
     name: str

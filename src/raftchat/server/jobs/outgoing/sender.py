@@ -12,7 +12,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from contextlib import AsyncExitStack, suppress
 from dataclasses import dataclass, field
 from functools import partial
-from typing import Any, Generic
+from typing import Any
 from weakref import WeakValueDictionary
 
 from raftchat._log import LogError
@@ -21,7 +21,7 @@ from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services
 from raftchat.server.jobs.outgoing import request
-from raftchat.server.jobs.outgoing.kind import Attempt, Kind, Post, R, Report, Verdict
+from raftchat.server.jobs.outgoing.kind import Attempt, Kind, Post, Receiver, Report, Verdict
 
 log = logging.getLogger(__name__)
 
@@ -59,7 +59,7 @@ class Sender:
 
 
 @dataclass(slots=True)
-class _Run(Generic[R]):
+class _Run[R: Receiver]:
     """One receiver as this leader has it, ahead of the log."""
 
     receiver: R
@@ -71,7 +71,7 @@ class _Run(Generic[R]):
     task: asyncio.Task[None] | None = None
 
 
-class _Lane(Generic[R]):
+class _Lane[R: Receiver]:
     """The receivers of one kind. Each kind has its own pace and connections, so its backlog delays no other."""
 
     def __init__(self, services: Services, kind: Kind[R]) -> None:
@@ -179,7 +179,7 @@ class _Lane(Generic[R]):
         kind, time_ms = self._kind, self._services.time_ms()
         try:
             headers, body = kind.request(run.receiver, message, time_ms)
-        except (LogError, OSError):
+        except LogError, OSError:
             raise  # It can be sent once the file is repaired.
         except Exception as error:
             # A repeat would fail in the same way, and hold up the messages behind it.

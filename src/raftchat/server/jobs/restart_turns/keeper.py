@@ -43,7 +43,7 @@ class TurnKeeper(Feature):
         """Return the Raft process's status; with `view`, also what the other members report. Raises Problem."""
         try:
             report = await self._services.link.status(self._services.config.status_timeout_ms, view=view)
-        except (TimeoutError, ConnectionError):
+        except TimeoutError, ConnectionError:
             raise Problem("raft_process_silent") from None
         return msgspec.convert(report, ClusterStatus)
 

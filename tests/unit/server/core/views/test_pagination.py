@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 
 from raftchat.chat.retention.policy import Policy
-from tests.support.pagination import T, check, identity
+from tests.support.pagination import check, identity
 from tests.support.rest import links
 from tests.support.server.fake_raft import TIME_MS, FakeRaft, record
 from tests.support.server.manual_maintenance import ManualMaintenance
@@ -94,7 +94,9 @@ def others(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[tuple[Wor
         worker.call(found.maintenance.close)
 
 
-def walk(worker: Worker, others: Others, path: str, rel: str, name: Callable[[Any], T], **params: Any) -> list[list[T]]:
+def walk[T](
+    worker: Worker, others: Others, path: str, rel: str, name: Callable[[Any], T], **params: Any
+) -> list[list[T]]:
     """The pages, as they came."""
     pages = []
     response = worker.client.get(path, params=params)
@@ -107,7 +109,7 @@ def walk(worker: Worker, others: Others, path: str, rel: str, name: Callable[[An
         response = worker.client.get(url)
 
 
-def everything(worker: Worker, path: str, name: Callable[[Any], T]) -> list[T]:
+def everything[T](worker: Worker, path: str, name: Callable[[Any], T]) -> list[T]:
     """At one moment."""
     found: list[T] = []
     url: str | None = path

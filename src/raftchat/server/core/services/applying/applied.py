@@ -4,11 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from enum import IntEnum, auto
-from typing import TypeVar
 
 from msgspec import Struct
-
-E = TypeVar("E")
 
 
 class Stage(IntEnum):
@@ -35,7 +32,7 @@ class Slice(Struct):
     """The entries that edited or deleted a message (`Changes.between`)."""
     all_events: Sequence[object]
 
-    def events(self, kind: type[E]) -> Sequence[E]:
+    def events[E](self, kind: type[E]) -> Sequence[E]:
         """The events of one class that these entries noted in the journal (`chat/journal.py`), oldest first."""
         return [event for event in self.all_events if type(event) is kind] if self.all_events else ()
 

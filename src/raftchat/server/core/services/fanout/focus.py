@@ -139,7 +139,7 @@ class Focuses:
             names = [*message.get("Mentions", ()), *([message.get("User")] if "Scheduled" in message else ())]
             named = [account.id for account in map(state.accounts.named, names) if account]
             root = int(message.get("Thread", 0))
-        except (ValueError, TypeError, AttributeError):
+        except ValueError, TypeError, AttributeError:
             return []  # No version halts at a malformed post.
         return named + (state.threads.followers(key, root) if root else [])
 

@@ -11,11 +11,9 @@ from collections.abc import Callable, Container, Iterable, Mapping
 from contextlib import AbstractContextManager
 from enum import IntFlag
 from struct import Struct
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 import orjson
-
-K = TypeVar("K")
 
 _TEXT_FINAL = 0x81  # RFC 6455 section 5.2: FIN, opcode 1
 _LENGTH_U16 = Struct(">BBH")
@@ -47,7 +45,7 @@ class Sink(Protocol):
         """Close the socket, because an internal error has left it out of date. Its client then connects again."""
 
 
-class SinksBy(dict[K, dict[Sink, None]]):
+class SinksBy[K](dict[K, dict[Sink, None]]):
     """An index of sockets. It keeps no key without one."""
 
     def add(self, key: K, sink: Sink) -> None:

@@ -185,7 +185,7 @@ class RaftLink(PostLink, asyncio.Protocol):
         timeout_ms = self._config.request_timeout_ms
         try:
             answer = await self._ask(lambda context: frames.encode_find_post(context, meta, other), timeout_ms)
-        except (TimeoutError, ConnectionError):
+        except TimeoutError, ConnectionError:
             return Failure.UNKNOWN
         if (found := orjson.loads(answer)) is None:
             return None
@@ -220,7 +220,7 @@ class RaftLink(PostLink, asyncio.Protocol):
         timeout_ms = self._config.file_request_timeout_ms
         try:
             holding, answer = await self._ask(lambda number: file_requests.encode_request(number, request), timeout_ms)
-        except (TimeoutError, ConnectionError):
+        except TimeoutError, ConnectionError:
             return Holding.FAILED, b""
         return holding, answer
 

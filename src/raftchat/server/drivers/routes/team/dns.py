@@ -65,7 +65,7 @@ def _access(services: Services, routes: list[Route]) -> PublicAccess:
 async def _routes_now(services: Services) -> list[Route]:
     try:
         return await Reachability.of(services).check_now()
-    except (TimeoutError, ConnectionError):
+    except TimeoutError, ConnectionError:
         return []
 
 

@@ -242,7 +242,7 @@ class HttpBots(Kind[_Program]):
     def _exists(self, events: Events, program: _Program, number: int) -> bool:
         try:
             return events.payload(number) is not None
-        except (LogError, OSError, Problem):
+        except LogError, OSError, Problem:
             raise  # It can be sent once the file is repaired.
         except Exception as error:
             self._services.faults.note("rendering a bot's event", error, bot=program.id, event=number)

@@ -178,7 +178,7 @@ class Connection:
         if self._place.is_due(number):
             try:
                 payload = self._events.payload(number)
-            except (LogError, OSError, Problem):
+            except LogError, OSError, Problem:
                 raise  # Another node may be able to read it.
             except Exception as error:
                 # It is left out, or each new socket would stop at it, and the bot would get no later event.
