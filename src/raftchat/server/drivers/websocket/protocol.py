@@ -34,7 +34,8 @@ INVALID_DATA = 1007
 INTERNAL_ERROR = 1011
 TRY_AGAIN_LATER = 1013
 
-
+_TCP_NOTSENT_LOWAT = 25
+"""Linux's number. Pythons that were built for old C libraries, such as conda's, lack the name."""
 _LINE_EXTRA_BYTES = 64
 """Bytes of the request line that `HttpProtocol` does not count: the method and the version."""
 
@@ -103,9 +104,9 @@ class SocketProtocol(WebSocketsSansIOProtocol):
         """Limit unsent data in the kernel, which would otherwise hold megabytes per socket outside our limits. Data in
         flight, and so throughput, is not limited (tcp(7))."""
         sock = self.transport.get_extra_info("socket")
-        if sock is not None and hasattr(socket, "TCP_NOTSENT_LOWAT"):
+        if sock is not None:
             with contextlib.suppress(OSError):  # not TCP, or gone already
-                sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT, self.limits.socket_unsent_max_bytes)
+                sock.setsockopt(socket.IPPROTO_TCP, _TCP_NOTSENT_LOWAT, self.limits.socket_unsent_max_bytes)
 
     async def send(self, message: Any) -> None:
         await super().send(message)
