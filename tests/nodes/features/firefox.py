@@ -83,7 +83,7 @@ class MozillaService(PushService):
         channel = push.path.removeprefix("/")
         token = push.headers["Authorization"].removeprefix("vapid t=").partition(",")[0]
         key = ec.EllipticCurvePublicKey.from_encoded_point(ec.SECP256R1(), from_text(self.keys[channel].rstrip("=")))
-        jwt.decode(token, key, ["ES256"], audience=self.url, options={"require": ["exp", "sub"]})
+        jwt.decode(token, jwt.Key.load(key, "ES256"), audience=self.url, options={"require": ["exp", "sub"]})
         sealed = {"data": to_text(push.body), "headers": {"encoding": push.headers["Content-Encoding"]}}
         self._firefox.send(
             json.dumps({"messageType": "notification", "channelID": channel, "version": uuid4().hex, **sealed})

@@ -58,7 +58,7 @@ class StandIn(ThreadingHTTPServer):
         self._user_infos: dict[str, dict[str, Any]] = {}
 
     def sign(self, claims: dict[str, Any]) -> str:
-        return jwt.encode(claims, self.key, "ES256", {"kid": self.kid})
+        return jwt.encode(claims, jwt.Key.load(self.key, "ES256"), headers={"kid": self.kid})
 
     def authorize(
         self, url: str, sub: str, user_info: dict[str, Any] | None = None, sign: Any = None, **claims: Any

@@ -44,7 +44,7 @@ class Phone:
 
     def _opened(self, request: Received) -> dict[str, Any]:
         token, public = request.headers["Authorization"].removeprefix("vapid t=").split(", k=")
-        jwt.decode(token, _public(from_text(public)), ["ES256"], audience=self._service.url)
+        jwt.decode(token, jwt.Key.load(_public(from_text(public)), "ES256"), audience=self._service.url)
         assert request.headers["Content-Encoding"] == "aes128gcm"
         salt, point, sealed = request.body[:16], request.body[21:86], request.body[86:]
         shared = self._key.exchange(ec.ECDH(), _public(point))

@@ -102,5 +102,6 @@ def _authorization(key: str, origin: str, contact: str, hour: int) -> str:
     """One for each hour: Apple asks for no more. It must end within a day, even by a clock that is off."""
     import jwt
 
-    token = jwt.encode({"aud": origin, "exp": (hour + 12) * _HOUR_S, "sub": contact}, _private(key), "ES256")
+    claims = {"aud": origin, "exp": (hour + 12) * _HOUR_S, "sub": contact}
+    token = jwt.encode(claims, jwt.Key.load(_private(key), "ES256"))
     return f"vapid t={token}, k={public_key(key)}"

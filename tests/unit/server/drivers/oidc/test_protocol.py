@@ -56,9 +56,15 @@ WRONG_TOKENS: dict[str, tuple[dict[str, Any], str]] = {
     "no expiry": ({"exp": None}, "exp"),
     "issued long ago": ({"iat": 1_700_000_000}, "older than this attempt"),
     "not yet valid": ({"nbf": 9_000_000_000}, "not valid yet"),
-    "signature": ({"sign": lambda claims: jwt.encode(claims, new_key(), "ES256", {"kid": "first"})}, "signature"),
+    "signature": (
+        {"sign": lambda claims: jwt.encode(claims, jwt.Key.load(new_key(), "ES256"), headers={"kid": "first"})},
+        "signature",
+    ),
     "no algorithm": ({"sign": lambda claims: jwt.encode(claims, None, "none")}, "algorithm is 'none'"),
-    "shared secret": ({"sign": lambda claims: jwt.encode(claims, SECRET, "HS256")}, "algorithm is 'HS256'"),
+    "shared secret": (
+        {"sign": lambda claims: jwt.encode(claims, jwt.Key.load(SECRET, "HS256"))},
+        "algorithm is 'HS256'",
+    ),
     "no token": ({"sign": lambda claims: "a.b.c"}, "not valid"),
     "UserInfo of another": ({"user_info": {"sub": "2"}}, "another sub"),
 }
@@ -168,7 +174,11 @@ def test_unknown_kid_fetches_the_keys_again_at_a_bounded_rate(office: Office) ->
     office.person("1")
     assert provider.requests["/keys"] == 2
     for number in range(6):
-        stray = {"sign": lambda claims, kid=str(number): jwt.encode(claims, provider.key, "ES256", {"kid": kid})}
+        stray = {
+            "sign": lambda claims, kid=str(number): jwt.encode(
+                claims, jwt.Key.load(provider.key, "ES256"), headers={"kid": kid}
+            )
+        }
         assert code_of(office.sign_on(office.browser(), "1", **stray)) == "sign_on_invalid"
     assert provider.requests["/keys"] <= 4
     office.person("1")
@@ -178,7 +188,7 @@ def test_withdrawn_key_stops_working_within_an_hour(office: Office) -> None:
     office.person("1")
     old, office.provider.key = office.provider.key, new_key()
     office.wait(3601)
-    signed = office.sign_on(office.browser(), "1", sign=lambda claims: jwt.encode(claims, old, "ES256"))
+    signed = office.sign_on(office.browser(), "1", sign=lambda claims: jwt.encode(claims, jwt.Key.load(old, "ES256")))
     assert code_of(signed) == "sign_on_invalid"
 
 

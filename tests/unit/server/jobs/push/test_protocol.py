@@ -37,7 +37,7 @@ def test_each_service_gets_a_token_for_its_own_origin_that_ends_within_a_day() -
         headers = dict(protocol.headers(key, origin, "mailto:it@example.org", now_s * 1000))
         token, public = headers["Authorization"].removeprefix("vapid t=").split(", k=")
         verifying = protocol.device_key(from_text(public))
-        claims = jwt.decode(token, verifying, ["ES256"], audience=origin, options={"verify_exp": False})
+        claims = jwt.decode(token, jwt.Key.load(verifying, "ES256"), audience=origin, options={"verify_exp": False})
         assert (public, claims["sub"]) == (protocol.public_key(key), "mailto:it@example.org")
         assert now_s + 3600 < claims["exp"] < now_s + 24 * 3600
         assert (int(headers["TTL"]) >= 3600, headers["Urgency"], "Topic" in headers) == (True, "high", False)
