@@ -76,6 +76,7 @@ CANNOT_BE_SAID = {
     "word_invalid",
     "body_unknown_member",  # which names count as misspellings
     "until_invalid",  # that it goes with one role
+    "keep_invalid",  # that it goes with "Private":true
     "time_invalid",  # ISO 8601, in which the offset is optional
     "invalid_search",  # the query language, and the names of time zones
 }

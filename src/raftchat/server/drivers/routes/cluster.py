@@ -131,7 +131,7 @@ async def cluster_status(services: Services, request: Request) -> dict[str, Any]
 class Transfer(Shape):
     to: Annotated[int, Meta(ge=0, le=NODE_LIMIT - 1), Rule("0: the most up-to-date voter.")] = 0
 
-    extra_schema: ClassVar[Json] = {"if": {"minProperties": 1}, "then": {"required": ["To"]}}
+    extra_schema: ClassVar[Json] = {"additionalProperties": False}
 
 
 @api.Route(
