@@ -274,7 +274,7 @@ def restore(url: str, name: str) -> None:
 @click.option("--prefix", default="", help="Only rooms whose names start with this text.")
 @api.json_array_option
 def list_rooms(url: str, prefix: str, as_json: bool) -> None:
-    """List the rooms that you can read, with message count and size."""
+    """List the rooms that you can read, with their sizes."""
     with api.exit_on_error():
         pages = _pages(url, prefix)
         if as_json:

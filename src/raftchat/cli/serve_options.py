@@ -18,7 +18,7 @@ from raftchat.peers.security import PeerFiles
 
 STORE_EPILOG = """
 \b
-Keep messages for 30 days, at most 10 GiB of them, and emptied rooms for a day:
+Keep messages for 30 days, at most 10 GiB, and emptied rooms for a day:
   raft-chat --id 1 … --max-age 30d --max-bytes 10GiB --empty-room-age 1d
 
 PUT /retention changes these limits while the cluster runs.
