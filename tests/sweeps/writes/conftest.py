@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.sweeps.writes.team import founded
+from tests.support.server.closed_team import founded
 
 
 @pytest.fixture(scope="module")

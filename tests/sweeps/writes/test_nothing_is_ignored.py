@@ -18,9 +18,9 @@ from raftchat.server.drivers.slack.dispatch import METHODS
 from raftchat.server.drivers.websocket.frames import FROM_CLIENT, LoginRequest, PostRequest
 from tests.support.command_line import every_command
 from tests.support.rest import bearer
+from tests.support.server.closed_team import LATER
 from tests.support.server.declared_writes import WRITES, body_of, fields_of, parameters_of, resolved
 from tests.support.server.mcp import request as rpc
-from tests.sweeps.writes.team import LATER
 
 RESTRICTIONS = ("Private", "private", "PRIVATE", "is_private", "dry_run", "dryRun", "DRY-RUN", "thread_only")
 OWN_TESTS = {

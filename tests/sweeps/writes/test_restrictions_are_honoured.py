@@ -5,9 +5,9 @@ A new field or parameter with one of the names in `RESTRICTING` needs a row in `
 
 import pytest
 
+from tests.support.server.closed_team import LATER
 from tests.support.server.declared_writes import WRITES, fields_of, parameters_of
 from tests.support.server.people import PASSWORD
-from tests.sweeps.writes.team import LATER
 
 RESTRICTING = {"Private", "Role", "Until", "ReadOnly", "Rooms", "Uses", "Closed", "ThreadOnly", "Thread", "InvitedOnly"}
 ACCOUNT = {"User": "eve", "Password": PASSWORD}

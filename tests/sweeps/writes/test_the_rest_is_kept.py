@@ -15,9 +15,9 @@ from raftchat.chat.commands import set_retention
 from raftchat.chat.retention.policy import Policy
 from raftchat.cli import main
 from tests.support.command_line import every_command
+from tests.support.server.closed_team import LATER, LATEST
 from tests.support.server.declared_writes import WRITES, body_of, fields_of
 from tests.support.server.waits import Wait, during
-from tests.sweeps.writes.team import LATER, LATEST
 
 DAY = 86_400
 ORIGIN, OTHER_ORIGIN = "https://a.example.org", "https://b.example.org"

@@ -83,8 +83,7 @@ def test_versions_agree() -> None:
     project = tomllib.loads((ROOT / "pyproject.toml").read_text())
     assert project["tool"]["setuptools"]["dynamic"]["version"] == {"attr": "raftchat.__version__"}
     oldest = project["project"]["requires-python"].removeprefix(">=")
-    assert project["tool"]["ruff"]["target-version"] == "py" + oldest.replace(".", "")
-    assert project["tool"]["mypy"]["python_version"] == oldest
+    assert (ROOT / ".python-version").read_text() == f"{oldest}\n"
 
 
 def public(tree: ast.Module) -> set[str]:

@@ -10,7 +10,7 @@ from pathlib import Path
 ROOT = Path(__file__).parents[3]
 SOURCE = ROOT / "src/raftchat"
 NOTE = re.compile(r"(Cython|Python) twins?:((?:\s+`[^`]+`[,.])*)")
-FUNCTION = re.compile(r"^ *(?:async )?c?p?def [^\n(]*?(\w+)\(", re.MULTILINE)
+FUNCTION = re.compile(r"^ *(?:async )?c?p?def [^\n(]*?(\w+)(?:\[\w.*?\])?\(", re.MULTILINE)
 
 
 @cache

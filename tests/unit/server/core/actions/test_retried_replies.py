@@ -6,8 +6,8 @@ import pytest
 from websockets.sync.client import connect
 
 from tests.support.rest import bearer
+from tests.support.server.closed_team import founded
 from tests.support.server.mcp import request as rpc
-from tests.sweeps.writes.team import founded
 
 
 def ask(team, path, token=None, **request):

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from raftchat.datadir.files import memory_file
 from raftchat.ipc.child import COUNTED_BYTES
 from raftchat.server.core.monitoring import processes
 from raftchat.server.core.monitoring.counters import COUNTERS, GAUGES, Counters, Sums
@@ -26,7 +27,7 @@ def counted(**counts: float) -> dict[str, int | float]:
 
 @pytest.fixture
 def memory() -> Iterator[int]:
-    fd = os.memfd_create("test")
+    fd = memory_file("test")
     os.ftruncate(fd, 3 * COUNTED_BYTES)
     yield fd
     os.close(fd)

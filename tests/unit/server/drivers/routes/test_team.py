@@ -59,7 +59,9 @@ def test_an_invite_ends_with_its_time_or_its_creators_role(door: Door, monkeypat
 def test_an_invite_opens_only_the_private_rooms_that_were_meant(door: Door) -> None:
     bob = door.join("bob")
     door.put(door.ada, "board")
+    door.worker.call(lambda: door.worker.raft.post("later", "hello"))
     code = door.code(Rooms=["board", "later"])
+    assert door.ask("DELETE", "/rooms/later", door.ada).is_success
     door.worker.raft.time_ms += 1
     door.put(bob, "later")
     assert door.ask("GET", "/rooms", door.join("zoe", code)).json() == ["board"]
