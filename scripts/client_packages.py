@@ -19,10 +19,11 @@ import tempfile
 import zipfile
 from pathlib import Path
 
-try:
-    import tomllib
-except ModuleNotFoundError:
-    sys.exit(f"The clients are built with Python 3.11 or later; this is {sys.version.split()[0]}.")
+# An old Python must get as far as this sentence, so this file uses no newer syntax.
+if sys.version_info < (3, 14):  # noqa: UP036
+    sys.exit(f"The clients need Python 3.14 or later; this is {sys.version.split()[0]}.")
+
+import tomllib
 
 ROOT = Path(__file__).resolve().parents[1]
 OWN_FILES = ROOT / "scripts/client_files"

@@ -1,6 +1,6 @@
-// What Node.js imports from the npm package: raftchat.js, with files, warnings, and what older versions of Node.js lack.
+// What Node.js imports from the npm package: raftchat.js, with files and warnings.
 
-import { createHash, webcrypto } from "node:crypto";
+import { createHash } from "node:crypto";
 import fs from "node:fs";
 import { basename } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -14,13 +14,9 @@ import { Problem, RaftChat as ForBrowsers } from "./raftchat.js";
 
 export * from "./raftchat.js";
 
-// Node.js 18 has no global one, and idempotency keys are drawn from it.
-globalThis.crypto ??= webcrypto;
-
 async function opened(path) {
   if (!(await fs.promises.stat(path)).isFile()) throw new TypeError(`${path} is no regular file.`);
-  // Node.js 18 must read it whole.
-  return fs.openAsBlob?.(path) ?? fs.promises.readFile(path);
+  return fs.openAsBlob(path);
 }
 
 export class RaftChat extends ForBrowsers {
@@ -33,7 +29,8 @@ export class RaftChat extends ForBrowsers {
     const position = positionFile ? new PositionFile(positionFile, options.rooms) : null;
     // As a guest, a bot would seem to work, but miss private rooms and fail to answer.
     const keepsRefusedToken = () => !this.#unheard.has("account");
-    // Node.js has a WebSocket only from version 22 on. With `ws` for all, a bot behaves the same on each.
+    // Node.js's own WebSocket keeps waiting for a frozen node to answer `close`, so a stopped bot would not exit.
+    // That of `ws` gives up after 30 s.
     const all = { keepsRefusedToken, ...options, ...position?.load(), io: { WebSocket, ...options.io } };
     const { watched, warn } = watchingReads("new RaftChat", all);
     super(watched);

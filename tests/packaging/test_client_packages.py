@@ -18,7 +18,6 @@ from scripts.client_packages import WS_VERSION
 from tests.packaging.installing import ENVIRONMENT, PINS, Packages, install, run, unpack
 from tests.support import released
 from tests.support.clients.playing import SCENARIOS, player
-from tests.support.nodejs import NODEJS
 from tests.support.nodes.cluster import Cluster
 from tests.support.repository import ROOT
 from tests.support.waiting import wait_for
@@ -169,10 +168,7 @@ def test_the_manuals_javascript_bot_runs_on_the_npm_package_and_passes_strict_ts
     assert "raft-chat-client" in run("npm", "explain", "ws", cwd=tmp_path)
     for name in ("bot.mjs", "typed.mts"):
         (tmp_path / name).write_text(manuals_bot("js"))
-    require_pong(node, "newbot", NODEJS, "bot.mjs", cwd=tmp_path)
-    (tmp_path / "bot.position").unlink()  # The next bot is another account.
-    (tmp_path / "as-node-18.cjs").write_text("delete globalThis.WebSocket; delete globalThis.crypto;")
-    require_pong(node, "oldbot", "node", "--require", "./as-node-18.cjs", "bot.mjs", cwd=tmp_path)
+    require_pong(node, "jsbot", "node", "bot.mjs", cwd=tmp_path)
 
     (tmp_path / "mistakes.mts").write_text(MISTAKES)
     tsc = (ROOT / "node_modules/.bin/tsc", "--strict", "--noEmit", "mistakes.mts")

@@ -1,7 +1,4 @@
-"""The Node.js that runs JavaScript in tests: Playwright's, which is pinned with it.
-
-Debian 12 has version 18, whose mock timers differ from those that the tests use.
-"""
+"""The Node.js that runs JavaScript in tests: Playwright's, which is pinned with it."""
 
 from __future__ import annotations
 

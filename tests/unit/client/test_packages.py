@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import re
+import runpy
 import subprocess
 import sys
 from pathlib import Path
@@ -66,6 +67,13 @@ def test_without_npm_the_wheel_is_built_and_the_error_says_what_is_missing(tmp_p
     assert (done.returncode, [path.suffix for path in tmp_path.iterdir()]) == (1, [".whl"])
     assert done.stderr.startswith("The npm package needs Node.js with npm.")
     subprocess.run([*command, "--only", "python"], env={"PATH": ""}, check=True)
+
+
+def test_an_old_python_is_told_which_version_builds_the_packages(monkeypatch: pytest.MonkeyPatch) -> None:
+    ast.parse(Path(client_packages.__file__).read_text(), feature_version=(3, 8))
+    with monkeypatch.context() as old, pytest.raises(SystemExit, match=r"need Python 3\.14 or later"):
+        old.setattr(sys, "version_info", (3, 13, 0))
+        runpy.run_path(client_packages.__file__)
 
 
 def test_the_manual_installs_the_files_of_this_version() -> None:
