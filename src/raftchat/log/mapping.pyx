@@ -1,7 +1,6 @@
 """Reference-counted file descriptors and shared memory mappings.
 
-Unlike `mmap.mmap` before Python 3.13, a mapping keeps no descriptor: hundreds of segments and indexes are mapped at
-once.
+A mapping keeps no descriptor, because hundreds of segments and indexes are mapped at once.
 """
 
 cimport cython

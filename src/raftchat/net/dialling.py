@@ -21,10 +21,10 @@ class _Closable(Protocol):
 
 
 def client_context() -> ssl.SSLContext:
-    """Trusts the system's authorities, or those of SSL_CERT_FILE, by the same rules on every Python."""
+    """Trusts the system's authorities, or those of SSL_CERT_FILE."""
     context = ssl.create_default_context()
-    # Python 3.13 sets both flags. The strict one refuses what `openssl req -x509` makes, though curl accepts that.
-    context.verify_flags = context.verify_flags & ~ssl.VERIFY_X509_STRICT | ssl.VERIFY_X509_PARTIAL_CHAIN
+    # This flag refuses what `openssl req -x509` makes, though curl accepts that.
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
     return context
 
 

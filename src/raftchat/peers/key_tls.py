@@ -1,9 +1,9 @@
 """TLS 1.3 that the cluster key authenticates, so that it needs no certificate file.
 
-Python's `ssl` has pre-shared keys only from 3.13 on. So each cluster key yields an Ed25519 key and a self-signed
-certificate, which are the same on all nodes. A node shows that of its first key, and trusts only those of its own keys.
-They tell members from strangers, but not from each other. A MAC of the session (`key_proof.py`) binds the stream to its
-handshake, and so to the two members that it names.
+Each cluster key yields an Ed25519 key and a self-signed certificate, which are the same on all nodes. Pre-shared keys
+would do as well, but released nodes expect the certificates. A node shows that of its first key, and trusts only those
+of its own keys. They tell members from strangers, but not from each other. A MAC of the session (`key_proof.py`) binds
+the stream to its handshake, and so to the two members that it names.
 """
 
 from __future__ import annotations

@@ -167,7 +167,7 @@ class Archive:
         info = zipfile.ZipInfo(path, max(time.gmtime(self._now_ms / 1000)[:6], (1980, 1, 1, 0, 0, 0)))
         # The size decides whether the entry needs ZIP64.
         info.compress_type, info.file_size = zipfile.ZIP_DEFLATED, size_bytes
-        info._compresslevel = level  # type: ignore[attr-defined]  # public only from Python 3.13 on
+        info.compress_level = level
         return self._zip.open(info, "w")
 
     async def _pack(self, step: Callable[..., object], *arguments: object) -> None:

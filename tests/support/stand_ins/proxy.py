@@ -128,8 +128,7 @@ def served(
     async def stop(server: asyncio.Server) -> None:
         server.close()
         for writer in writers:
-            with contextlib.suppress(AttributeError):  # Python 3.11.2 raises it for a closed TLS connection.
-                writer.transport.abort()
+            writer.transport.abort()
         left = asyncio.all_tasks(loop) - {asyncio.current_task(loop)}
         for task in left:
             task.cancel()

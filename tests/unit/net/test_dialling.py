@@ -7,7 +7,6 @@ import contextlib
 import errno
 import io
 import socket
-import ssl
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -53,19 +52,13 @@ def plain(tmp_path_factory: pytest.TempPathFactory) -> Certificate:
 
 
 @pytest.fixture(autouse=True)
-def strict_python_and_ipv6_first(monkeypatch: pytest.MonkeyPatch) -> None:
-    default_context, getaddrinfo = ssl.create_default_context, socket.getaddrinfo
-
-    def strict() -> ssl.SSLContext:
-        context = default_context()
-        context.verify_flags |= ssl.VERIFY_X509_STRICT  # As from Python 3.13 on.
-        return context
+def ipv6_first(monkeypatch: pytest.MonkeyPatch) -> None:
+    getaddrinfo = socket.getaddrinfo
 
     def look_up(host: str | bytes, *rest: Any, **named: Any) -> list[Any]:
         hosts = ["::1", "127.0.0.1"] if host in (NAME, NAME.encode()) else [host]
         return [found for each in hosts for found in getaddrinfo(each, *rest, **named)]
 
-    monkeypatch.setattr(ssl, "create_default_context", strict)
     monkeypatch.setattr(socket, "getaddrinfo", look_up)
     monkeypatch.setattr(uvloop.Loop, "getaddrinfo", lambda _, *a, **named: asyncio.to_thread(look_up, *a, **named))
     # Whoever waits for the dead address fails the test.

@@ -32,7 +32,7 @@ _EXPORT = rf"export (?=(?:const|class|(?:async )?function\*?) ({_NAME}))"
 _SHARED_NAMES = rf"(?:im|ex)port \{{([^{{}}]*)\}}|{_EXPORT}"
 _KEYWORD = r"(?:import|export)(?<![\w$.#]......)(?![\w$:])"
 _TOP_LEVEL_AWAIT = r"(?m)^(?=\S)(?:(?!\basync\b).)*?(?<![\w$.])await\b"
-# No possessive repeats: Debian 12's Python 3.11.2 gets them wrong. The alternatives exclude each other instead.
+# The alternatives of each repeat exclude each other, so a text that does not match fails in linear time.
 _TOKEN = r"""//.*|/\*[\s\S]*?\*/|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|/|`|\{|\}"""
 _TEMPLATE_TEXT = r"(?s)(?:[^`\\$]|\\.|\$(?!\{))*(`|\$\{)"
 _REGEX_TEXT = r"(?:[^/\\\[\n]|\\.|\[(?:[^\]\\\n]|\\.)*\])+/"

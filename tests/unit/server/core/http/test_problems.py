@@ -1,4 +1,4 @@
-"""Problem responses (HTTP errors) are the same on every Python version."""
+"""Problem responses (HTTP errors) have the titles of RFC 9110."""
 
 from __future__ import annotations
 
