@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
+from itertools import batched
 from typing import Any, Literal
 
 from raftchat.client.addresses import AddressCalls
@@ -80,8 +81,8 @@ class InboxCalls(AddressCalls):
         """The threads that begin with these messages, in their order. A room that you cannot see has none."""
         room = await self.resolve_room(room)
         roots, threads = [str(int(each)) for each in ids], []
-        for start in range(0, len(roots), _THREADS_MAX):
-            threads += await self._get(f"/me/threads/{segment(room)}", ids=",".join(roots[start:][:_THREADS_MAX]))
+        for batch in batched(roots, _THREADS_MAX, strict=False):
+            threads += await self._get(f"/me/threads/{segment(room)}", ids=",".join(batch))
         return tuple(map(MyThread.from_json, threads))
 
     async def set_thread(

@@ -71,9 +71,10 @@ def test_without_npm_the_wheel_is_built_and_the_error_says_what_is_missing(tmp_p
 
 def test_an_old_python_is_told_which_version_builds_the_packages(monkeypatch: pytest.MonkeyPatch) -> None:
     ast.parse(Path(client_packages.__file__).read_text(), feature_version=(3, 8))
-    with monkeypatch.context() as old, pytest.raises(SystemExit, match=r"need Python 3\.14 or later"):
+    with monkeypatch.context() as old:
         old.setattr(sys, "version_info", (3, 13, 0))
-        runpy.run_path(client_packages.__file__)
+        with pytest.raises(SystemExit, match=r"need Python 3\.14 or later"):
+            runpy.run_path(client_packages.__file__)
 
 
 def test_the_manual_installs_the_files_of_this_version() -> None:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from itertools import batched
+
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.attention.rule import notify_to_store, room_read_id
 from raftchat.chat.rooms.my_rooms import LEVEL, Mark, set_marks
@@ -70,9 +72,8 @@ async def keep_invitations(services: Services, session: Session) -> None:
             if unread.last_personal > record.left_at:
                 marks.append(Mark(account.id, session.id, key.decode(), joined=True))
         await slices.pause_if_due()
-    most = marks_per_record(services.config)
-    for start in range(0, len(marks), most):
-        await commit_change(services, set_marks(marks[start : start + most]))
+    for batch in batched(marks, marks_per_record(services.config), strict=False):
+        await commit_change(services, set_marks(batch))
 
 
 def marks_per_record(config: Config) -> int:

@@ -7,7 +7,7 @@ and killed nodes need no handling of their own.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from itertools import islice
+from itertools import batched
 from math import inf
 from typing import Any
 
@@ -59,8 +59,8 @@ def _frames(names: Iterable[str], *, online: bool) -> bytes:
 
 def _lists(changes: Iterable[tuple[str, bool]]) -> bytes:
     """`changes`: names, and whether they are online."""
-    frames, left = [], iter(changes)
-    while part := list(islice(left, NAMES_MAX)):
+    frames = []
+    for part in batched(changes, NAMES_MAX, strict=False):
         online, offline = [name for name, on in part if on], [name for name, on in part if not on]
         frames.append(PresentFrame(PresenceChanges(online, offline)).encoded())
     return b"".join(frames)

@@ -9,6 +9,7 @@ import asyncio
 import re
 from collections.abc import Callable
 from functools import lru_cache, partial
+from itertools import batched
 
 import orjson
 
@@ -83,7 +84,7 @@ class SocketMarks:
 
 _Waiting = dict[SocketMarks, dict[bytes, tuple[Session, int]]]
 """By socket and room: who read, and up to which ID."""
-_Prepared = list[tuple[SocketMarks, bytes, int, Mark]]
+_Prepared = tuple[SocketMarks, bytes, int, Mark]
 """The socket, the room, the ID that the client gave, and the mark."""
 
 
@@ -128,7 +129,7 @@ class MarkBatches:
                 for key, (_, read_id) in own.items():
                     socket.refuse((key, read_id), problem)
             return
-        prepared: _Prepared = []
+        prepared: list[_Prepared] = []
         slices = TimeSlices(services.clock_s)
         for socket, own in waiting.items():
             for key, (session, read_id) in own.items():
@@ -143,12 +144,11 @@ class MarkBatches:
                 else:
                     prepared.append((socket, key, read_id, mark))
             await slices.pause_if_due()
-        for start in range(0, len(prepared), self._batch_max):
-            batch = prepared[start : start + self._batch_max]
+        for batch in batched(prepared, self._batch_max, strict=False):
             record = services.pack(*set_marks(mark for _, _, _, mark in batch))
             services.link.propose_alone(record, partial(self._decided, batch))
 
-    def _decided(self, batch: _Prepared, outcome: Outcome) -> None:
+    def _decided(self, batch: tuple[_Prepared, ...], outcome: Outcome) -> None:
         records = self.services.replica.state.my_rooms
         for socket, key, read_id, mark in batch:
             if isinstance(outcome, Failure):

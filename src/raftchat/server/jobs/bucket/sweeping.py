@@ -9,7 +9,7 @@ import asyncio
 import logging
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from functools import partial
-from itertools import groupby, islice, takewhile
+from itertools import batched, groupby, islice, takewhile
 
 from raftchat.chat.files.bucket import PERIODS_PER_KEEP, BeginPeriod, NoteLost, NoteObjects, NoteSwept
 from raftchat.chat.files.objects import BucketObject
@@ -154,8 +154,8 @@ class Sweeping:
             after, pairs = known[-1].digest, ((each, listed.get(each[:2])) for each in known)
             # An intact one gets the list's tag, since a proxy may change the ETag of a download.
             doubtful = [each._replace(tag=(shown or each).tag) for each, shown in pairs if each != shown]
-            for start in range(0, len(doubtful), _BATCH):
-                await self._verify(doubtful[start : start + _BATCH])
+            for batch in batched(doubtful, _BATCH, strict=False):
+                await self._verify(batch)
             await asyncio.sleep(0)
 
     async def _verify(self, doubtful: Sequence[BucketObject]) -> None:

@@ -12,6 +12,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from contextlib import AsyncExitStack, suppress
 from dataclasses import dataclass, field
 from functools import partial
+from itertools import batched
 from typing import Any
 from weakref import WeakValueDictionary
 
@@ -235,10 +236,10 @@ class _Lane[R: Receiver]:
             unreported_max = self._kind.unreported_max
             due = [r for r in self._runs.values() if r.unreported or r.cursor > r.receiver.cursor + unreported_max]
             with suppress(Problem):  # The rest is reported next time.
-                for start in range(0, len(due), self._kind.reports_max):
-                    await self._commit(due[start : start + self._kind.reports_max])
+                for batch in batched(due, self._kind.reports_max, strict=False):
+                    await self._commit(batch)
 
-    async def _commit(self, runs: list[_Run[R]]) -> None:
+    async def _commit(self, runs: Sequence[_Run[R]]) -> None:
         reports = [Report(run.receiver.id, run.started_at, run.cursor, run.stopped, run.unreported) for run in runs]
         for command in (*self._kind.before_report(reports), self._kind.report(reports)):
             await commit_change(self._services, command)
