@@ -47,6 +47,19 @@ def test_names_that_were_registered_before_are_guarded_too_and_all_of_them_are_f
     story.register("O'Neil")
 
 
+@pytest.mark.parametrize("name", ["\ua7cbo", "\U0001ccd6nn"], ids=["new capital", "new compatibility form"])
+def test_an_account_keeps_its_name_when_a_newer_python_folds_it_differently(name):
+    """Unicode 14, which Python 3.11 has, lacks these letters, and so left them in the skeleton."""
+    story, command = Story(), commands.register(name, "hash")
+    id = story.done(command._replace(value=orjson.dumps(orjson.loads(command.value) | {"Guards": [name]})))
+    for accounts in (story.accounts, ChatState.decode(story.state.encode()).accounts):
+        account = accounts.by_id[id]
+        assert accounts.named(name) is accounts.resolve_for_login(name) is accounts.guards(name) is account
+        assert accounts.begins_name(name[:1])
+    story.done(commands.delete(id, HERE))
+    assert story.accounts.named(name) is story.accounts.guards(name) is None
+
+
 def test_a_name_that_only_looks_like_it_in_some_letters_is_not_meant():
     story = Story()
     story.register("O’Neil")

@@ -245,8 +245,9 @@ class SessionsRevoked(NamedTuple):
 
 
 def _missing_guards(account: Account) -> list[str]:
-    """The guards that an account lacks because it was registered before `names.guards` included the typed name."""
-    if names.typed(account.name) == account.name:
+    """The guards that an account lacks because it was registered before `names.guards` included the typed name, or
+    with another version of Unicode."""
+    if account.name.isascii() and names.typed(account.name) == account.name:
         return []  # The common case.
     try:
         return [guard for guard in names.guards(account.name) if guard not in account.guards]
@@ -325,6 +326,11 @@ class Accounts(Part):
 
     def named(self, name: str) -> Account | None:
         """The account of that name, ignoring case. Confusable names do not match. `name` may be any text."""
+        if not name.isascii():
+            # Entries are applied with this, and another version of Unicode may have made the stored skeleton.
+            at = bisect_left(self._names, (name,))
+            if at < len(self._names) and self._names[at][0] == name:
+                return self._by_id[self._names[at][1]]
         account = self._folded(name)
         if account is None or account.name == name:
             return account
