@@ -30,7 +30,7 @@ def require_original(data_dir: str) -> None:
             return  # The start reports the damage.
     path = shlex.quote(data_dir)
     restore = f"--id {own.member_id} --cluster {',' * (own.member_id - 1)}{own.own_url} --data-dir NEW_DIRECTORY"
-    if systemd.CONFIG.exists() and data_dir == str(systemd.DATA):
+    if systemd.has_config() and data_dir == str(systemd.DATA):
         restore = "--installed"
     raise NodeFailed(
         CANNOT_START,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import stat
 from hashlib import sha256
 from pathlib import Path
 from urllib.parse import quote
@@ -78,9 +79,10 @@ def _add(url: str, name: str, file: Path, known_hash: str | None, replace: bool)
     """Returns why the file was not added. A picture that is there already counts as added, so a run can be repeated."""
     size_max_bytes = Config().picture_max_bytes
     try:
-        if not file.is_file():
+        status = file.stat()
+        if not stat.S_ISREG(status.st_mode):
             return "it is a folder; name it to add its files" if file.is_dir() else "it is no ordinary file"
-        if file.stat().st_size > size_max_bytes:
+        if status.st_size > size_max_bytes:
             return f"it is larger than {format_size(size_max_bytes)}"
         picture = file.read_bytes()
     except OSError as error:

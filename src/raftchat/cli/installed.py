@@ -37,7 +37,7 @@ class InstalledNode(NamedTuple):
 
 def options() -> dict[str, Any]:
     """Return the options as the file has them, or none without a file. Raises ClickException if it is invalid."""
-    if not systemd.CONFIG.exists():
+    if not systemd.has_config():
         return {}
     if not os.access(systemd.CONFIG, os.R_OK, effective_ids=True):
         raise click.ClickException(f"Only root can read {systemd.CONFIG}: run this command with sudo.")
@@ -55,7 +55,7 @@ def options() -> dict[str, Any]:
 
 def node() -> InstalledNode | None:
     """Return the installed node, or None if there is none. Raises ClickException if its file is invalid."""
-    if not systemd.CONFIG.exists():
+    if not systemd.has_config():
         return None
     written, context = options(), click.Context(serve)
     try:

@@ -95,7 +95,7 @@ def install(dry_run: bool, **given: str | bool | None) -> None:
     with _as_click_error():
         stored, named = installed.options(), _named(given)
         token, peer_url = token_of(*(named.pop(name, None) for name in JOIN_OPTIONS))
-        options = {"data-dir": str(systemd.DATA)} | (stored if systemd.CONFIG.exists() else ONLY_IF_NEW) | named
+        options = {"data-dir": str(systemd.DATA)} | (stored if systemd.has_config() else ONLY_IF_NEW) | named
         _check(options)
         secrets, join = _dns_command_files(named, dry_run=dry_run), None
         secrets |= bucket_install.prepare(options, named, stored, joins=token is not None, dry_run=dry_run)

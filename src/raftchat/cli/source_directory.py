@@ -19,7 +19,7 @@ def source_directory(data_dir: str | None, node_id: int) -> str:
     if data_dir is None and os.path.isdir(local := data_dir_of(None, node_id)):
         _require_only_candidate(local, node_id)
         return local
-    if data_dir is not None or not systemd.CONFIG.exists():
+    if data_dir is not None or not systemd.has_config():
         return existing_data_dir(data_dir, node_id)
     from raftchat.cli import installed  # Imported late: it loads all options of a node.
 
@@ -35,7 +35,7 @@ def _require_only_candidate(local: str, node_id: int) -> None:
     """Raise UsageError if no node runs on `local`, and this machine has another that may be meant."""
     if freshness.has_node(local):
         return
-    if systemd.CONFIG.exists():
+    if systemd.has_config():
         if (service := installed_directory()) and os.path.realpath(service) == os.path.realpath(local):
             return
         other = f"a node is installed{f' in {service}' if service else ''}"
@@ -48,7 +48,7 @@ def _require_only_candidate(local: str, node_id: int) -> None:
 
 def installed_directory() -> str:
     """Return the installed node's data directory. Empty if there is none, or its options cannot be read."""
-    if not systemd.CONFIG.exists():
+    if not systemd.has_config():
         return ""
     from raftchat.cli import installed  # Imported late: it loads all options of a node.
 

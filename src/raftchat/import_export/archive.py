@@ -8,6 +8,7 @@ import io
 import json
 import os
 import re
+import stat
 import zipfile
 import zlib
 from collections.abc import Callable, Iterable, Iterator
@@ -54,7 +55,7 @@ class Archive:
         self._counted: set[str] = set()
         self._excess_bytes = 0
         if os.path.isdir(path):
-            files = (file for file in self._folder.rglob("*") if file.is_file())
+            files = (file for file in self._folder.rglob("*") if _is_file(file))
             found = [(str(file.relative_to(self._folder)), file.stat().st_size) for file in files]
             self._files = {composed(name): (name, size) for name, size in found}
         elif not os.path.isfile(path):
@@ -109,7 +110,7 @@ class Archive:
                 raise BadExport(f"{self.path}: {error}; {_UNPACK}") from None
         elif "\0" not in stored:
             path = (self._folder / stored).resolve()
-            if path.is_relative_to(self._folder) and path.is_file():
+            if path.is_relative_to(self._folder) and _is_file(path):
                 return path.open("rb")
         raise FileNotFoundError(errno.ENOENT, "it is not in the export")
 
@@ -194,6 +195,16 @@ class Archive:
             except UnicodeError:
                 raise BadExport(f"{name} is not text in UTF-8: unpack it, or save it as UTF-8") from None
         yield Part(self.size_of(name) - done_bytes, partial(items, lines))
+
+
+def _is_file(path: Path) -> bool:
+    """Raises PermissionError, where `Path.is_file` would let the import leave out a folder's files."""
+    try:
+        return stat.S_ISREG(path.stat().st_mode)
+    except PermissionError:
+        raise
+    except OSError:
+        return False
 
 
 def _decoded(data: bytes | str) -> Any:

@@ -35,6 +35,15 @@ PACKAGE = Path("/usr/lib/raft-chat")
 _NOBODY = 65534
 
 
+def has_config() -> bool:
+    """Whether a node is installed. A folder for its options that this user may not enter counts as a sign of one."""
+    try:
+        CONFIG.stat()
+    except OSError as error:
+        return isinstance(error, PermissionError)
+    return True
+
+
 def package_python() -> str:
     """Return the package's script that starts the Python of the version in use."""
     return str(PACKAGE / "python")

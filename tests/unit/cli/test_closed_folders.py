@@ -1,0 +1,51 @@
+"""A file in a folder that the user may not enter is not taken for missing, as `Path.exists` would take it."""
+
+from __future__ import annotations
+
+import os
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from raftchat.cli import emoji, main, systemd
+from raftchat.import_export.archive import Archive
+from tests.support.nodes.own_machine import as_user
+
+NOBODY = 65534
+
+pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+
+
+@pytest.fixture
+def closed() -> Iterator[Path]:
+    """A folder whose names all may list, as after `chmod -R 644`. Unlike `tmp_path`, all may enter its parent."""
+    with tempfile.TemporaryDirectory() as directory:
+        os.chmod(directory, 0o755)
+        (folder := Path(directory, "closed")).mkdir()
+        (folder / "file").write_text("")
+        folder.chmod(0o644)
+        yield folder
+
+
+@pytest.mark.parametrize("line", ["backup copy", "restore . --installed"])
+def test_a_command_asks_for_sudo_if_it_cannot_see_the_installed_node(
+    closed: Path, monkeypatch: pytest.MonkeyPatch, line: str
+) -> None:
+    monkeypatch.setattr(systemd, "CONFIG", closed / "file")
+    monkeypatch.chdir(closed.parent)
+    CliRunner().invoke(main, line)  # For its imports, which the other user may be unable to read.
+    with as_user(NOBODY):
+        assert "run this command with sudo" in CliRunner().invoke(main, line).output
+
+
+def test_an_import_does_not_leave_out_files_that_it_may_not_read(closed: Path) -> None:
+    with as_user(NOBODY), pytest.raises(PermissionError):
+        Archive(str(closed.parent))
+
+
+def test_adding_an_emoji_says_that_its_picture_may_not_be_read(closed: Path) -> None:
+    with as_user(NOBODY):
+        assert emoji._add("", "file", closed / "file", None, replace=False) == "Permission denied"
