@@ -104,8 +104,8 @@ def require_pong(node, name: str, *command: object, cwd: Path) -> None:
             def ping() -> list:
                 """A bot hears only what is posted after it has connected."""
                 assert bot.poll() is None, "the bot has ended"
-                node.must_post(name, "!ping")
-                return [each for each in node.get(f"/rooms/{name}").json() if "ReplyTo" in each]
+                node.must_post("pings", "!ping")
+                return [each for each in node.get("/rooms/pings").json() if "ReplyTo" in each]
 
             try:
                 answers = wait_for("an answer", ping, 90, 0.2)
