@@ -3,14 +3,14 @@
 # Podman takes the same arguments, but build with `--format docker`, or it leaves the HEALTHCHECK out.
 # deploy/ has compose files for one node and for three.
 
-FROM docker.io/library/debian:12-slim AS base
+FROM docker.io/library/python:3.14-slim AS base
 RUN apt-get update \
-    && apt-get install --yes --no-install-recommends python3-venv ca-certificates tini \
+    && apt-get install --yes --no-install-recommends tini \
     && rm -rf /var/lib/apt/lists/*
 RUN python3 -m venv /opt/raft-chat
 
 FROM base AS build
-RUN apt-get update && apt-get install --yes --no-install-recommends gcc libc6-dev python3-dev
+RUN apt-get update && apt-get install --yes --no-install-recommends gcc libc6-dev
 COPY . /sources
 # `--build-arg CFLAGS=-O0` compiles sooner, and gives a slower node.
 ARG CFLAGS

@@ -84,7 +84,7 @@ help:
 	@echo "make deb rpm         dist/: the packages for this machine's processor"
 	@echo "make image           dist/: the container image for this machine's processor"
 	@echo "make clients         dist/: the Python client's wheel, and the npm package"
-	@echo "make wheels          dist/: x86-64 and aarch64 (or PYTHONS=\"python3.14 …\")"
+	@echo "make wheels          dist/: x86-64 and aarch64"
 	@echo "make wheels-test     a release, and its manual, in empty systems, as root"
 	@echo "make catalogs        extracts the texts, and lists those without a translation"
 	@echo "make reference       docs/reference/, from the descriptions in the code"
@@ -166,7 +166,6 @@ pins: $(VENV)/.created
 
 node_modules/.installed: package.json package-lock.json
 	@sh scripts/prerequisites quick-test
-	@command -v npm >/dev/null || { echo "The checks of the web client need Node.js 26 or later, with npm." >&2; exit 1; }
 	@echo "installing ESLint and tsc"
 	@npm ci --ignore-scripts --no-audit --no-fund --loglevel=error >/dev/null
 	@touch $@
@@ -285,7 +284,7 @@ package-test: $(TOOLS) $(VENV)/.installed-wheels
 	@sh scripts/prerequisites package
 	@FRESH=1 $(DEEP_LANE) $(SHARED_OUT) $(WORKERS) tests/packaging
 
-BUILD_RELEASE = $(BIN)/python -m scripts.release $(1) --pythons $(PYTHONS) --machines $(MACHINES) $(RELEASE_ARGS)
+BUILD_RELEASE = $(BIN)/python -m scripts.release $(1) --machines $(MACHINES) $(RELEASE_ARGS)
 
 release: $(VENV)/.installed-wheels
 	@sh scripts/prerequisites release

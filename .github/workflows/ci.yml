@@ -19,7 +19,7 @@ jobs:
     timeout-minutes: 30
     container: &container
       # As root on Debian, make installs the packages that are missing.
-      image: debian:12
+      image: python:3.14-slim-bookworm
       # Tests make network namespaces and mounts. They also kill nodes, whose orphans an init must reap.
       options: --privileged --init --shm-size=2g
     steps:
@@ -28,8 +28,12 @@ jobs:
         name: Install what the image lacks
         run: |
           apt-get update
-          apt-get install --yes --no-install-recommends ca-certificates git make procps zstd
+          apt-get install --yes --no-install-recommends git libatomic1 make procps zstd
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - &node
+        uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - uses: actions/checkout@v4
         with:
           # The tests of upgrades build earlier releases from their commits.
@@ -56,6 +60,7 @@ jobs:
         lanes: [checks+unit smoke slow, sim sweeps docs packaging, nodes, browser]
     steps:
       - *prepare
+      - *node
       - uses: actions/download-artifact@v4
         with:
           name: build

@@ -14,7 +14,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     container:
-      image: debian:12
+      image: python:3.14-slim-bookworm
       # Tests make network namespaces and mounts. They also kill nodes, whose orphans an init must reap.
       options: --privileged --init --shm-size=2g
     strategy:
@@ -25,8 +25,11 @@ jobs:
       - name: Install what the image lacks
         run: |
           apt-get update
-          apt-get install --yes --no-install-recommends ca-certificates git make procps
+          apt-get install --yes --no-install-recommends git libatomic1 make procps
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - uses: actions/checkout@v4
         with:
           # The tests of upgrades build earlier releases from their commits.

@@ -12,13 +12,16 @@ jobs:
   build:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
-    container: debian:12
+    container: python:3.14-slim-bookworm
     steps:
       - name: Install what the image lacks
         run: |
           apt-get update
-          apt-get install --yes --no-install-recommends ca-certificates git make
+          apt-get install --yes --no-install-recommends git libatomic1 make
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - uses: actions/checkout@v4
         with:
           persist-credentials: false

@@ -14,9 +14,6 @@ License: MIT
 Group: Productivity/Networking/Other
 Packager: @MAINTAINER@
 AutoReqProv: no
-Requires: (@ANY_PYTHON@)
-# The first scriptlet refuses a system whose only Python is too old, so a newer one must be installed before it runs.
-Requires(pre): (@ANY_PYTHON@)
 Requires: libc.so.6(GLIBC_@GLIBC@)(64bit), libgcc_s.so.1()(64bit), libstdc++.so.6()(64bit)
 Requires: ca-certificates, /usr/sbin/useradd
 
@@ -37,9 +34,6 @@ if [ "$1" -gt 1 ]; then set -- upgrade; else set -- install; fi
 # The files that only the old version has are still there after the unpacking. They are gone at the transaction's end.
 %posttrans
 /usr/lib/raft-chat/configure
-
-%transfiletriggerin -- /usr/bin/python3
-/usr/lib/raft-chat/configure triggered
 
 %preun
 if [ "$1" = 0 ]; then set -- remove; else set -- upgrade; fi

@@ -13,17 +13,17 @@ from pathlib import Path
 
 from raftchat import __version__
 
-from . import deb, debian, image, pythons, rpm, wheels
-from .building import DIST, KEPT, MACHINES, PYTHON_VERSIONS, ROOT, checksums, progress, publish, run, write
+from . import deb, image, rpm, wheels
+from .building import DIST, KEPT, MACHINES, ROOT, checksums, progress, publish, run, write
 from .tree import Tree
 
 _FORMATS = {"deb": deb.pack, "rpm": rpm.pack}
 _CHECKSUMS = DIST / "SHA256SUMS"
 
 
-def _pack(formats: Sequence[str], chosen: Sequence[pythons.Python], machine: str, *, is_quick: bool) -> None:
+def _pack(formats: Sequence[str], machine: str, *, is_quick: bool) -> None:
     with tempfile.TemporaryDirectory(dir=KEPT) as work:
-        tree = Tree(Path(work, "tree"), chosen, machine)
+        tree = Tree(Path(work, "tree"), machine)
         tree.assemble()
         write(DIST / "THIRD-PARTY.txt", tree.third_party())
         for name in formats:
@@ -35,12 +35,6 @@ def _pack(formats: Sequence[str], chosen: Sequence[pythons.Python], machine: str
 def _arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m scripts.release", description=__doc__)
     parser.add_argument("what", nargs="+", choices=["all", "wheels", "image", *_FORMATS])
-    parser.add_argument(
-        "--pythons",
-        nargs="*",
-        metavar="COMMAND",
-        help=f"build for these; by default, {', '.join(PYTHON_VERSIONS)} are downloaded from conda-forge",
-    )
     parser.add_argument(
         "--machines",
         nargs="*",
@@ -55,17 +49,11 @@ def main() -> None:
     given = _arguments()
     is_all = "all" in given.what
     formats = [name for name in _FORMATS if is_all or name in given.what]
-    has_image = is_all or "image" in given.what
     machines = given.machines or (list(MACHINES) if is_all or given.what == ["wheels"] else [platform.machine()])
     if platform.machine() not in MACHINES:
         sys.exit(f"A release is built on {' or '.join(MACHINES)}, and this machine is {platform.machine()}.")
     os.umask(0o022)
     KEPT.mkdir(parents=True, exist_ok=True)
-    versions = [debian.PYTHON_VERSION] if given.what == ["image"] else PYTHON_VERSIONS
-    chosen = list(map(pythons.installed, given.pythons or ())) or list(map(pythons.downloaded, versions))
-    of_image = next((each for each in chosen if each.version == debian.PYTHON_VERSION), None)
-    if has_image and of_image is None:
-        sys.exit(f"The image needs Python {debian.PYTHON_VERSION}: add that to PYTHONS, or leave PYTHONS out.")
     has_checksums = _CHECKSUMS.exists()
     _CHECKSUMS.unlink(missing_ok=True)
     if is_all:
@@ -73,12 +61,11 @@ def main() -> None:
     elif "wheels" in given.what:
         for older in DIST.glob("raft_chat-*.whl"):
             older.unlink()
-    wheels.build(chosen, machines)
+    wheels.build(machines)
     for machine in machines if formats else ():
-        _pack(formats, chosen, machine, is_quick=given.quick)
-    if has_image and of_image is not None:
-        for machine in machines:
-            image.pack(of_image, machine, is_quick=given.quick)
+        _pack(formats, machine, is_quick=given.quick)
+    for machine in machines if is_all or "image" in given.what else ():
+        image.pack(machine, is_quick=given.quick)
     if is_all:
         progress("packing the clients")
         run(sys.executable, ROOT / "scripts/client_packages.py")

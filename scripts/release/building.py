@@ -16,10 +16,8 @@ KEPT = ROOT / "build/release"
 """Has the downloads and the translations to C, for the next build."""
 PINS = ROOT / "constraints.txt"
 PROJECT = tomllib.loads((ROOT / "pyproject.toml").read_text())
-PYTHON_VERSIONS = [
-    each.rpartition(" ")[2] for each in PROJECT["project"]["classifiers"] if each.startswith("Programming Language")
-]
-"""The supported versions, such as "3.11", from the oldest on."""
+PYTHON_VERSION = (ROOT / ".python-version").read_text().strip()
+PYTHON = f"python{PYTHON_VERSION}"
 GLIBC_MINOR = 28
 MACHINES = {"x86_64": "amd64", "aarch64": "arm64"}
 """Each processor's name for wheels and RPM, and for Debian and images."""

@@ -11,7 +11,7 @@ from raftchat import __version__
 from .building import MACHINES, checksums, progress, run, write
 from .tree import DOCUMENTS, Tree, maintainer
 
-_CONTROL_FILES = ("control", "conffiles", "triggers", "preinst", "postinst", "prerm", "postrm")
+_CONTROL_FILES = ("control", "conffiles", "preinst", "postinst", "prerm", "postrm")
 _PLACES = {
     "needrestart.conf": "etc/needrestart/conf.d/raft-chat.conf",
     "lintian-overrides": "usr/share/lintian/overrides/raft-chat",
@@ -25,7 +25,6 @@ def pack(tree: Tree, work: Path, *, is_quick: bool) -> Path:
     progress(f"packing the .deb for {architecture}")
     values = {
         "ARCHITECTURE": architecture,
-        "ANY_PYTHON": " | ".join(tree.python_names),
         "SIZE": run("du", "-sk", tree.root).split()[0],
         "RESUME": "dpkg-reconfigure raft-chat",
     }

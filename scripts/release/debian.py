@@ -11,7 +11,7 @@ from pathlib import Path
 
 from .building import KEPT, progress, run, write
 
-SUITE, PYTHON_VERSION = "trixie", "3.13"
+SUITE = "trixie"
 _SIGNED = "[signed-by=/usr/share/keyrings/debian-archive-keyring.gpg]"
 _SOURCES = f"""\
 deb {_SIGNED} http://deb.debian.org/debian {SUITE} main

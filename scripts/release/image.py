@@ -1,7 +1,7 @@
 """Packs dist/raft-chat-VERSION-image-ARCHITECTURE.tar, which `docker load` and `podman load` take.
 
-It has the paths, the user and the settings of the Containerfile's image. But it is put together from Debian's packages
-and the wheels, so it needs no registry, no engine and no emulator.
+It has the paths, the user and the settings of the Containerfile's image. But it is put together from Debian's packages,
+conda-forge's Python and the wheel, so it needs no registry, no engine and no emulator.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ import hashlib
 import json
 import re
 import shutil
+import sys
 import tarfile
 import tempfile
 import time
@@ -19,10 +20,9 @@ from typing import Any
 
 from raftchat import __version__
 
-from . import debian, wheels
-from .building import KEPT, MACHINES, ROOT, progress, publish, run, write
-from .pythons import Python
-from .tree import dependencies
+from . import cpython, debian, wheels
+from .building import KEPT, MACHINES, PYTHON, ROOT, progress, publish, run, write
+from .tree import VENV_SETTINGS, dependencies
 
 _HOME = "opt/raft-chat"
 _USER_ID = 12380
@@ -52,19 +52,30 @@ def _settings() -> dict[str, Any]:
     }
 
 
-def _add_program(root: Path, python: Python, machine: str) -> None:
-    name, home = f"python{python.version}", root / _HOME
-    packages = home / "lib" / name / "site-packages"
-    shutil.copytree(dependencies(python, machine), packages)
-    with zipfile.ZipFile(wheels.built(python.version, machine)) as wheel:
-        wheel.extractall(packages)
-    write(home / "pyvenv.cfg", "home = /usr/bin\ninclude-system-site-packages = false\n")
-    write(home / "bin/raft-chat", _COMMAND)
+def _add_python(root: Path, machine: str) -> None:
+    """Add the packages' Python without its OpenSSL: Debian's is in the list that scanners for vulnerabilities read."""
+    cpython.copy_trimmed(machine, home := root / _HOME)
+    for name in (cpython.WITH_OPENSSL, "ssl", "licences/openssl"):
+        shutil.rmtree(home / name)
+    offered = b"".join(each.read_bytes() for each in root.glob("usr/lib/*/libcrypto.so.*"))
+    for module in home.glob(f"lib/{PYTHON}/lib-dynload/*.so"):
+        for version in re.findall(rb"OPENSSL_\d+\.\d+\.\d+", module.read_bytes()):
+            if version not in offered:
+                sys.exit(f"{module.name} needs {version.decode()}, which Debian {debian.SUITE} lacks")
+    write(home / "pyvenv.cfg", VENV_SETTINGS)
     for link in ("python", "python3"):
-        (home / "bin" / link).symlink_to(f"/usr/bin/{name}")
+        (home / "bin" / link).symlink_to(PYTHON)
+
+
+def _add_program(root: Path, machine: str) -> None:
+    modules = root / _HOME / "lib" / PYTHON
+    shutil.copytree(dependencies(machine), modules / "site-packages")
+    with zipfile.ZipFile(wheels.built(machine)) as wheel:
+        wheel.extractall(modules / "site-packages")
+    write(root / _HOME / "bin/raft-chat", _COMMAND)
     # The node's user cannot write bytecode. Hashes, because an engine need not keep the times of files.
     compile_all = ("-I", "-m", "compileall", "-q", "-j0", "--invalidation-mode=unchecked-hash", "-s", root, "-p", "/")
-    run(python.path, *compile_all, packages, root / "usr/lib" / name)
+    run(cpython.interpreter(), *compile_all, modules)
 
 
 def _add_user(root: Path) -> None:
@@ -115,15 +126,16 @@ def _write_archive(root: Path, architecture: str, archive: Path, *, is_quick: bo
     run("tar", "--owner=0", "--group=0", "-cf", archive, "manifest.json", "config.json", "layer.tar.gz", cwd=parts)
 
 
-def pack(python: Python, machine: str, *, is_quick: bool) -> None:
-    """`python`: of `debian.PYTHON_VERSION`, whose wheel is in dist/. `is_quick`: compress only a little."""
+def pack(machine: str, *, is_quick: bool) -> None:
+    """Needs the wheel in dist/. `is_quick`: compress only a little."""
     architecture = MACHINES[machine]
     with tempfile.TemporaryDirectory(dir=KEPT) as folder:
         work, root = Path(folder), Path(folder, "root")
         # Some wheels use the system's C++ library.
-        debian.unpack(["python3", "libstdc++6", "tini"], architecture, root, work / "apt")
+        debian.unpack(["libstdc++6", "tini", "tzdata"], architecture, root, work / "apt")
         progress(f"packing the image for {architecture}")
-        _add_program(root, python, machine)
+        _add_python(root, machine)
+        _add_program(root, machine)
         _add_user(root)
         archive = work / f"raft-chat-{__version__}-image-{architecture}.tar"
         _write_archive(root, architecture, archive, is_quick=is_quick)

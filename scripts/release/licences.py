@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from importlib.metadata import PathDistribution
 from pathlib import Path
 from typing import NamedTuple
@@ -19,6 +19,7 @@ _COMPILED_IN = {
     "cryptography": "OpenSSL, and crates of Rust",
     "httptools": "llhttp",
     "lxml": "libxml2, libxslt, libiconv and zlib",
+    "python": "HACL*, mimalloc, and what docs.python.org/3/license.html lists",
     "uvloop": "libuv",
 }
 
@@ -53,12 +54,14 @@ def _of_page(packages: Path) -> Iterator[Library]:
         yield Library(script.stem, version, _OF_PAGE[script.stem], [script.with_suffix(".LICENSE.txt")])
 
 
-def listed(packages: Path) -> str:
-    """Return each library in a folder of Python packages, with its licence and the path to that licence's text."""
+def listed(home: Path, packages: Path, of_interpreter: Iterable[Library]) -> str:
+    """Return these libraries and those in a folder of Python packages, with their licences and paths from `home`."""
     text = ""
-    for each in sorted([*_of_python(packages), *_of_page(packages)], key=lambda each: each.name.lower()):
+    for each in sorted(
+        [*of_interpreter, *_of_python(packages), *_of_page(packages)], key=lambda each: each.name.lower()
+    ):
         text += f"\n{each.name} {each.version}: {each.licence}\n"
-        text += "".join(f"  {file.relative_to(packages)}\n" for file in each.files)
+        text += "".join(f"  {file.relative_to(home)}\n" for file in each.files)
         if inside := _COMPILED_IN.get(each.name.lower()):
             text += f"  compiled in: {inside}\n"
     return text

@@ -19,7 +19,6 @@ def pack(tree: Tree, work: Path, *, is_quick: bool) -> Path:
     tree.copy_with(root := work / "root", {"postinst": _RESUME}, values)
     for name in ("preinst", "prerm", "postrm"):
         values[name.upper()] = tree.script(name, values).removeprefix("#!/bin/sh\n").replace("%", "%%")
-    values["ANY_PYTHON"] = " or ".join(f"/usr/bin/{name}" for name in tree.python_names)
     values["DATE"] = time.strftime("%a %b %d %Y")
     write(spec := work / "raft-chat.spec", tree.script("raft-chat.spec", values))
     settings = {"_topdir": work, "tree": root, "_binary_payload": "w1.gzdio" if is_quick else "w6T0.xzdio"}

@@ -1,33 +1,43 @@
 """Assembles the files that the .deb and the .rpm both install.
 
-They hold one virtual environment for several Pythons of the system. That works because compiled modules and bytecode
-have their Python's version in their names. The dependencies are those that constraints.txt pins.
+They hold Python, and one virtual environment that serves both that Python and the system's, if it has the same version.
+The dependencies are those that constraints.txt pins.
 """
 
 from __future__ import annotations
 
-import filecmp
 import gzip
 import hashlib
 import os
 import platform
 import shutil
-import sys
 import zipfile
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from pathlib import Path
 
 from raftchat import __version__
 from raftchat.config import FEATURE_LEVEL
 
-from . import licences, wheels
-from .building import GLIBC_MINOR, PROJECT, ROOT, checksums, files_in, kept_folder, pip_install, progress, run, write
-from .pythons import Python
+from . import cpython, licences, wheels
+from .building import (
+    GLIBC_MINOR,
+    PROJECT,
+    PYTHON,
+    PYTHON_VERSION,
+    ROOT,
+    checksums,
+    files_in,
+    kept_folder,
+    pip_install,
+    progress,
+    run,
+    write,
+)
 
 SCRIPTS = ROOT / "deploy/package"
 HOME = "usr/lib/raft-chat"
 DOCUMENTS = "usr/share/doc/raft-chat"
-_PACKAGES = f"{HOME}/packaged/lib/site-packages"
+_PACKAGED = f"{HOME}/packaged"
 _UNITS = "usr/lib/systemd/system"
 _PLACES = {
     "raft-chat": "usr/bin/raft-chat",
@@ -37,6 +47,14 @@ _PLACES = {
 }
 """Where the files of deploy/package go that both formats have."""
 _UNNEEDED = ("*.pyx", "*.px[di]", "*.[ch]", ".*")
+_INTERPRETERS = {
+    PYTHON: f"/usr/bin/{PYTHON}",
+    "python-bundled": f"../{cpython.FOLDER}/bin/{PYTHON}",
+    "python-openssl": f"../{cpython.FOLDER}/{cpython.WITH_OPENSSL}/bin/{PYTHON}",
+}
+"""The links among which deploy/package/choose-python chooses."""
+VENV_SETTINGS = "include-system-site-packages = false\n"
+"""Without `home`, Python finds its standard library from where the link to it leads."""
 
 
 def maintainer() -> str:
@@ -45,16 +63,17 @@ def maintainer() -> str:
     return f"{name} <{address or 'nobody@raft-chat.invalid'}>"
 
 
-def dependencies(python: Python, machine: str) -> Path:
-    """Return a folder with the pinned dependencies for that Python and processor."""
+def dependencies(machine: str) -> Path:
+    """Return a folder with the pinned dependencies for that processor."""
     needed = PROJECT["project"]["dependencies"]
-    folder = kept_folder("dependencies", python.version, machine, needed)
+    folder = kept_folder("dependencies", PYTHON, machine, needed)
     if not folder.exists():
-        progress(f"downloading the dependencies for Python {python.version} on {machine}")
+        progress(f"downloading the dependencies for {machine}")
         shutil.rmtree(partial := folder.with_suffix(".incomplete"), ignore_errors=True)
         tags = ["manylinux1", "manylinux2014", *(f"manylinux_2_{minor}" for minor in range(5, GLIBC_MINOR + 1))]
         platforms = [f"--platform={tag}_{machine}" for tag in tags]
-        pip_install(python.path, "--no-compile", "--only-binary=:all:", *platforms, "--target", partial, *needed)
+        options = ("--no-compile", "--only-binary=:all:", *platforms, "--target", partial)
+        pip_install(cpython.interpreter(), *options, *needed)
         shutil.rmtree(partial / "bin", ignore_errors=True)
         # These 30 MB describe AWS's services to botocore's client, which raft-chat does not use.
         shutil.rmtree(partial / "botocore/data")
@@ -62,20 +81,12 @@ def dependencies(python: Python, machine: str) -> Path:
     return folder
 
 
-def _copy_new(source: str, target: str) -> None:
-    """Copy a dependency's file, unless the build for another Python has brought it. Exits if the two differ."""
-    if not os.path.exists(target):
-        shutil.copy2(source, target)
-    elif ".dist-info/" not in target and not filecmp.cmp(source, target, shallow=False):
-        sys.exit(f"{source} differs between versions of Python, so one folder cannot serve them all")
-
-
 class Tree:
-    def __init__(self, root: Path, pythons: Sequence[Python], machine: str) -> None:
+    def __init__(self, root: Path, machine: str) -> None:
         self.root, self.machine = root, machine
-        self._pythons = sorted(pythons, key=lambda each: list(map(int, each.version.split("."))), reverse=True)
-        self.python_names = [f"python{each.version}" for each in self._pythons]
-        """From the newest on."""
+        self._home = root / _PACKAGED
+        self._packages = self._home / "lib/site-packages"
+        self._of_interpreter: list[licences.Library] = []
 
     def assemble(self) -> None:
         """Create the files, from the wheels in dist/."""
@@ -91,9 +102,7 @@ class Tree:
             "VERSION": __version__,
             "FEATURE_LEVEL": str(FEATURE_LEVEL),
             "MAINTAINER": maintainer(),
-            "PYTHONS": " ".join(self.python_names),
-            "OLDEST_PYTHON": self._pythons[-1].version,
-            "NEWEST_PYTHON": self._pythons[0].version,
+            "PYTHON_VERSION": PYTHON_VERSION,
             "GLIBC": f"2.{GLIBC_MINOR}",
         }
         for key, value in {**values, **own}.items():
@@ -109,34 +118,32 @@ class Tree:
     def third_party(self) -> str:
         """Return the list of the bundled libraries."""
         head = f"raft-chat {__version__} bundles the following software. In the packages, the\npaths of the licences"
-        return f"{head} begin at /{_PACKAGES}.\n{licences.listed(self.root / _PACKAGES)}"
+        return f"{head} begin at /{_PACKAGED}.\n{licences.listed(self._home, self._packages, self._of_interpreter)}"
 
     def _add_environment(self) -> None:
-        home, packages = self.root / HOME / "packaged", self.root / _PACKAGES
-        write(home / "pyvenv.cfg", "home = /usr/bin\ninclude-system-site-packages = false\n")
-        unneeded = shutil.ignore_patterns(*_UNNEEDED)
-        for python in self._pythons:
-            needed = dependencies(python, self.machine)
-            shutil.copytree(needed, packages, ignore=unneeded, copy_function=_copy_new, dirs_exist_ok=True)
-            with zipfile.ZipFile(wheels.built(python.version, self.machine)) as wheel:
-                own = [name for name in wheel.namelist() if name.startswith("raftchat/")]
-                wheel.extractall(packages, [name for name in own if not any(map(Path(name).match, _UNNEEDED))])
+        home, packages = self._home, self._packages
+        shutil.copytree(dependencies(self.machine), packages, ignore=shutil.ignore_patterns(*_UNNEEDED))
+        with zipfile.ZipFile(wheels.built(self.machine)) as wheel:
+            own = [name for name in wheel.namelist() if name.startswith("raftchat/")]
+            wheel.extractall(packages, [name for name in own if not any(map(Path(name).match, _UNNEEDED))])
+        self._of_interpreter = cpython.copy_trimmed(self.machine, home / cpython.FOLDER)
         for path in files_in(home):
-            path.chmod(0o644)
+            path.chmod(0o755 if path.name == PYTHON else 0o644)
+        write(home / "pyvenv.cfg", VENV_SETTINGS)
         write(home / "bin/python", self.script("choose-python", {}))
+        for name, target in _INTERPRETERS.items():
+            (home / "bin" / name).symlink_to(target)
+        # Not a link: earlier packages have a folder of this name, and dpkg never replaces a folder by a link.
+        write(home / "lib" / PYTHON / "site-packages/raft-chat.pth", "../../site-packages\n")
         write(home / "feature-level", f"{FEATURE_LEVEL}\n")
         # The content is part of the name, because two builds may have the same version number.
         write(home / "build", f"{__version__}-{hashlib.sha256(checksums(home, 'md5').encode()).hexdigest()[:8]}\n")
 
         progress(f"compiling the bytecode for {self.machine}")
-        for python, name in zip(self._pythons, self.python_names, strict=True):
-            (home / "bin" / name).symlink_to(f"/usr/bin/{name}")
-            # Not a link: 0.5.0 has a folder of this name, and dpkg never replaces a folder by a link.
-            write(home / "lib" / name / "site-packages/raft-chat.pth", "../../site-packages\n")
-            # On a server, the node's account cannot write bytecode. `-s` leaves this machine's paths out.
-            run(python.path, "-I", "-m", "compileall", "-q", "-j0", "-s", packages, packages)
-            if self.machine == platform.machine():
-                run(python.path, "-SBc", "import raftchat.cli.serve", cwd=packages)
+        # On a server, the node's account cannot write bytecode. `-s` leaves this machine's paths out.
+        run(cpython.interpreter(), "-I", "-m", "compileall", "-q", "-j0", "-s", home, home)
+        if self.machine == platform.machine():
+            run(home / "bin/python-openssl", "-IBc", "import raftchat.cli.serve, raftchat.import_export.importing")
 
     def _add_documents(self) -> None:
         shutil.copytree(ROOT / "docs", self.root / DOCUMENTS / "docs")

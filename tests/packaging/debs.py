@@ -31,8 +31,15 @@ def built(architecture: str = "") -> Path:
     pytest.skip("dist/ has no such .deb: make release")
 
 
+def _python_of_debian_12() -> str:
+    """Return this machine's Python 3.11. Skips the test if it lacks that, or its headers."""
+    if not Path("/usr/include/python3.11/Python.h").exists():
+        pytest.skip("earlier releases are built for Debian 12: apt-get install python3.11-dev python3.11-venv")
+    return "/usr/bin/python3.11"
+
+
 def released() -> Path:
-    """Return the last release's package, built by its own script for this Python. It is kept until `make clean`."""
+    """Return the last release's package, built by its own script for Debian 12. It is kept until `make clean`."""
     home = ROOT / "build/released" / f"{LATEST.commit}-deb"
     home.mkdir(parents=True, exist_ok=True)
     with (home / "lock").open("w") as lock:
@@ -40,7 +47,7 @@ def released() -> Path:
         if not list(home.glob("dist/*.deb")):
             run("sh", "-c", f'git archive {LATEST.commit} | tar -x -C "$0"', home, cwd=ROOT)
             run("sh", "scripts/prerequisites", "deb", cwd=home)
-            build = "-m", "scripts.release", "deb", "--quick", "--pythons", sys.executable
+            build = "-m", "scripts.release", "deb", "--quick", "--pythons", _python_of_debian_12()
             run("env", f"PYTHONPATH={home / 'src'}", sys.executable, *build, cwd=home)
     (package,) = home.glob("dist/*.deb")
     return package

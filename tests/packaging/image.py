@@ -11,12 +11,12 @@ import pytest
 
 from tests.packaging.containers import Engine
 from tests.packaging.installing import ENVIRONMENT, run
-from tests.packaging.roots import debian
+from tests.packaging.roots import add_python, debian
 from tests.support.released import LATEST
 from tests.support.repository import ROOT
 
-BASE = "docker.io/library/debian:12-slim"
-"""The image that the Containerfile begins with. Here a root directory from debootstrap gets that name."""
+BASE = "docker.io/library/python:3.14-slim"
+"""The image that the Containerfile begins with. Here a Debian with conda-forge's Python gets that name."""
 PIP_SETTINGS = "/etc/xdg/pip"
 """Where this machine's settings for pip are mounted during the build, so that they do not become part of the image."""
 OF_THIS_MACHINE = ("etc/hosts", "etc/hostname", "etc/resolv.conf", "etc/pip-ca.pem")
@@ -32,7 +32,8 @@ def load(engine: Engine, architecture: str = "") -> None:
 
 def build(engine: Engine, tag: str, directory: Path) -> None:
     """Build the Containerfile from the checkout, as an operator does. `directory` is for temporary files."""
-    base = debian("bookworm", directory / "base")
+    add_python(base := debian("trixie", directory / "base"))
+    (base / "usr/local/bin/python3").symlink_to("python3.14")
     for name in OF_THIS_MACHINE:
         (base / name).unlink(missing_ok=True)
     for name in ("var/cache/apt", "var/lib/apt/lists"):
@@ -48,8 +49,8 @@ def build(engine: Engine, tag: str, directory: Path) -> None:
 
 
 def build_last_release(engine: Engine, built: str, tag: str, directory: Path) -> None:
-    """Put the last release into the image `built`, which has the same system, user and entry point as its own had."""
-    packages = "/opt/raft-chat/lib/python3.11/site-packages"
+    """Put the last release into the image `built`, which has the same paths, user and entry point as its own had."""
+    packages = "/opt/raft-chat/lib/python3.14/site-packages"
     shutil.copytree(LATEST.build() / "raftchat", directory / "released/raftchat")
     shutil.copytree(LATEST.build().with_name("web"), directory / "released/raftchat/web", dirs_exist_ok=True)
     (directory / "released/Containerfile").write_text(

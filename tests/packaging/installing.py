@@ -74,11 +74,11 @@ def link_requirements(directory: Path) -> None:
                 (site / name).symlink_to(str(found.locate_file(name)))
 
 
-def released_wheel(abi: str, machine: str) -> Path:
+def released_wheel(machine: str) -> Path:
     """As `make wheels` left it. Skips the test if there is none."""
-    for wheel in ROOT.glob(f"dist/*-{abi}-manylinux*_{machine}.whl"):
+    for wheel in ROOT.glob(f"dist/*-manylinux*_{machine}.whl"):
         return wheel
-    pytest.skip(f"dist/ has no wheel for {abi}: make wheels PYTHONS=…")
+    pytest.skip(f"dist/ has no wheel for {machine}: make wheels")
 
 
 class Packages(NamedTuple):

@@ -5,10 +5,12 @@ Needs root. Mounts, addresses and processes live in namespaces of their own, so 
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import fcntl
 import json
 import os
+import platform
 import shlex
 import shutil
 import subprocess
@@ -18,6 +20,7 @@ from typing import Any
 
 import pytest
 
+from scripts.release import cpython
 from tests.packaging.installing import run
 from tests.support.nodes.third_party import require
 from tests.support.repository import ROOT
@@ -58,6 +61,12 @@ def debian(suite: str, directory: Path) -> Path:
     (directory / "etc/apt/apt.conf.d/no-translations").write_text('Acquire::Languages "none";\n')
     connect(directory)
     return directory
+
+
+def add_python(root: Path, folder: str = "usr/local/bin") -> None:
+    """Put a command python3.14 into that folder. It is conda-forge's, since no Debian has that version."""
+    asyncio.run(cpython.install(root / "opt/conda", platform.machine(), seen_at="/opt/conda"))
+    (root / folder / "python3.14").symlink_to("/opt/conda/bin/python3.14")
 
 
 def connect(root: Path) -> None:

@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from raftchat import __version__
+from scripts.release.building import files_in
 from tests.packaging import debs
 from tests.packaging.installing import run
 from tests.packaging.roots import debian, inside
@@ -27,16 +28,18 @@ def test_lintian_finds_no_error_that_is_not_explained() -> None:
 
 def test_package_has_pinned_dependencies_their_licences_and_no_build_paths(tmp_path: Path) -> None:
     run("dpkg-deb", "--raw-extract", debs.built(), tmp_path)
-    packages = tmp_path / "usr/lib/raft-chat/packaged/lib/site-packages"
+    home = tmp_path / "usr/lib/raft-chat/packaged"
     pins = (ROOT / "constraints.txt").read_text().lower().replace("_", "-").split()
     credits = (tmp_path / "usr/share/doc/raft-chat/copyright").read_text()
-    bundled = list(distributions(path=[str(packages)]))
+    bundled = list(distributions(path=[str(home / "lib/site-packages")]))
     assert len(bundled) > 25
     for each in bundled:
         assert f"{each.name}=={each.version}".lower().replace("_", "-") in pins
-        assert (packages / credits.split(f"\n{each.name} {each.version}: ")[1].splitlines()[1].strip()).is_file()
+        assert (home / credits.split(f"\n{each.name} {each.version}: ")[1].splitlines()[1].strip()).is_file()
+    for name in ("python", "openssl", "libexpat"):
+        assert (home / credits.split(f"\n{name} ")[1].splitlines()[1].strip()).is_file()
     paths = [f"{ROOT}/build", f"{ROOT}/src", sys.prefix]
-    for file in filter(Path.is_file, tmp_path.rglob("*")):
+    for file in files_in(tmp_path):
         assert not [path for path in paths if path.encode() in file.read_bytes()], file
     manual = "".join(page.read_text() for page in ROOT.glob("docs/*.md"))
     for name in re.findall(r"deploy/(?!compose|package|alerts\.test|test_)([\w/.-]*\w)", manual):
@@ -54,6 +57,6 @@ def test_dependencies_suffice_on_a_minimal_debian_and_a_purge_leaves_nothing(tmp
     assert "raft-chat service install" in said
     assert __version__ in run(*inside(root, user="65534:65534"), "raft-chat", "version")
     shell("raft-chat --help; /usr/lib/raft-chat/python -c 'import acme.client, lxml.etree, uvloop, webauthn'")
-    assert not shell("command -v gcc pip pip3 || true; dpkg --verify raft-chat")
+    assert not shell("command -v gcc pip pip3 python3 || true; dpkg --verify raft-chat")
     assert "warning" not in shell("dpkg --purge raft-chat")
     assert not shell("find /etc /usr /lib/ -name '*raft-chat*'")

@@ -15,6 +15,7 @@ from raftchat.config import FEATURE_LEVEL
 from tests.packaging import debs
 from tests.packaging.installing import released_wheel, run
 from tests.packaging.manual import grow, lines, on_the_internet, released_lines, start_team
+from tests.packaging.roots import add_python
 from tests.packaging.servers import Server
 from tests.packaging.upgrading import DONE, FAILED, NEXT, Team, at_once, bring, process, program, reboot, upgrade
 from tests.support.waiting import wait_for
@@ -156,7 +157,7 @@ def check_refusals(tmp_path: Path, server: Server, team: Team) -> None:
 
 def check_stopped_and_removed(tmp_path: Path, server: Server, team: Team) -> None:
     """A stopped node stays so, also when its Python is gone. After a purge, the package brings a running one back."""
-    server.type("systemctl disable --now raft-chat\nrm /usr/lib/raft-chat/current/bin/python3.11")
+    server.type("systemctl disable --now raft-chat\nrm /usr/lib/raft-chat/current/bin/python-*")
     assert "The node is not running" in upgrade(debs.built(), server)[0]
     server.type("! systemctl is-active raft-chat\n! systemctl is-enabled raft-chat\nsystemctl enable --now raft-chat")
     assert "the cluster key" in at_once("apt purge -y raft-chat", server)[0]
@@ -182,10 +183,11 @@ def test_chat_of_make_run_becomes_the_service(tmp_path: Path) -> None:
 
 
 def test_service_from_wheels_is_installed_and_upgraded(tmp_path: Path) -> None:
-    dist = released_wheel("cp311", platform.machine()).parent
+    dist = released_wheel(platform.machine()).parent
     with on_the_internet(tmp_path, "true", count=1) as (_, (server,)):
         run("cp", "-r", dist, server.home)
         shutil.copy("/etc/resolv.conf", server.root / "etc")
+        add_python(server.root)
         server.type(lines("Without the package"))
         assert "/#//setup/" in server.type(lines("One server behind a proxy"))
         before = process(server)

@@ -123,7 +123,7 @@ def test_the_wheel_says_what_it_is(packages: Packages) -> None:
         told = HeaderParser().parsestr(archive.read(name).decode())
     assert (told["Name"], told["Version"]) == ("raft-chat", __version__)
     assert (told["License-Expression"], told["License-File"]) == ("MIT", "LICENSE")
-    assert told["Requires-Python"] == ">=3.11"
+    assert told["Requires-Python"] == ">=3.14"
     assert told["Summary"]
 
 

@@ -24,7 +24,7 @@ Version: 1
 Release: 1
 Summary: Tells RPM what an Enterprise Linux has
 License: MIT
-Provides: /bin/sh /usr/sbin/useradd ca-certificates /usr/bin/python3.11
+Provides: /bin/sh /usr/sbin/useradd ca-certificates
 Provides: libc.so.6(GLIBC_2.28)(64bit) libgcc_s.so.1()(64bit) libstdc++.so.6()(64bit)
 %description
 %files
@@ -39,15 +39,14 @@ def built() -> Path:
 
 def next_version(directory: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """Return a package of a later version, which lacks one folder of this one."""
-    from scripts.release import building, pythons, rpm, tree  # Only `make wheels-test` installs what they import.
+    from scripts.release import rpm, tree  # Only `make wheels-test` installs what they import.
 
     (root := directory / "unpacked").mkdir()
     run("sh", "-c", 'rpm2archive - <"$0" | tar -xz', built(), cwd=root)
     shutil.rmtree(debs.rename_version(root, NEXT, f"{NEXT}-0").with_name("websockets") / "legacy")
     monkeypatch.setattr(tree, "__version__", NEXT)
-    supported = [pythons.Python(version, Path()) for version in building.PYTHON_VERSIONS]
     (work := directory / "work").mkdir()
-    return rpm.pack(tree.Tree(root, supported, platform.machine()), work, is_quick=True)
+    return rpm.pack(tree.Tree(root, platform.machine()), work, is_quick=True)
 
 
 def test_rpmlint_finds_nothing_that_is_not_explained() -> None:
@@ -66,7 +65,7 @@ def test_installation_upgrade_and_removal_keep_the_data(tmp_path: Path, monkeypa
             ("next", next_version(tmp_path, monkeypatch)),
         ):
             shutil.copy(package, server.home / f"{name}.rpm")
-        assert "/usr/bin/python3.14 or" in server.type("! rpm --force-debian -i raft-chat-*.rpm")
+        assert "ca-certificates is needed" in server.type("! rpm --force-debian -i raft-chat-*.rpm")
         assert "raft-chat service install" in server.type("rpm --force-debian -i system.rpm raft-chat-*.rpm")
         start_team(net, server)
         team = Team(net, 1)

@@ -13,13 +13,12 @@ from raftchat import __version__
 from raftchat.config import FEATURE_LEVEL
 from tests.packaging import debs
 from tests.packaging.installing import run
-from tests.packaging.manual import grow, on_the_internet, start_team
-from tests.packaging.roots import connect, debian, inside
+from tests.packaging.manual import grow, lines, on_the_internet, start_team
+from tests.packaging.roots import add_python, connect, debian, inside
 from tests.packaging.servers import Server
-from tests.packaging.upgrading import DONE, PATIENT, Team, process, program, reboot, upgrade
+from tests.packaging.upgrading import DONE, Team, at_once, process, program, reboot, upgrade
 from tests.support.nodes.cluster import Cluster
 from tests.support.released import LATEST
-from tests.support.repository import ROOT
 from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.wheels, pytest.mark.timeout(3600)]
@@ -32,63 +31,78 @@ apt-get autoremove -y"""
 """The steps of Debian's release notes."""
 
 
+BUNDLED = "/usr/lib/raft-chat/versions/"
+FETCH = """import socket, ssl
+from raftchat.net.dialling import client_context
+client_context().wrap_socket(socket.create_connection(("127.0.0.1", 443)), server_hostname="chat.example.org")"""
+
+
 def python_of(server: Server) -> str:
     program(server)
     return server.type(f"readlink /proc/{process(server)}/exe").strip()
 
 
-@pytest.mark.parametrize(("suite", "python"), [("bookworm", "python3.11"), ("trixie", "python3.13")])
-def test_two_commands_give_a_chat_with_https(tmp_path: Path, suite: str, python: str) -> None:
+def has_bundled_openssl(server: Server) -> bool:
+    program(server)
+    (library,) = set(re.findall(r"\S+/libssl\.so\S*", server.type(f"cat /proc/{process(server)}/maps")))
+    return library.startswith(BUNDLED)
+
+
+@pytest.mark.parametrize(("suite", "is_openssl_too_old"), [("bookworm", True), ("trixie", False)])
+def test_two_commands_give_a_chat_with_https(tmp_path: Path, suite: str, is_openssl_too_old: bool) -> None:
     with on_the_internet(tmp_path, count=1, suite=suite) as (net, (server,)):
         start_team(net, server)
         (team := Team(net, 1)).post()
         team.check_history()
-        assert python_of(server) == f"/usr/bin/{python}"
+        assert python_of(server).startswith(BUNDLED)
+        assert has_bundled_openssl(server) == is_openssl_too_old
         assert "<!doctype html>" in team.ask("GET", "/").text
         assert not server.type("systemctl start raft-chat-backup\ncommand -v cc gcc pip pip3 || true")
 
+        # Its Python trusts the system's authorities, also one that the administrator adds.
+        (server.home / "fetch.py").write_text(FETCH)
+        assert "CERTIFICATE_VERIFY_FAILED" in server.type("! /usr/lib/raft-chat/python fetch.py")
+        shutil.copy(net.roots, server.root / "usr/local/share/ca-certificates/test.crt")
+        server.type("update-ca-certificates\n/usr/lib/raft-chat/python fetch.py")
 
-def test_three_servers_of_the_last_release_are_upgraded_at_once_and_one_moves_to_debian_13(
+
+def test_three_servers_of_the_last_release_go_back_are_upgraded_at_once_and_one_moves_to_debian_13(
     tmp_path: Path, figure: Callable[[str], None]
 ) -> None:
     with on_the_internet(tmp_path, package=debs.released()) as (net, servers):
         start_team(net, first := servers[0])
         grow(net, servers)
         team = Team(net)
+        assert python_of(first) == "/usr/bin/python3.11"
+        with team.posting():
+            assert DONE in upgrade(debs.built(), first)[0]
+            assert python_of(first).startswith(BUNDLED)
+            assert DONE in at_once(lines("Going back"), first)[0]
+        assert python_of(first) == "/usr/bin/python3.11"
+
         with team.posting() as waits_s:
             assert all(DONE in said for said in upgrade(debs.built(), *servers))
             wait_for("the level", lambda: team.ask("GET", "/raft").json()["FeatureLevel"] == FEATURE_LEVEL, 60, 0.5)
         figure(f"longest wait of {len(waits_s)} posts in the upgrade from {LATEST.version}: {max(waits_s):.2f} s")
         assert all(f"/versions/{__version__}-" in program(server) for server in servers)
-        assert python_of(first) == "/usr/bin/python3.11"
+        assert python_of(first).startswith(BUNDLED)
+        assert has_bundled_openssl(first)
 
-        name_servers = (first.root / "etc/resolv.conf").read_text()
+        name_servers, before = (first.root / "etc/resolv.conf").read_text(), process(first)
         connect(first.root)
         with team.posting():
-            assert "to the system's Python 3.13" in first.type(PATIENT + TO_DEBIAN_13)
+            first.type(TO_DEBIAN_13)
+            first.type("apt-get purge -y 'libpython3*'\ndpkg --verify raft-chat")
         (first.root / "etc/resolv.conf").write_text(name_servers)
-        assert python_of(first) == "/usr/bin/python3.13"
-        first.type("apt purge -y libpython3.11-minimal\ndpkg --verify raft-chat")
+        assert process(first) == before
         reboot(first)
-        assert python_of(first) == "/usr/bin/python3.13"
+        assert not has_bundled_openssl(first)
         Team(net, 1).ask("POST", "/rooms/general", json={"Message": "through Debian 13"})
         team.check_history()
         assert first.type("raft-chat status --wait").count("voter") == 2
 
 
-@pytest.mark.parametrize("version", ["3.12", "3.14"])
-def test_package_runs_on_the_pythons_of_ubuntu(tmp_path: Path, version: str) -> None:
-    """No Ubuntu is at hand, so the Python that the release was built with stands in as a Debian's default."""
-    root, prefix = debian("bookworm", tmp_path / "root"), ROOT / "build/release" / f"python{version}"
-    run("dpkg-deb", "--extract", debs.built(), root)
-    run("cp", "-a", prefix, root / "opt/python")
-    for link, target in [("bin/python3", f"python{version}"), (f"bin/python{version}", "/opt/python/bin/python3")]:
-        (root / "usr" / link).symlink_to(target)
-    (root / f"usr/lib/python{version}").symlink_to(f"/opt/python/lib/python{version}")
-    (root / "opt/python/bin/python3").unlink()
-    (root / f"opt/python/bin/python{version}").rename(root / "opt/python/bin/python3")
-    (root / "usr/lib/raft-chat/current").symlink_to("packaged")
-    assert version in run(*inside(root), "/usr/lib/raft-chat/python", "-V")
+def check_chat(root: Path) -> None:
     with Cluster(1, command=[*inside(root), "raft-chat"]) as cluster:
         node = cluster.start()[1]
         node.must_post("general", "two invoices")
@@ -96,12 +110,17 @@ def test_package_runs_on_the_pythons_of_ubuntu(tmp_path: Path, version: str) -> 
         assert "<!doctype html>" in node.get("/").text
 
 
-def test_too_old_system_gets_one_sentence_and_stays_as_it_was(tmp_path: Path) -> None:
+def test_package_prefers_the_python_of_the_system(tmp_path: Path) -> None:
+    """No system with Python 3.14 is at hand, so conda-forge's stands in on a Debian."""
+    add_python(root := debian("bookworm", tmp_path / "root"), "usr/bin")
+    run("dpkg-deb", "--extract", debs.built(), root)
+    (root / "usr/lib/raft-chat/current").symlink_to("packaged")
+    assert run(*inside(root), "/usr/lib/raft-chat/python", "-c", "import os; print(os.__file__)").startswith("/opt/")
+    check_chat(root)
+
+
+def test_package_runs_on_debian_11(tmp_path: Path) -> None:
     root = debian("bullseye", tmp_path / "root")
     shutil.copy(debs.built(), root / "package.deb")
-    run(*inside(root), "sh", "-ec", "apt-get update; apt-get install -y python3 ca-certificates")
-    listing = "dpkg-query -W -f '${db:Status-Status} ${Package}\\n' | grep -v ^not-; find /etc /usr -name '*raft-chat*'"
-    before = run(*inside(root), "sh", "-c", listing)
-    said = run(*inside(root), "sh", "-c", "! apt-get install -y /package.deb")
-    assert re.search(r"raft-chat needs Python 3\.11 to 3\.14, .* this system has 3\.9\.", " ".join(said.split()))
-    assert run(*inside(root), "sh", "-c", listing) == before
+    run(*inside(root), "sh", "-ec", "apt-get update; apt-get install -y /package.deb")
+    check_chat(root)

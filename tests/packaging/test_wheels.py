@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from tests.packaging.installing import released_wheel, run
-from tests.packaging.roots import connect, debian, inside, require_root
+from tests.packaging.roots import add_python, connect, debian, inside, require_root
 from tests.support.nodes.cluster import Cluster, command
 from tests.support.nodes.third_party import require
 from tests.support.repository import ROOT
@@ -45,25 +45,24 @@ def first_message(root: Path, python: str, wheel: Path) -> str:
 
 
 def oldest_system(directory: Path, machine: str) -> tuple[Path, Path]:
-    """Python 3.11 and the C library of Enterprise Linux 8, as conda-forge packages them: prefix and root directory."""
+    """Python 3.14 and the C library of Enterprise Linux 8, as conda-forge packages them: prefix and root directory."""
     require("micromamba")
     subdir = {"x86_64": "linux-64", "aarch64": "linux-aarch64"}[machine]
     create = ("micromamba", "create", "-qy", "--prefix", directory, "--platform", subdir, "--channel", "conda-forge")
-    run(*create, "--always-copy", "python=3.11", f"sysroot_{subdir}=2.28")
+    run(*create, "--always-copy", "python=3.14", "python-gil", f"sysroot_{subdir}=2.28")
     return directory, directory / f"{machine}-conda-linux-gnu/sysroot"
 
 
-@pytest.mark.parametrize(("suite", "abi"), [("bookworm", "cp311"), ("trixie", "cp313")])
-def test_in_an_empty_debian(suite: str, abi: str, tmp_path: Path, figure: Callable[[str], None]) -> None:
-    wheel = released_wheel(abi, NATIVE)
-    root = debian(suite, tmp_path / "root")
-    run(*inside(root), "sh", "-c", "apt-get update && apt-get install -y --no-install-recommends python3-venv")
-    figure(f"Debian {suite}, {first_message(root, 'python3', wheel)}")
+@pytest.mark.parametrize("suite", ["bookworm", "trixie"])
+def test_in_an_empty_debian(suite: str, tmp_path: Path, figure: Callable[[str], None]) -> None:
+    wheel = released_wheel(NATIVE)
+    add_python(root := debian(suite, tmp_path / "root"))
+    figure(f"Debian {suite}, {first_message(root, 'python3.14', wheel)}")
 
 
 def test_on_the_oldest_c_library(tmp_path: Path, figure: Callable[[str], None]) -> None:
     require_root()
-    wheel = released_wheel("cp311", NATIVE)
+    wheel = released_wheel(NATIVE)
     prefix, root = oldest_system(tmp_path / "python", NATIVE)
     root = root.rename(tmp_path / "root")
     os.renames(prefix, f"{root}{prefix}")
@@ -79,16 +78,16 @@ def test_on_the_oldest_c_library(tmp_path: Path, figure: Callable[[str], None]) 
 def emulated_python(tmp_path: Path) -> Path:
     """Of the other machine, with the wheel. It takes this script for itself, so its children are emulated, too."""
     require(f"qemu-{FOREIGN}-static")
-    wheel = released_wheel("cp311", FOREIGN)
+    wheel = released_wheel(FOREIGN)
     prefix, root = oldest_system(tmp_path / "python", FOREIGN)
     run(
-        *(sys.executable, "-m", "pip", "install", "--target", prefix / "lib/python3.11/site-packages"),
+        *(sys.executable, "-m", "pip", "install", "--target", prefix / "lib/python3.14/site-packages"),
         *(f"--platform=manylinux_2_{minor}_{FOREIGN}" for minor in range(17, 29)),
-        *("--python-version=3.11", "--only-binary=:all:", wheel, "pytest", "pytest-timeout", "hypothesis"),
+        *("--python-version=3.14", "--only-binary=:all:", wheel, "pytest", "pytest-timeout", "hypothesis"),
         *("psutil", "trustme"),
     )
     script = prefix / "bin/emulated"
-    script.write_text(f'#!/bin/sh\nexec qemu-{FOREIGN}-static -L {root} -0 {script} {prefix}/bin/python3.11 "$@"\n')
+    script.write_text(f'#!/bin/sh\nexec qemu-{FOREIGN}-static -L {root} -0 {script} {prefix}/bin/python3.14 "$@"\n')
     script.chmod(0o755)
     command = script.with_name("raft-chat")  # Tests start nodes by it, and `--target` has put it elsewhere.
     command.write_text(f'#!/bin/sh\nexec {script} -m raftchat "$@"\n')

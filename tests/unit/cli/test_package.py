@@ -89,22 +89,14 @@ def test_old_version_makes_the_backup_and_stays_in_use_until_the_turn(server: Se
     assert versions.linked(NEXT) is None
 
 
-@pytest.mark.parametrize("has_other_python", [False, True])
-def test_node_restarts_in_turn_only_if_the_system_has_another_python(
-    server: Server, monkeypatch: pytest.MonkeyPatch, has_other_python: bool
-) -> None:
-    versions.unlink(NEXT)
-    monkeypatch.setenv("RAFTCHAT_UPGRADE_WAIT", "0")
-    program = ["sh", "-c", "echo; read line"] if has_other_python else [sys.executable, "-Suc", "print(); input()"]
-    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.DEVNULL}
-    with subprocess.Popen([*program, versions.python(server.old)], **pipes) as node:
+def test_node_that_already_runs_the_version_is_not_restarted(server: Server) -> None:
+    versions.link(NEXT, server.old)
+    program = ["sh", "-c", "echo; read line", versions.python(server.old)]
+    with subprocess.Popen(program, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as node:
         node.stdout.readline()
         server.state["MainPID"] = str(node.pid)
-        assert steps.main("follow-python") == 0
-        assert versions.linked(NEXT) == (server.old if has_other_python else None)
         assert steps.main("upgrade") == 0
-    assert server.events == (["waits on 1.0.0-a", "restarts on 1.0.0-a"] if has_other_python else [])
-    assert versions.linked(NEXT) is None
+    assert (server.events, versions.linked(NEXT)) == ([], None)
 
 
 def test_node_that_was_stopped_just_as_it_got_its_turn_is_not_started(server: Server) -> None:

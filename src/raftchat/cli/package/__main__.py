@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import platform
 import subprocess
 import sys
 import time
@@ -13,7 +12,7 @@ import click
 
 from raftchat.cli import installed, output, systemd
 from raftchat.cli.package import data, units, versions
-from raftchat.cli.package.upgrade import Upgrade, is_stopped, runs_other_python, take_over_command
+from raftchat.cli.package.upgrade import Upgrade, is_stopped, take_over_command
 
 UNIT = "raft-chat-upgrade.service"
 FOLLOW_S = 120
@@ -46,15 +45,6 @@ def configure() -> None:
         since = time.time()
         systemd.run("systemctl", "start", "--no-block", UNIT)
         _follow(since)
-
-
-def follow_python() -> None:
-    """Restart the node in its turn if the system now has another default Python, which the package fits."""
-    current = versions.linked(versions.CURRENT)
-    if current and units.node_python() == systemd.package_python() and not is_stopped() and runs_other_python():
-        output.echo(f"Moving the node of raft-chat to the system's Python {platform.python_version()}.")
-        versions.link(versions.NEXT, current)
-        configure()
 
 
 def upgrade() -> None:
@@ -123,8 +113,7 @@ def main(step: str, *arguments: str) -> int:
         if step == "admit":
             admit(*arguments)
         else:
-            steps = {"configure": configure, "follow-python": follow_python, "upgrade": upgrade}
-            {**steps, "clean": versions.remove_unused}[step]()
+            {"configure": configure, "upgrade": upgrade, "clean": versions.remove_unused}[step]()
     except (click.ClickException, OSError) as error:
         output.say(*str(error).splitlines(), err=True)
         return FAILED

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import os
 import sys
 import time
 from pathlib import Path
@@ -36,15 +35,6 @@ def is_stopped() -> bool:
 
 def _is_serving() -> bool:
     return systemd.is_running() and systemd.node_state() == "running"
-
-
-def runs_other_python() -> bool:
-    """Whether the node runs another Python than this process does. A mere update of the same one does not count."""
-    try:
-        running = os.readlink(f"/proc/{systemd.show(systemd.NODE, 'MainPID')}/exe")
-    except OSError:
-        return False
-    return running.removesuffix(" (deleted)") != os.path.realpath(sys.executable)
 
 
 def _reload_units() -> None:
@@ -80,7 +70,6 @@ class Upgrade:
             self._is_switched()
             and _is_serving()
             and versions.is_run_by(self._target, systemd.show(systemd.NODE, "MainPID"))
-            and not runs_other_python()
         ):
             self._finish(f"The node already runs version {self._number}. No upgrade is pending.")
             return
