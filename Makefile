@@ -91,10 +91,11 @@ help:
 	@echo "make pins            constraints.txt, with the newest allowed versions"
 	@echo "make clean           removes what was built, and no node's data"
 
-# Its paths are written into it: a clone that was moved, or copied with it, gets a new one.
+# Its paths are written into it: a clone that was moved, or copied with it, gets a new one. So does one whose Python is
+# gone or too old.
 CREATED_IN := $(file < $(VENV)/.created)
 ifneq ($(CREATED_IN),)
-ifneq ($(CREATED_IN),$(CURDIR))
+ifneq ($(CREATED_IN),$(shell $(BIN)/python -ISc 'import sys; sys.exit(sys.version_info < (3, 14))' 2>/dev/null && pwd -P))
 .PHONY: $(VENV)/.created
 endif
 endif

@@ -91,7 +91,7 @@ def copy_trimmed(machine: str, target: Path) -> list[Library]:
             if (owner := owners.get(f"lib/{name}")) is None:
                 sys.exit(f"{program.name} needs {name}, whose package is not among the libraries in {__file__}")
             if not (copy := target / (WITH_OPENSSL if owner == "openssl" else "") / "lib" / name).exists():
-                programs.append(shutil.copy(source / "lib" / name, copy))
+                programs.append((source / "lib" / name).copy(copy))
     (target / WITH_OPENSSL / "bin" / PYTHON).hardlink_to(programs[0])
 
     bundled = []

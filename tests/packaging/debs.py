@@ -6,8 +6,6 @@ import fcntl
 import re
 import shutil
 import sys
-import tomllib
-import zipfile
 import zlib
 from collections.abc import Mapping
 from pathlib import Path
@@ -83,23 +81,11 @@ def repacked(directory: Path, version: str, appended: Mapping[str, str] = {}, fe
     return package
 
 
-def write_released_dist(dist: Path, machine: str) -> None:
-    """Fill `dist` with a wheel and the pins of 0.4.0, from the modules that other tests have compiled."""
-    source = FOURTH.build().parent
-    needed = tomllib.loads((source / "pyproject.toml").read_text())["project"]["dependencies"]
-    about = {
-        "METADATA": "Metadata-Version: 2.1\nName: raft-chat\nVersion: 0.4.0\n"
-        + "".join(f"Requires-Dist: {each}\n" for each in needed),
-        "WHEEL": "Wheel-Version: 1.0\nRoot-Is-Purelib: false\n",
-        "entry_points.txt": "[console_scripts]\nraft-chat = raftchat.cli:main\n",
-        "RECORD": "",
-    }
-    dist.mkdir()
-    (dist / "constraints.txt").write_text(run("git", "show", f"{FOURTH.commit}:constraints.txt", cwd=ROOT))
-    with zipfile.ZipFile(dist / f"raft_chat-0.4.0-cp311-cp311-linux_{machine}.whl", "w") as wheel:
-        for folder, place in ((source / "src/raftchat", "raftchat"), (source / "web", "raftchat/web")):
-            for path in folder.rglob("*"):
-                if path.is_file() and path.suffix != ".pyc":
-                    wheel.write(path, f"{place}/{path.relative_to(folder)}")
-        for name, text in about.items():
-            wheel.writestr(f"raft_chat-0.4.0.dist-info/{name}", text)
+def write_released_dist(dist: Path) -> None:
+    """Fill `dist` with a wheel of 0.4.0 for Debian 12, and with its pins."""
+    (source := dist / "source").mkdir(parents=True)
+    run("sh", "-c", f'git archive {FOURTH.commit} | tar -x -C "$0"', source, cwd=ROOT)
+    pins = shutil.copy(source / "constraints.txt", dist)
+    pip = (sys.executable, "-m", "pip", "--python", _python_of_debian_12())
+    run(*pip, "wheel", "--no-deps", "--build-constraint", pins, "--wheel-dir", dist, source)
+    shutil.rmtree(source)

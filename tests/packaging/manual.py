@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import fcntl
-import platform
 import re
 import shutil
 import time
@@ -93,7 +92,7 @@ def _rented_root(suite: str = "bookworm", *, released: bool = False) -> Path:
             if released:
                 run("cp", "-a", _rented_root(), made)
                 connect(made)
-                debs.write_released_dist(made / "root/dist", platform.machine())
+                debs.write_released_dist(made / "root/dist")
                 run(*inside(made), "sh", "-ec", f"cd\n{released_lines('Install the program')}")
             else:
                 run(*inside(debian(suite, made)), "sh", "-ec", AS_RENTED)

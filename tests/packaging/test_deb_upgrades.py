@@ -195,3 +195,23 @@ def test_service_from_wheels_is_installed_and_upgraded(tmp_path: Path) -> None:
             server.type(line)
         assert program(server).startswith("/opt/")
         assert process(server) != before
+
+
+def test_wheels_on_an_older_python_are_upgraded_in_a_new_environment(tmp_path: Path) -> None:
+    wheel = released_wheel(platform.machine())
+    with on_the_internet(tmp_path, count=1, released=True) as (net, (server,)):
+        start_team(net, server, released_lines("One server"))
+        (team := Team(net, 1)).post()
+        shutil.rmtree(server.home / "dist")
+        run("cp", "-r", wheel.parent, server.home)
+        shutil.copy("/etc/resolv.conf", server.root / "etc")
+        install, restart = lines("Upgrades with wheels").splitlines()
+        assert "not a supported wheel" in server.type(f"! {install}")
+        add_python(server.root)
+        server.type(lines("Upgrades with wheels", 1) + install)
+        team.post()
+        server.type(restart)
+        assert "python3.14" in server.type(f"readlink /proc/{process(server)}/exe")
+        team.post()
+        team.check_history()
+        server.type("systemctl start raft-chat-backup")
