@@ -172,7 +172,7 @@ def _results(options: argparse.Namespace, first: int) -> Iterator[Result]:
     if options.jobs <= 1:
         yield from map(_run, work)
         return
-    with multiprocessing.Pool(options.jobs) as pool:
+    with multiprocessing.get_context("fork").Pool(options.jobs) as pool:
         pending = []
         for job in work:  # A generator of our own, since Pool.imap would draw all of an endless one.
             pending.append(pool.apply_async(_run, (job,)))

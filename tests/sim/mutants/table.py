@@ -31,7 +31,7 @@ def print_table(names: Sequence[str], starts: int = STARTS, within: int = WITHIN
     firsts = [number * START_STEP for number in range(starts)]
     print(f"{'planted bug':45}" + "".join(f"{f'from {first:,}':>16}" for first in firsts))
     missed = []
-    with multiprocessing.Pool(jobs) as pool:
+    with multiprocessing.get_context("fork").Pool(jobs) as pool:
         work = [(name, first, within) for name in names for first in firsts]
         found = pool.imap(seeds_to_find, work)
         for name in names:
