@@ -78,7 +78,7 @@ const DETAILS = [
   [/^Too many people are called (.*)\. Give/s, (name) => t("Too many people are called {name}. Enter the whole name, in quotation marks.", { name })],
   [/^Give a word to search for/, () => t("Enter a word to search for.")],
 
-  [/^An administrator has to allow (?:the push service )?(\S+?)(?: first)?\.$/, (address) => t("The address is {address}.", { address })],
+  [/^An administrator has to allow (?:the push service )?(\S+?)(?: first: .*)?\.$/, (address) => t("The address is {address}.", { address })],
   [/^The URL must begin with https:/, () => /* Translators: "it" is a URL. */ t("It must begin with {start}.", { start: "https://" })],
   [/^The URL needs (\S+) where each call/, (placeholder) => t("It needs {placeholder} where each call gets its own name.", { placeholder })],
   [/^Name at most (\d+) servers/, atMost],
