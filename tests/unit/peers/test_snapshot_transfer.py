@@ -690,7 +690,8 @@ class Meddler(Relay):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("leader", "complaint"),
-    [("keyed", "BAD_RECORD_MAC"), ("as 0.3.0", "a piece of a file that was not made with the key of this session")],
+    # OpenSSL says BAD_RECORD_MAC or RECORD_LAYER_FAILURE, depending on its version.
+    [("keyed", "RECORD_"), ("as 0.3.0", "a piece of a file that was not made with the key of this session")],
     indirect=["leader"],
 )
 def test_not_one_piece_that_was_changed_on_the_way_is_kept(
