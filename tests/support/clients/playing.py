@@ -41,6 +41,11 @@ def make_team(url: str) -> dict[str, str | None]:
         tokens[name] = post("/login", credentials)["Token"]
     tokens["limited"] = post("/me/tokens", {"Rooms": ["general"]}, tokens["bob"])["Token"]
     tokens["bot"] = post("/team/bots", {"Name": "helper"}, tokens["ada"])["Token"]
+    # Only a post by REST still creates a room whose name begins with #.
+    for room in ("%23twin", "%23board"):
+        post(f"/rooms/{room}", {"Message": "first"}, tokens["ada"])
+    alone = {"Private": True, "Keep": []}
+    httpx2.put(f"{url}/rooms/%23board", json=alone, headers=bearer(tokens["ada"]), timeout=60).raise_for_status()
     return tokens
 
 

@@ -50,15 +50,13 @@
 
 "a room of exactly that name comes first, and deleting it twice spares the other":
   - {who: ada, call: post, with: {room: twin, text: plain}}
-  - {who: ada, call: create_room, with: {room: "#twin"}}
   - {who: ada, call: post, with: {room: "#twin", text: marked}}
-  - {who: bob, call: messages, with: {room: "#twin"}, gives: [{Message: marked}]}
+  - {who: bob, call: messages, with: {room: "#twin"}, gives: [{Message: first}, {Message: marked}]}
   - {who: ada, call: delete_room, with: {room: "#twin"}}
   - {who: ada, call: delete_room, with: {room: "#twin"}}
   - {who: bob, call: messages, with: {room: twin}, gives: [{Message: plain}]}
 
 "a post to a private #name of others begins no public room":
-  - {who: ada, call: set_private, with: {room: "#board"}}
   - {who: bob, call: post, with: {room: "#board", text: x}, fails: {code: room_private}}
   - {who: bob, call: rooms, with: {prefix: board}, gives: []}
 
