@@ -293,6 +293,8 @@ cdef class Segment:
         if at <= self.near_index <= index:
             at = self.near_index
             offset = self.near_offset
+        if offset == 0:  # From a damaged index. Callers would take it for an exception that was never raised.
+            raise self.first_fault(self.walked - 1)
         while at < index:
             size = self.step(offset, at)
             if size == 0:

@@ -129,7 +129,6 @@ def test_a_record_of_a_compacted_segment_that_seems_to_end_just_before_the_file(
     survives(fast_directory, segment, Path(segment.path), range(last - RECORD_BYTES, last + 48))
 
 
-@pytest.mark.sampled(1)
 @pytest.mark.parametrize("beyond_page", [None, 0])
 def test_an_index_that_rots_after_it_was_believed(fast_directory: Path, beyond_page: int | None) -> None:
     """Its pages leave memory, and come back from the disk."""
