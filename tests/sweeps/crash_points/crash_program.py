@@ -93,8 +93,17 @@ def work(channel: socket.socket, job: dict[str, Any]) -> int:
     return DONE
 
 
+def fork() -> int:
+    """`os.fork` then opens a file to count the threads, and the tracer would take that for a call of the operation."""
+    python = ctypes.PyDLL(None)
+    python.PyOS_BeforeFork()
+    child = python.fork()
+    (python.PyOS_AfterFork_Parent if child else python.PyOS_AfterFork_Child)()
+    return child
+
+
 def in_a_child(channel: socket.socket, job: dict[str, Any]) -> None:
-    child = os.fork()
+    child = fork()
     if child == 0:
         code = BROKEN
         try:
