@@ -89,6 +89,8 @@ def test_what_workers_send_to_the_raft_process(tmp_path: Path) -> None:
         def read(self, client: Worker, context: int, now_ms: float | None = None) -> bool:
             return node.driver.read(node, context)
 
+        find_post = node.driver.find_post
+
         def change(self, client: Worker, context: int, change: Change) -> None: ...
 
         def ask(self, who: LoginSource, tell: Callable[[int], None]) -> None:

@@ -100,7 +100,7 @@ BODIES: dict[tuple[str, str], Any] = {
     ("post", "/hooks/{id}/{secret}/{format}"): {"text": "grün"},
     ("post", "/team/bots"): {"Name": "grüner", "Commands": ["/grüner"]},
     ("patch", "/team/bots/{user}"): {"Commands": ["/grün"], "Disabled": False},
-    ("post", "/invites"): {"Rooms": ["grün"]},
+    ("post", "/invites"): {"Rooms": ["blö"]},
     ("post", "/users/{user}/reset-link"): {"ExpiresIn": "1d"},
     ("post", "/login/reset"): {"Code": "code", "Password": PASSWORD},
     ("post", "/login/reset/check"): {"Code": "code"},
