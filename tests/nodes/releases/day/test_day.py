@@ -25,6 +25,7 @@ _STORED = f"{_UNREAD} Five replies in the hall store `KeepUnread`."
 _RESET = "A reset of a password suspends hooks, bots and the mail server."
 _CREATING = "Creating a room is a step of its own, which the refusal names."
 _KEPT = "A change keeps what it leaves out, so the field has no default."
+_ONLY_TO = "The schema says what the route always did: it takes no other field than To."
 _PREFLIGHT = "guest: OPTIONS /rooms/lobby →"
 _MCP_POST = "assistant: MCP tools/call post → body result content[0] text:"
 _KEEP_UNREAD = "assistant: MCP tools/list → body result tools post inputSchema properties KeepUnread"
@@ -74,6 +75,12 @@ DIFFERENCES = {
     "the export →[11] Members[2] ByDefault: was true, is false": (
         "Adding cyd to the lobby is recorded, because it decides who stays if a room is made private."
     ),
+    "ada: POST /rooms/lobby/hooks → body detail: * first: `raft-chat hook outgoing --allow *": "It names the remedy.",
+    '* → stderr line[0]: was "*`.", is "*`, with its data directory in RAFTCHAT_DATA_DIR."': (
+        "The day runs two chats on one machine, and the advice says how to choose one."
+    ),
+    f"{_SCHEMAS} Transfer if: was *, is (nothing)": _ONLY_TO,
+    f"{_SCHEMAS} Transfer then: was *, is (nothing)": _ONLY_TO,
     'the audit log\'s new acts →: was {}, is {"create hook": 5, "retry hook": 2, "remove hook": 2}': (
         "The audit log records hooks."
     ),
