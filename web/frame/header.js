@@ -70,7 +70,7 @@ export function mountHeader(app) {
       ${connection()}
       <button class="switch" id="switch" type="button" aria-label=${t("Search")} aria-haspopup="dialog"
         aria-keyshortcuts="Control+K Meta+K" ?hidden=${store.barred} @click=${() => app.showSwitcher()}>
-        ${icon("search")}<span>${t("Search")}</span><kbd>${shortcut}</kbd>
+        ${icon("search")}<span>${t("Search")}</span><kbd data-keys=${shortcut}></kbd>
       </button>
       ${slots.headerButtons.all({ hidden, partner })}
       ${iconButton({ id: "to-settings", sign: "more", label: t("Room options"), opens: "menu", run: openMenu, hidden })}
