@@ -131,6 +131,7 @@ def test_what_is_typed_where_nothing_takes_it_is_in_the_message(page: Page, node
 
 @pytest.mark.sampled(group="short")
 def test_a_login_that_ends_elsewhere_takes_nothing_from_whoever_writes(page: Page, node: Node) -> None:
+    node.must_post("general", "a room that guests see")
     register(node, "Ada")
     log_in(page, node, "Ada")
     other = visit(page.context.new_page(), node, "/#//account")
