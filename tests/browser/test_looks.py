@@ -95,7 +95,7 @@ def test_every_screen(new_context: NewContext, node: Node) -> None:
     choose_for_room(page, "announcements", "Star")
     choose_for_room(page, "عام", "Notifications", "Nothing (mute)")
     node.must_post("announcements", "news for @all")
-    expect(room_link(page, "announcements").locator(".unread")).to_have_text("1")
+    expect(room_link(page, "announcements").locator(".unread")).to_have_attribute("data-count", "1")
     look("room")
     page.locator("#scroll").evaluate("element => element.scrollTop = 0")
     node.must_post("general", "news")

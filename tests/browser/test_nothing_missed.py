@@ -78,13 +78,13 @@ def test_a_mention_in_a_thread_has_a_sign_and_can_be_marked_as_unread(new_contex
     open_room(page, "elsewhere")
     reply = bob.say("@Ada?", ReplyTo=root, ThreadOnly=True)
     sign = room_link(page, "general").locator(".unread")
-    expect(sign).to_have_text("1")
+    expect(sign).to_have_attribute("data-count", "1")
     open_room(page, "general")
     page.locator("#scroll").press("End")
     page.get_by_role("button", name="Open unread thread").click()
-    expect(sign).to_be_empty()
+    expect(sign).to_be_hidden()
     choose(page.locator(f'#thread-log [data-id="{reply}"]'), "Mark as unread")
-    expect(sign).to_have_text("1")
+    expect(sign).to_have_attribute("data-count", "1")
     page.click("#beside-close")
     assert unread(device(node, "Ada")) == [reply]
 

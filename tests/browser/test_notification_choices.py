@@ -59,7 +59,7 @@ def test_choices_notify_and_follow_the_account_to_a_second_browser(new_context, 
         expect(each.locator("#to-inbox .unread")).to_have_text("2")
         expect(room_link(each, "ops")).to_have_accessible_name("ops, 2 unread, 1 mention")
         expect(room_link(each, "noise")).to_have_class("has-unread")
-        expect(room_link(each, "noise").locator(".unread")).to_have_text("1")
+        expect(room_link(each, "noise").locator(".unread")).to_have_attribute("data-count", "1")
     open_page(page, "inbox")
     expect(page.locator("#inbox .message.keyword .text")).to_have_text(["CAFE?"])
     second.get_by_label("In rooms").select_option("nothing")

@@ -92,7 +92,7 @@ def test_each_room_notifies_as_chosen_and_in_plain_text(page: Page, node: Node) 
     for room in rooms[:2]:
         node.must_post(room, "*look*, @Ada")
     expect(room_link(page, "usual")).to_have_accessible_name("usual, 2 unread, 1 mention")
-    expect(room_link(page, "usual").locator(".unread")).to_have_text("1")
+    expect(room_link(page, "usual").locator(".unread")).to_have_attribute("data-count", "1")
     expect(page.locator("#rooms .has-unread .name")).to_have_text(["loud", "usual"])
     expect(page).to_have_title("(2) general · raft-chat")
     page.wait_for_function("() => notes.length >= 2")

@@ -247,7 +247,7 @@ function row(store, name, isTabStop, openMenu, hasDraft) {
         ${sign && html`<span class="room-sign">${icon(sign.icon)}</span>`}
         ${isDraft && icon("edit")}
         ${isMuted(room) && icon("bell-off")}
-        <span class="unread">${count > 0 && badgeText(count)}</span>
+        <span class="unread" data-count=${count > 0 ? badgeText(count) : null}></span>
       </a>
       <button class="icon-button" type="button" tabindex="-1" aria-haspopup="menu" aria-label=${t("Options for {room}", { room: title })}
         @click=${openMenu}>${icon("more")}</button>
