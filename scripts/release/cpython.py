@@ -32,7 +32,7 @@ _LIBRARIES = ("bzip2", "libexpat", "libffi", "liblzma", "libmpdec", "libsqlite",
 _UNNEEDED = shutil.ignore_patterns(
     *("__pycache__", "site-packages", "config-*", "*.orig", "_sysconfigdata_*_conda*", "ensurepip", "venv"),
     *("test", "_test*", "_ctypes_test*", "_xx*", "xx*", "idlelib", "tkinter", "_tkinter*", "turtle*", "pydoc_data"),
-    *("curses", "_curses*", "readline*", "_uuid*"),
+    *("curses", "_curses*", "readline*", "_uuid*", "macholib"),
 )
 _OF_SYSTEM = re.compile(r"(ld-linux-.*|lib(c|dl|gcc_s|m|pthread|rt|util))\.so\.\d")
 

@@ -32,7 +32,7 @@ def built(architecture: str = "") -> Path:
 def _python_of_debian_12() -> str:
     """Return this machine's Python 3.11. Skips the test if it lacks that, or its headers."""
     if not Path("/usr/include/python3.11/Python.h").exists():
-        pytest.skip("earlier releases are built for Debian 12: apt-get install python3.11-dev python3.11-venv")
+        pytest.skip("earlier releases are built for Debian 12: apt-get install python3.11-dev")
     return "/usr/bin/python3.11"
 
 
