@@ -197,7 +197,7 @@ def test_service_from_wheels_is_installed_and_upgraded(tmp_path: Path) -> None:
         assert process(server) != before
 
 
-def test_wheels_on_an_older_python_are_upgraded_in_a_new_environment(tmp_path: Path) -> None:
+def test_wheels_on_an_older_python_are_upgraded_while_the_node_serves(tmp_path: Path) -> None:
     wheel = released_wheel(platform.machine())
     with on_the_internet(tmp_path, count=1, released=True) as (net, (server,)):
         start_team(net, server, released_lines("One server"))
@@ -210,7 +210,7 @@ def test_wheels_on_an_older_python_are_upgraded_in_a_new_environment(tmp_path: P
         add_python(server.root)
         server.type(lines("Upgrades with wheels", 1) + install)
         team.post()
-        server.type(restart)
+        server.type(f"{restart} --timeout 2m\nrm -r /opt/raft-chat/lib/python3.11")
         assert "python3.14" in server.type(f"readlink /proc/{process(server)}/exe")
         team.post()
         team.check_history()
