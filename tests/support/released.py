@@ -15,8 +15,11 @@ from pathlib import Path
 from typing import NamedTuple
 
 ROOT = Path(__file__).resolve().parents[2]
-SETUP = "import gc, runpy; gc.set_threshold(200_000); runpy.run_path('setup.py', run_name='__main__')"
-"""Garbage collections would take a sixth of Cython's time."""
+SETUP = """import gc, multiprocessing, runpy
+gc.set_threshold(200_000)  # Collections would take a sixth of Cython's time.
+multiprocessing.set_start_method("fork")  # Otherwise each child would run the first releases' setup.py again.
+runpy.run_path("setup.py", run_name="__main__")
+"""
 
 
 class Release(NamedTuple):
