@@ -57,7 +57,7 @@ def post(
     urls = [node.url for node in (cluster if spread else [cluster.leader()])]
     headers = [member_header(cluster[1].url)] if as_member else []
     rate = wrk.run(
-        urls, seconds=SECONDS, connections=connections, method="POST", path="/rooms/bench", body=POST, headers=headers
+        urls, seconds=SECONDS, connections=connections, method="POST", path="/rooms/posts", body=POST, headers=headers
     )
     time.sleep(BACKGROUND_S)
     return rate
