@@ -84,6 +84,27 @@ def test_conversations_are_answered_in_place_and_leave_when_done(morning, node):
     assert unread(ada) == [later, lunch]
 
 
+def test_undo_takes_back_the_last_done_even_if_an_earlier_one_is_answered_later(morning, node):
+    page, held = morning.page, []
+    lunch = morning.say(morning.direct, "Lunch?")
+    chatter(node, 3)
+    morning.say("general", "@Ada look")
+    open_page(page, "inbox")
+    room, direct = map(morning.card, ("general", "Bob"))
+    expect(page.locator("#inbox .text")).to_have_count(2)
+    page.route("**/me/rooms/general/done", lambda route: held.append(route))
+    for card in (room, direct):
+        card.get_by_role("button", name="Done").click()
+    expect(direct).to_have_count(0)
+    (earlier,) = held
+    with page.expect_request_finished(lambda request: request.url == earlier.request.url):
+        earlier.continue_()
+    expect(page.get_by_text("Nothing new for you")).to_be_visible()
+    page.get_by_role("button", name="Undo").click()
+    expect(direct).to_be_visible()
+    assert unread(morning.ada) == [lunch]
+
+
 @pytest.mark.sampled(group="short")
 def test_the_inbox_and_the_open_room_share_one_draft(morning):
     page = morning.page

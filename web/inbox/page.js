@@ -35,6 +35,7 @@ export class InboxPage {
   #error = "";
   /** @type {{ text: string, undo?: () => Promise<unknown> } | null} */
   #note = null;
+  #finishedCount = 0; // Undo is for the last of them, whose answer may not be the last to come.
   #refresh = coalesced(async () => {
     if (this.#isLoaded) await this.#read((listing) => listing.refresh());
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
@@ -44,7 +45,7 @@ export class InboxPage {
     isUnread: ({ Read, RoomName, Post }) => !Read && !this.#app.threads.isRead(RoomName, Post),
     isComplete: () => !this.#listing?.next || (!this.#onlyUnread && !this.#app.inbox.mayHaveBefore(this.#listing.next)),
     done: (card) => this.#done(card),
-    answered: (card, last) => card.finish(last).then((note) => note.undo && this.#say(note), (problem) => this.#fail(problem)),
+    answered: (card, last) => this.#answered(card, last),
     say: (text) => this.#say({ text }),
   };
 
@@ -126,12 +127,20 @@ export class InboxPage {
     this.#draw();
   }
 
+  /** @param {Card} card @param {number} last */
+  async #answered(card, last) {
+    const turn = ++this.#finishedCount;
+    const note = await card.finish(last).catch((problem) => this.#fail(problem));
+    if (note?.undo && turn === this.#finishedCount) this.#say(note);
+  }
+
   /** @param {Card} card */
   async #done(card) {
-    const at = [...this.#cards.values()].indexOf(card);
+    const [at, turn] = [[...this.#cards.values()].indexOf(card), ++this.#finishedCount];
     const note = await card.finish().catch((problem) => this.#fail(problem));
     if (!note || !this.#listing) return;
     card.isAnswered = false;
+    if (turn < this.#finishedCount) return this.#update(card);
     [this.#note, this.#error] = [note, ""];
     this.#update(card);
     const cards = [...this.#cards.values()];
@@ -159,6 +168,7 @@ export class InboxPage {
     const cards = this.#unreadCards;
     if (!cards.length || this.#isMarking) return;
     this.#isMarking = true;
+    this.#finishedCount++;
     const { count, undo, problem } = await finishAll(cards);
     this.#isMarking = false;
     if (!this.#listing) return;
