@@ -81,7 +81,13 @@ def test_sections_work_by_keyboard_and_touch_and_follow_to_a_second_browser(new_
     expect(desk.locator("#section-form-name")).to_be_focused()
     press(desk, " ", "Enter")
     expect(desk.locator("#section-form-name-note")).to_have_text("The section's name is empty.")
+    # The stream moves the room's row before the answer closes the dialog.
+    held = []
+    desk.route("**/me/rooms/ops", lambda route: held.append((route, route.fetch())), times=1)
     press(desk, *"<b>", "Enter")
+    expect(desk.locator('#rooms [data-section]:has(bdi:text("<b>")) .name')).to_have_text(["ops"])
+    ((route, answer),) = held
+    route.fulfill(response=answer)
     expect(section(desk, "<b>")).to_have_text(["ops"])
     expect(room_link(desk, "ops")).to_be_focused()
 

@@ -28,7 +28,7 @@ export function buildEditing(app, sections) {
   slots.sidebarDrags.add((grip) => dragOf(app, sections, moves, grip));
   const failed = (/** @type {unknown} */ problem) => notice(errorText(problem));
   const refresh = () => sections.refresh();
-  /** @type {{ title: string, yes: string, send(name: string): unknown } | undefined} */
+  /** @type {{ title: string, yes: string, room?: string, send(name: string): unknown } | undefined} */
   let task;
   const dialog = new FormDialog({
     name: "section-form",
@@ -36,7 +36,12 @@ export function buildEditing(app, sections) {
     yes: () => task?.yes,
     fields: (/** @type {import("../ui/form.js").Form} */ form) => form.field(NAME),
     send: (/** @type {{ name: string }} */ { name }) => task?.send(name),
-    done: () => notice(""),
+    done: () => {
+      notice("");
+      // The stream may have replaced the row to which the dialog returns the focus.
+      const hasLostFocus = !document.activeElement?.matches(":not(body, dialog *)");
+      if (task?.room && hasLostFocus) find("rooms").querySelector(`[data-room="${CSS.escape(task.room)}"]`)?.querySelector("a")?.focus();
+    },
     failed,
   });
   store.on("account", () => store.account || dialog.discard());
@@ -51,7 +56,7 @@ export function buildEditing(app, sections) {
     const { starred, direct } = roomOf(store, room);
     // With its star, the room would stay in "Starred".
     const moveToNew = (/** @type {string} */ Section) => chat.setMyRoom(room, { Section, ...(starred && { Starred: false }) }).then(refresh);
-    const create = () => askName({ title: t("New section"), yes: t("Create"), send: moveToNew });
+    const create = () => askName({ title: t("New section"), yes: t("Create"), room, send: moveToNew });
     if (!sections.all.length) return create();
     const current = sections.all.find(({ Rooms }) => Rooms.includes(room))?.Name ?? "";
     const item = (/** @type {string} */ name, label = name) =>
