@@ -29,6 +29,7 @@ from raftchat.import_export.fields import Fields
 from raftchat.import_export.left_out import losses_in
 from raftchat.import_export.link_finding import own_links
 from raftchat.import_export.model import (
+    DELETED,
     MALFORMED,
     BadExport,
     Emoji,
@@ -278,6 +279,8 @@ def _picked(given: Mapping[str, Any], names: tuple[str, ...]) -> dict[str, Any]:
 def _file(given: dict[str, Any]) -> dict[str, Any]:
     file = _picked(given, ("Hash", "Width", "Height", "DurationMs", "Waveform"))
     file |= {name: text(given.get(name)) for name in ("Path", "PreviewPath", "ThumbnailPath", "Type", "Alt")}
+    if given.get("Removed") is True:  # By retention, so the import loses nothing.
+        file["Missing"] = DELETED
     return {**file, "Name": text(given.get("Name")) or os.path.basename(file["Path"])}
 
 
