@@ -69,9 +69,14 @@ class JsonlReader:
         self._archive = archive
         self._name = archive.lines_name()
         self.size_bytes = archive.size_of(self._name)
+        self._has_head = False
 
     def parts(self) -> Iterator[Part]:
-        return self._archive.line_parts(self._name, self._line)
+        parts = self._archive.line_parts(self._name, self._line)
+        first = next(parts)  # A resumed import skips it.
+        self._has_head = isinstance(next(iter(first.read()), None), Team)
+        yield first
+        yield from parts
 
     def open(self, path: str) -> IO[bytes]:
         return self._archive.open(os.path.join(os.path.dirname(self._name), path))
@@ -128,6 +133,10 @@ class JsonlReader:
                 raise BadExport(f"{self._name}, line {number}: the room cannot be read: {error}") from None
         else:
             message = _message(text(line["RoomName"]), Fields(line["Post"]) if "Post" in line else line, number)
+            for file in message.files:
+                # An export names a path for each file that the team still had, also if it could not copy the bytes.
+                if self._has_head and not file["Path"]:
+                    file["Missing"] = DELETED
             yield from _room_of_message(message.room, Fields(line.get("Room") or {}))
             if _kind(line, "public") != "public":
                 yield Room(message.room, message.room, "implied", is_confidential=True)
@@ -279,8 +288,6 @@ def _picked(given: Mapping[str, Any], names: tuple[str, ...]) -> dict[str, Any]:
 def _file(given: dict[str, Any]) -> dict[str, Any]:
     file = _picked(given, ("Hash", "Width", "Height", "DurationMs", "Waveform"))
     file |= {name: text(given.get(name)) for name in ("Path", "PreviewPath", "ThumbnailPath", "Type", "Alt")}
-    if given.get("Removed") is True:  # By retention, so the import loses nothing.
-        file["Missing"] = DELETED
     return {**file, "Name": text(given.get("Name")) or os.path.basename(file["Path"])}
 
 

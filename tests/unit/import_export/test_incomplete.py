@@ -1,18 +1,25 @@
 """An import that loses messages or files is refused, unless that is allowed, and says so in its last line."""
 
+from contextlib import closing
 from functools import partial
+from io import BytesIO
 
 import pytest
 from click.testing import CliRunner
 
+from raftchat.chat.commands import set_retention
+from raftchat.chat.files.attachments import attachment
+from raftchat.chat.retention.policy import Policy
 from raftchat.cli import output
 from raftchat.cli.import_ import import_
 from raftchat.datadir import identity
 from raftchat.datadir.errors import StorageError
+from raftchat.datadir.file_store import FileStore
 from raftchat.import_export import importing
 from raftchat.import_export.gaps import Incomplete
 from raftchat.import_export.slack import SlackReader
-from tests.support.storage.exports import SEGMENT_SIZE_BYTES, Outcome, imported, said, slack
+from tests.support.server.lived_in import Team
+from tests.support.storage.exports import SEGMENT_SIZE_BYTES, Outcome, exported, imported, lines, said, slack
 from tests.unit.import_export.mattermost import bulk, channel, posted, team, user
 
 BROKEN = {"general/2020-09-14.json": b"[{"}
@@ -71,6 +78,36 @@ def test_strict_import_finds_a_file_that_was_put_beside_the_export_since(tmp_pat
     (tmp_path / "plan.txt").write_bytes(b"pears")
     out = Outcome(tmp_path, source, strict=True)
     assert (out.bytes_of(out.messages[0]["Files"][0]), out.report) == (b"pears", "")
+
+
+@pytest.fixture
+def export_after_retention(tmp_path):
+    """The export of a room with two attached files, of which retention has removed the older."""
+    with closing(Team(tmp_path)) as team:
+        for name in ("old", "new"):
+            digest, size_bytes = FileStore(str(tmp_path / "old")).add(BytesIO(name.encode()))
+            team.post("ada", Files=[attachment(digest, name, size_bytes)])
+        team.do(set_retention(b"a", Policy(max_file_bytes=3)))
+    return exported(tmp_path / "old")
+
+
+@pytest.mark.slow
+def test_file_that_retention_has_removed_does_not_make_an_export_incomplete(tmp_path, export_after_retention):
+    out = Outcome(tmp_path, ("jsonl", str(export_after_retention)), strict=True)
+    assert [out.bytes_of(file) for message in out.messages for file in message.get("Files", ())] == [b"new"]
+
+
+@pytest.mark.slow
+def test_file_that_was_lost_beside_an_export_makes_it_incomplete(tmp_path, export_after_retention):
+    next(export_after_retention.with_suffix(".files").iterdir()).unlink()
+    with pytest.raises(Incomplete, match=r"^1 attached file$"):
+        imported(tmp_path / "data", ("jsonl", str(export_after_retention)), strict=True)
+
+
+def test_file_without_a_path_makes_plain_lines_incomplete(tmp_path):
+    line = {"RoomName": "a", "PostedAt": "2020-01-01", "User": "zoe", "Message": "", "Files": [{"Name": "plan.txt"}]}
+    with pytest.raises(Incomplete, match="1 attached file"):
+        imported(tmp_path / "data", ("jsonl", lines(tmp_path / "plain.jsonl", line)), strict=True)
 
 
 def test_strict_import_refuses_a_line_of_an_unknown_type(tmp_path):

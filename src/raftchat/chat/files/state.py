@@ -279,8 +279,6 @@ class Files(TablePart):
             for digest, path in EXPORTED_PATHS.items():
                 if digest in file and self.references.shows(exported.key, exported.id, file[digest]):
                     file[path] = exported.copy_file(file[digest], what)
-            if "Path" not in file:
-                file["Removed"] = True
 
     def _set_picture(self, owner: int, picture: tuple[str, int] | None) -> None:
         self.pictures_revision += picture != self.pictures.get(owner)
