@@ -1,4 +1,4 @@
-"""The package's scripts that choose a Python. A temporary folder stands for /usr."""
+"""Tests which Python the package starts, and which one apt keeps for it. A temporary folder replaces /usr."""
 
 from __future__ import annotations
 
@@ -9,9 +9,11 @@ from pathlib import Path
 import pytest
 
 from raftchat.common import package_manager
+from tests.support.nodes.third_party import require
 from tests.support.repository import ROOT
 
-FITTING = "pass"
+# Each of these runs before the probe of choose-python, and makes the test's interpreter look like another one.
+SUITABLE = "pass"
 OLD_OPENSSL = "import _ssl; _ssl.OPENSSL_VERSION_INFO = (1, 1, 1)"
 INCOMPLETE = "import sys; sys.modules['_sqlite3'] = None"
 CANDIDATE = "import sys, types; sys.version_info = types.SimpleNamespace(releaselevel='candidate')"
@@ -35,38 +37,59 @@ def called(script: Path, *arguments: str) -> tuple[int, str]:
 
 
 def add_version(usr: Path, link: str, pythons: dict[str, str | None]) -> None:
-    """`pythons`: for each link, the code that makes it differ from this Python, or None if it leads nowhere."""
+    """Install a version of the package under `link`, with fake interpreters that print their path and arguments.
+
+    `pythons` maps each interpreter's name to the code that runs before the probe, or to None for a dangling link.
+    """
     folder = installed("choose-python", usr / "lib/raft-chat/versions" / link / "bin/python", usr).parent
-    for name, difference in pythons.items():
+    for name, disguise in pythons.items():
         (folder / name).symlink_to(program := usr / "bin" / link / name)
-        if difference:
-            checked = f'[ "$1" != -ISc ] || exec {sys.executable} -ISc "{difference}; $2"'
-            write_script(program, f'#!/bin/sh\n{checked}\necho "$0" "$@"\n')
+        if disguise:
+            probe = f'[ "$1" != -ISc ] || exec {sys.executable} -ISc "{disguise}; $2"'
+            write_script(program, f'#!/bin/sh\n{probe}\necho "$0" "$@"\n')
     (usr / "lib/raft-chat" / link).symlink_to(folder.parent)
 
 
 @pytest.mark.parametrize(
     ("of_system", "bundled", "chosen"),
     [
-        (FITTING, FITTING, "python3.14"),
-        (None, FITTING, "python-bundled"),
-        (INCOMPLETE, FITTING, "python-bundled"),
-        (CANDIDATE, FITTING, "python-bundled"),
+        (SUITABLE, SUITABLE, "python3.14"),
+        (None, SUITABLE, "python-bundled"),
+        (INCOMPLETE, SUITABLE, "python-bundled"),
+        (CANDIDATE, SUITABLE, "python-bundled"),
         (None, OLD_OPENSSL, "python-openssl"),
     ],
-    ids=["system's", "none", "incomplete", "candidate", "old OpenSSL"],
+    ids=["system Python", "no system Python", "no sqlite3", "release candidate", "old system OpenSSL"],
 )
-def test_python_and_openssl_of_the_system_are_preferred_if_they_fit(tmp_path, of_system, bundled, chosen) -> None:
-    add_version(tmp_path, "current", {"python3.14": of_system, "python-bundled": bundled, "python-openssl": FITTING})
+def test_suitable_python_and_openssl_of_the_system_are_preferred(tmp_path, of_system, bundled, chosen) -> None:
+    add_version(tmp_path, "current", {"python3.14": of_system, "python-bundled": bundled, "python-openssl": SUITABLE})
     said = called(installed("python", tmp_path / "python", tmp_path), "-V")
     assert said == (0, f"{tmp_path}/lib/raft-chat/versions/current/bin/{chosen} -V")
 
 
-def test_next_version_stands_in_if_the_python_of_the_one_in_use_is_gone(tmp_path: Path) -> None:
+def test_next_version_starts_if_the_current_version_has_lost_its_python(tmp_path: Path) -> None:
     add_version(tmp_path, "current", {"python3.11": None})
-    add_version(tmp_path, "next", {"python-openssl": FITTING})
+    add_version(tmp_path, "next", {"python-openssl": SUITABLE})
     said = called(installed("python", tmp_path / "python", tmp_path), "-V")
     assert said == (0, f"{tmp_path}/lib/raft-chat/versions/next/bin/python-openssl -V")
+
+
+def test_autoremove_keeps_the_python_that_was_installed_for_an_earlier_release(tmp_path: Path) -> None:
+    """The node runs on that Python until its turn to restart, which may come long after the new package."""
+    require("apt-get")
+    control = (ROOT / "deploy/package/control").read_text().splitlines()
+    # Only Python is present, so the other dependencies are left out.
+    relations = "".join(f"{line}\n" for line in control if line.startswith(("Recommends:", "Suggests:")))
+    packages = {"raft-chat": relations, "python3": "Depends: python3.11\n", "python3.11": "", "unneeded": ""}
+    common = "Architecture: all\nVersion: 1\nStatus: install ok installed\n"
+    (tmp_path / "status").write_text("".join(f"Package: {name}\n{common}{more}\n" for name, more in packages.items()))
+    automatic = [f"Package: {name}\nAuto-Installed: 1\n\n" for name in packages if name != "raft-chat"]
+    (tmp_path / "extended_states").write_text("".join(automatic))
+    (config := tmp_path / "apt.conf").write_text(
+        f'Dir "{tmp_path}"; Dir::State "{tmp_path}"; Dir::State::status "{tmp_path}/status";\n'
+    )
+    plan = subprocess.check_output(["env", f"APT_CONFIG={config}", "apt-get", "--simulate", "autoremove"], text=True)
+    assert [line.split()[1] for line in plan.splitlines() if line.startswith("Remv ")] == ["unneeded"]
 
 
 def test_command_advises_to_repeat_an_interrupted_installation(tmp_path: Path) -> None:
