@@ -89,6 +89,11 @@ def test_old_version_makes_the_backup_and_stays_in_use_until_the_turn(server: Se
     assert versions.linked(NEXT) is None
 
 
+def test_step_that_only_the_scripts_of_0_6_0_call_does_nothing(server: Server) -> None:
+    assert steps.main("follow-python") == 0
+    assert (server.events, versions.linked(CURRENT)) == ([], server.old)
+
+
 def test_node_that_already_runs_the_version_is_not_restarted(server: Server) -> None:
     versions.link(NEXT, server.old)
     program = ["sh", "-c", "echo; read line", versions.python(server.old)]

@@ -108,12 +108,17 @@ def _follow(since: float) -> None:
         raise click.ClickException("The upgrade has FAILED. Its log: journalctl -u raft-chat-upgrade")
 
 
+def follow_python() -> None:
+    """Do nothing. The scripts of 0.6.0 call this step when the system's Python changes."""
+
+
 def main(step: str, *arguments: str) -> int:
     try:
         if step == "admit":
             admit(*arguments)
         else:
-            {"configure": configure, "upgrade": upgrade, "clean": versions.remove_unused}[step]()
+            steps = {"configure": configure, "follow-python": follow_python, "upgrade": upgrade}
+            {**steps, "clean": versions.remove_unused}[step]()
     except (click.ClickException, OSError) as error:
         output.say(*str(error).splitlines(), err=True)
         return FAILED
