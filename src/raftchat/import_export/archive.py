@@ -55,8 +55,7 @@ class Archive:
         self._counted: set[str] = set()
         self._excess_bytes = 0
         if os.path.isdir(path):
-            files = (file for file in self._folder.rglob("*") if _is_file(file))
-            found = [(str(file.relative_to(self._folder)), file.stat().st_size) for file in files]
+            found = [(str(file.relative_to(self._folder)), file.stat().st_size) for file in _files_below(self._folder)]
             self._files = {composed(name): (name, size) for name, size in found}
         elif not os.path.isfile(path):
             raise BadExport(f"{path} is not a regular file: save the export first")
@@ -197,8 +196,21 @@ class Archive:
         yield Part(self.size_of(name) - done_bytes, partial(items, lines))
 
 
+def _files_below(root: Path) -> Iterator[Path]:
+    """Yield all regular files. Raises OSError for a folder that cannot be listed, which `rglob` would skip silently."""
+
+    def fail(error: OSError) -> None:
+        # An export at the top of a disk lies beside folders that only root can list, such as .Trashes.
+        folder = Path(error.filename)
+        if folder == root or not folder.name.startswith((".", "lost+found")):
+            raise error
+
+    for folder, _, names in root.walk(on_error=fail):
+        yield from filter(_is_file, map(folder.joinpath, names))
+
+
 def _is_file(path: Path) -> bool:
-    """Raises PermissionError, where `Path.is_file` would let the import leave out a folder's files."""
+    """Like `Path.is_file`, but raises PermissionError, so that an import does not skip an unreadable file silently."""
     try:
         return stat.S_ISREG(path.stat().st_mode)
     except PermissionError:

@@ -1,4 +1,4 @@
-"""A file in a folder that the user may not enter is not taken for missing, as `Path.exists` would take it."""
+"""Commands report a folder that the user may not read. `Path.exists` and `rglob` would treat its files as missing."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 
 @pytest.fixture
 def closed() -> Iterator[Path]:
-    """A folder whose names all may list, as after `chmod -R 644`. Unlike `tmp_path`, all may enter its parent."""
+    """A folder with mode 644: other users can list its file, but not open it. They could not even reach `tmp_path`."""
     with tempfile.TemporaryDirectory() as directory:
         os.chmod(directory, 0o755)
         (folder := Path(directory, "closed")).mkdir()
@@ -36,14 +36,24 @@ def test_a_command_asks_for_sudo_if_it_cannot_see_the_installed_node(
 ) -> None:
     monkeypatch.setattr(systemd, "CONFIG", closed / "file")
     monkeypatch.chdir(closed.parent)
-    CliRunner().invoke(main, line)  # For its imports, which the other user may be unable to read.
+    CliRunner().invoke(main, line)  # Imports the modules as root, since NOBODY may be unable to read them.
     with as_user(NOBODY):
         assert "run this command with sudo" in CliRunner().invoke(main, line).output
 
 
-def test_an_import_does_not_leave_out_files_that_it_may_not_read(closed: Path) -> None:
+@pytest.mark.parametrize("mode", [0o644, 0o700], ids=["may not enter", "may not list"])
+def test_an_import_does_not_leave_out_files_that_it_may_not_read(closed: Path, mode: int) -> None:
+    closed.chmod(mode)
     with as_user(NOBODY), pytest.raises(PermissionError):
         Archive(str(closed.parent))
+
+
+@pytest.mark.parametrize("name", ["lost+found", ".Trashes"])
+def test_an_import_ignores_unreadable_folders_of_the_file_system(closed: Path, name: str) -> None:
+    closed.rename(closed.with_name(name)).chmod(0o700)
+    (closed.parent / "users.json").write_text("[]")
+    with as_user(NOBODY):
+        assert Archive(str(closed.parent)).names == ["users.json"]
 
 
 def test_adding_an_emoji_says_that_its_picture_may_not_be_read(closed: Path) -> None:
