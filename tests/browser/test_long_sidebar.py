@@ -8,6 +8,7 @@ from tests.browser.notifications import press
 from tests.support.browser.page import open_room, room_link, show_sidebar, visit_as
 from tests.support.nodes.people import device, register
 from tests.support.nodes.posting import post_all
+from tests.support.waiting import wait_for
 
 PHONE = {"viewport": {"width": 390, "height": 844}, "has_touch": True, "is_mobile": True}
 
@@ -86,7 +87,7 @@ def test_sections_work_by_keyboard_and_touch_and_follow_to_a_second_browser(new_
     desk.route("**/me/rooms/ops", lambda route: held.append((route, route.fetch())), times=1)
     press(desk, *"<b>", "Enter")
     expect(desk.locator('#rooms [data-section]:has(bdi:text("<b>")) .name')).to_have_text(["ops"])
-    ((route, answer),) = held
+    ((route, answer),) = wait_for("the answer is held", lambda: desk.title() and held)
     route.fulfill(response=answer)
     expect(section(desk, "<b>")).to_have_text(["ops"])
     expect(room_link(desk, "ops")).to_be_focused()
