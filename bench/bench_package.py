@@ -1,9 +1,8 @@
-"""Compares posts to the .deb in dist/ with posts to this checkout's modules, both on Debian's Python."""
+"""Compares posts to the .deb in dist/ with posts to this checkout's modules, both on the package's Python."""
 
 from __future__ import annotations
 
 import subprocess
-import sys
 import sysconfig
 from pathlib import Path
 from typing import Any
@@ -20,13 +19,10 @@ from tests.support.repository import ROOT
 pytestmark = pytest.mark.timeout(3600)
 
 
-def test_posts_beside_a_build_for_debians_python(benchmark: Any, tmp_path: Path) -> None:
-    python = Path("/usr/bin/python{}.{}".format(*sys.version_info))
-    if python != Path("/usr/bin/python3").resolve():
-        pytest.skip("the checkout's modules do not fit the system's Python")
+def test_posts_beside_a_build_with_gcc(benchmark: Any, tmp_path: Path) -> None:
     subprocess.run(["dpkg-deb", "--extract", debs.built(), tmp_path], check=True)
     packaged = [str(tmp_path / "usr/lib/raft-chat/packaged/bin/python"), "-m", "raftchat"]
-    compiled = ["env", f"PYTHONPATH={ROOT / 'src'}:{sysconfig.get_path('purelib')}", str(python), "-m", "raftchat"]
+    compiled = ["env", f"PYTHONPATH={ROOT / 'src'}:{sysconfig.get_path('purelib')}", *packaged]
     with Cluster(1, command=packaged) as ours, Cluster(1, command=compiled) as theirs:
         loads = [Load(lambda each=each: post(each), lambda each=each: cpu_s(each)) for each in (ours, theirs)]
         for cluster in (ours, theirs):
