@@ -18,17 +18,17 @@ from .licences import Library
 FOLDER = "cpython"
 """The copy's name in a version of the package."""
 WITH_OPENSSL = "openssl"
-"""A folder of the copy, with OpenSSL in `lib`, and in `bin` a second name of the interpreter.
+"""A folder of the copy, with OpenSSL in `lib`, and a hard link to the interpreter in `bin`.
 
-The interpreter looks for libraries in `../lib`. So by that name it loads this OpenSSL, and otherwise the system's.
+The interpreter looks for libraries in `../lib`. Started by that link it loads this OpenSSL, otherwise the system's.
 """
 _PREFIX = f"/usr/lib/raft-chat/current/{FOLDER}"
-"""Is written into the programs. Python finds its files anywhere, but OpenSSL looks for the authorities only here."""
+"""The install prefix in the binaries. Python runs from any folder, but OpenSSL looks for CA certificates only here."""
 _AUTHORITIES = {"certs": "/etc/ssl/certs", "cert.pem": "/etc/pki/tls/certs/ca-bundle.crt"}
-"""The system's: the folder of Debian and openSUSE, and the file of Enterprise Linux."""
+"""Links to the system's CA certificates: the folder of Debian and openSUSE, and the file of Enterprise Linux."""
 _SUBDIRS = {"x86_64": "linux-64", "aarch64": "linux-aarch64"}
 _LIBRARIES = ("bzip2", "libexpat", "libffi", "liblzma", "libmpdec", "libsqlite", "libzlib", "openssl", "zstd")
-"""The packages that the remaining modules need."""
+"""The conda packages whose libraries the trimmed standard library loads."""
 _UNNEEDED = shutil.ignore_patterns(
     *("__pycache__", "site-packages", "config-*", "*.orig", "_sysconfigdata_*_conda*", "ensurepip", "venv"),
     *("test", "_test*", "_ctypes_test*", "_xx*", "xx*", "idlelib", "tkinter", "_tkinter*", "turtle*", "pydoc_data"),
@@ -69,7 +69,7 @@ async def install(prefix: Path, machine: str, *, seen_at: str) -> None:
 
 
 def copy_trimmed(machine: str, target: Path) -> list[Library]:
-    """Create `target` with what a server needs of Python, without bytecode. Return what it holds."""
+    """Create `target` with what a server needs of Python, without bytecode. Return the list for the licences."""
     source, modules = downloaded(machine), target / "lib" / PYTHON
     shutil.copytree(source / "lib" / PYTHON, modules, ignore=_UNNEEDED)
     (target / "bin").mkdir()

@@ -53,7 +53,7 @@ def _settings() -> dict[str, Any]:
 
 
 def _add_python(root: Path, machine: str) -> None:
-    """Add the packages' Python without its OpenSSL: Debian's is in the list that scanners for vulnerabilities read."""
+    """Add the bundled Python, but with Debian's OpenSSL, which vulnerability scanners find in dpkg's list."""
     cpython.copy_trimmed(machine, home := root / _HOME)
     for name in (cpython.WITH_OPENSSL, "ssl", "licences/openssl"):
         shutil.rmtree(home / name)

@@ -55,7 +55,7 @@ def _of_page(packages: Path) -> Iterator[Library]:
 
 
 def listed(home: Path, packages: Path, of_interpreter: Iterable[Library]) -> str:
-    """Return these libraries and those in a folder of Python packages, with their licences and paths from `home`."""
+    """List the interpreter's libraries and those in `packages`, with each licence and its path relative to `home`."""
     text = ""
     for each in sorted(
         [*of_interpreter, *_of_python(packages), *_of_page(packages)], key=lambda each: each.name.lower()

@@ -54,7 +54,7 @@ _INTERPRETERS = {
 }
 """The links among which deploy/package/choose-python chooses."""
 VENV_SETTINGS = "include-system-site-packages = false\n"
-"""Without `home`, Python finds its standard library from where the link to it leads."""
+"""The text of pyvenv.cfg. It has no `home`, so each interpreter uses the standard library beside its own binary."""
 
 
 def maintainer() -> str:

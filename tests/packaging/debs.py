@@ -30,14 +30,14 @@ def built(architecture: str = "") -> Path:
 
 
 def _python_of_debian_12() -> str:
-    """Return this machine's Python 3.11. Skips the test if it lacks that, or its headers."""
+    """Return the path of this machine's Python 3.11. Skips the test if its headers are not installed."""
     if not Path("/usr/include/python3.11/Python.h").exists():
         pytest.skip("earlier releases are built for Debian 12: apt-get install python3.11-dev")
     return "/usr/bin/python3.11"
 
 
 def released() -> Path:
-    """Return the last release's package, built by its own script for Debian 12. It is kept until `make clean`."""
+    """Return the last release's .deb for Debian 12, built by that release's script and cached until `make clean`."""
     home = ROOT / "build/released" / f"{LATEST.commit}-deb"
     home.mkdir(parents=True, exist_ok=True)
     with (home / "lock").open("w") as lock:
@@ -82,7 +82,7 @@ def repacked(directory: Path, version: str, appended: Mapping[str, str] = {}, fe
 
 
 def write_released_dist(dist: Path) -> None:
-    """Fill `dist` with a wheel of 0.4.0 for Debian 12, and with its pins."""
+    """Build the wheel of 0.4.0 for Debian 12's Python into `dist`, and add that release's constraints.txt."""
     (source := dist / "source").mkdir(parents=True)
     run("sh", "-c", f'git archive {FOURTH.commit} | tar -x -C "$0"', source, cwd=ROOT)
     pins = shutil.copy(source / "constraints.txt", dist)

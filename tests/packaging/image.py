@@ -16,7 +16,7 @@ from tests.support.released import LATEST
 from tests.support.repository import ROOT
 
 BASE = "docker.io/library/python:3.14-slim"
-"""The image that the Containerfile begins with. Here a Debian with conda-forge's Python gets that name."""
+"""The Containerfile's base image. The tests use no registry, so they give this tag to a Debian with Python added."""
 PIP_SETTINGS = "/etc/xdg/pip"
 """Where this machine's settings for pip are mounted during the build, so that they do not become part of the image."""
 OF_THIS_MACHINE = ("etc/hosts", "etc/hostname", "etc/resolv.conf", "etc/pip-ca.pem")
@@ -49,7 +49,7 @@ def build(engine: Engine, tag: str, directory: Path) -> None:
 
 
 def build_last_release(engine: Engine, built: str, tag: str, directory: Path) -> None:
-    """Put the last release into the image `built`, which has the same paths, user and entry point as its own had."""
+    """Build a stand-in for the last release's image, as `tag`: the image `built` with that release's code in it."""
     packages = "/opt/raft-chat/lib/python3.14/site-packages"
     shutil.copytree(LATEST.build() / "raftchat", directory / "released/raftchat")
     shutil.copytree(LATEST.build().with_name("web"), directory / "released/raftchat/web", dirs_exist_ok=True)

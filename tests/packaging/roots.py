@@ -64,7 +64,7 @@ def debian(suite: str, directory: Path) -> Path:
 
 
 def add_python(root: Path, folder: str = "usr/local/bin") -> None:
-    """Put a command python3.14 into that folder. It is conda-forge's, since no Debian has that version."""
+    """Install conda-forge's Python 3.14 in `root`, and link it into `folder`. Debian 12 and 13 have no such package."""
     asyncio.run(cpython.install(root / "opt/conda", platform.machine(), seen_at="/opt/conda"))
     (root / folder / "python3.14").symlink_to("/opt/conda/bin/python3.14")
 

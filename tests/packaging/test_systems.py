@@ -59,14 +59,14 @@ def test_two_commands_give_a_chat_with_https(tmp_path: Path, suite: str, is_open
         assert "<!doctype html>" in team.ask("GET", "/").text
         assert not server.type("systemctl start raft-chat-backup\ncommand -v cc gcc pip pip3 || true")
 
-        # Its Python trusts the system's authorities, also one that the administrator adds.
+        # The bundled Python trusts the system's authorities, also one that the administrator adds.
         (server.home / "fetch.py").write_text(FETCH)
         assert "CERTIFICATE_VERIFY_FAILED" in server.type("! /usr/lib/raft-chat/python fetch.py")
         shutil.copy(net.roots, server.root / "usr/local/share/ca-certificates/test.crt")
         server.type("update-ca-certificates\n/usr/lib/raft-chat/python fetch.py")
 
 
-def test_three_servers_of_the_last_release_go_back_are_upgraded_at_once_and_one_moves_to_debian_13(
+def test_cluster_of_the_last_release_survives_a_downgrade_an_upgrade_and_a_move_to_debian_13(
     tmp_path: Path, figure: Callable[[str], None]
 ) -> None:
     with on_the_internet(tmp_path, package=debs.released()) as (net, servers):
@@ -103,6 +103,7 @@ def test_three_servers_of_the_last_release_go_back_are_upgraded_at_once_and_one_
 
 
 def check_chat(root: Path) -> None:
+    """Start a node from the package in `root`, and check that it takes a post, searches and serves the web client."""
     with Cluster(1, command=[*inside(root), "raft-chat"]) as cluster:
         node = cluster.start()[1]
         node.must_post("general", "two invoices")
@@ -111,7 +112,7 @@ def check_chat(root: Path) -> None:
 
 
 def test_package_prefers_the_python_of_the_system(tmp_path: Path) -> None:
-    """No system with Python 3.14 is at hand, so conda-forge's stands in on a Debian."""
+    """Debian has no Python 3.14, so conda-forge's is installed as /usr/bin/python3.14."""
     add_python(root := debian("bookworm", tmp_path / "root"), "usr/bin")
     run("dpkg-deb", "--extract", debs.built(), root)
     (root / "usr/lib/raft-chat/current").symlink_to("packaged")

@@ -45,7 +45,7 @@ def first_message(root: Path, python: str, wheel: Path) -> str:
 
 
 def oldest_system(directory: Path, machine: str) -> tuple[Path, Path]:
-    """Python 3.14 and the C library of Enterprise Linux 8, as conda-forge packages them: prefix and root directory."""
+    """Install Python 3.14 and Enterprise Linux 8's glibc from conda-forge. Return Python's prefix and the sysroot."""
     require("micromamba")
     subdir = {"x86_64": "linux-64", "aarch64": "linux-aarch64"}[machine]
     create = ("micromamba", "create", "-qy", "--prefix", directory, "--platform", subdir, "--channel", "conda-forge")

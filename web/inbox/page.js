@@ -35,7 +35,7 @@ export class InboxPage {
   #error = "";
   /** @type {{ text: string, undo?: () => Promise<unknown> } | null} */
   #note = null;
-  #finishedCount = 0; // Undo is for the last of them, whose answer may not be the last to come.
+  #finishedCount = 0; // Numbers each Done, so that Undo belongs to the latest even if answers arrive out of order.
   #refresh = coalesced(async () => {
     if (this.#isLoaded) await this.#read((listing) => listing.refresh());
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));

@@ -94,7 +94,10 @@ def work(channel: socket.socket, job: dict[str, Any]) -> int:
 
 
 def fork() -> int:
-    """`os.fork` then opens a file to count the threads, and the tracer would take that for a call of the operation."""
+    """Fork as `os.fork` does, but without opening /proc/self/stat.
+
+    `os.fork` reads that file to warn about threads. The tracer would count those system calls as the operation's.
+    """
     python = ctypes.PyDLL(None)
     python.PyOS_BeforeFork()
     child = python.fork()

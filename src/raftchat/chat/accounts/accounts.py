@@ -327,7 +327,7 @@ class Accounts(Part):
     def named(self, name: str) -> Account | None:
         """The account of that name, ignoring case. Confusable names do not match. `name` may be any text."""
         if not name.isascii():
-            # Entries are applied with this, and another version of Unicode may have made the stored skeleton.
+            # The stored skeleton may be from another version of Unicode, but all nodes must find the same account.
             at = bisect_left(self._names, (name,))
             if at < len(self._names) and self._names[at][0] == name:
                 return self._by_id[self._names[at][1]]

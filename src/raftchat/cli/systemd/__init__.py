@@ -36,7 +36,7 @@ _NOBODY = 65534
 
 
 def has_config() -> bool:
-    """Whether a node is installed. A folder for its options that this user may not enter counts as a sign of one."""
+    """Whether the installed node's options file exists. Also true if this user may not enter its folder to find out."""
     try:
         CONFIG.stat()
     except OSError as error:

@@ -18,7 +18,7 @@ from raftchat.server.core.services.services import Services
 _OnCommit = Callable[[Posted], None] | None
 
 
-def outcome_of[R, Record](
+def outcome_of[R](
     propose: Callable[[R, Callable[[Outcome], None]], None], record: R, on_commit: _OnCommit = None
 ) -> asyncio.Future[Outcome]:
     """Call a `propose` method of `RaftLink`. `on_commit` runs at once on success, before the waiting task resumes."""
