@@ -11,8 +11,8 @@ from pytest_benchmark.fixture import BenchmarkFixture
 
 from bench.scenario import add_figure, run_once
 from raftchat import _log
+from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from raftchat.chat.commands import delete_message
-from raftchat.chat.feature_level import KNOWN, raise_level
 from raftchat.chat.messages.message import encode_post
 from tests.support.server.worker import Worker, running
 

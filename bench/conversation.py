@@ -22,9 +22,9 @@ from bench.bench_history import own_memory_bytes
 from bench.bench_rest import POST, cpu_s
 from raftchat import _log
 from raftchat.chat.accounts.account_commands import register
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.conversation.commands import react
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.messages.message import encode_post
 from raftchat.config import MIB, Config
 from raftchat.datadir.ownership import log_directory

@@ -18,9 +18,9 @@ from raftchat import _log
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import LOOPBACK, By, Role, SessionKind
 from raftchat.chat.attention.threads import BeginThread
+from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from raftchat.chat.commands import KIND_EDIT, Command
 from raftchat.chat.conversation.commands import KIND_REACTION
-from raftchat.chat.feature_level import KNOWN, raise_level
 from raftchat.chat.files.attachments import attachment
 from raftchat.chat.files.commands import note_upload
 from raftchat.chat.messages.message import encode_post

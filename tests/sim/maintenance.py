@@ -12,8 +12,8 @@ from collections.abc import Collection, Mapping, Sequence
 from math import inf
 from typing import TYPE_CHECKING, Any
 
+from raftchat.chat.cluster.feature_level import KNOWN
 from raftchat.chat.commands import KIND_EDIT, Command
-from raftchat.chat.feature_level import KNOWN
 from raftchat.chat.snapshot_references import SnapshotReferences, references_of
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot as snapshots

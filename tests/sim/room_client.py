@@ -8,7 +8,6 @@ from __future__ import annotations
 from random import Random
 from typing import TYPE_CHECKING
 
-from raftchat.chat import dismissals, domain, domain_names, health, join_tokens
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, SessionKind, begin_session, bind_to_session
 from raftchat.chat.accounts.profiles import set_profile
 from raftchat.chat.accounts.writing import SetWriting
@@ -21,10 +20,11 @@ from raftchat.chat.bots.bot_endpoints import Called, EventsSent, Sent, Tried
 from raftchat.chat.bots.bot_places import end_of
 from raftchat.chat.bots.bots import create_bot
 from raftchat.chat.bots.request_urls import Http, RequestUrls
+from raftchat.chat.cluster import dismissals, domain, domain_names, health, join_tokens
+from raftchat.chat.cluster.offsite import NoteOffsite
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.mail.settings import LEVEL as MAIL_LEVEL
 from raftchat.chat.messages.saved import save
-from raftchat.chat.offsite import NoteOffsite
 from raftchat.chat.rooms import sections, settings
 from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.rooms.my_rooms import LEVEL, Mark, create_room, set_marks

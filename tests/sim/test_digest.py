@@ -30,27 +30,28 @@ from raftchat.chat.bots.bot_passes import IssuePass
 from raftchat.chat.bots.bot_places import Connect
 from raftchat.chat.bots.bots import KIND_BOT, ChangeBot, Tokens, create_bot
 from raftchat.chat.bots.request_urls import Http, RequestUrls
+from raftchat.chat.cluster.dismissals import Dismiss
+from raftchat.chat.cluster.domain import SetAccount
+from raftchat.chat.cluster.domain_names import SetPresent
+from raftchat.chat.cluster.due_notices import Topic
+from raftchat.chat.cluster.feature_level import raise_level
+from raftchat.chat.cluster.health import GoodBackup, NoteBackup
+from raftchat.chat.cluster.join_tokens import CreateToken
+from raftchat.chat.cluster.offsite import NoteOffsite
+from raftchat.chat.cluster.restart_turns import Claim, TakeTurn
+from raftchat.chat.cluster.takeovers import TakeOver
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message, remove_room, set_retention
 from raftchat.chat.conversation.commands import react
-from raftchat.chat.dismissals import Dismiss
-from raftchat.chat.domain import SetAccount
-from raftchat.chat.domain_names import SetPresent
-from raftchat.chat.due_notices import Topic
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files import bucket
 from raftchat.chat.files.commands import set_picture
 from raftchat.chat.files.tickets import NoteTicket
-from raftchat.chat.health import GoodBackup, NoteBackup
 from raftchat.chat.hooks.commands import create_hook
-from raftchat.chat.join_tokens import CreateToken
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.links.requests import PreviewRequest
 from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.chat.mail.commands import QueueConfirmation
 from raftchat.chat.mail.settings import SetMail
 from raftchat.chat.messages.saved import save
-from raftchat.chat.offsite import NoteOffsite
-from raftchat.chat.restart_turns import Claim, TakeTurn
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.access_commands import RoomRole
@@ -62,7 +63,6 @@ from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.rooms.trash import Trashed, TrashRoom
 from raftchat.chat.schedule.commands import Add, Content
 from raftchat.chat.state import ChatState
-from raftchat.chat.takeovers import TakeOver
 from raftchat.chat.team import commands as team
 from raftchat.chat.team.built_in_calls import SetBuiltInCalls
 from raftchat.chat.team.calls import set_calls

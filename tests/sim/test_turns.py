@@ -6,7 +6,7 @@ from collections import Counter
 
 import pytest
 
-from raftchat.chat.restart_turns import RestartTurns
+from raftchat.chat.cluster.restart_turns import RestartTurns
 from raftchat.server.jobs.restart_turns import rules
 
 from .faults.turns import Turns

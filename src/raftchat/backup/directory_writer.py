@@ -22,11 +22,11 @@ from raftchat.backup.segment_repair import Gap
 from raftchat.backup.spill import advance_spilling, settle, spill
 from raftchat.backup.table_repair import LostKeys
 from raftchat.chat.apply import apply_runs
+from raftchat.chat.cluster.takeovers import SAFEGUARDS_LEVEL
 from raftchat.chat.errors import NewerState
 from raftchat.chat.events import Restored, Restoring
 from raftchat.chat.messages.keys import META_SIZE_BYTES, Keys
 from raftchat.chat.state import ChatState
-from raftchat.chat.takeovers import SAFEGUARDS_LEVEL
 from raftchat.common.units import format_size
 from raftchat.config import Config
 from raftchat.datadir import hard_state, id_gap, identity, segment_files, snapshot, table_files

@@ -170,7 +170,7 @@ class SettingTimeBack(NamedTuple):
 
 
 class TimeSetBack(NamedTuple):
-    """The log's time was set back (`time_corrections.py`). Each part must adjust the times that it compares with log
+    """The log's time was set back (`cluster/time_corrections.py`). Each part must adjust what it compares with log
     time.
 
     What had expired by `from_ms` must stay expired, and the clock's error must not extend any lifetime.

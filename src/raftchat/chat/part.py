@@ -43,7 +43,7 @@ type Handle[P: Part, E] = Callable[[P, ChatState, E], None]
 class CommandKind(NamedTuple):
     apply: Apply[Any]
     since_level: int
-    """The feature level that the cluster needs for this kind (`feature_level.py`). `commit_change` waits for it."""
+    """The level that the cluster needs for this kind (`cluster/feature_level.py`). `commit_change` waits for it."""
     posts_matter: bool
     """Its effect depends on earlier posts, so a restore rechecks it if posts are missing (`backup/recount.py`)."""
     may_change_rights: bool

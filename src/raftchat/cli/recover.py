@@ -16,7 +16,7 @@ import click
 from raftchat.backup.bucket_files import uses_bucket
 from raftchat.backup.directory_writer import segment_size_of
 from raftchat.backup.recency import Recency, recency_of
-from raftchat.chat.takeovers import SAFEGUARDS_LEVEL
+from raftchat.chat.cluster.takeovers import SAFEGUARDS_LEVEL
 from raftchat.cli import output, stopped_node, systemd
 from raftchat.cli.dns import echo_steps
 from raftchat.cli.node_options import DEFAULT_PORT

@@ -23,7 +23,7 @@ from raftchat.backup.backup import LOST_AND_FOUND, OnProgress, require_empty
 from raftchat.backup.copies import Copy
 from raftchat.backup.directory_writer import DirectoryWriter, NewCluster
 from raftchat.backup.restore_effects import paused_notice
-from raftchat.chat import feature_level
+from raftchat.chat.cluster import feature_level
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.console.terminal import as_text

@@ -30,9 +30,9 @@ from raftchat.chat.bots import bots
 from raftchat.chat.bots.command_names import is_command
 from raftchat.chat.bots.options import Options
 from raftchat.chat.bots.request_urls import Http, RequestUrls, checked_urls
+from raftchat.chat.cluster.health import CreateSender
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.commands import LOGO, set_picture
-from raftchat.chat.health import CreateSender
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands, direct, my_rooms, settings
 from raftchat.chat.rooms.access_commands import RoomRole

@@ -5,7 +5,7 @@ from __future__ import annotations
 import logging
 from math import inf
 
-from raftchat.chat.feature_level import FIRST, raise_level
+from raftchat.chat.cluster.feature_level import FIRST, raise_level
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.maintenance.interfaces import Clock, LogOwner, LogView

@@ -9,9 +9,9 @@ from msgspec import Struct, field
 
 from raftchat._log import Mapped
 from raftchat.chat import apply
+from raftchat.chat.cluster.feature_level import FIRST
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry as ChatEntry
-from raftchat.chat.feature_level import FIRST
 from raftchat.chat.retention import retention
 from raftchat.chat.snapshot_references import SnapshotReferences
 from raftchat.datadir.snapshot import Snapshot

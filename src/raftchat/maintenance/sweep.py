@@ -21,12 +21,12 @@ from raftchat.chat.attention.threads import KIND_THREAD
 from raftchat.chat.bots.bot_endpoints import KIND_BOT_REQUESTS
 from raftchat.chat.bots.bot_passes import KIND_BOT_PASS
 from raftchat.chat.bots.bot_places import KIND_BOT_PLACE
+from raftchat.chat.cluster.feature_level import KIND_LEVEL
+from raftchat.chat.cluster.health import KIND_HEALTH
+from raftchat.chat.cluster.join_tokens import KIND_JOIN_TOKEN
 from raftchat.chat.commands import KIND_DELETE, KIND_MEMBERSHIP, KIND_POST, KIND_RETENTION, KIND_TRIM
 from raftchat.chat.conversation.commands import KIND_PIN
-from raftchat.chat.feature_level import KIND_LEVEL
-from raftchat.chat.health import KIND_HEALTH
 from raftchat.chat.hooks.commands import KIND_DELIVERIES
-from raftchat.chat.join_tokens import KIND_JOIN_TOKEN
 from raftchat.chat.messages.orphans import KIND_FORGET
 from raftchat.chat.rooms.direct import KIND_DIRECT
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM, KIND_MARKS

@@ -10,7 +10,7 @@ import time
 from collections.abc import Collection, Iterable, Mapping
 from contextlib import suppress
 
-from raftchat.chat.domain import node_name
+from raftchat.chat.cluster.domain import node_name
 from raftchat.net import dialling
 
 _PATIENCE_S = 2.0

@@ -23,7 +23,7 @@ import orjson
 import uvloop
 
 from raftchat import __version__, _log
-from raftchat.chat.feature_level import FIRST, KNOWN
+from raftchat.chat.cluster.feature_level import FIRST, KNOWN
 from raftchat.common.watched_threads import WatchedThread
 from raftchat.console import logs
 from raftchat.console.exits import CORRUPT, RUNTIME, NodeFailed

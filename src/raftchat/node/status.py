@@ -20,7 +20,7 @@ from math import inf
 from typing import Any
 
 from raftchat import _log
-from raftchat.chat.feature_level import KNOWN
+from raftchat.chat.cluster.feature_level import KNOWN
 from raftchat.datadir.id_gap import SKIPPED_IDS
 from raftchat.datadir.identity import Identity
 from raftchat.maintenance.interfaces import Counters

@@ -56,7 +56,7 @@ from raftchat.server.drivers.admission import Admissions
 from raftchat.server.drivers.fast_path.http_protocol import HttpProtocol
 from raftchat.server.drivers.oidc.refreshing import Refreshing
 from raftchat.server.drivers.routes.health import Probes
-from raftchat.server.drivers.routes.team.links import announce_setup
+from raftchat.server.drivers.routes.team.invite_links import announce_setup
 from raftchat.server.drivers.slack.http_mode.sending import HttpBots
 from raftchat.server.drivers.websocket.frames import HeartbeatFrame
 from raftchat.server.http_server import HttpServer

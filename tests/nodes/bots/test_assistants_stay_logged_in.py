@@ -6,7 +6,7 @@ import shutil
 import httpx2
 import pytest
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.config import FEATURE_LEVEL
 from tests.support.nodes.clocks import needs_faketime, set_clock, with_settable_clock
 from tests.support.nodes.cluster import with_limits

@@ -20,8 +20,8 @@ from raftchat.backup.directory_writer import NewCluster
 from raftchat.backup.restore import restore
 from raftchat.chat.accounts.account_commands import register
 from raftchat.chat.apply import advance
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.conversation.commands import react
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot
 from tests.support.nodes.cluster import Cluster, Node, command, raft_chat, with_limits

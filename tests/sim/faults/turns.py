@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from random import Random
 
+from raftchat.chat.cluster.restart_turns import LEVEL, Claim, TakeTurn
 from raftchat.chat.commands import Command
-from raftchat.chat.restart_turns import LEVEL, Claim, TakeTurn
 from raftchat.server.jobs.health.members import ClusterStatus, Files, Member
 from raftchat.server.jobs.restart_turns import rules
 from tests.support.reference_log.log import pack

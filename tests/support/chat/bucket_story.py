@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from raftchat.chat.apply import advance
+from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from raftchat.chat.commands import KIND_POST, Command, delete_message
-from raftchat.chat.feature_level import KNOWN, raise_level
 from raftchat.chat.files.attachments import attachment
 from raftchat.chat.files.bucket import PERIODS_PER_KEEP, BeginPeriod, Claim, NoteObjects
 from raftchat.chat.files.objects import BucketObject

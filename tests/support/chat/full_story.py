@@ -11,17 +11,7 @@ from random import Random
 
 import orjson
 
-from raftchat.chat import (
-    commands,
-    dismissals,
-    domain,
-    domain_names,
-    health,
-    join_tokens,
-    principals,
-    restart_turns,
-    values,
-)
+from raftchat.chat import commands, principals, values
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts import names, profiles, purges, renewals, reset_links, sign_on
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, By, Role, SessionKind
@@ -34,11 +24,15 @@ from raftchat.chat.audit.downloads import RecordDownload
 from raftchat.chat.audit.limit import ExpireRecords, SetAuditLimit
 from raftchat.chat.bots import answers, bot_endpoints, bot_passes, bot_places, bots, request_urls, subscriptions
 from raftchat.chat.bots.options import Options
+from raftchat.chat.cluster import dismissals, domain, domain_names, health, join_tokens, restart_turns
+from raftchat.chat.cluster.due_notices import Told, Topic
+from raftchat.chat.cluster.feature_level import CLOSING_LEVEL, FIRST, KNOWN, raise_level
+from raftchat.chat.cluster.offsite import NoteOffsite
+from raftchat.chat.cluster.takeovers import TakeOver
+from raftchat.chat.cluster.time_corrections import KIND_SET_TIME_BACK, SetTimeBack
 from raftchat.chat.commands import KIND_MEMBERSHIP, KIND_NOOP, KIND_POST, Command
 from raftchat.chat.conversation import polls
 from raftchat.chat.conversation.commands import React, pin, react
-from raftchat.chat.due_notices import Told, Topic
-from raftchat.chat.feature_level import CLOSING_LEVEL, FIRST, KNOWN, raise_level
 from raftchat.chat.files import commands as files
 from raftchat.chat.files.attachments import THUMBNAIL_LEVEL, attachment
 from raftchat.chat.files.sound import SOUND_LEVEL
@@ -47,7 +41,6 @@ from raftchat.chat.links import requests as preview_requests
 from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.chat.messages import orphans, saved
 from raftchat.chat.messages.message import AUTHOR_MARKS_LEVEL, GUEST_LEVEL, MEMBERS_LEVEL, encode_post
-from raftchat.chat.offsite import NoteOffsite
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms import direct, sections, trash
@@ -59,7 +52,6 @@ from raftchat.chat.schedule.clock import Tick
 from raftchat.chat.schedule.repeat import RICH_LEVEL, Repeat
 from raftchat.chat.schedule.rows import Item
 from raftchat.chat.state import COMMANDS
-from raftchat.chat.takeovers import TakeOver
 from raftchat.chat.team import commands as team
 from raftchat.chat.team import member_rights
 from raftchat.chat.team.calls import SetCalls
@@ -67,7 +59,6 @@ from raftchat.chat.team.default_rooms import SetDefaultRooms
 from raftchat.chat.team.devices import SetKeepOnDevices
 from raftchat.chat.team.emoji import SetEmoji
 from raftchat.chat.team.groups import set_group
-from raftchat.chat.time_corrections import KIND_SET_TIME_BACK, SetTimeBack
 from raftchat.chat.vacuum import VacuumStep
 from raftchat.config import Config
 from tests.support.chat.account_story import DAY_MS

@@ -6,10 +6,10 @@ from array import array
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
+from raftchat.chat.cluster.time_corrections import KIND_SET_TIME_BACK
 from raftchat.chat.commands import KIND_NOOP, KIND_POST, Command
 from raftchat.chat.messages.message import members_in
 from raftchat.chat.principals import in_meta
-from raftchat.chat.time_corrections import KIND_SET_TIME_BACK
 
 
 class Entry(NamedTuple):

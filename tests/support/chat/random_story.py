@@ -16,9 +16,9 @@ from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, Sessi
 from raftchat.chat.apply import advance
 from raftchat.chat.attention import push, quiet, read_before, threads
 from raftchat.chat.bots import bot_passes, bot_places, bots
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, Command, RoomTrim
 from raftchat.chat.conversation.commands import pin, react
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files import commands as files
 from raftchat.chat.files.attachments import attachment
 from raftchat.chat.files.tickets import NoteTicket

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from raftchat.chat.apply import advance
 from raftchat.chat.attention.threads import BeginThread, mark_thread
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, Command
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.messages.saved import save
 from raftchat.chat.rooms.my_rooms import Mark, set_marks

@@ -9,8 +9,8 @@ from hashlib import sha256
 import msgspec
 import pytest
 
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import Command
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.bucket import Claim, NoteMarked, NoteObjects
 from raftchat.chat.files.marker import ABSENT, Marker
 from raftchat.config import FEATURE_LEVEL

@@ -9,7 +9,7 @@ from contextlib import ExitStack, contextmanager
 import pytest
 
 from raftchat.chat.accounts import account_commands
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.team.built_in_calls import SetBuiltInCalls
 from raftchat.config import FEATURE_LEVEL
 from raftchat.server.core.calls.rosters import EXPIRY_S, Rosters

@@ -4,7 +4,7 @@ import contextlib
 import re
 from datetime import UTC, datetime
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.config import FEATURE_LEVEL
 from tests.support.rest import bearer
 from tests.support.server.operator import Operator

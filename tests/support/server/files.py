@@ -12,7 +12,7 @@ from typing import Any
 import httpx2
 import pytest
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.datadir.file_store import FileStore
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES, Holding
 from raftchat.server.core.services.link.raft_link import RaftLink

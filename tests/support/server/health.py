@@ -4,7 +4,7 @@ import asyncio
 import time
 
 from raftchat import __version__
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.server.jobs.health.watch import HealthWatch
 from tests.support.server.clock import time_passes
 from tests.support.server.replay import administrator

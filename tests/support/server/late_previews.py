@@ -6,7 +6,7 @@ from contextlib import contextmanager
 from unittest.mock import patch
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.config import FEATURE_LEVEL
 from raftchat.server.core.links.fetch import Fetched

@@ -5,7 +5,6 @@ from random import Random
 
 import pytest
 
-from raftchat.chat import feature_level
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, SessionKind
 from raftchat.chat.accounts.externals import AddToRoom, RemoveFromRoom
@@ -14,6 +13,8 @@ from raftchat.chat.attention.push import SetPolicy
 from raftchat.chat.attention.threads import BeginThread, accounts_in, mark_thread
 from raftchat.chat.bots import bots
 from raftchat.chat.bots.options import Options
+from raftchat.chat.cluster import feature_level
+from raftchat.chat.cluster.health import CreateSender
 from raftchat.chat.commands import (
     KIND_POST,
     Command,
@@ -26,7 +27,6 @@ from raftchat.chat.commands import (
 )
 from raftchat.chat.conversation.commands import pin, react
 from raftchat.chat.files.attachments import attachment
-from raftchat.chat.health import CreateSender
 from raftchat.chat.hooks.commands import create_hook
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.messages.saved import save

@@ -12,7 +12,7 @@ import httpx2
 import pytest
 
 from raftchat.chat.accounts.account_commands import Role, set_role
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.mail.mailboxes import ImportMailbox
 from raftchat.config import FEATURE_LEVEL, Config
 from raftchat.server.jobs.mail import mails, schedule

@@ -12,8 +12,8 @@ from typing import Any
 
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, SessionKind
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST
-from raftchat.chat.feature_level import raise_level
 from tests.support.server.socketless_worker import Connection, Worker
 
 ROOT = By(LOCAL_ADMIN, "")

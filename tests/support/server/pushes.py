@@ -13,7 +13,7 @@ import pytest
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
 from raftchat.chat.attention.push import SetPolicy
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.server.jobs.outgoing import sender
 from raftchat.server.jobs.push import backlog, devices, logins

@@ -12,8 +12,8 @@ from typing import Any
 
 import httpx2
 
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import Command
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from tests.support.server.client import Client
 from tests.support.server.fake_raft import TIME_MS

@@ -12,7 +12,7 @@ import pytest
 from slack_sdk import WebClient
 from slack_sdk.errors import SlackApiError
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.server.core.services.link.raft_link import RaftLink
 from raftchat.server.drivers.slack import ids
 from tests.support.bots import make_bot

@@ -8,7 +8,7 @@ from typing import Any
 from websockets.sync.client import connect
 
 from raftchat.chat.bots.bot_places import Place
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.server.drivers.slack import ids
 from tests.support.bots import make_bot
 from tests.support.rest import bearer

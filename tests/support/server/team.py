@@ -8,8 +8,8 @@ import httpx2
 from websockets.sync.client import ClientConnection, connect
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import Command
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from tests.support.rest import bearer
 from tests.support.server.people import PASSWORD, login, member

@@ -21,7 +21,7 @@ import orjson
 import uvloop
 
 from raftchat import _log
-from raftchat.chat.feature_level import CLOSING_LEVEL, KIND_LEVEL
+from raftchat.chat.cluster.feature_level import CLOSING_LEVEL, KIND_LEVEL
 from raftchat.chat.rooms.my_rooms import create_room
 from raftchat.chat.state import ChatState
 from raftchat.config import Config

@@ -10,8 +10,8 @@ from pathlib import Path
 from raftchat import _log
 from raftchat.bucket.objects import BucketObjects
 from raftchat.chat.accounts.account_commands import register
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, Command
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.attachments import attachment
 from raftchat.chat.files.bucket import LEVEL, Claim, NoteObjects
 from raftchat.chat.files.marker import Marker

@@ -14,10 +14,10 @@ from raftchat.chat import vacuum
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.apply import advance
 from raftchat.chat.attention.threads import KIND_THREAD, BeginThread, mark_thread
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, KIND_RETENTION, Command, edit_message, remove_room, set_retention
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.events import Budget
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.attachments import attachment
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.messages.message import encode_post, members_in

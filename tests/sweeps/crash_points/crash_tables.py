@@ -11,8 +11,8 @@ from pathlib import Path
 from raftchat import _log
 from raftchat.chat import keyspaces
 from raftchat.chat.apply import advance
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import Command, delete_message, edit_message
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.datadir import segment_files, snapshot
 from raftchat.datadir.table_files import names_of

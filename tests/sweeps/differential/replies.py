@@ -13,9 +13,9 @@ import orjson
 from raftchat.chat.apply import advance
 from raftchat.chat.attention.thread_rows import NO_PLACE, Place, Thread, bound_ahead
 from raftchat.chat.attention.threads import KEEP_UNREAD_LEVEL, PlacesChanged, accounts_in
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.conversation.store import Changed
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.messages.message import members_of
 from raftchat.chat.state import ChatState

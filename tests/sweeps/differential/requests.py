@@ -17,8 +17,8 @@ import orjson
 
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, SessionKind
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, Command, RoomTrim, delete_message, remove_room, trim_json, trim_rooms
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.chat.rooms.settings import ChangeSettings

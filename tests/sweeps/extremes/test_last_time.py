@@ -5,7 +5,7 @@ import json
 import pytest
 
 from raftchat.chat.attention.quiet import SetQuiet
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.common.units import TIME_MAX_MS, rfc3339
 from raftchat.import_export.mattermost_people import read_ms
 from tests.support.server.fixtures import worker

@@ -11,7 +11,7 @@ import httpx2
 import pytest
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.team.commands import invite
 from raftchat.config import FEATURE_LEVEL, Config
 from raftchat.ipc.membership_requests import Action, Change

@@ -18,8 +18,8 @@ import pytest
 from websockets.exceptions import ConnectionClosed
 
 from raftchat.chat.accounts import account_commands
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, Command, delete_message
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.commands import note_upload
 from raftchat.chat.hooks.commands import remove_hook
 from raftchat.chat.rooms.access_commands import RoomRole, set_member

@@ -9,7 +9,7 @@ import pytest
 
 from raftchat._log import CorruptLog
 from raftchat.chat.attention.quiet import SetQuiet
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.schedule.commands import Add, Content
 from raftchat.config import FEATURE_LEVEL

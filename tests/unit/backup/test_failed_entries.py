@@ -10,8 +10,8 @@ import pytest
 
 from raftchat.backup import failed_entries
 from raftchat.chat import state as chat_state
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_DELETE, KIND_POST, Command, delete_message
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.rooms.rooms import RichPost, RoomAppeared
 from tests.support.command_line import invoke

@@ -15,8 +15,8 @@ import pytest
 from raftchat import _log
 from raftchat.backup.late_files import original_changed_ms
 from raftchat.backup.verify import verify
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.attachments import attachment
 from raftchat.chat.files.commands import LOGO, set_picture
 from raftchat.chat.messages.message import encode_post

@@ -11,8 +11,8 @@ from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, Sessi
 from raftchat.chat.accounts.reset_links import create_link
 from raftchat.chat.attention.push import SetKey
 from raftchat.chat.bots.bots import Tokens, create_bot
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import set_retention
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.hooks.commands import create_hook
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState

@@ -13,7 +13,7 @@ import pytest
 
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import Role
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.cli import installed, peer_access, systemd
 from raftchat.config import FEATURE_LEVEL
 from raftchat.datadir import hard_state, identity, saved_options

@@ -8,7 +8,7 @@ import pytest
 
 from raftchat._log import pack
 from raftchat.backup.emptiness import is_empty
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.config import FEATURE_LEVEL, Config
 from raftchat.datadir import identity
 from raftchat.datadir.id_gap import SKIPPED_IDS, gap_after

@@ -14,8 +14,8 @@ from raftchat.backup import lost_rows
 from raftchat.backup.backup import backup
 from raftchat.backup.table_repair import LostKeys
 from raftchat.backup.verify import verify
-from raftchat.chat import feature_level
 from raftchat.chat.accounts.account_commands import SessionKind, begin_session, register
+from raftchat.chat.cluster import feature_level
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.conversation.commands import pin, react
 from raftchat.chat.keyspaces import Space

@@ -11,8 +11,8 @@ from raftchat.chat.apply import advance
 from raftchat.chat.audit import rows
 from raftchat.chat.audit.audit import LISTED_MAX
 from raftchat.chat.audit.record import list_value
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.events import Restored
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.state import ChatState

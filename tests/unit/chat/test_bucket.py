@@ -5,6 +5,7 @@ from types import SimpleNamespace
 import pytest
 
 from raftchat.chat.accounts.account_commands import register
+from raftchat.chat.cluster.time_corrections import SetTimeBack
 from raftchat.chat.commands import RoomTrim, edit_message, remove_room, set_retention, trim_json, trim_rooms
 from raftchat.chat.files.bucket import PERIODS_PER_KEEP, BeginPeriod, MoveOut, NoteLost, NoteMarked, NoteObjects
 from raftchat.chat.files.commands import LOGO, note_upload, remove_picture, set_picture
@@ -14,7 +15,6 @@ from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import trash
 from raftchat.chat.schedule import commands as schedule
 from raftchat.chat.state import ChatState
-from raftchat.chat.time_corrections import SetTimeBack
 from raftchat.config import Config
 from raftchat.table.keyspace import Keyspace
 from tests.support.chat.bucket_story import KEEP_MS, PERIOD_MS, ROOM, SIZE_BYTES, BucketStory, file_of

@@ -10,13 +10,13 @@ import pytest
 
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.apply import advance
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import Command, RoomTrim, delete_message, remove_room, trim_json, trim_rooms
 from raftchat.chat.conversation import store
 from raftchat.chat.conversation._rows import Rows
 from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION, is_emoji, parse_toggle, pin, react
 from raftchat.chat.conversation.store import Changed
 from raftchat.chat.events import MessagesRemoved
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.state import ChatState
 from raftchat.table.keyspace import Keyspace

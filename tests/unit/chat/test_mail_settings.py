@@ -1,7 +1,7 @@
 """The mail server's settings in the replicated state."""
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.mail.settings import LEVEL, RemoveMail, SetMail
 from raftchat.chat.state import ChatState
 from tests.support.chat.conversation import Chat

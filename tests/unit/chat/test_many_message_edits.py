@@ -6,8 +6,8 @@ from random import Random
 
 import pytest
 
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import RoomTrim, delete_message, remove_room, trim_json, trim_rooms
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.messages.change_rows import Change
 from raftchat.chat.state import ChatState
 from tests.support.storage.table import flush

@@ -10,6 +10,7 @@ import pytest
 
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.account_commands import LOOPBACK, By, Role
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import (
     KIND_DELETE,
     KIND_EDIT,
@@ -22,7 +23,6 @@ from raftchat.chat.commands import (
     trim_rooms,
 )
 from raftchat.chat.errors import BadCommand, NewerState, Refused
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.messages import edit_quotas
 from raftchat.chat.messages.edit_quotas import EDITS_MAX, Quota, Right
 from raftchat.chat.rooms import access_commands as access

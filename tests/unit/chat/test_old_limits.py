@@ -6,10 +6,10 @@ from collections.abc import Callable
 
 import pytest
 
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import Command
 from raftchat.chat.conversation import store
 from raftchat.chat.conversation.commands import pin, react
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files import state as files
 from raftchat.chat.files.commands import set_picture
 from raftchat.chat.rooms import access, direct, topics

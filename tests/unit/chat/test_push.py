@@ -6,7 +6,7 @@ import pytest
 
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.attention.push import AddDevice, NoteProgress, RemoveDevice, SetKey, SetPolicy
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from tests.support.chat.account_story import HERE, Story
 
 

@@ -14,7 +14,7 @@ import click
 import pytest
 from click.testing import CliRunner
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.team.commands import CLOSED_LEVEL
 from raftchat.cli import main
 from raftchat.cli.secrets import check_out, write_token

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from tests.support.rest import bearer
 from tests.support.server.operator import Operator
 from tests.support.server.people import FAST, member

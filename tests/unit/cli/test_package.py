@@ -12,7 +12,7 @@ import click
 import pytest
 
 from raftchat import __version__, _log
-from raftchat.chat.feature_level import KIND_LEVEL
+from raftchat.chat.cluster.feature_level import KIND_LEVEL
 from raftchat.cli import node_process, restart_turns, systemd
 from raftchat.cli.package import __main__ as steps
 from raftchat.cli.package import data, units, upgrade, versions

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from raftchat.chat.attention.threads import KEEP_UNREAD_LEVEL
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.client import AllRead, Arrival, PushAnswer, Settings, SyncClient, SyncStream, ThreadChanged
 from tests.support.server.pushes import Away, away
 from tests.support.stand_ins.push_service import Phone

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.chat.feature_level import KNOWN, raise_level
+from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from raftchat.client import Refused, SyncClient
 from tests.support.clients.linking import copy_npm_package
 from tests.support.nodejs import NODEJS

@@ -2,7 +2,7 @@
 
 from datetime import UTC, datetime, timedelta
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.client import Repeat, SyncClient
 from raftchat.config import FEATURE_LEVEL
 from tests.support.server.pushes import away

@@ -18,7 +18,7 @@ from pathlib import Path
 import httpx2
 import pytest
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.client import Arrival, Client, Deleted, Edited, Refused, SyncClient, Unknown, Unreachable
 from tests.support.nodes.cluster import free_port
 from tests.support.repository import ROOT

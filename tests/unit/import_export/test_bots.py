@@ -4,7 +4,7 @@ import json
 from contextlib import closing
 
 from raftchat.chat.bots.bots import create_bot
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from tests.support.server.lived_in import ADMIN, Team
 from tests.support.storage.exports import exported, imported, lines
 

@@ -20,8 +20,8 @@ from raftchat.chat.attention.quiet import SetQuiet
 from raftchat.chat.attention.threads import BeginThread, accounts_in, mark_thread
 from raftchat.chat.audit.limit import SetAuditLimit
 from raftchat.chat.bots import bots
+from raftchat.chat.cluster.health import CreateSender
 from raftchat.chat.commands import delete_message
-from raftchat.chat.health import CreateSender
 from raftchat.chat.rooms.direct import new_key, open_direct
 from raftchat.chat.rooms.my_rooms import create_room
 from raftchat.chat.rooms.record_rows import NOTIFY, ONLY_MENTIONS

@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 from raftchat import _log
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import delete_message
-from raftchat.chat.feature_level import raise_level
 from raftchat.console.exits import CORRUPT, NodeFailed
 from raftchat.datadir import file_rescue, incarnation, snapshot
 from raftchat.datadir.hard_state import OsFile

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from types import SimpleNamespace
 
-from raftchat.chat.feature_level import FIRST, KNOWN, raise_level
+from raftchat.chat.cluster.feature_level import FIRST, KNOWN, raise_level
 from raftchat.maintenance.feature_level import FeatureLevel
 from tests.support.storage.store import open_store, small_config
 

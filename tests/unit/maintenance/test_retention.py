@@ -9,11 +9,11 @@ import pytest
 
 from raftchat import _log
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
+from raftchat.chat.cluster.dismissals import Dismiss
+from raftchat.chat.cluster.feature_level import raise_level
+from raftchat.chat.cluster.takeovers import TakeOver
 from raftchat.chat.commands import set_retention
-from raftchat.chat.dismissals import Dismiss
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.retention.policy import Policy
-from raftchat.chat.takeovers import TakeOver
 from raftchat.config import FEATURE_LEVEL
 from tests.support.storage.store import DAY_MS, Store, open_store, post, small_config
 

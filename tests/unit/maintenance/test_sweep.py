@@ -11,9 +11,9 @@ import pytest
 from raftchat import _log
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, register
 from raftchat.chat.audit.limit import ExpireRecords, SetAuditLimit
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, Command, remove_room
 from raftchat.chat.conversation.commands import react
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.commands import note_upload
 from raftchat.chat.mail.commands import NoteOutcomes, Outcome, QueueInvite, Result
 from raftchat.chat.mail.settings import SetMail

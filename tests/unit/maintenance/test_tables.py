@@ -13,8 +13,8 @@ import pytest
 from raftchat import _log
 from raftchat.chat import vacuum
 from raftchat.chat.accounts.account_commands import register
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import remove_room
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot, table_files

@@ -6,10 +6,10 @@ import pytest
 
 from raftchat import _log
 from raftchat.backup import verify
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
+from raftchat.chat.cluster.time_corrections import SetTimeBack
 from raftchat.chat.messages.keys import Keys, meta_of
 from raftchat.chat.retention.policy import Policy
-from raftchat.chat.time_corrections import SetTimeBack
 from raftchat.config import FEATURE_LEVEL, Config
 from tests.support.storage.store import DAY_MS, Clock, again, open_store, post, set_policy
 

@@ -14,8 +14,8 @@ import pytest
 
 from raftchat import _log
 from raftchat.backup.verify import verify
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import delete_message
-from raftchat.chat.feature_level import raise_level
 from raftchat.config import Config
 from raftchat.datadir import hard_state, incarnation, segment_files, segment_gaps, snapshot
 from raftchat.datadir.incoming import Incoming

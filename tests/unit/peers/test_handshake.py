@@ -6,7 +6,7 @@ import random
 
 import pytest
 
-from raftchat.chat.feature_level import FIRST, KNOWN
+from raftchat.chat.cluster.feature_level import FIRST, KNOWN
 from raftchat.peers.address_book import Announcement
 from raftchat.peers.handshake import Accepted, Answered, Dialled, HandshakeFailed, Refused, Welcome
 

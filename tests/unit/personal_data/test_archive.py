@@ -14,10 +14,10 @@ import pytest
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.account_commands import By, Role
 from raftchat.chat.accounts.names import guards
+from raftchat.chat.cluster.health import CreateSender
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.conversation.polls import OPTION_EMOJI, new_poll
-from raftchat.chat.health import CreateSender
 from raftchat.chat.mail.mailboxes import ImportMailbox
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.messages.saved import save

@@ -2,8 +2,8 @@
 
 import pytest
 
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import RoomTrim, trim_json, trim_rooms
-from raftchat.chat.feature_level import raise_level
 from tests.support.server.people import FAST
 from tests.support.server.team import Office
 from tests.support.server.worker import running

@@ -12,7 +12,7 @@ import httpx2
 import pytest
 from websockets.sync.client import ClientConnection
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.ipc.frames import encode_signal
 from raftchat.server.core.feeds.presence import PresenceFeed

@@ -21,8 +21,8 @@ from raftchat.chat.attention.read_before import ReadAll
 from raftchat.chat.attention.threads import mark_thread
 from raftchat.chat.bots.bots import Tokens, create_bot
 from raftchat.chat.bots.options import Options
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import Command, remove_room
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.commands import set_picture
 from raftchat.chat.messages.saved import save
 from raftchat.chat.rooms.settings import ChangeSettings

@@ -24,9 +24,9 @@ from raftchat.chat.accounts.grant_kinds import GrantKind
 from raftchat.chat.audit.audit import LISTED_MAX
 from raftchat.chat.audit.record import AuditRecord
 from raftchat.chat.bots.request_urls import HttpSet
+from raftchat.chat.cluster.feature_level import LevelRaised
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART, AccountDeleted
-from raftchat.chat.feature_level import LevelRaised
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, on
 

@@ -12,9 +12,9 @@ from msgspec import convert
 
 from raftchat.chat.accounts.account_commands import Revoke, SessionKind, requester
 from raftchat.chat.accounts.grant_kinds import GrantKind
+from raftchat.chat.cluster.feature_level import LevelRaised
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART, AccountDeleted, TimeSetBack
-from raftchat.chat.feature_level import LevelRaised
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
 from raftchat.chat.part import Part, command, on

@@ -18,6 +18,7 @@ from raftchat.chat.accounts.account_commands import LOOPBACK
 from raftchat.chat.accounts.grant_kinds import GrantKind
 from raftchat.chat.addresses import target_of
 from raftchat.chat.audit.record import AuditRecord
+from raftchat.chat.cluster.feature_level import LevelRaised
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -30,7 +31,6 @@ from raftchat.chat.events import (
     TakenOver,
     TurnedOn,
 )
-from raftchat.chat.feature_level import LevelRaised
 from raftchat.chat.hooks.commands import (
     AUDIT_LEVEL,
     KIND_DELIVERIES,

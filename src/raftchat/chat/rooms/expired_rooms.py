@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
+from raftchat.chat.cluster.feature_level import LevelRaised
 from raftchat.chat.events import (
     AccountDeleted,
     Exported,
@@ -20,7 +21,6 @@ from raftchat.chat.events import (
     Restored,
     RoomRemoved,
 )
-from raftchat.chat.feature_level import LevelRaised
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, on
 from raftchat.chat.rooms.rooms import RoomAppeared, RoomExpired

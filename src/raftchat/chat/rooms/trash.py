@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import msgspec
 
 from raftchat.chat.audit.record import AuditRecord, Values
+from raftchat.chat.cluster.feature_level import LevelRaised
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -31,7 +32,6 @@ from raftchat.chat.events import (
     RoomRemoved,
     TimeSetBack,
 )
-from raftchat.chat.feature_level import LevelRaised
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.access import Member

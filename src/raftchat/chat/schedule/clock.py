@@ -1,7 +1,7 @@
 """The entry that only carries the log's time (kind 62). The leader's timer commits it when something is due.
 
-A wrong clock can leave the log's time far ahead. Until that is set back (`chat/time_corrections.py`), which needs
-feature level 6 and a majority's clocks, the entry carries the true time, which decides instead what is due.
+A wrong clock can leave the log's time far ahead. Until that is set back (`chat/cluster/time_corrections.py`), which
+needs feature level 6 and a majority's clocks, the entry carries the true time, which decides instead what is due.
 """
 
 from __future__ import annotations

@@ -18,6 +18,8 @@ import orjson
 from msgspec.structs import replace
 
 from raftchat.chat.accounts.accounts import AccountReset
+from raftchat.chat.cluster.feature_level import LevelRaised
+from raftchat.chat.cluster.takeovers import SAFEGUARDS_LEVEL
 from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
@@ -31,7 +33,6 @@ from raftchat.chat.events import (
     RoomRemoved,
     TimeSetBack,
 )
-from raftchat.chat.feature_level import LevelRaised
 from raftchat.chat.files.attachments import EXPORTED_PATHS
 from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
@@ -56,7 +57,6 @@ from raftchat.chat.schedule.commands import (
     Stop,
 )
 from raftchat.chat.schedule.rows import Item, Rows
-from raftchat.chat.takeovers import SAFEGUARDS_LEVEL
 from raftchat.chat.values import Digest, Natural, Positive
 from raftchat.common.units import rfc3339
 from raftchat.table.table import Table

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import msgspec
 
 from raftchat.chat.audit.record import AuditRecord
+from raftchat.chat.cluster.feature_level import LevelRaised
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -17,7 +18,6 @@ from raftchat.chat.events import (
     RoomRemoved,
     TeamExported,
 )
-from raftchat.chat.feature_level import LevelRaised
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Requested

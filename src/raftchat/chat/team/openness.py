@@ -20,7 +20,8 @@ from raftchat.chat.accounts.account_commands import (
 )
 from raftchat.chat.accounts.accounts import AccountDisabled, AdminGained
 from raftchat.chat.audit.record import AuditRecord
-from raftchat.chat.due_notices import Topic
+from raftchat.chat.cluster.due_notices import Topic
+from raftchat.chat.cluster.feature_level import CLOSING_LEVEL, LevelRaised
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountCreated,
@@ -32,7 +33,6 @@ from raftchat.chat.events import (
     RoomRemoved,
     TeamExported,
 )
-from raftchat.chat.feature_level import CLOSING_LEVEL, LevelRaised
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, on
 from raftchat.chat.values import Positive

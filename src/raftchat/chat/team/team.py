@@ -25,6 +25,7 @@ from raftchat.chat.accounts.accounts import (
 )
 from raftchat.chat.accounts.profiles import EmailProved
 from raftchat.chat.audit.record import AuditRecord, Values, list_value, time_value
+from raftchat.chat.cluster.feature_level import LevelRaised
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -39,7 +40,6 @@ from raftchat.chat.events import (
     TeamExported,
     TimeSetBack,
 )
-from raftchat.chat.feature_level import LevelRaised
 from raftchat.chat.journal import Journal
 from raftchat.chat.messages.orphans import Forgetting
 from raftchat.chat.part import Part, command, on

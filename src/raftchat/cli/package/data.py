@@ -15,7 +15,7 @@ import click
 
 from raftchat._log import LogError
 from raftchat.backup.copies import Copy
-from raftchat.chat.feature_level import FIRST, KIND_LEVEL, KNOWN
+from raftchat.chat.cluster.feature_level import FIRST, KIND_LEVEL, KNOWN
 from raftchat.cli import output, systemd
 from raftchat.datadir import identity, snapshot
 from raftchat.datadir.errors import StorageError

@@ -16,16 +16,16 @@ from math import inf
 
 from raftchat import _log
 from raftchat.chat.attention.push import KIND_PUSH
+from raftchat.chat.cluster.domain import KIND_DNS_CHALLENGE, KIND_DOMAIN, KIND_RENEWAL
+from raftchat.chat.cluster.domain_names import KIND_NAMES
+from raftchat.chat.cluster.feature_level import KIND_LEVEL
+from raftchat.chat.cluster.health import KIND_HEALTH
+from raftchat.chat.cluster.offsite import KIND_OFFSITE
+from raftchat.chat.cluster.restart_turns import KIND_TURN
+from raftchat.chat.cluster.time_corrections import KIND_SET_TIME_BACK
 from raftchat.chat.commands import KIND_NOOP, KIND_RETENTION
-from raftchat.chat.domain import KIND_DNS_CHALLENGE, KIND_DOMAIN, KIND_RENEWAL
-from raftchat.chat.domain_names import KIND_NAMES
-from raftchat.chat.feature_level import KIND_LEVEL
 from raftchat.chat.files.bucket import KIND_BUCKET
-from raftchat.chat.health import KIND_HEALTH
-from raftchat.chat.offsite import KIND_OFFSITE
-from raftchat.chat.restart_turns import KIND_TURN
 from raftchat.chat.schedule.clock import KIND_TICK
-from raftchat.chat.time_corrections import KIND_SET_TIME_BACK
 from raftchat.console.logs import LogThrottle
 from raftchat.datadir.identity import Identity, joined_by
 from raftchat.datadir.ownership import Ask

@@ -6,8 +6,8 @@ The survivor keeps its whole log, because the others may have committed entries 
 from __future__ import annotations
 
 from raftchat import _log
-from raftchat.chat.feature_level import raise_level
-from raftchat.chat.takeovers import SAFEGUARDS_LEVEL, TakeOver
+from raftchat.chat.cluster.feature_level import raise_level
+from raftchat.chat.cluster.takeovers import SAFEGUARDS_LEVEL, TakeOver
 from raftchat.datadir.hard_state import HardStateFile
 from raftchat.datadir.id_gap import gap_after
 from raftchat.datadir.identity import Identity, Takeover

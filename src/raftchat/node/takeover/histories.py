@@ -21,8 +21,8 @@ from typing import Any, NoReturn
 import msgspec
 
 from raftchat import _log
+from raftchat.chat.cluster.takeovers import LEVEL as TAKEOVER_LEVEL
 from raftchat.chat.state import ChatState
-from raftchat.chat.takeovers import LEVEL as TAKEOVER_LEVEL
 from raftchat.config import Config
 from raftchat.console.exits import NodeFailed
 from raftchat.datadir import histories, notes, removed

@@ -17,7 +17,7 @@ from urllib.parse import urlsplit
 
 import orjson
 
-from raftchat.chat.domain import node_name
+from raftchat.chat.cluster.domain import node_name
 from raftchat.datadir.histories import Addresses
 from raftchat.datadir.identity import Identity
 from raftchat.net import dialling, probe_answer

@@ -1,4 +1,4 @@
-"""Makes the server that presents a valid join token a member. Each step can be repeated (`chat/join_tokens.py`)."""
+"""Makes a server with a valid join token a member. Each step can be repeated (`chat/cluster/join_tokens.py`)."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from urllib.parse import urlsplit
 
 import msgspec
 
-from raftchat.chat.join_tokens import Admit, ClaimToken, Token
+from raftchat.chat.cluster.join_tokens import Admit, ClaimToken, Token
 from raftchat.common.units import parse_peer_url
 from raftchat.ipc.join_requests import JoinAnswer, JoinRequest
 from raftchat.ipc.membership_requests import IN_PROGRESS, Action, Change

@@ -27,7 +27,7 @@ from raftchat.chat.team.built_in_calls import (
 from raftchat.ipc.outcome import Failure
 from raftchat.server.core.access.commits import commit_change, outcome_of
 from raftchat.server.core.actions.posting import check_as
-from raftchat.server.core.actions.writing import propose
+from raftchat.server.core.actions.writers import propose
 from raftchat.server.core.calls.participants import refusal_of
 from raftchat.server.core.calls.rosters import RETURN_S, Call, Rosters
 from raftchat.server.core.http.problems import Problem, failed_post

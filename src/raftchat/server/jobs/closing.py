@@ -7,7 +7,7 @@ import logging
 from contextlib import suppress
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
-from raftchat.chat.feature_level import CLOSING_LEVEL
+from raftchat.chat.cluster.feature_level import CLOSING_LEVEL
 from raftchat.chat.team.commands import set_closed
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.http.problems import Problem

@@ -22,7 +22,7 @@ from raftchat.chat.links.requests import EndPreviewRequest, PreviewRequest
 from raftchat.ipc.outcome import Failure
 from raftchat.server.core.access.commits import commit_change, outcome_of
 from raftchat.server.core.actions.link_previews import within_file_limits
-from raftchat.server.core.actions.writing import propose
+from raftchat.server.core.actions.writers import propose
 from raftchat.server.core.files.receiving import IncomingFile
 from raftchat.server.core.files.storing import store_on_majority
 from raftchat.server.core.files.worker_files import WorkerFiles

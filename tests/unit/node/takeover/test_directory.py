@@ -22,9 +22,9 @@ import pytest
 import xxhash
 
 from raftchat import _log
-from raftchat.chat.feature_level import KIND_LEVEL
+from raftchat.chat.cluster.feature_level import KIND_LEVEL
+from raftchat.chat.cluster.takeovers import KIND_TAKEOVER
 from raftchat.chat.messages.keys import meta_of
-from raftchat.chat.takeovers import KIND_TAKEOVER
 from raftchat.cli import systemd
 from raftchat.cli.copied_directory import require_original
 from raftchat.config import Config

@@ -8,12 +8,12 @@ import pytest
 
 from raftchat._log import Entry
 from raftchat.chat.apply import apply_command
-from raftchat.chat.feature_level import raise_level
-from raftchat.chat.health import Announce, Delivered, OpenProblem
+from raftchat.chat.cluster.feature_level import raise_level
+from raftchat.chat.cluster.health import Announce, Delivered, OpenProblem
+from raftchat.chat.cluster.join_tokens import CreateToken
+from raftchat.chat.cluster.takeovers import TakeOver
 from raftchat.chat.hooks.commands import switch_outgoing
-from raftchat.chat.join_tokens import CreateToken
 from raftchat.chat.state import ChatState
-from raftchat.chat.takeovers import TakeOver
 from raftchat.datadir import identity
 from raftchat.datadir.cluster_view import ClusterView, Standing
 from raftchat.node.takeover.verdict import Answer, NoView, Place, Verdict

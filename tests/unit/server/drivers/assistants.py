@@ -11,7 +11,7 @@ from typing import Any
 import httpx2
 import jsonschema_rs
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.config import Config
 from raftchat.server.drivers.mcp.methods import TOOLS
 from tests.support.rest import bearer

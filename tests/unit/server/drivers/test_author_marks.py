@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.messages.message import encode_post, repeatable
 from raftchat.client.types import Message
 from raftchat.config import FEATURE_LEVEL

@@ -5,7 +5,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from raftchat.chat.feature_level import KNOWN, raise_level
+from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from tests.support.bots import make_bot
 from tests.support.rest import bearer
 from tests.support.server.people import FAST, member

@@ -11,7 +11,7 @@ from collections.abc import Iterable
 
 from starlette.types import ASGIApp, Receive, Scope, Send
 
-from raftchat.chat.domain_names import LEVEL, NoteUses, Use, former_domain_of
+from raftchat.chat.cluster.domain_names import LEVEL, NoteUses, Use, former_domain_of
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.access.identity import SESSION, credential_in, live_session, session_of
 from raftchat.server.core.access.origins import header_of

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from raftchat.chat.rooms.settings import may_announce
 from raftchat.server.core.access.administration import Manager
-from raftchat.server.core.actions.writing import Writer, logged_in
+from raftchat.server.core.actions.writers import Writer, logged_in
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services
 

@@ -21,7 +21,7 @@ from raftchat.server.core.actions import posting
 from raftchat.server.core.actions.read_access import Message, reach_message, reach_room
 from raftchat.server.core.actions.rooms import open_direct
 from raftchat.server.core.actions.slash_commands import EPHEMERAL, holder_of, issue_pass, offline
-from raftchat.server.core.actions.writing import Writer, logged_in
+from raftchat.server.core.actions.writers import Writer, logged_in
 from raftchat.server.core.bot_endpoints.status import is_called
 from raftchat.server.core.feeds.interactions import holder_of_clicks
 from raftchat.server.core.http.problems import Kind, Problem, declare

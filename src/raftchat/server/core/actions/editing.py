@@ -34,7 +34,7 @@ from raftchat.server.core.actions.read_access import (
     reach_message,
     stored_message,
 )
-from raftchat.server.core.actions.writing import Writer, failed, key_owner, logged_in, principal_of, propose
+from raftchat.server.core.actions.writers import Writer, failed, key_owner, logged_in, principal_of, propose
 from raftchat.server.core.http.problems import Kind, Problem, declare, refused_body, refused_command
 from raftchat.server.core.services.services import Services
 

@@ -50,7 +50,7 @@ from raftchat.server.core.actions.message_fields import (
     prepare_members,
     refuse_dropped_restriction,
 )
-from raftchat.server.core.actions.writing import Writer, failed, key_owner, principal_of, propose
+from raftchat.server.core.actions.writers import Writer, failed, key_owner, principal_of, propose
 from raftchat.server.core.files.receiving import IncomingFile
 from raftchat.server.core.files.storing import require_file_limits, store_on_majority
 from raftchat.server.core.http.problems import Problem, refused_body

@@ -12,7 +12,7 @@ from raftchat.server.core.access.commits import outcome_of
 from raftchat.server.core.access.rights import require_room
 from raftchat.server.core.actions.announcements import admit_curating
 from raftchat.server.core.actions.read_access import Message, find_message, stored_message
-from raftchat.server.core.actions.writing import Writer, logged_in, principal_of
+from raftchat.server.core.actions.writers import Writer, logged_in, principal_of
 from raftchat.server.core.http.problems import Problem, failed_change, refused_command
 from raftchat.server.core.services.services import Services
 from raftchat.slack_text.emoji_names import emoji_of, usual_form

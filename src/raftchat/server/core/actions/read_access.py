@@ -12,7 +12,7 @@ from raftchat.chat.rooms.room import Room
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.rights import require_room
-from raftchat.server.core.actions.writing import Writer
+from raftchat.server.core.actions.writers import Writer
 from raftchat.server.core.http.problems import Problem, unreadable
 from raftchat.server.core.services.room_addresses import how_to_create
 from raftchat.server.core.services.services import Services

@@ -16,7 +16,7 @@ from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.rights import auth_open, require_all_rooms, require_room, require_unarchived
 from raftchat.server.core.actions.announcements import admit_curating
 from raftchat.server.core.actions.read_access import reach_room
-from raftchat.server.core.actions.writing import Writer, logged_in
+from raftchat.server.core.actions.writers import Writer, logged_in
 from raftchat.server.core.http.problems import Problem, refused_body
 from raftchat.server.core.services.room_addresses import refuse_address
 from raftchat.server.core.services.services import Services

@@ -22,7 +22,7 @@ from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.rights import auth_open, require_all_rooms, require_room
 from raftchat.server.core.actions import posting
 from raftchat.server.core.actions.link_previews import within_file_limits
-from raftchat.server.core.actions.writing import Writer, commit_keyed, logged_in
+from raftchat.server.core.actions.writers import Writer, commit_keyed, logged_in
 from raftchat.server.core.files.storing import require_file_limits
 from raftchat.server.core.http.problems import Kind, Problem, declare, refused_body
 from raftchat.server.core.services.services import Services

@@ -12,7 +12,7 @@ from raftchat.server.core.access.identity import TOKEN_SIZE_BYTES, digest_of
 from raftchat.server.core.access.rights import login_required, require_unarchived
 from raftchat.server.core.actions.message_fields import Draft, require_text
 from raftchat.server.core.actions.read_access import reach_room, thread_of
-from raftchat.server.core.actions.writing import Writer
+from raftchat.server.core.actions.writers import Writer
 from raftchat.server.core.bot_endpoints.status import is_called
 from raftchat.server.core.feeds.ephemeral import EphemeralFeed, EphemeralMessage
 from raftchat.server.core.feeds.slash_commands import LEVEL, CommandsFeed, UsedCommand

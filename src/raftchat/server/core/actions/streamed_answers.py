@@ -23,7 +23,7 @@ from raftchat.server.core.actions.read_access import (
     stored_message,
     thread_of,
 )
-from raftchat.server.core.actions.writing import Writer, logged_in_bot, principal_of
+from raftchat.server.core.actions.writers import Writer, logged_in_bot, principal_of
 from raftchat.server.core.feeds.answers import AnswersFeed, Hint
 from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.services.answer_tails import AnswerTails, Tail, TailLost

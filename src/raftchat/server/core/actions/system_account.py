@@ -7,13 +7,13 @@ from itertools import chain, count
 
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.accounts.names import guards
+from raftchat.chat.cluster.health import CreateSender
 from raftchat.chat.commands import KIND_POST, Command
-from raftchat.chat.health import CreateSender
 from raftchat.chat.messages.message import AUTHOR_MARKS_LEVEL, Members, encode_post
 from raftchat.chat.rooms import direct
 from raftchat.ipc.outcome import Failure
 from raftchat.server.core.access.commits import commit_account_change, outcome_of
-from raftchat.server.core.actions.writing import propose
+from raftchat.server.core.actions.writers import propose
 from raftchat.server.core.http.problems import failed_change
 from raftchat.server.core.services.services import Services
 

@@ -7,7 +7,7 @@ from contextlib import AbstractAsyncContextManager
 from raftchat.chat.files.attachments import Attachment
 from raftchat.chat.files.commands import note_upload
 from raftchat.server.core.access.commits import commit_account_change
-from raftchat.server.core.actions.writing import Writer
+from raftchat.server.core.actions.writers import Writer
 from raftchat.server.core.files.receiving import IncomingFile
 from raftchat.server.core.files.rights import uploader_of
 from raftchat.server.core.files.storing import require_upload_quota, store_on_majority

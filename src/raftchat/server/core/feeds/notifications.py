@@ -8,7 +8,7 @@ from msgspec import UNSET, UnsetType
 
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.attention.preferences import LEVEL, Notify, PreferencesChanged, Sound
-from raftchat.chat.feature_level import LevelRaised
+from raftchat.chat.cluster.feature_level import LevelRaised
 from raftchat.search.keyword_patterns import FORMS_LEVEL, patterns_for
 from raftchat.server.core.feeds.feed import AccountEventFeed, Subscription
 from raftchat.server.core.feeds.frame import Frame

@@ -21,7 +21,7 @@ from raftchat.server.core.actions.posting import (
     must_wait,
 )
 from raftchat.server.core.actions.read_access import thread_of
-from raftchat.server.core.actions.writing import admit, key_owner, principal_of
+from raftchat.server.core.actions.writers import admit, key_owner, principal_of
 from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.applying.applied import Slice, Stage

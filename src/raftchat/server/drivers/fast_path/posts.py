@@ -27,7 +27,7 @@ from raftchat.server.core.actions.posting import (
     must_wait,
     prepare_caught_up,
 )
-from raftchat.server.core.actions.writing import Writer, admit, failed, key_owner, principal_of, propose
+from raftchat.server.core.actions.writers import Writer, admit, failed, key_owner, principal_of, propose
 from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.problems import no_leader
 from raftchat.server.core.http.trusted_proxies import ForwardedClient

@@ -24,7 +24,7 @@ from raftchat.server.core.access.former_requests import HOOK
 from raftchat.server.core.access.identity import digest_of
 from raftchat.server.core.access.respond import api_headers, json_response, no_content, text_headers
 from raftchat.server.core.actions.posting import post_as_hook
-from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.body import read_body

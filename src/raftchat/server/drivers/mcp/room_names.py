@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from raftchat.server.core.actions.message_fields import require_text
 from raftchat.server.core.actions.rooms import open_direct, require_direct_rooms
-from raftchat.server.core.actions.writing import Writer
+from raftchat.server.core.actions.writers import Writer
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.room_addresses import person_named
 from raftchat.server.drivers.mcp.tool import Context

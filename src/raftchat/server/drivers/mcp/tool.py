@@ -14,7 +14,7 @@ from raftchat.chat.text import room_key
 from raftchat.config import Config
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.identity import require_current
-from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.shape import Rule, Shape, parse, schema_of

@@ -12,7 +12,7 @@ from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.actions.message_fields import Draft, layout_members
 from raftchat.server.core.actions.streamed_answers import OPEN_MAX, add_to_answer, give_hint, start_answer
-from raftchat.server.core.actions.writing import admit, admit_piece, logged_in_bot
+from raftchat.server.core.actions.writers import admit, admit_piece, logged_in_bot
 from raftchat.server.core.feeds.answers import Hint, NewHint
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape

@@ -22,7 +22,7 @@ from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.respond import json_response
 from raftchat.server.core.actions import posting
 from raftchat.server.core.actions.read_access import reach_room
-from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.bot_endpoints.secrets import SigningSecrets
 from raftchat.server.core.calls.ice_servers import IceServer, checked_servers, ice_servers, relay_secret
 from raftchat.server.core.calls.rosters import PARTICIPANTS_MAX, Rosters

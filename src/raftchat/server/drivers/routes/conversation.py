@@ -13,7 +13,7 @@ from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.actions.reacting import pin, react
 from raftchat.server.core.actions.read_access import find_room
-from raftchat.server.core.actions.writing import Writer, admit
+from raftchat.server.core.actions.writers import Writer, admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.problems import unreadable
 from raftchat.server.core.services.services import Services

@@ -19,7 +19,7 @@ from raftchat.server.core.access.commits import commit_account_change, commit_ch
 from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.access.rights import require_all_rooms
-from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api, problems
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.problems import Problem

@@ -12,7 +12,7 @@ from raftchat.chat.rooms.direct import OPENED_MAX, PEOPLE_MAX, PEOPLE_MIN
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response
 from raftchat.server.core.actions.rooms import find_direct, open_direct, require_direct_rooms
-from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_object
 from raftchat.server.core.http.shape import Rule, Shape, parse

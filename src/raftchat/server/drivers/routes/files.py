@@ -13,7 +13,7 @@ from raftchat.config import Config
 from raftchat.server.core.access.identity import caller_of, session_of
 from raftchat.server.core.access.respond import json_response
 from raftchat.server.core.actions.uploading import upload
-from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.files.download import Download
 from raftchat.server.core.files.forms import one_file
 from raftchat.server.core.files.receiving import declared_size

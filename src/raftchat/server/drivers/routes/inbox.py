@@ -19,7 +19,7 @@ from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.access.rights import require_all_rooms, require_room
 from raftchat.server.core.actions.read_marks import keep_invitations, room_not_found
-from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.body import read_shape

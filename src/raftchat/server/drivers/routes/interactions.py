@@ -15,7 +15,7 @@ from raftchat.config import Config
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.actions import bot_interactions
-from raftchat.server.core.actions.writing import Writer, admit
+from raftchat.server.core.actions.writers import Writer, admit
 from raftchat.server.core.feeds.interactions import Choices
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json

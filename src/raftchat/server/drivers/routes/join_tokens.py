@@ -12,7 +12,7 @@ import msgspec
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.join_tokens import LEVEL, REPLACE_LEVEL, VALID_MS, CreateToken
+from raftchat.chat.cluster.join_tokens import LEVEL, REPLACE_LEVEL, VALID_MS, CreateToken
 from raftchat.common.units import rfc3339
 from raftchat.net import dns_steps
 from raftchat.net.join_token import SECRET_SIZE_BYTES, JoinToken

@@ -21,7 +21,7 @@ from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.actions.editing import remove_link_preview
 from raftchat.server.core.actions.link_previews import token_of
 from raftchat.server.core.actions.uploading import upload
-from raftchat.server.core.actions.writing import Writer, admit, admit_piece
+from raftchat.server.core.actions.writers import Writer, admit, admit_piece
 from raftchat.server.core.files.receiving import IncomingFile, receiving
 from raftchat.server.core.files.shapes import HASH
 from raftchat.server.core.http import api

@@ -13,7 +13,7 @@ from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.actions.editing import delete, edit
 from raftchat.server.core.actions.message_fields import Draft, layout_members
 from raftchat.server.core.actions.read_access import reach_message
-from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.body import read_object

@@ -17,7 +17,7 @@ from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.identity import session_of
 from raftchat.server.core.actions import posting
 from raftchat.server.core.actions.message_fields import RESTRICTING, ParentGone
-from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.files.forms import form_boundary, read_form
 from raftchat.server.core.files.receiving import IncomingFile, receiving
 from raftchat.server.core.files.shapes import FORM

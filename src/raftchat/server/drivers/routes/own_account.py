@@ -69,7 +69,7 @@ from raftchat.server.drivers.routes.end_of_access import Until, checked_end_ms
 from raftchat.server.drivers.routes.request import own_session, settle_read
 from raftchat.server.drivers.routes.second_factor import FactorCode, OptionalPasskey, second_factor
 from raftchat.server.drivers.routes.team.closing import Closing, closed_of
-from raftchat.server.drivers.routes.team.links import LinkCode, has_code, register_by_link, require_valid
+from raftchat.server.drivers.routes.team.invite_links import LinkCode, has_code, register_by_link, require_valid
 
 
 def check_name(name: str, config: Config) -> None:

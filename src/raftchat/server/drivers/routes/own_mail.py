@@ -19,7 +19,7 @@ from raftchat.server.core.access.login_methods import may_use_password
 from raftchat.server.core.access.respond import json_response
 from raftchat.server.core.access.rights import require_all_rooms
 from raftchat.server.core.actions.credential_checks import confirm_password
-from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.passwords import TypedPassword

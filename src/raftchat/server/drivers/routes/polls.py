@@ -17,7 +17,7 @@ from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.actions.editing import close_poll
 from raftchat.server.core.actions.message_fields import Draft
 from raftchat.server.core.actions.posting import post_draft
-from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.idempotency import idempotency_key, key_parameter

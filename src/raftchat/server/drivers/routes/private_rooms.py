@@ -35,7 +35,7 @@ from raftchat.server.core.access.rights import (
     require_visible,
 )
 from raftchat.server.core.actions.rooms import create_private, create_public, leave_private
-from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.body import read_object, read_shape

@@ -8,7 +8,7 @@ from msgspec import Meta
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.restart_turns import LEVEL, Claim, EndTurn, ForgetFailures
+from raftchat.chat.cluster.restart_turns import LEVEL, Claim, EndTurn, ForgetFailures
 from raftchat.server.core.access.administration import cluster_manager
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of

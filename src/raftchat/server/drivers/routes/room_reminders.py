@@ -20,7 +20,7 @@ from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.access.rights import refuse_external
 from raftchat.server.core.actions import posting, scheduling
 from raftchat.server.core.actions.read_access import reach_room
-from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.core.http.problems import Problem

@@ -22,7 +22,7 @@ from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.access.rights import refuse_external, require_room, require_unarchived
 from raftchat.server.core.actions.read_access import find_room, reach_room
 from raftchat.server.core.actions.rooms import add_colleague, remove_bot
-from raftchat.server.core.actions.writing import Writer, admit
+from raftchat.server.core.actions.writers import Writer, admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.problems import Problem

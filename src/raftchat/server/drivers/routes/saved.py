@@ -20,7 +20,7 @@ from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.actions.read_access import find_room, reach_message
 from raftchat.server.core.actions.scheduling import remind_of_saved, require_reminders
-from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.problems import Problem

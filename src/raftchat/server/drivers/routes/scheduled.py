@@ -23,7 +23,7 @@ from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.actions import scheduling
 from raftchat.server.core.actions.link_previews import DROPPED, names_preview
-from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.body import read_object, read_shape

@@ -8,7 +8,7 @@ from __future__ import annotations
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.time_corrections import LEVEL, SetTimeBack
+from raftchat.chat.cluster.time_corrections import LEVEL, SetTimeBack
 from raftchat.server.core.access.administration import cluster_manager
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of

@@ -12,7 +12,7 @@ from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.actions.message_fields import Draft
 from raftchat.server.core.actions.read_access import find_room, reach_room
 from raftchat.server.core.actions.slash_commands import bots_in, run_command, show_to
-from raftchat.server.core.actions.writing import admit, logged_in_bot
+from raftchat.server.core.actions.writers import admit, logged_in_bot
 from raftchat.server.core.feeds.slash_commands import LEVEL
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape

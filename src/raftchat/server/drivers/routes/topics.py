@@ -13,7 +13,7 @@ from raftchat.server.core.access.respond import json_response
 from raftchat.server.core.access.rights import require_room
 from raftchat.server.core.actions.read_access import reach_room
 from raftchat.server.core.actions.rooms import set_topic
-from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.shape import Rule, Shape

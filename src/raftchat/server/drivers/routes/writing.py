@@ -10,7 +10,7 @@ from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response
 from raftchat.server.core.access.rights import require_all_rooms
-from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.feeds.writing import WritingChoices
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape

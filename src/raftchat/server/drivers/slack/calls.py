@@ -24,7 +24,7 @@ from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.rooms.visibility import is_in_room
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.actions.read_access import reach_room, stored_message
-from raftchat.server.core.actions.writing import Writer, admit
+from raftchat.server.core.actions.writers import Writer, admit
 from raftchat.server.core.http.body import client_state
 from raftchat.server.core.http.host_and_tls import request_origin
 from raftchat.server.core.http.idempotency import idempotency_key

@@ -28,7 +28,7 @@ from raftchat.server.core.access.identity import (
 )
 from raftchat.server.core.access.origins import header_of
 from raftchat.server.core.access.respond import json_response
-from raftchat.server.core.actions.writing import admit, admit_piece
+from raftchat.server.core.actions.writers import admit, admit_piece
 from raftchat.server.core.http.body import ClientGone, read_body
 from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.problems import Problem

@@ -15,7 +15,7 @@ from raftchat.server.core.actions.editing import delete
 from raftchat.server.core.actions.posting import post_draft
 from raftchat.server.core.actions.read_access import stored_message
 from raftchat.server.core.actions.slash_commands import EPHEMERAL, show_to
-from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.feeds.interactions import InteractionsFeed
 from raftchat.server.core.http.body import read_body
 from raftchat.server.core.http.json_body import json_of

@@ -24,7 +24,7 @@ from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import SESSION, caller_of, is_current
 from raftchat.server.core.access.respond import api_headers, text_headers
 from raftchat.server.core.actions.uploading import upload
-from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.files.forms import one_file
 from raftchat.server.core.files.receiving import declared_size
 from raftchat.server.core.http.body import closing_headers

@@ -7,7 +7,7 @@ from typing import Literal, NamedTuple
 import orjson
 
 from raftchat.chat.bots.layout import LEVEL
-from raftchat.server.core.actions.writing import logged_in_bot
+from raftchat.server.core.actions.writers import logged_in_bot
 from raftchat.server.core.feeds.interactions import InteractionsFeed, View
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.interaction import Offer, sealed_offer

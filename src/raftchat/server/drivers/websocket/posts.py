@@ -21,7 +21,7 @@ from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.rights import may_be_refused
 from raftchat.server.core.actions.message_fields import ParentGone, needs_preparing
 from raftchat.server.core.actions.posting import check, final_outcome, first_answer, is_final, prepare_caught_up
-from raftchat.server.core.actions.writing import Writer, admit, failed, key_owner, principal_of, propose
+from raftchat.server.core.actions.writers import Writer, admit, failed, key_owner, principal_of, propose
 from raftchat.server.core.http.idempotency import check_key
 from raftchat.server.core.http.problems import Problem, refused_name
 from raftchat.server.core.services.fanout.hub import Sink

@@ -1,4 +1,4 @@
-"""`--domain`: HTTPS on port 443, with certificates by ACME. `chat/domain.py` keeps them in the log.
+"""`--domain`: HTTPS on port 443, with certificates by ACME. `chat/cluster/domain.py` keeps them in the log.
 
 https_port    serves the certificates, and closes the port while this node cannot serve
 http_port     port 80: challenges, probes and redirects

@@ -24,7 +24,7 @@ from requests.adapters import HTTPAdapter
 
 from raftchat import __version__
 from raftchat.chat.addresses import is_public
-from raftchat.chat.domain import Certificate, Order
+from raftchat.chat.cluster.domain import Certificate, Order
 from raftchat.common import text_files
 from raftchat.config import Config
 from raftchat.net.certificates import BadCertificate, load_pem, outgoing_context

@@ -12,8 +12,8 @@ from ipaddress import ip_address
 from typing import Annotated, Literal
 from urllib.parse import urlsplit
 
-from raftchat.chat.domain import node_name, node_of
-from raftchat.chat.domain_names import DnsVerdict
+from raftchat.chat.cluster.domain import node_name, node_of
+from raftchat.chat.cluster.domain_names import DnsVerdict
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.jobs.domain.probes import SILENT
 from raftchat.server.jobs.domain.records import Members

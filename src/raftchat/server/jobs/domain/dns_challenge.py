@@ -13,7 +13,7 @@ from contextlib import suppress
 from functools import partial
 from importlib import import_module
 
-from raftchat.chat.domain import DNS_LEVEL, Name, Presenting, RecordKept, RecordRemoved, SetChallenge
+from raftchat.chat.cluster.domain import DNS_LEVEL, Name, Presenting, RecordKept, RecordRemoved, SetChallenge
 from raftchat.net import dns_command
 from raftchat.net.dns_command import Action, CommandFailed
 from raftchat.server.core.access.commits import commit_change

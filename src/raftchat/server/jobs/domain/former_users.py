@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Literal, NamedTuple, get_args
 
-from raftchat.chat.domain import node_of
+from raftchat.chat.cluster.domain import node_of
 from raftchat.chat.state import ChatState
 
 Kind = Literal["hook", "bot", "program", "browser", "passkey", "push"]

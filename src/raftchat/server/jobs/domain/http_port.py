@@ -13,7 +13,7 @@ from http import HTTPStatus
 
 import h11
 
-from raftchat.chat.domain_names import former_domain_of
+from raftchat.chat.cluster.domain_names import former_domain_of
 from raftchat.net import probe_answer
 from raftchat.net.public_ports import HTTP_PORT, listening
 from raftchat.server.core.access.former_requests import host_of

@@ -13,8 +13,8 @@ import ssl
 from functools import lru_cache
 from typing import Protocol
 
-from raftchat.chat.domain import Certificate
-from raftchat.chat.domain_names import former_domains
+from raftchat.chat.cluster.domain import Certificate
+from raftchat.chat.cluster.domain_names import former_domains
 from raftchat.net.certificates import load_pem
 from raftchat.net.public_ports import HTTPS_PORT, listening
 from raftchat.server.core.services.job_failures import JobFailures, Work

@@ -5,8 +5,8 @@ from __future__ import annotations
 from functools import partial
 from typing import Any
 
-from raftchat.chat.domain import Forget, node_name, node_of
-from raftchat.chat.domain_names import (
+from raftchat.chat.cluster.domain import Forget, node_name, node_of
+from raftchat.chat.cluster.domain_names import (
     LEVEL,
     DnsFault,
     DnsVerdict,

@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import TYPE_CHECKING
 
-from raftchat.chat.domain import (
+from raftchat.chat.cluster.domain import (
     LEVEL,
     RENEWAL_LEVEL,
     Attempt,

@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from raftchat.chat.domain import node_name
-from raftchat.chat.domain_names import DnsFault, DnsVerdict
+from raftchat.chat.cluster.domain import node_name
+from raftchat.chat.cluster.domain_names import DnsFault, DnsVerdict
 from raftchat.server.jobs.domain.probes import SILENT
 from raftchat.server.jobs.domain.survey import Survey, who_is
 

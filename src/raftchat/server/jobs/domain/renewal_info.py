@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import logging
 
-from raftchat.chat.domain import Advised, Certificate
+from raftchat.chat.cluster.domain import Advised, Certificate
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.services.services import Services
 from raftchat.server.jobs.domain import schedule

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import logging
 
-from raftchat.chat.domain import Revocation, RevocationEnded, RevocationFailed
+from raftchat.chat.cluster.domain import Revocation, RevocationEnded, RevocationFailed
 from raftchat.config import Config
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.services.services import Services

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from raftchat.chat.domain import Advice, Certificate, Domain, Name, Postponed, TxtRecord
+from raftchat.chat.cluster.domain import Advice, Certificate, Domain, Name, Postponed, TxtRecord
 from raftchat.server.jobs.domain.failures import CAUSES, OF_ADDRESSES, AuthorityFailed
 
 _PAUSE_MS = 900_000

@@ -10,10 +10,10 @@ from typing import NamedTuple
 
 from msgspec import Struct
 
-from raftchat.chat.domain_names import DnsFault
-from raftchat.chat.health import GoodBackup, ProblemID
+from raftchat.chat.cluster.domain_names import DnsFault
+from raftchat.chat.cluster.health import GoodBackup, ProblemID
+from raftchat.chat.cluster.offsite import NoteOffsite
 from raftchat.chat.hooks.registry import Hook
-from raftchat.chat.offsite import NoteOffsite
 from raftchat.chat.state import ChatState
 from raftchat.common.units import rfc3339
 from raftchat.config import Config

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from raftchat.chat.health import ProblemID
+from raftchat.chat.cluster.health import ProblemID
 from raftchat.server.core.services.feature import Feature
 from raftchat.server.core.services.services import Services
 

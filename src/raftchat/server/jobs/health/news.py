@@ -1,4 +1,4 @@
-"""Tells the administrators once what an upgrade or the setup has changed for their team (`chat/due_notices.py`).
+"""Tells administrators once what an upgrade or the setup has changed for their team (`chat/cluster/due_notices.py`).
 
 Each function in `_CHANGES` returns a paragraph if its change concerns this team, and else an empty text.
 """
@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from raftchat.chat.cluster.due_notices import Told, Topic
 from raftchat.chat.conversation.escaping import as_text
-from raftchat.chat.due_notices import Told, Topic
 from raftchat.chat.state import ChatState
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.services.services import Services

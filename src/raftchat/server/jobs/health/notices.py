@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 
 from raftchat.chat.accounts.accounts import Account
+from raftchat.chat.cluster.health import OpenProblem
 from raftchat.chat.conversation.escaping import as_sentence
-from raftchat.chat.health import OpenProblem
 from raftchat.chat.messages.message import encode_post
 from raftchat.server.core.actions.system_account import SENDER, encode_notice, post_once, sender_account
 from raftchat.server.core.mail.queueing import mail_notice

@@ -7,8 +7,8 @@ from typing import Annotated, Any, Literal, NamedTuple
 import msgspec
 
 from raftchat._log import LogError
-from raftchat.chat.dismissals import DISMISSIBLE
-from raftchat.chat.health import ProblemID
+from raftchat.chat.cluster.dismissals import DISMISSIBLE
+from raftchat.chat.cluster.health import ProblemID
 from raftchat.common.units import rfc3339
 from raftchat.server.core.bot_endpoints.status import failing_bots
 from raftchat.server.core.calls.ice_servers import relay_secret

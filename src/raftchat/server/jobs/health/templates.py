@@ -49,7 +49,7 @@ def shortened(words: Markdown) -> str:
     return words.t("Team settings › Cluster and {command} show the rest.", command="`raft-chat status`")
 
 
-# The next functions translate the lines of the notice in `chat/takeovers.py`.
+# The next functions translate the lines of the notice in `chat/cluster/takeovers.py`.
 
 
 def _recovered(words: Markdown, number: str, time: str) -> str:
@@ -82,7 +82,7 @@ def _links_ended(words: Markdown) -> str:
     )
 
 
-# The next two functions translate the lines of the notice in `chat/health.py`.
+# The next two functions translate the lines of the notice in `chat/cluster/health.py`.
 
 
 def _time_corrected(words: Markdown, time: str) -> str:

@@ -13,8 +13,8 @@ from itertools import chain, repeat
 
 import msgspec
 
-from raftchat.chat import offsite
-from raftchat.chat.health import LEVEL, Announce, Delivered, NoteBackup, OpenProblem, ProblemID
+from raftchat.chat.cluster import offsite
+from raftchat.chat.cluster.health import LEVEL, Announce, Delivered, NoteBackup, OpenProblem, ProblemID
 from raftchat.chat.rooms.direct import NOTES_LEVEL
 from raftchat.config import CRASH_LOOP_MIN
 from raftchat.server.core.access.commits import commit_change

@@ -24,8 +24,8 @@ from raftchat.server.core.mail.secret import secret_of
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.time_slices import TimeSlices
 from raftchat.server.jobs.mail import missed, schedule
+from raftchat.server.jobs.mail.composing import Draft, outcome_without_sending
 from raftchat.server.jobs.mail.failures import tell_of_failures
-from raftchat.server.jobs.mail.writing import Draft, outcome_without_sending
 from raftchat.server.jobs.outgoing.kind import Attempt, Kind, Post, Report, Verdict
 from raftchat.server.jobs.outgoing.request import Answer, Headers
 

@@ -15,7 +15,7 @@ import msgspec
 
 from raftchat.chat.addresses import target_of
 from raftchat.chat.attention.push import Device
-from raftchat.chat.health import LEVEL
+from raftchat.chat.cluster.health import LEVEL
 from raftchat.datadir import outage_note
 from raftchat.datadir.outage_note import Outage
 from raftchat.languages.catalog import ENGLISH, Catalog, Phrase, sentences

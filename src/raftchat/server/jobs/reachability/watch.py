@@ -11,7 +11,7 @@ import msgspec
 from msgspec.structs import replace
 from starlette.types import Scope
 
-from raftchat.chat.domain import node_name, node_of
+from raftchat.chat.cluster.domain import node_name, node_of
 from raftchat.datadir import notes
 from raftchat.net.public_ports import HTTPS_PORT
 from raftchat.server.core.access.former_requests import host_of

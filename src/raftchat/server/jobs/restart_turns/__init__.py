@@ -1,2 +1,2 @@
-"""Lets nodes restart one at a time. `chat/restart_turns.py` has the state, and `cli/restart_turns.py` does the
+"""Lets nodes restart one at a time. `chat/cluster/restart_turns.py` has the state, and `cli/restart_turns.py` does the
 restart."""

@@ -10,7 +10,7 @@ from pathlib import Path
 import msgspec
 
 from raftchat import __version__
-from raftchat.chat.restart_turns import Claim, TakeTurn
+from raftchat.chat.cluster.restart_turns import Claim, TakeTurn
 from raftchat.server.core.access.commits import commit_account_change, commit_change
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.feature import Feature

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from raftchat.chat.restart_turns import Claim, EndTurn, RestartTurns
+from raftchat.chat.cluster.restart_turns import Claim, EndTurn, RestartTurns
 from raftchat.server.jobs.health.members import ClusterStatus, Member
 
 USABLE_SHARE = 1 / 4

@@ -22,7 +22,7 @@ from raftchat.ipc.outcome import Failure
 from raftchat.server.core.access.commits import commit_change, outcome_of
 from raftchat.server.core.actions.scheduling import post_value_of
 from raftchat.server.core.actions.system_account import direct_room, encode_notice, sender_account
-from raftchat.server.core.actions.writing import propose
+from raftchat.server.core.actions.writers import propose
 from raftchat.server.core.http.problems import Problem, failed_post
 from raftchat.server.core.services.faults import Postponed
 from raftchat.server.core.services.services import Services

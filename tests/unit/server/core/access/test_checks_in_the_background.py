@@ -12,8 +12,8 @@ from websockets.exceptions import ConnectionClosed
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
 from raftchat.chat.attention.push import SetPolicy
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import delete_message
-from raftchat.chat.feature_level import raise_level
 from raftchat.server.jobs.outgoing import sender
 from tests.support.server import changes, hooks, sign_on, socket_mode
 from tests.support.server.people import member

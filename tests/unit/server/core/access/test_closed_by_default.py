@@ -11,8 +11,8 @@ from websockets.sync.client import connect
 
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import IMPORT_ADDRESS, LOCAL_ADMIN, LOOPBACK, By, Role
+from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from raftchat.chat.commands import set_retention
-from raftchat.chat.feature_level import KNOWN, raise_level
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.team.commands import set_closed, set_up
 from raftchat.server.jobs.health import news

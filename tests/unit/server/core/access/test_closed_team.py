@@ -15,7 +15,7 @@ import httpx2
 import pytest
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.commands import set_closed
 from raftchat.client import Client, Refused

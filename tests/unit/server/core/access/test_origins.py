@@ -11,7 +11,7 @@ import pytest
 from websockets.exceptions import InvalidStatus
 from websockets.sync.client import connect
 
-from raftchat.chat.feature_level import KNOWN, raise_level
+from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from raftchat.config import Config
 from tests.support.rest import bearer, problem
 from tests.support.server import changes

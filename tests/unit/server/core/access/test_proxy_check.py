@@ -8,7 +8,7 @@ import httpx2
 import pytest
 from websockets.sync.client import connect
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.config import FEATURE_LEVEL
 from raftchat.server.core.access.proxy_check import ProxyCheck
 from raftchat.server.core.http.trusted_proxies import ForwardedClient

@@ -15,7 +15,7 @@ import pytest
 from click.testing import CliRunner
 
 from raftchat.chat.accounts import account_commands
-from raftchat.chat.feature_level import KNOWN, raise_level
+from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from raftchat.chat.state import ChatState
 from raftchat.cli.token import token as token_command
 from raftchat.client import Client, Refused

@@ -6,8 +6,8 @@ from types import SimpleNamespace
 import pytest
 import requests
 
-from raftchat.chat import domain
-from raftchat.chat.domain import Attempt, Certificate, Issued, Name, Order, Ordered, _after
+from raftchat.chat.cluster import domain
+from raftchat.chat.cluster.domain import Attempt, Certificate, Issued, Name, Order, Ordered, _after
 from raftchat.chat.journal import Journal
 from raftchat.server.jobs.domain import schedule
 from raftchat.server.jobs.domain.authority import _refusal

@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.rooms.my_rooms import CreateRoom
 from raftchat.server.core.access.caller import Caller, Place
 from raftchat.server.core.access.commits import commit_change
@@ -23,7 +23,7 @@ from raftchat.server.core.actions.login import log_in
 from raftchat.server.core.actions.message_fields import Draft
 from raftchat.server.core.actions.reacting import pin, react
 from raftchat.server.core.actions.read_access import find_message, reach_message, reach_room
-from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.fast_path import permits

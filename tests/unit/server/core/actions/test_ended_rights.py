@@ -11,8 +11,8 @@ import pytest
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.factor_commands import Required, RequireFactor
 from raftchat.chat.accounts.logins import label_of
+from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from raftchat.chat.commands import KIND_POST, Command
-from raftchat.chat.feature_level import KNOWN, raise_level
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.trash import TrashRoom

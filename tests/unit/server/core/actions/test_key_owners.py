@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftchat.chat.feature_level import KNOWN, raise_level
+from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from tests.support.server.hooks import Office
 from tests.unit.server.core.all_drivers import LATER
 

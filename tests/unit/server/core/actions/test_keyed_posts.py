@@ -9,8 +9,8 @@ import pytest
 
 from raftchat._log import pack
 from raftchat.chat import principals
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.messages.keys import meta_of
 from raftchat.chat.messages.message import encode_post
 from raftchat.config import FEATURE_LEVEL, Config

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.config import FEATURE_LEVEL
 from raftchat.ipc.frames import Refusal
 from tests.support.server.posting_team import TOKEN, Team, answer, request, with_team

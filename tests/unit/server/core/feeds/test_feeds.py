@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.rooms.my_rooms import RecordChanged
 from raftchat.chat.rooms.topics import TopicChanged
 from raftchat.server.core.feeds import feed

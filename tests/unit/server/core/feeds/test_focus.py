@@ -7,8 +7,8 @@ from contextlib import ExitStack
 
 import pytest
 
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, Command
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.messages.message import encode_post
 from raftchat.server.drivers.websocket import claims
 from tests.support.server.team import NAME

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from raftchat.chat.accounts.account_commands import Role, set_role
-from raftchat.chat.feature_level import KNOWN, raise_level
+from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from raftchat.server.core.files.location import without_location
 from tests.support.rest import bearer
 from tests.support.server.files import archive

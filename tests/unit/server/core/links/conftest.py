@@ -3,7 +3,7 @@ import socket
 import pytest
 
 from raftchat.chat.accounts import account_commands as accounts
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.net import dialling
 from raftchat.server.core import http_client
 from tests.support.server.files import running_archive

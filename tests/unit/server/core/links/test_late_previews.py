@@ -4,8 +4,8 @@ import json
 
 import pytest
 
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import edit_message
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.links import requests
 from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.config import FEATURE_LEVEL, Config

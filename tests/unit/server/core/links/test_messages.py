@@ -5,7 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.client import SyncClient
 from raftchat.config import FEATURE_LEVEL

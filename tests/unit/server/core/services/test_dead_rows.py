@@ -9,8 +9,8 @@ import pytest
 
 from raftchat.chat import vacuum
 from raftchat.chat.accounts import account_commands
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, Command, remove_room
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.attachments import attachment
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.vacuum import VacuumStep

@@ -7,9 +7,9 @@ from datetime import UTC, datetime
 import pytest
 
 from raftchat.backup.restore_effects import kept_in_trash
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import RoomTrim, remove_room, trim_json, trim_rooms
 from raftchat.chat.events import Restored
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.retention.retention import plan
 from raftchat.chat.rooms.trash import KEPT_MS, ExpireRoom

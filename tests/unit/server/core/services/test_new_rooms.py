@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 
+from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from raftchat.chat.commands import remove_room
-from raftchat.chat.feature_level import KNOWN, raise_level
 from tests.support.server.people import FAST, member
 from tests.support.server.team import NAME, Team
 from tests.support.server.worker import running

@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import remove_room
-from raftchat.chat.feature_level import raise_level
 from raftchat.config import Config
 from raftchat.search.find import Search
 from raftchat.server.core.http.body import ClientGone, ClientState

@@ -5,7 +5,7 @@ from urllib.parse import quote
 
 import pytest
 
-from raftchat.chat.feature_level import KNOWN, raise_level
+from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from raftchat.chat.hooks.commands import create_hook
 from raftchat.server.core.access.identity import digest_of
 from tests.support.server.people import FAST

@@ -11,7 +11,7 @@ import pytest
 from raftchat.chat import apply
 from raftchat.chat.accounts.accounts import AccountChanged
 from raftchat.chat.audit.audit import Audited
-from raftchat.chat.feature_level import LevelRaised, raise_level
+from raftchat.chat.cluster.feature_level import LevelRaised, raise_level
 from raftchat.chat.rooms.access import AccessChanged
 from raftchat.chat.rooms.topics import TopicChanged, set_topic
 from raftchat.chat.state import ChatState

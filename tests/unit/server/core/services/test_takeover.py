@@ -6,12 +6,12 @@ from datetime import UTC, datetime
 
 import pytest
 
+from raftchat.chat.cluster.feature_level import raise_level
+from raftchat.chat.cluster.takeovers import TakeOver
 from raftchat.chat.commands import set_retention
 from raftchat.chat.events import Restored
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState
-from raftchat.chat.takeovers import TakeOver
 from raftchat.config import FEATURE_LEVEL
 from raftchat.languages.catalog import ENGLISH
 from raftchat.server.core.services.translation import Markdown

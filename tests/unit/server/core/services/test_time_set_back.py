@@ -6,9 +6,9 @@ from datetime import UTC, datetime
 
 import pytest
 
-from raftchat.chat.feature_level import raise_level
-from raftchat.chat.takeovers import TakeOver
-from raftchat.chat.time_corrections import SetTimeBack
+from raftchat.chat.cluster.feature_level import raise_level
+from raftchat.chat.cluster.takeovers import TakeOver
+from raftchat.chat.cluster.time_corrections import SetTimeBack
 from raftchat.config import FEATURE_LEVEL
 from raftchat.ipc import frames
 from raftchat.ipc.cluster_time import boot_ms

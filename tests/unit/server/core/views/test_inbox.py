@@ -15,8 +15,8 @@ from raftchat.chat.attention.push import NoteProgress
 from raftchat.chat.attention.quiet import Quiet, SetQuiet
 from raftchat.chat.attention.read_before import ReadAll
 from raftchat.chat.attention.threads import BeginThread, mark_thread
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import Command
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import COMMANDS, ChatState
 from raftchat.maintenance.sweep import may_erase
 from raftchat.server.core.views import inbox

@@ -14,16 +14,16 @@ import pytest
 
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.assistants import SetOAuth
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import delete_message, remove_room
 from raftchat.chat.conversation.commands import react
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms.access_commands import make_private
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.config import FEATURE_LEVEL, Config
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.actions import reacting
 from raftchat.server.core.actions.read_access import find_room
-from raftchat.server.core.actions.writing import Writer
+from raftchat.server.core.actions.writers import Writer
 from raftchat.server.drivers.fast_path.commands import CommandCycle
 from raftchat.server.drivers.routes import conversation
 from tests.support.server.posting_team import COOKIE, ROOT, TOKEN, Team, answer, request, with_team

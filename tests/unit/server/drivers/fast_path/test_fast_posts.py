@@ -14,9 +14,9 @@ from raftchat import _log
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, Role, SessionKind
 from raftchat.chat.accounts.externals import AddToRoom
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, delete_message, remove_room
 from raftchat.chat.conversation.commands import react
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms.my_rooms import KIND_MARKS, Mark, set_marks
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.team.commands import set_closed

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.hooks.commands import create_hook
 from raftchat.server.core.access.identity import digest_of
 from raftchat.server.drivers.slack import ids

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.server.jobs.outgoing import sender
 from tests.support.server.hooks import Office
 from tests.support.server.people import FAST, member

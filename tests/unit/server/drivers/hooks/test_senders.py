@@ -9,7 +9,7 @@ from typing import Any
 import httpx2
 import pytest
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.client import SyncClient
 from raftchat.server.drivers.hooks import request_log
 from raftchat.server.drivers.hooks.request_log import REPEAT_S, ROWS_MAX, RequestLogs

@@ -14,8 +14,8 @@ from typing import Any
 import pytest
 from standardwebhooks import Webhook
 
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.events import Restored
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.hooks import registry
 from raftchat.chat.hooks.commands import Progress, create_hook, report_progress
 from raftchat.chat.rooms.direct import open_direct

@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 
 from raftchat.chat.attention.threads import KEEP_UNREAD_LEVEL
-from raftchat.chat.feature_level import raise_level
-from raftchat.server.drivers.mcp import reading
+from raftchat.chat.cluster.feature_level import raise_level
+from raftchat.server.drivers.mcp import read_tools
 from raftchat.server.drivers.mcp.bounds import ROWS_MAX_BYTES, TEXT_MAX
 from tests.support.bots import make_bot
 from tests.support.server.people import FAST
@@ -109,7 +109,7 @@ def pages(office: Office, tool: str, cursor: str, **arguments: Any) -> list[list
         result = office.call(office.yan, tool, Limit=1000, **arguments)
         found.append(result.get("Messages", result.get("Rooms")))
         assert len(json.dumps(result, separators=(",", ":"), ensure_ascii=False).encode()) < ROWS_MAX_BYTES + 100
-        assert len(found[-1]) <= reading.LIMIT_MAX
+        assert len(found[-1]) <= read_tools.LIMIT_MAX
         if cursor not in result:
             return found
         arguments[cursor] = result[cursor]
@@ -221,12 +221,12 @@ def test_a_bot_works_in_a_closed_team_until_it_is_disabled(office: Office) -> No
 
 
 def test_a_token_that_ends_during_a_search_gets_no_results(office: Office, monkeypatch: pytest.MonkeyPatch) -> None:
-    search_page = reading.search_page
+    search_page = read_tools.search_page
 
     async def search_and_expire(services: Any, session: Any, *arguments: Any) -> Any:
         page = await search_page(services, session, *arguments)
         session.expires_ms = 0
         return page
 
-    monkeypatch.setattr(reading, "search_page", search_and_expire)
+    monkeypatch.setattr(read_tools, "search_page", search_and_expire)
     assert office.rpc(office.yan, "tools/call", name="search", arguments={"Query": "welcome"}).status_code == 401

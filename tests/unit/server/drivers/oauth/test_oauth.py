@@ -11,8 +11,8 @@ from websockets.exceptions import InvalidStatus
 from raftchat.backup.restore_effects import ended_by_restore
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.assistants import SetOAuth
-from raftchat.chat.domain import Certificate, Name
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.domain import Certificate, Name
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.cli.assistants import assistants
 from raftchat.client import SyncClient
 from raftchat.import_export.left_out import left_out_of

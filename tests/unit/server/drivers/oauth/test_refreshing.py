@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 
 from raftchat.chat.accounts import account_commands as accounts
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.config import FEATURE_LEVEL
 from raftchat.server.core.http.problems import Problem
 from tests.support.server.oauth import Assistant

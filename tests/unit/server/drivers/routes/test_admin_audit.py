@@ -9,8 +9,8 @@ import pytest
 
 from raftchat.chat.accounts import account_commands as commands
 from raftchat.chat.accounts.account_commands import LOOPBACK, By, Role
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, KIND_REMOVE_ROOM
-from raftchat.chat.feature_level import raise_level
 from tests.support.rest import bearer, problem
 from tests.support.server.fake_raft import TIME_MS
 from tests.support.server.people import FAST, member

@@ -12,9 +12,9 @@ from raftchat.backup.restore_effects import paused_removals
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, record
 from raftchat.chat.audit import limit
 from raftchat.chat.audit.limit import ExpireRecords
-from raftchat.chat.dismissals import Dismiss
+from raftchat.chat.cluster.dismissals import Dismiss
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.events import EntriesLost, Restored
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.cli.audit_limit import audit_limit
 from raftchat.client import SyncClient

@@ -18,8 +18,8 @@ from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.apply import apply_command
 from raftchat.chat.bots import bots
 from raftchat.chat.bots.subscriptions import EVENT_NAMES
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.events import Restored
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.cli import main
 from raftchat.cli.api import with_remedy

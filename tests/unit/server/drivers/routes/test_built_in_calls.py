@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from raftchat.chat.accounts.account_commands import Role, set_role
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.server.drivers.slack import ids
 from tests.support.server.calls import office
 from tests.support.server.people import FAST

@@ -14,10 +14,10 @@ import pytest
 from websockets.sync.client import ClientConnection, connect
 
 from raftchat.chat.accounts import account_commands
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import RoomTrim, trim_json, trim_rooms
 from raftchat.chat.conversation import store
 from raftchat.chat.conversation.commands import react
-from raftchat.chat.feature_level import raise_level
 from raftchat.server.core.services.fanout import conversation_frames
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.pages import Pages

@@ -3,7 +3,7 @@
 import pytest
 from click.testing import CliRunner
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.team.default_rooms import ROOMS_MAX
 from raftchat.cli import main
 from raftchat.client import DefaultRooms, SyncClient

@@ -9,7 +9,7 @@ from websockets.sync.client import connect
 
 from raftchat.chat.accounts.account_commands import Role, set_role
 from raftchat.chat.accounts.externals import AddToRoom
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.team.commands import set_closed
 from tests.support.command_line import invoke
 from tests.support.rest import bearer

@@ -13,8 +13,8 @@ from click.testing import CliRunner, Result
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, record
 from raftchat.chat.accounts.grant_kinds import GrantKind
 from raftchat.chat.audit.audit import LISTED_MAX
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.events import Restored
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.hooks.commands import allow_targets
 from raftchat.chat.state import ChatState
 from raftchat.cli import main

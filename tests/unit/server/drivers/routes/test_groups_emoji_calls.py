@@ -11,7 +11,7 @@ from emoji import EMOJI_DATA
 
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.attention.rule import is_quiet
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.emoji import SetEmoji
 from raftchat.chat.team.groups import set_group

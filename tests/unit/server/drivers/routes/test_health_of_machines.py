@@ -7,7 +7,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.config import FEATURE_LEVEL, Config
 from raftchat.datadir import identity, last_backup
 from raftchat.maintenance.interfaces import Counters

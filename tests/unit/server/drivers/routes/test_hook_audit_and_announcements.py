@@ -3,8 +3,8 @@
 import pytest
 
 from raftchat.chat.accounts.account_commands import bind_to_session
+from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from raftchat.chat.conversation.commands import Pin
-from raftchat.chat.feature_level import KNOWN, raise_level
 from raftchat.chat.rooms.topics import set_topic
 from tests.support.server.hooks import Office
 from tests.support.server.people import member

@@ -3,7 +3,7 @@
 import pytest
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.team import commands
 
 

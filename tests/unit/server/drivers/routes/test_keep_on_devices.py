@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.client import SyncClient
 from raftchat.config import FEATURE_LEVEL

@@ -9,8 +9,8 @@ from click.testing import CliRunner
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
 from raftchat.chat.accounts.factor_commands import Required, RequireFactor
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.events import Restored
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.chat.team import commands, member_rights
 from raftchat.chat.team import team as team_part

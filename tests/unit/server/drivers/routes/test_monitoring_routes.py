@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.config import Config
 from raftchat.server.core.http.problems import KINDS
 from raftchat.server.core.monitoring import counters

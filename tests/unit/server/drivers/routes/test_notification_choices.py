@@ -5,7 +5,7 @@ from random import Random
 
 import pytest
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.config import FEATURE_LEVEL
 from raftchat.server.core.views import keyword_hits, tails, unread

@@ -8,7 +8,7 @@ import zipfile
 import httpx2
 import pytest
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.client import SyncClient, Unreachable
 from raftchat.config import FEATURE_LEVEL
 from raftchat.personal_data import account

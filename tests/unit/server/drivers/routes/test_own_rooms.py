@@ -13,8 +13,8 @@ import pytest
 
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import Role
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import RoomTrim, remove_room, trim_json, trim_rooms
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms import my_rooms
 from raftchat.chat.state import ChatState
 from raftchat.client import AccountChanged, Client, MyRoom

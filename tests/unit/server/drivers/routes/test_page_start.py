@@ -4,7 +4,7 @@ import dataclasses
 
 import pytest
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from tests.support.rest import bearer
 from tests.support.server.people import FAST, member
 from tests.support.server.worker import running

@@ -12,7 +12,7 @@ import pytest
 
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.server.core.views.directory import Directory
 from raftchat.server.jobs import purging

@@ -7,9 +7,9 @@ import pytest
 
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import Role
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.conversation.polls import CLOSING_LEVEL, LEVEL, OPTION_EMOJI
-from raftchat.chat.feature_level import raise_level
 from raftchat.client import Message
 from raftchat.server.core.actions import reacting
 from raftchat.server.core.services.fanout import reaction_frames

@@ -12,8 +12,8 @@ import pytest
 
 from raftchat import _log
 from raftchat.chat.accounts.account_commands import By
+from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from raftchat.chat.commands import RoomTrim, remove_room, trim_json, trim_rooms
-from raftchat.chat.feature_level import KNOWN, raise_level
 from raftchat.chat.rooms import access_commands
 from raftchat.config import Config
 from raftchat.server.drivers.openapi import document

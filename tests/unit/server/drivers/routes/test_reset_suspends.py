@@ -4,8 +4,8 @@ import pytest
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, set_password
 from raftchat.chat.accounts.grant_kinds import GrantKind
-from raftchat.chat.feature_level import raise_level
-from raftchat.chat.join_tokens import CreateToken
+from raftchat.chat.cluster.feature_level import raise_level
+from raftchat.chat.cluster.join_tokens import CreateToken
 from tests.support.server.mail import YAN, ZOE, mailed
 from tests.support.server.people import PASSWORD, login
 from tests.support.server.sign_on import code_of, who

@@ -10,7 +10,7 @@ from itertools import islice
 
 import pytest
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.files import references
 from raftchat.chat.files.dimensions import HEADER_BYTES, dimensions
 from raftchat.client import Client

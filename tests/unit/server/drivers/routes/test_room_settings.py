@@ -14,8 +14,8 @@ from click.testing import CliRunner
 
 from raftchat.chat import commands
 from raftchat.chat.accounts.account_commands import Role, disable, set_role
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.conversation.commands import react
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.topics import set_topic

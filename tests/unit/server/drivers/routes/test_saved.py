@@ -9,7 +9,7 @@ from pathlib import Path
 import httpx2
 import pytest
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from tests.support.rest import problem
 from tests.support.server.people import FAST

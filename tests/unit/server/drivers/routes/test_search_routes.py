@@ -15,8 +15,8 @@ from urllib.parse import urlencode
 import pytest
 from click.testing import CliRunner
 
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import RoomTrim, delete_message, trim_json, trim_rooms
-from raftchat.chat.feature_level import raise_level
 from raftchat.cli import main
 from raftchat.client import Client, SyncClient
 from raftchat.server.core.views import search as view

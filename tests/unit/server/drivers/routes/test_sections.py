@@ -5,8 +5,8 @@ import json
 import pytest
 
 from raftchat.chat.accounts import account_commands
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import remove_room
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms.sections import SECTIONS_MAX, AddSection
 from raftchat.chat.rooms.trash import RestoreRoom, TrashRoom
 from raftchat.chat.state import ChatState

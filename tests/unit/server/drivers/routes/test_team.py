@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.chat.team import commands
 from raftchat.chat.team import team as team_part

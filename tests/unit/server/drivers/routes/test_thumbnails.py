@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.files.attachments import THUMBNAIL_LEVEL
 from tests.support.rest import problem
 from tests.support.server.files import Archive, archive

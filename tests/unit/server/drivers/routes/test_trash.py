@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import remove_room
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms.trash import KEPT_MS, ExpireRoom, RestoreRoom, TrashRoom
 from raftchat.chat.state import ChatState
 from tests.support.server.clock import time_passes

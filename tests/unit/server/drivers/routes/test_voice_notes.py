@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.files.sound import SOUND_LEVEL
 from raftchat.client import File
 from tests.support.server.files import Archive, archive

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.schedule.clock import Tick
 from raftchat.chat.team.groups import set_group
 from raftchat.server.core.services.services import Services

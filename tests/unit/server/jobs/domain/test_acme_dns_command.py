@@ -8,7 +8,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from raftchat.chat.domain import Certificate, Name, SetChallenge, TxtRecord
+from raftchat.chat.cluster.domain import Certificate, Name, SetChallenge, TxtRecord
 from raftchat.chat.state import ChatState
 from raftchat.cli import dns_command_options, systemd
 from raftchat.common import shell_command

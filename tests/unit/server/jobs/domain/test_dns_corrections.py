@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from raftchat.chat.domain_names import DnsVerdict
+from raftchat.chat.cluster.domain_names import DnsVerdict
 from raftchat.server.jobs.domain.corrections import Corrections, DnsRecord
 from raftchat.server.jobs.domain.probes import SILENT, STRANGER, View
 from raftchat.server.jobs.domain.records import Members, judge

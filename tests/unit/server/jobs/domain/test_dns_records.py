@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftchat.chat.domain_names import DnsVerdict
+from raftchat.chat.cluster.domain_names import DnsVerdict
 from raftchat.server.jobs.domain.probes import SILENT, STRANGER, View
 from raftchat.server.jobs.domain.records import Members, judge
 from raftchat.server.jobs.domain.survey import Survey

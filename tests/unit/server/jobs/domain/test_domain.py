@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftchat.chat.domain import Attempt, Certificate, Domain, Failed, Issued, Name, _after
+from raftchat.chat.cluster.domain import Attempt, Certificate, Domain, Failed, Issued, Name, _after
 from raftchat.chat.journal import Journal
 from raftchat.server.jobs.domain import schedule
 from raftchat.server.jobs.health.checks.certificates import _certificate_fault

@@ -4,8 +4,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from raftchat.chat.domain import Certificate, Name
-from raftchat.chat.domain_names import DnsFault, DnsVerdict, Use
+from raftchat.chat.cluster.domain import Certificate, Name
+from raftchat.chat.cluster.domain_names import DnsFault, DnsVerdict, Use
 from raftchat.chat.state import ChatState
 from raftchat.server.jobs.health.causes import is_consequence
 from raftchat.server.jobs.health.checks import certificates, dns, former_domains

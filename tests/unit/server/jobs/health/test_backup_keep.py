@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.files.bucket import LEVEL, BeginPeriod, Claim, MoveOut
 from tests.support.server.health import DAY_MS, MINUTE_S, Watched, now_ms
 from tests.support.server.people import FAST

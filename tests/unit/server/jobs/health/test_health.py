@@ -8,9 +8,9 @@ import pytest
 
 from raftchat._log import CorruptLog
 from raftchat.chat.attention.push import AddDevice
+from raftchat.chat.cluster.feature_level import raise_level
+from raftchat.chat.cluster.health import Announce, GoodBackup, NoteBackup
 from raftchat.chat.events import Restored, Restoring
-from raftchat.chat.feature_level import raise_level
-from raftchat.chat.health import Announce, GoodBackup, NoteBackup
 from raftchat.chat.hooks.commands import Delivery, Progress, report_progress
 from raftchat.chat.schedule.commands import Add, Content
 from raftchat.chat.schedule.rows import Rows

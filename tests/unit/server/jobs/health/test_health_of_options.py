@@ -7,7 +7,7 @@ import pytest
 
 from raftchat.chat.accounts import account_commands, sign_on
 from raftchat.chat.accounts.renewals import LEAVERS_LEVEL
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.team.commands import set_closed
 from raftchat.config import Config
 from raftchat.maintenance.interfaces import Counters

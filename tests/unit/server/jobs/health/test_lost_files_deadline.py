@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.files.bucket import LEVEL, BeginPeriod, Claim
 from raftchat.server.jobs.health.facts import format_time
 from tests.support.server.health import DAY_MS, Watched

@@ -15,7 +15,7 @@ import trustme
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
 from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.attention.push import SetPolicy
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.config import Config
 from raftchat.datadir import outage_note
 from raftchat.languages.catalog import ENGLISH

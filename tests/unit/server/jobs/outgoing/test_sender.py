@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import Command
-from raftchat.chat.feature_level import raise_level
 from raftchat.server import server
 from raftchat.server.jobs.outgoing import sender
 from raftchat.server.jobs.outgoing.kind import Attempt, Kind, Report, Verdict

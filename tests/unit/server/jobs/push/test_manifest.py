@@ -9,7 +9,7 @@ from urllib.parse import urljoin
 import pytest
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.files.commands import LOGO, set_picture
 from raftchat.chat.files.dimensions import dimensions
 from raftchat.chat.team.commands import set_closed

@@ -6,13 +6,13 @@ from types import SimpleNamespace
 import orjson
 import pytest
 
-from raftchat.chat import takeovers
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Delete, requester
 from raftchat.chat.accounts.alerts import Alert, Pending
 from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.attention.rule import Reason
 from raftchat.chat.bots.bots import Tokens, create_bot
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster import takeovers
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.schedule.commands import Fail
 from raftchat.chat.team.calls import set_calls
 from raftchat.languages.catalog import ENGLISH

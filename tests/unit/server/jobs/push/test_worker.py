@@ -16,9 +16,9 @@ from raftchat.chat.accounts.sign_on import Identity
 from raftchat.chat.addresses import allow_list, is_allowed, target_of
 from raftchat.chat.attention.push import SERVICES, SetPolicy
 from raftchat.chat.bots.bots import Tokens, create_bot
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, Command, edit_message
 from raftchat.chat.events import Restored
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.built_in_calls import CallSummary, SetBuiltInCalls
 from raftchat.chat.team.calls import set_calls

@@ -10,7 +10,7 @@ import pytest
 import trustme
 
 from raftchat.chat.addresses import target_of
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.config import FEATURE_LEVEL, Config
 from raftchat.datadir import notes
 from raftchat.server.core.files.worker_files import WorkerFiles

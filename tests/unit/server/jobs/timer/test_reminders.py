@@ -8,7 +8,7 @@ import pytest
 
 from raftchat import client
 from raftchat.chat.accounts import account_commands as accounts
-from raftchat.chat.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.schedule import repeat, schedule
 from raftchat.chat.schedule.commands import Plan

@@ -10,8 +10,8 @@ import pytest
 
 from raftchat.chat import commands
 from raftchat.chat.accounts import account_commands as accounts
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.events import Restored
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.rooms import access_commands

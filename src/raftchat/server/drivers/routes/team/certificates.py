@@ -8,7 +8,7 @@ from msgspec import to_builtins
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.domain import RENEWAL_LEVEL, Name, OrderNow, Replace, ReplaceStolen
+from raftchat.chat.cluster.domain import RENEWAL_LEVEL, Name, OrderNow, Replace, ReplaceStolen
 from raftchat.common.units import rfc3339
 from raftchat.server.core.access.administration import administrator, cluster_manager
 from raftchat.server.core.access.commits import commit_change

@@ -10,8 +10,8 @@ import msgspec
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.domain import node_name, node_of
-from raftchat.chat.domain_names import LEVEL, DnsVerdict, former_domains
+from raftchat.chat.cluster.domain import node_name, node_of
+from raftchat.chat.cluster.domain_names import LEVEL, DnsVerdict, former_domains
 from raftchat.server.core.access.administration import administrator
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response

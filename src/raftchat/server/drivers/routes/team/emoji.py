@@ -24,7 +24,7 @@ from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response, no_content
-from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.feeds.team_lists import EmojiFeed
 from raftchat.server.core.files.shapes import HASH, RAW_BODY
 from raftchat.server.core.http import api

@@ -8,8 +8,8 @@ from msgspec import to_builtins
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.domain import Forget, node_of
-from raftchat.chat.domain_names import LEVEL, ForgetUses, former_domains
+from raftchat.chat.cluster.domain import Forget, node_of
+from raftchat.chat.cluster.domain_names import LEVEL, ForgetUses, former_domains
 from raftchat.common.units import rfc3339
 from raftchat.server.core.access.administration import administrator, cluster_manager
 from raftchat.server.core.access.commits import commit_change

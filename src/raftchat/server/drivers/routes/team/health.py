@@ -7,7 +7,7 @@ from typing import Literal
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.dismissals import Dismiss, Dismissible, level_for
+from raftchat.chat.cluster.dismissals import Dismiss, Dismissible, level_for
 from raftchat.server.core.access.administration import cluster_manager
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of

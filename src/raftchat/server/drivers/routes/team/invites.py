@@ -1,4 +1,4 @@
-"""`/invites`: create, list and revoke invite links. A link is shown once. `links.py` accepts it."""
+"""`/invites`: create, list and revoke invite links. A link is shown once. `invite_links.py` accepts it."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ from raftchat.server.core.access.administration import administrator_or_member, 
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, session_of
 from raftchat.server.core.access.respond import json_response, no_content
-from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_object
 from raftchat.server.core.http.host_and_tls import request_origin
@@ -51,7 +51,7 @@ from raftchat.server.drivers.routes.mail_fields import MailLanguage
 from raftchat.server.drivers.routes.request import query_of
 from raftchat.server.drivers.routes.rooms import redirect_to_room
 from raftchat.server.drivers.routes.sessions import ROOMS, LifetimeMs
-from raftchat.server.drivers.routes.team.links import inviter
+from raftchat.server.drivers.routes.team.invite_links import inviter
 from raftchat.server.jobs.mail.schedule import is_delayed
 
 _LIFETIME_DAYS = 7

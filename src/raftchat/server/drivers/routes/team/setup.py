@@ -19,7 +19,7 @@ from raftchat.server.core.http.shape import Rule, Shape, parse
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.request import own_session
 from raftchat.server.drivers.routes.team.closing import Closing, closed_of, commit_closing
-from raftchat.server.drivers.routes.team.links import require_valid
+from raftchat.server.drivers.routes.team.invite_links import require_valid
 
 
 class SetupCode(Shape):

@@ -18,7 +18,7 @@ from starlette.types import Scope
 from raftchat.languages.catalog import Catalog, Phrase
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.actions.slash_commands import Use
-from raftchat.server.core.actions.writing import admit
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.feeds.ephemeral import EphemeralFeed, EphemeralMessage
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services import bot_calls

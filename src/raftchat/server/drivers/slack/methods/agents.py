@@ -10,7 +10,7 @@ from raftchat.server.core.actions.editing import edit
 from raftchat.server.core.actions.message_fields import Draft
 from raftchat.server.core.actions.read_access import thread_of
 from raftchat.server.core.actions.streamed_answers import add_to_answer, give_hint, start_answer
-from raftchat.server.core.actions.writing import logged_in_bot
+from raftchat.server.core.actions.writers import logged_in_bot
 from raftchat.server.core.feeds.answers import LINE_MAX, PROMPT_MAX, Hint, Prompt
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.answer_tails import AnswerTails

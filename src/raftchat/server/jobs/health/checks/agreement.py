@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from statistics import median_low
 
-from raftchat.chat import time_corrections
+from raftchat.chat.cluster import time_corrections
 from raftchat.config import AUTH_MODES, FEATURE_LEVEL
 from raftchat.server.jobs.health.facts import Facts, Finding, format_time
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from raftchat.chat.join_tokens import REPLACE_LEVEL
+from raftchat.chat.cluster.join_tokens import REPLACE_LEVEL
 from raftchat.server.jobs.health.facts import READ_LOG, Facts, Finding, counted
 from raftchat.server.jobs.health.members import Member
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from itertools import chain
 from typing import NamedTuple
 
-from raftchat.chat.domain import Name
+from raftchat.chat.cluster.domain import Name
 from raftchat.server.jobs.domain.failures import OF_ADDRESSES, remedy_of
 from raftchat.server.jobs.domain.schedule import is_overdue, is_recalled, is_valid, pause_end_ms
 from raftchat.server.jobs.health.checks.dns import is_misdirected, lacks_https, unexplained_names

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from raftchat.chat.domain import Name, node_name, node_of
+from raftchat.chat.cluster.domain import Name, node_name, node_of
 from raftchat.server.jobs.domain.schedule import is_recalled, is_valid
 from raftchat.server.jobs.health.facts import Facts, Finding
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from raftchat.chat.domain import DNS_LEVEL, Name
+from raftchat.chat.cluster.domain import DNS_LEVEL, Name
 from raftchat.server.jobs.health.facts import Facts, Finding
 from raftchat.server.jobs.health.members import Member
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from raftchat.chat.domain_names import domain_of, former_domains
+from raftchat.chat.cluster.domain_names import domain_of, former_domains
 from raftchat.server.jobs.domain.former_users import users_of
 from raftchat.server.jobs.domain.schedule import is_overdue, is_recalled, is_valid
 from raftchat.server.jobs.health.facts import DAY_MS, Facts, Finding, format_time, listed

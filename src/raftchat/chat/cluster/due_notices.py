@@ -12,9 +12,9 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
+from raftchat.chat.cluster.feature_level import CLOSING_LEVEL, FIRST, LevelRaised
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART, Restored
-from raftchat.chat.feature_level import CLOSING_LEVEL, FIRST, LevelRaised
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Positive, Value

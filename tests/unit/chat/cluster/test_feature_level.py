@@ -7,8 +7,8 @@ import pytest
 
 from raftchat._log import Entry
 from raftchat.chat.apply import apply_command
+from raftchat.chat.cluster.feature_level import FIRST, KIND_LEVEL, KNOWN, raise_level
 from raftchat.chat.errors import BadCommand, NewerState
-from raftchat.chat.feature_level import FIRST, KIND_LEVEL, KNOWN, raise_level
 from raftchat.chat.state import COMMANDS, VERSION, ChatState
 
 

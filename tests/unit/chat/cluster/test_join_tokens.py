@@ -1,9 +1,9 @@
 """A join token works for one newcomer, within an hour."""
 
 from raftchat.chat.apply import apply_command
+from raftchat.chat.cluster.feature_level import raise_level
+from raftchat.chat.cluster.join_tokens import KEPT_MS, TOKENS_MAX, VALID_MS, ClaimToken, CreateToken
 from raftchat.chat.events import Restored
-from raftchat.chat.feature_level import raise_level
-from raftchat.chat.join_tokens import KEPT_MS, TOKENS_MAX, VALID_MS, ClaimToken, CreateToken
 from raftchat.chat.state import ChatState
 from tests.support.reference_log.log import Entry
 

@@ -3,9 +3,9 @@
 import pytest
 
 from raftchat.chat.apply import apply_command
+from raftchat.chat.cluster.feature_level import raise_level
+from raftchat.chat.cluster.restart_turns import Claim, EndTurn, ForgetFailures, TakeTurn
 from raftchat.chat.events import Restored
-from raftchat.chat.feature_level import raise_level
-from raftchat.chat.restart_turns import Claim, EndTurn, ForgetFailures, TakeTurn
 from raftchat.chat.state import ChatState
 from raftchat.server.jobs.restart_turns.rules import TurnTimer
 from tests.support.reference_log.log import Entry

@@ -12,7 +12,7 @@ from raftchat.server.core.actions.message_fields import Draft
 from raftchat.server.core.actions.posting import post_draft
 from raftchat.server.core.actions.reacting import react
 from raftchat.server.core.actions.read_access import reach_room
-from raftchat.server.core.actions.writing import Writer
+from raftchat.server.core.actions.writers import Writer
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.shape import Rule, Shape

@@ -12,7 +12,7 @@ from urllib.parse import urlsplit
 
 import msgspec
 
-from raftchat.chat.domain import Domain, node_of
+from raftchat.chat.cluster.domain import Domain, node_of
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,

@@ -3,7 +3,7 @@
 A node halts at an unknown kind of entry, so a new kind may be proposed only when all members know it. Nodes announce
 `KNOWN` in their handshakes. When every member, learners included, has announced a higher level, the leader commits it.
 A node that has applied the level may use its features. The level never falls.
-Each kind of command declares its level (`part.py`).
+Each kind of command declares its level (`chat/part.py`).
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ FIRST = FEATURE_LEVEL_FIRST
 """The level of a node that announces none, and of a cluster that never raised it."""
 KNOWN = FEATURE_LEVEL
 CLOSING_LEVEL = 7
-"""From this level on, a team is closed unless somebody has opened it (`team/openness.py`)."""
+"""From this level on, a team is closed unless somebody has opened it (`chat/team/openness.py`)."""
 
 
 class RaiseLevel(Value):

@@ -11,9 +11,9 @@ from typing import TYPE_CHECKING, Any, Literal, get_args
 import msgspec
 
 from raftchat.chat.accounts.accounts import Granted
+from raftchat.chat.cluster.feature_level import LevelRaised
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART, AccountDeleted, Dismissed, Pausable, Restored, Restoring, TurnedOn
-from raftchat.chat.feature_level import LevelRaised
 from raftchat.chat.hooks.commands import OFF
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
