@@ -24,7 +24,7 @@ const TOO_NEW = [
   "startViewTransition",
 ].map((name) => {
   const [property, object] = name.split(".").reverse();
-  return { ...(object && { object }), property, message: "The oldest browsers in docs/guide.md lack it." };
+  return { ...(object && { object }), property, message: "The oldest browsers in docs/users/guide.md lack it." };
 });
 
 export default defineConfig([

@@ -1,4 +1,4 @@
-"""Writes the made-up team as an export (docs/import.md), because only an import can date messages in the past."""
+"""Writes the made-up team as an export (docs/admin/import.md), because only an import can date messages in the past."""
 
 from __future__ import annotations
 

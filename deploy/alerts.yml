@@ -1,5 +1,5 @@
 # Alert rules for Prometheus. "critical": people cannot post, or soon cannot. "warning" can wait until morning.
-# docs/troubleshooting.md has the remedies. Test changes with: promtool test rules alerts.test.yml
+# docs/admin/troubleshooting.md has the remedies. Test changes with: promtool test rules alerts.test.yml
 groups:
   - name: raft-chat
     rules:

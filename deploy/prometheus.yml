@@ -1,5 +1,5 @@
 # /etc/prometheus/prometheus.yml, with alerts.yml beside it. Change the three addresses.
-# Nodes with --domain have port 9121, and first need a --host: see "Prometheus" in docs/monitoring.md.
+# Nodes with --domain have port 9121, and first need a --host: see "Prometheus" in docs/admin/monitoring.md.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

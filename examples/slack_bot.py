@@ -1,6 +1,7 @@
 """A bot on Slack's Bolt: answers a mention in its thread, and rolls dice for /roll. Nothing in it knows raft-chat.
 
-It needs slack-bolt 1.31 or later, and SLACK_API_URL, SLACK_BOT_TOKEN and SLACK_APP_TOKEN: see docs/slack-bots.md.
+It needs slack-bolt 1.31 or later, and SLACK_API_URL, SLACK_BOT_TOKEN and SLACK_APP_TOKEN:
+see docs/programs/slack-bots.md.
 """
 
 from random import randint

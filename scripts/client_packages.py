@@ -60,10 +60,11 @@ def wheel_files() -> dict[str, bytes]:
 
 def readme(*headings: str) -> str:
     """Return these sections of the manual. Links become plain text, because a package has no other page."""
-    manual = (ROOT / "docs/clients.md").read_text("utf-8")
+    manual = (ROOT / "docs/programs/clients.md").read_text("utf-8")
     sections = {part.partition("\n")[0]: part for part in re.split(r"^(?=##+ )", manual, flags=re.M)}
     text = re.sub(r"\[([^][]+)\]\([\w./#-]+\)", r"\1", "".join(sections[heading] for heading in headings))
-    return f"# {NAME}\n\n{SUMMARY}.\nThis page is a part of `docs/clients.md` in raft-chat's sources.\n\n{text.strip()}"
+    origin = "This page is a part of `docs/programs/clients.md` in raft-chat's sources."
+    return f"# {NAME}\n\n{SUMMARY}.\n{origin}\n\n{text.strip()}"
 
 
 def wheel_metadata() -> bytes:

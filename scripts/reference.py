@@ -145,7 +145,7 @@ def routes(spec: Json) -> Iterator[str]:
                 operation, [f"`{one['name']}`" for one in given if str(one) in common and one["in"] != "path"]
             )
     yield "## Routes that the OpenAPI document leaves out"
-    yield "[Slack bots](../slack-bots.md#slacks-web-api) lists the methods of Slack's Web API, and its errors."
+    yield "[Slack bots](../programs/slack-bots.md#slacks-web-api) lists the methods of Slack's Web API, and its errors."
     rows = [
         (f"`{route.method} {route.path}`", inspect.getdoc(handler) or "")
         for route, handler in declared_routes()

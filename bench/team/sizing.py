@@ -1,4 +1,4 @@
-"""Measures what a learner, a socket, a delivery and a read mark cost, and computes the table of docs/sizing.md.
+"""Measures what a learner, a socket, a delivery and a read mark cost, and computes the table of docs/admin/sizing.md.
 
 The constants are measured with a tenth of the people. The model is then checked with all of them, on the same three
 voters and two learners: `make bench-sizing`. Ten times the people may cost `GROWTH_MAX` times as much.

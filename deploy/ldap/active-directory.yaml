@@ -1,4 +1,4 @@
-# What differs for Active Directory. Merge it after chat.yaml: see docs/ldap.md.
+# What differs for Active Directory. Merge it after chat.yaml: see docs/admin/ldap.md.
 
 authentication: AD
 # The last part leaves out disabled accounts.

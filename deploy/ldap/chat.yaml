@@ -1,4 +1,4 @@
-# Makes a new LemonLDAP::NG the bridge between a directory and the chat: see docs/ldap.md.
+# Makes a new LemonLDAP::NG the bridge between a directory and the chat: see docs/admin/ldap.md.
 
 # Change these.
 portal: https://auth.example.org/

@@ -1,4 +1,4 @@
-"""The segmented log, in Cython. Specified in `docs/log-format.md`; `tests/support/reference_log` is its model.
+"""The segmented log, in Cython. Specified in `docs/dev/log-format.md`; `tests/support/reference_log` is its model.
 
 One process owns a directory (`Log`); any number may read committed entries (`LogReader`). Neither class is thread-safe,
 except for `SyncPoint.wait` and where a method says so. Does not know Raft's rules, rooms, processes or clocks.
@@ -133,7 +133,7 @@ class Log:
         segment_size_bytes: int,
         durable_hint: int = 0,
     ) -> None:
-        """Open or create (docs/log-format.md, "Opening"). Raises CorruptLog, ForeignFile, NewerFormat, OSError."""
+        """Open or create (docs/dev/log-format.md, "Opening"). Raises CorruptLog, ForeignFile, NewerFormat, OSError."""
 
     def append(self, records: Buffer, term: int, time_ms: int) -> tuple[int, int]:
         """Stamp unstamped records and append them: first and last index. One pass, no copy but into the mapping.

@@ -1,4 +1,4 @@
-"""The segmented log, in Cython. Specified in `docs/log-format.md`; `tests/support/reference_log` is its model in Python.
+"""The segmented log, in Cython. Specified in `docs/dev/log-format.md`; `tests/support/reference_log` is its model.
 
 One process owns a directory (`Log`); any number may read committed entries (`LogReader`). Neither class is thread-safe,
 except for `SyncPoint.wait` and where a method says so. Does not know Raft's rules, rooms, processes or clocks.
@@ -65,7 +65,7 @@ cdef class Log:
     cdef bint closed
 
     def __init__(self, str directory, *, new_segment_id, size_t segment_size_bytes, uint64_t durable_hint=0):
-        """Open or create (docs/log-format.md, "Opening"). Raises CorruptLog, ForeignFile, NewerFormat, OSError."""
+        """Open or create (docs/dev/log-format.md, "Opening"). Raises CorruptLog, ForeignFile, NewerFormat, OSError."""
         cdef SegmentFile active
         if not SEGMENT_HEADER_SIZE + HEADER_BYTES < segment_size_bytes < 1ULL << 35 or segment_size_bytes % 8:
             raise ValueError(f"segment size is {segment_size_bytes} bytes, must be a multiple of 8 and hold a record")

@@ -22,7 +22,7 @@ EMPTY_ROOM_AGE_DEFAULT_MS = 3_600_000
 """For a retention policy that does not say."""
 SEGMENT_HEADER_BYTES = 64
 SEGMENT_SIZE_END_BYTES = 1 << 35
-"""A segment is smaller: record offsets are stored in 32 bits, in units of 8 bytes (docs/log-format.md, "Segment")."""
+"""A segment is smaller: record offsets have 32 bits, in units of 8 bytes (docs/dev/log-format.md, "Segment")."""
 REQUEST_ELECTIONS_MIN = 4
 """The shortest `--request-timeout`, in election timeouts. An election takes up to two (dissertation 9.3), and half the
 time is for finding a leader."""
@@ -41,7 +41,7 @@ Level 1 is the first release. Each kind of command declares its level (`chat/par
 class Config:
     """The limits of one node, fixed at start."""
 
-    # Log (docs/log-format.md)
+    # Log (docs/dev/log-format.md)
     segment_size_bytes: int = 64 * MIB
     """Size of one file of the log. A multiple of 8, at least 4 KiB."""
     record_size_max_bytes: int = 256 * KIB

@@ -154,7 +154,7 @@ class Network(contextlib.ExitStack):
         `options`, `environment`: more for coturn.
         """
         require("turnserver", "nft", "openssl")
-        manual = (ROOT / "docs/calls.md").read_text()
+        manual = (ROOT / "docs/admin/calls.md").read_text()
         self.relay, self.private = relay, private = self._place(RELAY), self._place(SERVER_INSIDE)
         _join(relay, "inside", RELAY_INSIDE, private, "eth0", SERVER_INSIDE)
         for prefix in (PUBLIC_6, PRIVATE_6):

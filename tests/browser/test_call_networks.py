@@ -1,4 +1,4 @@
-"""Built-in calls across NATs, with Debian's coturn as docs/calls.md sets it up."""
+"""Built-in calls across NATs, with Debian's coturn as docs/admin/calls.md sets it up."""
 
 import re
 import socket

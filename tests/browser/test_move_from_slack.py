@@ -1,4 +1,4 @@
-"""The section "Move from Slack" of docs/import.md, step by step: from an export to a colleague who sees her history."""
+"""Follows "Move from Slack" in docs/admin/import.md: from an export to a colleague who sees her history."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ from playwright.sync_api import Page, expect
 
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import enter, open_main_menu, room_link
-from tests.support.documents import PAGE
 from tests.support.nodes.cluster import free_port
 from tests.support.nodes.terminal import Terminal
+from tests.support.repository import ROOT
 from tests.support.storage.exports import said, write_zip
 
 pytestmark = pytest.mark.deep
@@ -45,7 +45,7 @@ def open_link(page: Page, link: str) -> Page:
 
 
 def test_a_colleague_finds_her_name_and_history_by_the_guide_alone(new_context: NewContext, tmp_path: Path) -> None:
-    section = PAGE.with_name("import.md").read_text().partition("## Move from Slack")[2].partition("\n## ")[0]
+    section = (ROOT / "docs/admin/import.md").read_text().partition("## Move from Slack")[2].partition("\n## ")[0]
     for port in ("12379", "12380"):
         section = section.replace(port, str(free_port()))
     importing, starting = (block.strip() for block in re.findall(r"```sh\n(.*?)```", section, re.DOTALL))

@@ -1,4 +1,4 @@
-"""The commands of docs/api.md and two more pages, run in order against one fresh node, answer as the pages show.
+"""The commands of docs/programs/api.md and two more pages, run in order on one fresh node, answer as the pages show.
 
 A code block without a language that begins with a status is an answer to a `curl` line of the `sh` block above it. So
 is a `json` block that follows one in the same section. IDs and times may differ. Every other command has to succeed,
@@ -16,13 +16,13 @@ from pathlib import Path
 import pytest
 
 from tests.docs.reader import Reader
-from tests.support.documents import PAGE
 from tests.support.nodes.cluster import free_port
 from tests.support.nodes.starts import start_node
 from tests.support.nodes.terminal import Terminal
+from tests.support.repository import ROOT
 from tests.support.waiting import wait_for
 
-TOUR = "".join(PAGE.with_name(name).read_text() for name in ("api.md", "accounts.md", "retention.md"))
+TOUR = "".join((ROOT / f"docs/{name}.md").read_text() for name in ("programs/api", "admin/accounts", "admin/retention"))
 """The other two go on with the administrator and the room that the first one creates."""
 NODE = "raft-chat --id "
 """How the command begins that starts the node."""

@@ -1,4 +1,4 @@
-"""docs/personal-data.md accounts for each part of the state, and for each entry of a data directory.
+"""docs/admin/personal-data.md accounts for each part of the state, and for each entry of a data directory.
 
 If this fails for a new part or file, decide what it stores about people. Then add it to the page, to the download
 (`personal_data/`), and here.
@@ -48,7 +48,9 @@ NOT_COPIED = "Account PasswordHash Factors Avatar Scheduled SignOn Bot Mail"
 
 def test_each_part_of_the_state_is_in_a_row_of_the_page_or_has_no_personal_data() -> None:
     assert sorted(" ".join([*ROWS.values(), IMPERSONAL]).split()) == sorted(PARTS)
-    assert ROWS.keys() <= set(re.findall(r"^\| (.+?) \|", (ROOT / "docs/personal-data.md").read_text(), re.MULTILINE))
+    assert ROWS.keys() <= set(
+        re.findall(r"^\| (.+?) \|", (ROOT / "docs/admin/personal-data.md").read_text(), re.MULTILINE)
+    )
 
 
 def test_each_part_with_personal_data_handles_the_deletion_of_an_account() -> None:
@@ -65,5 +67,5 @@ def test_each_file_of_a_data_directory_was_checked_for_personal_data() -> None:
 
 
 def test_each_field_of_an_exported_account_is_in_the_download_or_left_out_on_purpose() -> None:
-    (line,) = re.findall(r"^\| account \| (.+)", (ROOT / "docs/export-format.md").read_text(), re.MULTILINE)
+    (line,) = re.findall(r"^\| account \| (.+)", (ROOT / "docs/admin/export-format.md").read_text(), re.MULTILINE)
     assert set(re.findall(r"`(\w+)`", re.sub(r"\(.+?\)", "", line))) == {*EXPORTED_FIELDS, *NOT_COPIED.split()}

@@ -1,4 +1,4 @@
-"""Runs the examples of docs/webhooks.md as they stand, on a free port."""
+"""Runs the examples of docs/programs/webhooks.md as they stand, on a free port."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from tests.support.waiting import wait_for
 
 
 def test_the_alert_the_bot_and_the_bridge(node: Node) -> None:
-    page = (ROOT / "docs" / "webhooks.md").read_text().replace("8000", str(free_port()))
+    page = (ROOT / "docs/programs/webhooks.md").read_text().replace("8000", str(free_port()))
     alert, setup, bot, bridge = re.findall(r"^```\w+\n(.*?)^```$", page, flags=re.M | re.S)[:4]
     path = f"{Path(raft_chat()[0]).parent}:{os.environ['PATH']}"
     env = os.environ | {"RAFTCHAT_URL": node.url, "PATH": path, "no_proxy": "*"}

@@ -1,4 +1,4 @@
-"""The README and the backups of docs/backup.md, followed from top to bottom: each command does its work.
+"""The README and the backups of docs/admin/backup.md, followed from top to bottom: each command does its work.
 
 Nodes get a terminal of their own. What is to be done by hand stands in comments: `# stop node 1`, `# stop all nodes`,
 `# start node 1`. `rct_…` is the token that was answered last.
@@ -17,7 +17,7 @@ from tests.support.nodes.terminal import Terminal, terminal
 from tests.support.waiting import wait_for
 
 __all__ = ["terminal"]
-BACKUP = README.parent / "docs" / "backup.md"
+BACKUP = README.parent / "docs/admin/backup.md"
 
 
 def steps(page: str, section: str) -> list[str]:

@@ -1,4 +1,4 @@
-"""The procedures in docs/cluster.md and in error messages, run verbatim, each on the machine that it names."""
+"""The procedures in docs/admin/cluster.md and in error messages, run verbatim, each on the machine that it names."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from tests.support.waiting import wait_for
 pytestmark = [
     pytest.mark.skipif(not AVAILABLE, reason="network namespaces need root and iproute2"),
 ]
-MANUAL = Path(__file__).resolve().parents[2] / "docs" / "cluster.md"
+MANUAL = Path(__file__).resolve().parents[2] / "docs/admin/cluster.md"
 API = "http://127.0.0.1:12380"
 ACCOUNT = shlex.quote(json.dumps({"User": "operator", "Password": "correct horse"}))
 _OPTIONS = "--cluster-key-file cluster.key --port 12380"

@@ -40,7 +40,7 @@ echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >~/.ssh/known_hosts
 
 def section(heading: str) -> str:
     """The text up to the next heading, from the one page that has this heading."""
-    (text,) = filter(None, (page.read_text().partition(f"# {heading}\n")[2] for page in ROOT.glob("docs/*.md")))
+    (text,) = filter(None, (page.read_text().partition(f"# {heading}\n")[2] for page in ROOT.glob("docs/*/*.md")))
     return text.split("\n##")[0]
 
 
@@ -75,7 +75,7 @@ class Operator:
 
 def released_lines(heading: str) -> str:
     """Return the first commands of a section in the manual of 0.4.0."""
-    page = run("git", "show", f"{FOURTH.commit}:docs/deploy.md", cwd=ROOT)
+    page = run("git", "show", f"{FOURTH.commit}:docs/admin/deploy.md", cwd=ROOT)
     return re.findall(rf"# {heading}\n.*?```sh\n#.*?\n(.*?)```", page, re.S)[0]
 
 

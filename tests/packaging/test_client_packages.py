@@ -85,7 +85,7 @@ def install_npm_package(dist: Path, folder: Path, *more: str) -> None:
 
 
 def manuals_bot(language: str) -> str:
-    blocks = re.findall(rf"```{language}\n(.*?)```", (ROOT / "docs/clients.md").read_text(), re.S)
+    blocks = re.findall(rf"```{language}\n(.*?)```", (ROOT / "docs/programs/clients.md").read_text(), re.S)
     (bot,) = [block for block in blocks if "!ping" in block]
     assert len(bot.splitlines()) <= 10
     return bot

@@ -41,7 +41,7 @@ def test_package_has_pinned_dependencies_their_licences_and_no_build_paths(tmp_p
     paths = [f"{ROOT}/build", f"{ROOT}/src", sys.prefix]
     for file in files_in(tmp_path):
         assert not [path for path in paths if path.encode() in file.read_bytes()], file
-    manual = "".join(page.read_text() for page in ROOT.glob("docs/*.md"))
+    manual = "".join(page.read_text() for page in ROOT.glob("docs/*/*.md"))
     for name in re.findall(r"deploy/(?!compose|package|alerts\.test|test_)([\w/.-]*\w)", manual):
         assert (tmp_path / "usr/share/raft-chat" / name).exists()
 

@@ -1,4 +1,4 @@
-"""docs/upgrades.md, typed as it stands on servers with systemd: `make wheels-test`."""
+"""docs/admin/upgrades.md, typed as it stands on servers with systemd: `make wheels-test`."""
 
 from __future__ import annotations
 

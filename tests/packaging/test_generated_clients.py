@@ -66,7 +66,7 @@ def generator(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 def generate(generator: Path, language: str, url: str, folder: Path, *, portable: bool = True) -> None:
     """Run the manual's command for that language."""
-    manual = (ROOT / "docs/clients.md").read_text().replace("\\\n", "").replace("http://127.0.0.1:12380", url)
+    manual = (ROOT / "docs/programs/clients.md").read_text().replace("\\\n", "").replace("http://127.0.0.1:12380", url)
     (command,) = re.findall(rf"^openapi-generator-cli generate -g {language} .*", manual, re.M)
     program, *arguments = shlex.split(command if portable else command.replace("?portable=true", ""))
     # Java's optimising compiler costs more than it saves in so short a run.

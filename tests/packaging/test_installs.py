@@ -66,7 +66,7 @@ def test_from_a_git_repository(packages: Packages, repository: Path, tmp_path: P
 @pytest.mark.deep
 @pytest.mark.parametrize("tool", ["pipx", "uv"])
 def test_by_a_tool_installer_from_a_git_url(tool: str, repository: Path, tmp_path: Path) -> None:
-    (line,) = re.findall(rf"^{tool} (.*)URL$", (ROOT / "docs/deploy.md").read_text(), re.M)
+    (line,) = re.findall(rf"^{tool} (.*)URL$", (ROOT / "docs/admin/deploy.md").read_text(), re.M)
     program = install(tmp_path / "installer", tool).with_name(tool)
     places = {"PIPX_HOME": "tools", "UV_TOOL_DIR": "tools", "PIPX_BIN_DIR": "bin", "UV_TOOL_BIN_DIR": "bin"}
     places |= {"PIPX_MAN_DIR": "man", "UV_CACHE_DIR": "cache"}

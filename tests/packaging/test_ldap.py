@@ -1,4 +1,4 @@
-"""`docs/ldap.md`, typed as it stands on a new Debian server, against OpenLDAP and against Samba's Active Directory."""
+"""`docs/admin/ldap.md`, typed as it stands on a new Debian server, against OpenLDAP and Samba's Active Directory."""
 
 from __future__ import annotations
 

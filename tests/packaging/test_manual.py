@@ -76,7 +76,7 @@ def test_the_manual_word_for_word(operator: Operator, figure: Callable[[str], No
     wait_for("nginx has reloaded", lambda: visitor.ask(f"{URL}/readyz"), 30, 0.2)
     visitor.set_up(URL, code)
     operator.check_chat("setup")
-    figure(f"docs/deploy.md: {time.monotonic() - began_s:.0f} s to the first message, one server after the other")
+    figure(f"docs/admin/deploy.md: {time.monotonic() - began_s:.0f} s to the first message, one server after the other")
     assert "leader" in servers[1].type("raft-chat status")
 
     check_service(operator)
@@ -95,7 +95,9 @@ def test_the_manual_word_for_word(operator: Operator, figure: Callable[[str], No
         servers[1].type("raft-chat service install --port 22")
     servers[1].type("raft-chat service install --port 12380")
     operator.wait_ready()
-    figure(f"docs/deploy.md: {time.monotonic() - began_s:.0f} s with backups, monitoring, an upgrade and a restore")
+    figure(
+        f"docs/admin/deploy.md: {time.monotonic() - began_s:.0f} s with backups, monitoring, an upgrade and a restore"
+    )
 
 
 def test_an_imported_server_grows_to_three_closed_and_under_posts(operator: Operator) -> None:

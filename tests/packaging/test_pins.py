@@ -9,7 +9,7 @@ import pytest
 from tests.support.repository import ROOT
 
 
-@pytest.mark.parametrize("name", ["Containerfile", "docs/deploy.md", "docs/upgrades.md"])
+@pytest.mark.parametrize("name", ["Containerfile", "docs/admin/deploy.md", "docs/admin/upgrades.md"])
 def test_each_download_obeys_the_pins(name: str) -> None:
     commands = re.findall(r"bin/pip .*", (ROOT / name).read_text())
     assert commands

@@ -1,6 +1,6 @@
 """A simulated disk that loses power: unsynced writes may or may not survive, in any order, torn at any byte.
 
-It guarantees only what "What is relied on" in docs/log-format.md lists. It does not know segments, records or hard
+It guarantees only what "What is relied on" in docs/dev/log-format.md lists. It does not know segments, records or hard
 state. `SimDisk` and `SimFile` implement the log's `Disk` and `File`; `SimSlotFile` is the file of the hard state.
 
 A file has the bytes that programs see (`data`) and the bytes that are certain to survive (`durable`). A sync that takes

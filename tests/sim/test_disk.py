@@ -1,4 +1,4 @@
-"""Tests that the simulated disk keeps the guarantees of docs/log-format.md, and does everything else it allows."""
+"""Tests that the simulated disk keeps the guarantees of docs/dev/log-format.md, and does everything else it allows."""
 
 from __future__ import annotations
 

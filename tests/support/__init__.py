@@ -1,4 +1,4 @@
-"""What several folders of tests share. `docs/testing.md` says what is where."""
+"""What several folders of tests share. `docs/dev/testing.md` says what is where."""
 
 import sys
 from pathlib import Path

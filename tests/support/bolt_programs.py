@@ -1,4 +1,4 @@
-"""Runs a Bolt program with nothing but the three variables of docs/slack-bots.md."""
+"""Runs a Bolt program with nothing but the three variables of docs/programs/slack-bots.md."""
 
 from __future__ import annotations
 

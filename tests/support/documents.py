@@ -15,7 +15,7 @@ THREE = [
     f"raft-chat --id 3 --cluster {PEERS} --port 32380",
 ]
 POST_HELLO = """curl -L http://127.0.0.1:12380/rooms/general -d '{"Message": "hello", "User": "username"}'"""
-PAGE = ROOT / "docs" / "api.md"
+PAGE = ROOT / "docs/programs/api.md"
 
 
 def posts(answer: Any) -> list[tuple[str, str]]:

@@ -1,4 +1,4 @@
-"""Rewrites a segment without its unreadable records, for a restore (docs/log-format.md).
+"""Rewrites a segment without its unreadable records, for a restore (docs/dev/log-format.md).
 
 The other records and the segment id stay. A plain segment may have no gaps, so no-op entries replace the lost ones; a
 compacted segment omits them. After the snapshot only posts and dispensable commands may be skipped (`chat/part.py`).

@@ -1,4 +1,4 @@
-"""Copies the intact pages of a damaged file of the table (docs/log-format.md, "Table file").
+"""Copies the intact pages of a damaged file of the table (docs/dev/log-format.md, "Table file").
 
 A lost page may have removed or replaced rows of older files. So an entry that hides all keys between its neighbours
 takes its place, and each row that the table still shows is right. `lost_rows.py` makes the state fit these rows.

@@ -47,16 +47,17 @@ from raftchat.table.layers import Run
 
 OldestMessage = Callable[[bytes, Sequence[Run]], int]
 
-FROM_PEERS = "docs/troubleshooting.md tells what to do: the other members, or a backup, have what was there"
+FROM_PEERS = "docs/admin/troubleshooting.md tells what to do: the other members, or a backup, have what was there"
 BY_ITSELF = "it is made again when the node starts"
 DISPOSABLE = "it is made again when the node meets the damage, or when you remove it"
 FETCHED_AGAIN = "move it away: the node fetches it from the other members; or take it from a backup"
-FAILING = "this disk is failing: see docs/troubleshooting.md"
+FAILING = "this disk is failing: see docs/admin/troubleshooting.md"
 COPY_AGAIN = "take another copy; what is there can be restored up to where it ends"
 NOT_RESTORABLE = "take another copy, or restore what there is with --up-to-fault"
 WAS_RUNNING = "if the node was writing meanwhile, this is normal; if not, entries were lost: take another copy"
 RECOVERS = (
-    "the node recovers from the others, docs/troubleshooting.md tells how; the only voter goes on under a new epoch"
+    "the node recovers from the others, docs/admin/troubleshooting.md tells how; the only voter goes on under a new"
+    " epoch"
 )
 
 

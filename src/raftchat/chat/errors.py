@@ -11,7 +11,7 @@ from raftchat.table.layers import CorruptLog
 _CHECKED_MEMBERS_MAX = 20
 _MEMBER_NAME_MAX = 40
 _INSTALL = "Install that version on this node"
-_LEAVE_OUT = "restore the directory with --without-entry {} (docs/troubleshooting.md)"
+_LEAVE_OUT = "restore the directory with --without-entry {} (docs/admin/troubleshooting.md)"
 
 
 class Refused(ValueError):

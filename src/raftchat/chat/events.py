@@ -210,7 +210,7 @@ class EntriesLost(NamedTuple):
 
 
 class Exported(Struct, frozen=True):
-    """A line of an export (docs/export-format.md), to which each part adds its members. Parts get a subclass."""
+    """A line of an export (docs/admin/export-format.md), to which each part adds its members. Parts get a subclass."""
 
     line: dict[str, Any]
     is_whole: bool

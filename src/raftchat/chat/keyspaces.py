@@ -1,4 +1,4 @@
-"""The numbers that tell the sorts of rows in the state's table apart. They are stored (docs/log-format.md)."""
+"""The numbers that tell the sorts of rows in the state's table apart. They are stored (docs/dev/log-format.md)."""
 
 from __future__ import annotations
 

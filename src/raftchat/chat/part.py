@@ -64,7 +64,7 @@ def command[P: Part](
     needs_space: bool = False,
     dispensable_if: Callable[[int, bytes], bool] | None = None,
 ) -> Callable[[Apply[P]], Apply[P]]:
-    """Declares the method that applies entries of a kind (docs/log-format.md). `CommandKind` explains the options."""
+    """Declares the method that applies entries of a kind (docs/dev/log-format.md). `CommandKind` has the options."""
 
     def declare(apply: Apply[P]) -> Apply[P]:
         row = CommandKind(apply, since_level, posts_matter, may_change_rights, needs_space, dispensable_if)

@@ -1,7 +1,7 @@
 """Principals: on whose authority an entry was proposed. That right is checked again when the entry is applied.
 
 A worker checks a write against its own state, which may lag. So from feature level 6 on, a record's `meta` ends with
-its principal (docs/log-format.md). If the right has ended by then, a post is applied as deleted, a command has no
+its principal (docs/dev/log-format.md). If the right has ended by then, a post is applied as deleted, a command has no
 effect, and the writer gets the refusal. These rules must never be stricter than a worker's on the same state.
 """
 

@@ -368,7 +368,7 @@ class ChatState:
 PARTS: dict[str, type[Part]] = inspect.get_annotations(ChatState, eval_str=True)
 """By their attributes."""
 COMMANDS = {kind: row for part in PARTS.values() for kind, row in part.kinds.items()}
-"""By the kind in a record's header (docs/log-format.md)."""
+"""By the kind in a record's header (docs/dev/log-format.md)."""
 OWNERS = {kind: name for name, part in PARTS.items() for kind in part.kinds}
 """The attribute of the part that applies each kind."""
 assert len(COMMANDS) == sum(len(part.kinds) for part in PARTS.values()), "two parts claim one kind"

@@ -2,7 +2,7 @@
 
 | file | content | if it is lost or damaged |
 |---|---|---|
-| `log/` | segments and their indexes: docs/log-format.md | a segment is refused by name; an index is made again |
+| `log/` | segments and their indexes: docs/dev/log-format.md | a segment is refused by name; an index is made again |
 | `snapshots/` | the chat's state after an entry: snapshot.py | the older one is used |
 | `files/` | uploaded files by their SHA-256: file_store.py | fetched from the others |
 | `hard-state` | term, vote and commit hint, twice: hard_state.py | repaired from the other; without both, no start |

@@ -12,7 +12,9 @@ READ_FAILED = frozenset({errno.EIO, errno.ENODATA, errno.EILSEQ, errno.EBADMSG})
 """Values of `OSError.errno` for a sector that cannot be read. Direct I/O passes on the device's more exact ones."""
 _REMEDIES = {
     errno.EROFS: "the kernel remounts read-only when a disk fails: see `dmesg`",
-    errno.EIO: "the disk cannot read or write there: see `dmesg`, and docs/troubleshooting.md before you replace it",
+    errno.EIO: (
+        "the disk cannot read or write there: see `dmesg`, and docs/admin/troubleshooting.md before you replace it"
+    ),
 }
 
 

@@ -1,4 +1,4 @@
-"""Checks the index of a sealed segment, byte for byte, for `verify` (docs/log-format.md, "Index of a sealed segment").
+"""Checks a sealed segment's index, byte for byte, for `verify` (docs/dev/log-format.md, "Index of a sealed segment").
 
 The log has its own reader, which ignores an index that fails its checksums.
 """

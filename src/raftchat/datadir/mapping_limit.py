@@ -22,7 +22,7 @@ _CHUNK_BYTES = 4096
 """The kernel returns no more per read, and a larger buffer may itself need a mapping."""
 _REMEDY = (
     "raise it on all nodes, with `sysctl -w vm.max_map_count=1048576` and in /etc/sysctl.d for the next start of the "
-    "machine (docs/troubleshooting.md)"
+    "machine (docs/admin/troubleshooting.md)"
 )
 
 

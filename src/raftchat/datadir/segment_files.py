@@ -1,6 +1,6 @@
 """Reads the names and headers of segment files, and finds the live ones. Locks and changes nothing.
 
-For `verify`, `backup` and `restore`, of a directory that is stopped, running, or a copy of either (docs/log-format.md).
+For `verify`, `backup` and `restore`, of a stopped or running directory, or a copy of either (docs/dev/log-format.md).
 Does not read records (`segment_records.py`).
 """
 
@@ -174,7 +174,7 @@ def pack_header(file: SegmentFile, edits: int) -> bytes:
 
 
 def chain(files: Sequence[SegmentFile]) -> tuple[list[SegmentFile], list[SegmentFile]]:
-    """The live segments, oldest first, and the obsolete ones (docs/log-format.md, "Opening", step 2).
+    """The live segments, oldest first, and the obsolete ones (docs/dev/log-format.md, "Opening", step 2).
 
     Raises CorruptLog for a segment that cannot be classified because another one is missing.
     """

@@ -1,6 +1,6 @@
 """Finds the gaps of a damaged segment, reads the records around them, and fills them with those of another member.
 
-Records are the same on every node, except for their first 16 bytes (docs/log-format.md, "Record"). Between these
+Records are the same on every node, except for their first 16 bytes (docs/dev/log-format.md, "Record"). Between these
 functions they travel *unsalted*: as if segment ID and `synced` were 0.
 """
 

@@ -1,6 +1,6 @@
 """Reads and checks the records of one segment file. Locks and changes nothing.
 
-For `verify`, `backup` and `restore`, of a directory that is stopped, running, or a copy of either (docs/log-format.md).
+For `verify`, `backup` and `restore`, of a stopped or running directory, or a copy of either (docs/dev/log-format.md).
 Reads with pread, not through a mapping: a record on a bad sector is a fault with the reason `UNREADABLE`, and never
 counts as a torn tail. Does not know what a record means.
 """

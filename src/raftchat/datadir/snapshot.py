@@ -73,7 +73,7 @@ _TEMPORARY = re.compile(r"[0-9]{20}-[0-9]{1,20}\.snapshot\.tmp")
 
 @dataclass(frozen=True, slots=True)
 class SegmentName:
-    """A sealed segment of the log as it was when the snapshot was taken (docs/log-format.md)."""
+    """A sealed segment of the log as it was when the snapshot was taken (docs/dev/log-format.md)."""
 
     sequence: int
     base_index: int

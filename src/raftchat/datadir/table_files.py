@@ -1,4 +1,4 @@
-"""The files of the state's table (docs/log-format.md, "Table file"). They lie beside the snapshots that name them.
+"""The files of the state's table (docs/dev/log-format.md, "Table file"). They lie beside the snapshots that name them.
 
 A file is immutable. It gets its name when it is complete and durable. The name has the checksum of the whole file, so
 files of the same name are equal on every node.
@@ -28,7 +28,7 @@ _TEMPORARY = re.compile(r"[0-9]{20}-[a-z]+\.table\.tmp")
 MISSING = "this file of a snapshot is missing"
 REMEDY = (
     "a member of a larger cluster repairs this from the others; a single node needs `raft-chat restore` of a backup, "
-    "or of this directory (docs/troubleshooting.md)"
+    "or of this directory (docs/admin/troubleshooting.md)"
 )
 _STEP_BYTES = 1 << 20
 CHECKED_AT_START_BYTES = 16 << 20

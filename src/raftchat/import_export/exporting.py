@@ -1,4 +1,4 @@
-"""Writes a data directory as JSON Lines (docs/export-format.md), with a folder of files beside it."""
+"""Writes a data directory as JSON Lines (docs/admin/export-format.md), with a folder of files beside it."""
 
 from __future__ import annotations
 

@@ -43,4 +43,4 @@ class Fields(Mapping[str, Any]):
         """Raise ValueError for a field that the reader does not know, because it may be meant to restrict."""
         for name, value in self._given.items():
             if value is not None and name.lower() not in self._asked:
-                raise ValueError(f"there is no field {name[:60]!r}; see docs/export-format.md")
+                raise ValueError(f"there is no field {name[:60]!r}; see docs/admin/export-format.md")

@@ -1,4 +1,4 @@
-"""Reads raft-chat's own export (docs/export-format.md), and the plain lines of `examples/export.py`."""
+"""Reads raft-chat's own export (docs/admin/export-format.md), and the plain lines of `examples/export.py`."""
 
 from __future__ import annotations
 

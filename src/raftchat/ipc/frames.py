@@ -7,7 +7,7 @@ stream, and the functions encode and decode bodies.
 
 | type | from | body |
 |---|---|---|
-| PROPOSE   | worker | u64 batch, then unstamped records (docs/log-format.md) |
+| PROPOSE   | worker | u64 batch, then unstamped records (docs/dev/log-format.md) |
 | PROPOSE_KEYED | worker | u64 batch, u64 count, a digest of each idempotency key's alternative form, the records |
 | PROPOSE_NEXT | worker | u64 index, then as PROPOSE_KEYED: refused unless this node can append it now, at index + 1 |
 | FIND_POST | worker | u64 context, a post's `meta`, its key's other digest: STATUS_IS then has `KeyTable.find_post` |

@@ -1,4 +1,4 @@
-"""Builds and checks the author index of a sealed segment (docs/log-format.md, "Author index")."""
+"""Builds and checks the author index of a sealed segment (docs/dev/log-format.md, "Author index")."""
 
 from typing import Final, final
 

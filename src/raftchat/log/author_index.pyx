@@ -1,4 +1,4 @@
-"""Builds and opens the author index of a sealed segment (docs/log-format.md, "Author index").
+"""Builds and opens the author index of a sealed segment (docs/dev/log-format.md, "Author index").
 
 It has the *byline* of each post and edit: who wrote it and whom it mentions. A room's records lie far apart, so reading
 each costs a miss of the CPU's caches, or a read from the disk. Here, a room's posts are neighbours.

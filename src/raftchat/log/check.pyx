@@ -1,4 +1,4 @@
-"""Checks the records of a segment file in C, without opening the log (docs/log-format.md, "Record").
+"""Checks the records of a segment file in C, without opening the log (docs/dev/log-format.md, "Record").
 
 Used by `verify` and for copies. The caller supplies the segment id and the expected indexes. Never reads outside the
 data.

@@ -1,4 +1,4 @@
-"""Compaction: copies the live records of adjacent sealed segments to one file (docs/log-format.md, "Compacted
+"""Compaction: copies the live records of adjacent sealed segments to one file (docs/dev/log-format.md, "Compacted
 segment").
 
 Opens its inputs itself, so it can run in any thread. The caller chooses the segments, and calls `Log.install`.

@@ -1,6 +1,6 @@
 """The directory of a log: finds the live segments, and creates, replaces and unlinks files in a crash-safe order.
 
-See "The directory" in docs/log-format.md. Does not know what is appended, nor the log's last index.
+See "The directory" in docs/dev/log-format.md. Does not know what is appended, nor the log's last index.
 """
 
 cimport cython

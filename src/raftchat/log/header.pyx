@@ -1,4 +1,4 @@
-"""Names and headers of segment files, and the log's exceptions (docs/log-format.md, "Segment", "Compacted segment")."""
+"""Names and headers of segment files, and the log's errors (docs/dev/log-format.md, "Segment", "Compacted segment")."""
 
 from raftchat.log.record cimport INDEX_MAX, TIME_MAX_MS
 

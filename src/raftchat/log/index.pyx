@@ -1,4 +1,4 @@
-"""Reads the index file of a sealed segment (docs/log-format.md, "Index of a sealed segment").
+"""Reads the index file of a sealed segment (docs/dev/log-format.md, "Index of a sealed segment").
 
 Each part is used only after its checksum is verified, and offsets are bounds-checked even then. `part.pyx` handles a
 bad index.

@@ -1,4 +1,4 @@
-"""Writes the index file of a sealed segment (docs/log-format.md, "Index of a sealed segment").
+"""Writes the index file of a sealed segment (docs/dev/log-format.md, "Index of a sealed segment").
 
 Reads the segment once and checks every record. Writes under a temporary name, as readers may be using an old index.
 """

@@ -1,4 +1,4 @@
-"""The layout, sizes and validity of a record, in C (docs/log-format.md, "Record").
+"""The layout, sizes and validity of a record, in C (docs/dev/log-format.md, "Record").
 
 Inline, to keep loops over records tight. Nothing here takes the GIL, allocates, or reads beyond the caller's bounds.
 """

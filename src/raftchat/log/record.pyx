@@ -1,4 +1,4 @@
-"""Packs, checks and parses records in memory (docs/log-format.md, "Record"). Does not know files."""
+"""Packs, checks and parses records in memory (docs/dev/log-format.md, "Record"). Does not know files."""
 
 cimport cython
 from cpython.buffer cimport PyBUF_READ, PyBUF_SIMPLE, PyBuffer_Release, PyObject_GetBuffer

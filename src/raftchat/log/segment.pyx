@@ -1,4 +1,4 @@
-"""One mapped segment file: access to its records, and recovery at opening (docs/log-format.md, "Segment", "Opening").
+"""One mapped segment file: its records, and recovery at opening (docs/dev/log-format.md, "Segment", "Opening").
 
 Every size and offset read from the file is bounds-checked before use. Does not know other segments.
 """

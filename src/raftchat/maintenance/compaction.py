@@ -16,7 +16,7 @@ FULL_LIVE_MAX_PERCENT = 90
 HEADER_MAX_BYTES = 256
 """A file of at most this size cannot shrink."""
 SPAN_MAX_ENTRIES = 2**32
-"""The largest index range of a compacted segment (docs/log-format.md, "Compacted segment")."""
+"""The largest index range of a compacted segment (docs/dev/log-format.md, "Compacted segment")."""
 TURNS = 3
 """Time slots per cycle. With five members, two share a slot, which still leaves a majority undisturbed."""
 

@@ -1,7 +1,7 @@
 """The maintenance round: applies committed entries, writes snapshots and indexes, and deletes retired files.
 
 Nothing relies on a file before it is durable, so a failed step is logged once and retried later. All I/O goes through
-`interfaces.py`. `reclaim.py` frees disk space, and `retention.py` removes messages. See docs/decisions.md.
+`interfaces.py`. `reclaim.py` frees disk space, and `retention.py` removes messages. See docs/dev/decisions.md.
 """
 
 from __future__ import annotations

@@ -16,7 +16,7 @@ from raftchat.maintenance.interfaces import Entry, Files, Segment
 
 RECORD_HEADER_BYTES = 48
 BLANK = b'"User":"","Message":""'
-"""What compaction leaves of a post (docs/log-format.md, "Compacted segment"), before spaces."""
+"""What compaction leaves of a post (docs/dev/log-format.md, "Compacted segment"), before spaces."""
 
 
 class Source(Protocol):

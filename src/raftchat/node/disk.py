@@ -2,7 +2,7 @@
 
 Most writes flush only the log. They run in a thread that never takes the GIL (`_log.SyncThread`), because passing the
 GIL back and forth costs more than the rest of a sync. A failed write is fatal: the state of the disk is unknown, and a
-retry may falsely succeed (docs/log-format.md, assumption 5).
+retry may falsely succeed (docs/dev/log-format.md, assumption 5).
 """
 
 from __future__ import annotations

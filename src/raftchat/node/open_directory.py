@@ -87,7 +87,7 @@ class OpenDirectory(Struct):
 
 
 def open_directory(config: Config, data_dir: str) -> OpenDirectory:
-    """Read a prepared directory, checking and repairing as docs/log-format.md tells. Raises NodeFailed."""
+    """Read a prepared directory, checking and repairing as docs/dev/log-format.md tells. Raises NodeFailed."""
     try:
         return _open(config, data_dir)
     except NodeFailed as error:

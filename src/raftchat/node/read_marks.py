@@ -16,7 +16,7 @@ from raftchat.ipc.frames import Accepted, Buffer, Refusal
 from raftchat.node.request_queue import Client
 
 _HEADER = Struct("<16xIB")
-"""A record's body size and kind (docs/log-format.md)."""
+"""A record's body size and kind (docs/dev/log-format.md)."""
 
 
 class _Merged:

@@ -144,7 +144,7 @@ class LoopbackWarning:
         if not is_name(self._host):
             return (
                 f"Its URL has {self._host}, which is local to each machine: give it one with a name or address "
-                "that the others reach (docs/cluster.md, 'Another host, address or port')"
+                "that the others reach (docs/admin/cluster.md, 'Another host, address or port')"
             )
         if self._authenticates:
             return (

@@ -58,7 +58,7 @@ class SnapshotSpace:
         """`snapshot_bytes`: the size of all its files, including those received. Raises NoRoom, OSError."""
         self._needed_bytes = snapshot_bytes + snapshot_bytes // INDEX_SHARE
         if not self._fits():
-            remedy = "make room there, or give this node a larger disk (docs/troubleshooting.md)"
+            remedy = "make room there, or give this node a larger disk (docs/admin/troubleshooting.md)"
             if self._fits_without_log():
                 remedy = "the local log will be deleted to make room"
             raise NoSpace(

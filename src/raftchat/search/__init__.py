@@ -7,7 +7,7 @@
 | `variants.py`, `stems.py` | know the other forms of a word, compounds with it, and typos |
 | `names.py` | finds people by a part of their names |
 | `query.py` | turns what a person typed into conditions on terms |
-| `_runs.pyx`, `index_file.py` | write and read a segment's term index (docs/log-format.md) |
+| `_runs.pyx`, `index_file.py` | write and read a segment's term index (docs/dev/log-format.md) |
 | `indexer.py` | keeps the indexes of a log up to date |
 | `_match.pyx`, `find.py` | search a log, newest first |
 | `keyword_patterns.py`, `inflection.py` | turn a keyword into the phrases that ring for it |

@@ -1,4 +1,4 @@
-"""The tables of one run of a term index (docs/log-format.md, "Term index")."""
+"""The tables of one run of a term index (docs/dev/log-format.md, "Term index")."""
 
 from collections.abc import Callable
 from typing import Final, NamedTuple

@@ -1,4 +1,4 @@
-"""Builds the tables of one run of a term index, and looks terms up in them (docs/log-format.md, "Term index").
+"""Builds the tables of one run of a term index, and looks terms up in them (docs/dev/log-format.md, "Term index").
 
 Does not know files or the run's header (`index_file.py`).
 """

@@ -1,7 +1,7 @@
 """Turns a post or an edit into its terms: one string, with a space before and after each term.
 
 ` :rgeneral :uzoe hello world : ` is a post of Zoe in `general`. A word, a phrase and a prefix are all substrings of it.
-Terms that are no words begin with a colon (docs/log-format.md). A lone colon ends a text, so no phrase spans two texts.
+Terms that are no words begin with a colon (docs/dev/log-format.md). A lone colon ends a text, so no phrase spans two.
 After a text's words come its other spellings (`spelling.py`). The title of a link's preview comes last, after
 `:preview`, so that a search can leave it out.
 

@@ -1,4 +1,4 @@
-"""The term index of one segment: a file of runs, each for a stretch of its records (docs/log-format.md, "Term index").
+"""A segment's term index: a file of runs, each for a stretch of its records (docs/dev/log-format.md, "Term index").
 
 Runs are only appended, and never flushed: a reader uses those that are whole, and checks whatever it reads. Readers
 keep nothing between two searches, so there is nothing to invalidate and no deleted file stays open.

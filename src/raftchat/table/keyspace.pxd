@@ -1,4 +1,4 @@
-"""Tuples as bytes that sort as the tuples do (docs/log-format.md, "Table file")."""
+"""Tuples as bytes that sort as the tuples do (docs/dev/log-format.md, "Table file")."""
 
 cimport cython
 from libc.stdint cimport uint8_t, uint64_t

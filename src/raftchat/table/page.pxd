@@ -1,4 +1,4 @@
-"""The layout of a page and of its entries (docs/log-format.md, "Table file")."""
+"""The layout of a page and of its entries (docs/dev/log-format.md, "Table file")."""
 
 from libc.stdint cimport uint8_t, uint64_t
 from libc.string cimport memcmp

@@ -1,4 +1,4 @@
-"""Whatever was removed leaves every file of three real, idle nodes by the deadline in docs/reliability.md.
+"""Whatever was removed leaves every file of three real, idle nodes by the deadline in docs/admin/reliability.md.
 
 With `-s`, the test prints when each marker had left each node.
 """

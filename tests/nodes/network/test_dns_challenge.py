@@ -23,7 +23,7 @@ def intranet(net):
     for machine in net.machines:
         machine.ip("rule", "add", "ipproto", "tcp", "sport", "80", "blackhole")
     net.dns.zones["example.org"], net.dns.records["ns.example.org"] = "ns.example.org", [HUB]
-    script = re.search(r"```sh\n#!/bin/sh\n(.*?)```", (ROOT / "docs/network.md").read_text(), re.DOTALL)[1]
+    script = re.search(r"```sh\n#!/bin/sh\n(.*?)```", (ROOT / "docs/admin/network.md").read_text(), re.DOTALL)[1]
     program, variables, before = (net.directory / name for name in ("acme-dns", "dns.env", "before"))
     program.write_text(f"#!/bin/sh\nif [ -e {before} ]; then . {before}; fi\n{script}")
     program.chmod(0o755)

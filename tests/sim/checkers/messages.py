@@ -3,7 +3,7 @@
 The expected messages come from the committed history, not from the state's record of edits. Messages are read as a
 worker reads them: from the log and its indexes, after compaction and snapshots. Once a node's compaction has finished,
 text that it no longer needs must be in none of its files. That includes removed rooms, expired messages and entries
-that were cut off (docs/reliability.md, "When removed text leaves the disks").
+that were cut off (docs/admin/reliability.md, "When removed text leaves the disks").
 """
 
 from __future__ import annotations

@@ -190,11 +190,11 @@ _ALL = (
         (Edit("raftchat.node.forward:Forwards.__init__", "self._request = request", "self._request = 0"),),
     ),
     Mutant(
-        "sealed-segment-not-synced",  # docs/log-format.md, "The directory"
+        "sealed-segment-not-synced",  # docs/dev/log-format.md, "The directory"
         (Edit("tests.support.reference_log.directory:Directory.continue_after", "self.active.file.sync()", "pass"),),
     ),
     Mutant(
-        "roll-without-directory-sync",  # docs/log-format.md, "The directory"
+        "roll-without-directory-sync",  # docs/dev/log-format.md, "The directory"
         (
             Edit(
                 "tests.support.reference_log.directory:Directory.continue_after",
@@ -204,7 +204,7 @@ _ALL = (
         ),
     ),
     Mutant(
-        "recovered-tail-not-synced",  # docs/log-format.md, "Opening"
+        "recovered-tail-not-synced",  # docs/dev/log-format.md, "Opening"
         (Edit("tests.support.reference_log.log:Log._open", "active.file.sync()", "pass"),),
     ),
     Mutant(

@@ -30,7 +30,7 @@ BUDGETS_S = {
     "nodes": 780,
     "browser": 650,
 }
-"""Each lane's budget in CPU seconds, on a fresh clone and the machine that docs/testing.md names.
+"""Each lane's budget in CPU seconds, on a fresh clone and the machine that docs/dev/testing.md names.
 
 If a lane exceeds its budget, make the lane cheaper instead of raising the number.
 """

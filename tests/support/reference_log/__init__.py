@@ -1,1 +1,1 @@
-"""The log in plain Python, as docs/log-format.md specifies it: the model that tests compare `raftchat._log` with."""
+"""The log in plain Python, as docs/dev/log-format.md specifies it: a model to compare `raftchat._log` with."""

@@ -1,7 +1,7 @@
 """Compaction of the reference log: copies the live records of adjacent sealed segments to one file.
 
-Implements docs/log-format.md. Runs alongside the log's owner, and opens its input files itself. It neither chooses the
-segments nor replaces them with the new file (`Log.install` does that).
+Implements docs/dev/log-format.md. Runs alongside the log's owner, and opens its input files itself. It neither chooses
+the segments nor replaces them with the new file (`Log.install` does that).
 """
 
 from __future__ import annotations

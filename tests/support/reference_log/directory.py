@@ -1,6 +1,6 @@
 """The segment directory of the reference log: creates, replaces and unlinks segments, and tracks which are live.
 
-Implements "The directory" of docs/log-format.md. Knows the files and their order, not the entries or the log's end.
+Implements "The directory" of docs/dev/log-format.md. Knows the files and their order, not the entries or the log's end.
 """
 
 from __future__ import annotations

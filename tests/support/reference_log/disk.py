@@ -2,7 +2,7 @@
 
 The simulator runs the same log on a disk that loses, tears and flips unsynced data. Does not know segments.
 
-On a crash, a `Disk` may do anything that docs/log-format.md ("What is relied on") leaves open:
+On a crash, a `Disk` may do anything that docs/dev/log-format.md ("What is relied on") leaves open:
 
 - `File.write` since the last `File.sync` of that file: any subset of its pages may survive, each old, new or torn.
 - `create`, `rename` and `unlink` since the last `sync_directory`: each may or may not have happened. A created file

@@ -1,4 +1,4 @@
-"""Names and headers of segment files, and the log's error types (docs/log-format.md, "Segment" and the next section).
+"""Names and headers of segment files, and the log's errors (docs/dev/log-format.md, "Segment" and the next section).
 
 Does not know records or neighbouring segments.
 """

@@ -1,6 +1,6 @@
 """The segment index of the reference log: the positions of each room's posts, in memory and as an index file.
 
-Implements docs/log-format.md, "Index of a sealed segment". No data in a file is used before its checksum is verified,
+Implements docs/dev/log-format.md, "Index of a sealed segment". No data is used before its checksum is verified,
 and bounds are checked even then. Does not know the fallback for a corrupt index.
 """
 

@@ -1,4 +1,4 @@
-"""The segmented log in plain Python: implements docs/log-format.md, as the model that `_log` is tested against.
+"""The segmented log in plain Python: implements docs/dev/log-format.md, as the model that `_log` is tested against.
 
 It has the API of `_log.pyi` with one more argument, `disk` (see `disk.py`). That lets the simulator run this class on a
 disk that loses unsynced data. It keeps only offsets in memory, and reads everything else from the files.

@@ -1,4 +1,4 @@
-"""The record format of the reference log: packs, checks, parses and renders records (docs/log-format.md, "Record").
+"""The record format of the reference log: packs, checks, parses and renders records (docs/dev/log-format.md, "Record").
 
 Works on bytes only. Does not know files or Raft, and of a segment only its ID.
 """

@@ -1,6 +1,6 @@
 """One segment file of the reference log: reads its records, and validates it when it is opened.
 
-Implements docs/log-format.md, "Segment", "Compacted segment" and steps 3 and 4 of "Opening".
+Implements docs/dev/log-format.md, "Segment", "Compacted segment" and steps 3 and 4 of "Opening".
 Does not know neighbouring segments.
 """
 

@@ -1,7 +1,7 @@
 """Computes the possible contents of a disk after a power loss, from the system calls that a program made.
 
 The other input is the files' contents before each modifying call, as the program saw them, including writes through
-mappings. Unflushed data may survive in any part and order; docs/log-format.md ("What is relied on") says what must
+mappings. Unflushed data may survive in any part and order; docs/dev/log-format.md ("What is relied on") says what must
 survive. Knows files and directories, not their formats.
 """
 

@@ -1,1 +1,1 @@
-"""Differential fuzzing: what C parses is also given to Python, and the results must be equal (docs/testing.md)."""
+"""Differential fuzzing: what C parses is also given to Python, and the results must be equal (docs/dev/testing.md)."""

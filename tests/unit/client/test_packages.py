@@ -78,5 +78,5 @@ def test_an_old_python_is_told_which_version_builds_the_packages(monkeypatch: py
 
 
 def test_the_manual_installs_the_files_of_this_version() -> None:
-    installed = re.findall(r"(?:pip|npm) install (\S+)", (ROOT / "docs/clients.md").read_text())
+    installed = re.findall(r"(?:pip|npm) install (\S+)", (ROOT / "docs/programs/clients.md").read_text())
     assert installed == [f"./raft_chat_client-{__version__}-py3-none-any.whl", f"./raft-chat-client-{__version__}.tgz"]

@@ -1,4 +1,4 @@
-"""The log's write interface: append, read back, roll, truncate, drop, sync (docs/log-format.md)."""
+"""The log's write interface: append, read back, roll, truncate, drop, sync (docs/dev/log-format.md)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Packing and validation of records from outside the log (docs/log-format.md, "Record")."""
+"""Packing and validation of records from outside the log (docs/dev/log-format.md, "Record")."""
 
 from __future__ import annotations
 

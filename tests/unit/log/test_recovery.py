@@ -1,4 +1,4 @@
-"""Opening a log: damage that a crash can cause is repaired, other damage is refused (docs/log-format.md, "Opening")."""
+"""Opening a log: damage from a crash is repaired, other damage is refused (docs/dev/log-format.md, "Opening")."""
 
 from __future__ import annotations
 

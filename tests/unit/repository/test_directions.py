@@ -17,7 +17,7 @@ def texts():
         if "›" in source or "docs/" in source:
             constants = (node.value for node in ast.walk(ast.parse(source)) if isinstance(node, ast.Constant))
             found += [(path, value) for value in constants if isinstance(value, str)]
-    found += [(path, path.read_text()) for path in [*ROOT.glob("*.md"), *ROOT.glob("docs/*.md"), *scripts()]]
+    found += [(path, path.read_text()) for path in [*ROOT.glob("*.md"), *ROOT.glob("docs/*/*.md"), *scripts()]]
     return [(path.relative_to(ROOT), " ".join(text.split())) for path, text in found if path.name != "CHANGELOG.md"]
 
 
@@ -35,7 +35,7 @@ def test_menu_paths_name_a_page_of_the_web_client(texts):
 
 def test_sections_that_messages_name_are_in_the_manual(texts):
     quoted = r"[“\"']([A-Z][^“”\"']+)[”\"']"
-    page = r"(docs/[\w-]+\.md)"
+    page = r"(docs/[\w/-]+\.md)"
     named = [(path, *found) for path, text in texts for found in re.findall(f"{quoted} (?:in|of) {page}", text)]
     named += [(path, *found[::-1]) for path, text in texts for found in re.findall(f"{page}, {quoted}", text)]
     assert named

@@ -1,4 +1,4 @@
-"""The imports follow the layers of docs/architecture.md."""
+"""The imports follow the layers of docs/dev/architecture.md."""
 
 from __future__ import annotations
 
@@ -121,7 +121,7 @@ def test_packages_import_only_what_the_architecture_allows() -> None:
 
 
 def test_architecture_page_lists_each_package_in_or_above_the_layers_that_it_imports() -> None:
-    table = (ROOT / "docs/architecture.md").read_text().partition("| layer | package |")[2].partition("\n\n")[0]
+    table = (ROOT / "docs/dev/architecture.md").read_text().partition("| layer | package |")[2].partition("\n\n")[0]
     depth, depths = 0, {}
     for layer, packages in re.findall(r"^\|([^|]*)\| (`[^|]*)\|", table, re.M):
         depth += bool(layer.strip())

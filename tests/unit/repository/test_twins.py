@@ -41,7 +41,7 @@ def test_twins_are_in_the_language_that_their_note_says():
 
 
 def test_each_file_in_the_architecture_pages_table_of_twins_names_a_twin_in_its_row():
-    table = (ROOT / "docs/architecture.md").read_text().partition("| the usual case |")[2].partition("\n\n")[0]
+    table = (ROOT / "docs/dev/architecture.md").read_text().partition("| the usual case |")[2].partition("\n\n")[0]
     rows = [re.findall(r"`([\w/]+\.pyx?)`", row) for row in table.splitlines()[2:]]
     assert rows
     for row in rows:

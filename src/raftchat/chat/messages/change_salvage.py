@@ -87,6 +87,6 @@ def _are_rows_lost(source: SalvageSource, key: bytes, message_id: int) -> bool:
 
 
 def _packed(number: int) -> bytes:
-    """As in a key (docs/log-format.md, "Table")."""
+    """As in a key (docs/dev/log-format.md, "Table")."""
     size = (number.bit_length() + 7) // 8
     return bytes([number]) if number < 0xE0 else bytes([0xE0 + size]) + number.to_bytes(size, "big")

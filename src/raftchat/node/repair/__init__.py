@@ -1,4 +1,4 @@
-"""Repairs a node's damaged files from the other members. docs/subsystems.md, "Repair", has the design.
+"""Repairs a node's damaged files from the other members. docs/dev/subsystems.md, "Repair", has the design.
 
     running     a thread that checks suspect files, and repairs segments while the node serves
     scrub       which files to read when, so that damage is found before somebody needs them

@@ -45,7 +45,7 @@ NOTE_NAME = "damaged"
 POLL_S = 1.0
 RETRY_MIN_S, RETRY_MAX_S = 1.0, 600.0
 """A repair that fails is repeated after pauses that double."""
-_REMEDY = "docs/troubleshooting.md tells what to do if no member has an intact copy"
+_REMEDY = "docs/admin/troubleshooting.md tells what to do if no member has an intact copy"
 OnBytes = Callable[[int], None]
 
 

@@ -95,7 +95,7 @@ async def _call(services: Services, request: Request, name: str, unknown: set[st
         return _echo(arguments)
     if method is None:
         await _log_unknown(services, name, token, unknown)
-        raise SlackError("unknown_method", "docs/slack-bots.md of raft-chat lists the methods that it has.")
+        raise SlackError("unknown_method", "docs/programs/slack-bots.md of raft-chat lists the methods that it has.")
     if not token:
         raise SlackError("not_authed")
     await services.wait_started(to_change=method.writes)

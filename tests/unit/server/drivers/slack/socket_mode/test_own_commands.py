@@ -99,7 +99,7 @@ def test_only_a_bot_sends_ephemeral_messages_and_only_to_readers_of_its_rooms(of
     ("language", "runner"), [("python", [sys.executable, "-c"]), ("js", [NODEJS, "--input-type=module", "-e"])]
 )
 def test_the_manuals_bots_answer_a_command(office: Office, language: str, runner: list[str]) -> None:
-    section = (ROOT / "docs/interactive-bots.md").read_text().partition("## Slash commands")[2]
+    section = (ROOT / "docs/programs/interactive-bots.md").read_text().partition("## Slash commands")[2]
     program = re.findall(f"```{language}\n(.*?)```", section, re.DOTALL)[0].replace("12380", str(office.worker.port))
     program = program.replace("raft-chat-client", (ROOT / "web/raftchat.js").as_uri())
     with (
