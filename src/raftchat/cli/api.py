@@ -93,7 +93,7 @@ class _DiscoveredUrl(str):
 def node_of(data_dir: str) -> str | None:
     """The URL of the node that runs on this directory. Requests to it use the admin socket, and never a token.
 
-    None if that node is stopped, has not opened its socket yet, or is older than 0.5.0.
+    None if that node is stopped, or has not opened its socket yet.
     """
     if (node := admin_sockets.node_of(data_dir)) is None:
         return None

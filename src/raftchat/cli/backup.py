@@ -162,8 +162,8 @@ class BackupRun:
             destination = self._add_to_folder(Path(destination), keep, holding, is_stale=is_fresh is False)
         if is_fresh is None:
             log.warning(
-                "It was not checked whether other members have newer messages: this node is stopped, runs in another "
-                "container, or is older than 0.4.0"
+                "It was not checked whether other members have newer messages: this node is stopped, or runs in "
+                "another container"
             )
         elif not is_fresh:
             raise NodeFailed(

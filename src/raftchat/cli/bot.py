@@ -173,10 +173,6 @@ def create(
     with api.exit_on_error():
         answer = api.send(url, "/team/bots", "POST", body)
         write_token(_variables(url, answer, address), out)
-        if invited_only or manifest is not None:
-            _require_options(answer, f"{name} was created without these options")
-        if request_url:
-            _require_options(answer, f"{name} was created without request URLs", "RequestURLs")
     output.echo(f"{name} was created. Its tokens are shown only once, and do not expire.", err=True)
     _show_next_steps(url, name, answer)
 
@@ -226,8 +222,7 @@ def set_options(url: str, name: str, manifest: Any, invited_only: bool | None, e
     given = {"Manifest": manifest, "InvitedOnly": invited_only, "ReadsEmails": emails}
     body = {member: value for member, value in given.items() if value is not None}
     with api.exit_on_error():
-        _require_options(found := api.send(url, _path(name), "PATCH", body), "nothing was changed")
-        api.require_object(url, found, *_FLAGS, "Shortcuts")
+        found = api.require_object(url, api.send(url, _path(name), "PATCH", body), *_FLAGS, "Shortcuts")
         shortcuts = api.require_objects(url, found["Shortcuts"], "Label")
     for member, label in _FLAGS.items():
         output.echo(f"{label:<24}{'yes' if found[member] else 'no'}")
@@ -258,8 +253,6 @@ def set_events(url: str, name: str, events: tuple[str, ...], everything: bool, n
     body = {"Subscriptions": None} if everything else {"Subscriptions": events} if events or none else {}
     with api.exit_on_error():
         found = api.require_object(url, api.send(url, _path(name), "PATCH", body))
-        if events or none:
-            _require_options(found, "no subscriptions were set", "Subscriptions")
     output.echo(f"{name} gets {'all events' if 'Subscriptions' not in found else 'only some events'}.")
     for event in EVENT_NAMES:
         output.echo(f"{event:<34}{'yes' if _gets(found, event) else 'no'}")
@@ -311,8 +304,6 @@ def set_urls(
             body: dict[str, Any] = {"RequestURLs": urls | given} if urls or given or none else {}
             body |= {"Address": address or found.get("Address") or url} if address or not none else {}
             found = api.require_object(url, api.send(url, _path(name), "PATCH", body))
-            if request_url or events or interactivity or any(own.values()):
-                _require_options(found, "no request URLs were set", "RequestURLs")
         _show_urls(url, found, err=bool(is_changed))  # Then only the secret is on stdout, to be added to a file.
         if is_changed:
             _show_next_steps(url, name, found)
@@ -350,12 +341,6 @@ def status(url: str, name: str) -> None:
     for each in refused:
         output.echo(f"{each['At']}  {each['Call']}: {each['Error']}")
         _say(each["Detail"], indent="  ")
-
-
-def _require_options(answer: Any, outcome: str, member: str = "InvitedOnly") -> None:
-    """An older node ignores them."""
-    if not isinstance(answer, dict) or member not in answer:
-        raise api.RequestFailed(f"{outcome}: that node is too old for them")
 
 
 @bot.command("new-tokens", epilog=example("raft-chat bot new-tokens deploybot --out deploybot.env"))

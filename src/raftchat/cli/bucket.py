@@ -88,18 +88,12 @@ def move_out(url: str, force: bool) -> None:
     The chat goes on meanwhile. `raft-chat bucket claim` moves in again.
     """
     with api.exit_on_error():
-        _get_status(url)
         _change(url, "move-out", force)
     output.say("The nodes fetch all files. Keep --files-bucket until `raft-chat bucket --wait` says you can remove it.")
 
 
 def _get_status(url: str) -> dict[str, Any]:
-    try:
-        return api.require_object(url, api.ask(url, _PATH), "State", "Members", "Problems")
-    except api.RequestFailed as error:
-        if error.code == "not_found":
-            raise api.RequestFailed(f"the version at {url} is too old for a bucket") from None
-        raise
+    return api.require_object(url, api.ask(url, _PATH), "State", "Members", "Problems")
 
 
 def _change(url: str, act: str, force: bool) -> None:

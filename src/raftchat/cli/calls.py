@@ -98,8 +98,6 @@ def set_calls(
     if not (change := {name: value for name, value in given.items() if value is not None}):
         raise click.UsageError("give an option. `raft-chat calls` shows the settings")
     with api.exit_on_error():
-        if change.keys() != {"URL"}:
-            _refuse_old_node(url)
         settings = _put(url, change)
     _show(settings)
     if servers or secret_file:
@@ -108,17 +106,6 @@ def set_calls(
 
 def _read_secret(path: str | None) -> str:
     return secrets.read_password(path, prompt="Secret of the TURN servers", what="secret")
-
-
-def _refuse_old_node(url: str) -> None:
-    """Raise RequestFailed for a node before 0.6.0. It would set the meeting service, ignore the rest, and succeed."""
-    try:
-        api.ask(url, "/team/default-rooms?consistency=local")
-    except api.RequestFailed as error:
-        # Any other failure will meet the actual request too.
-        if error.code == "not_found":
-            why = f"built-in calls need a node of version 0.6.0 or later, and {url} is older"
-            raise api.RequestFailed(f"nothing was changed: {why}") from None
 
 
 def _put(url: str, change: dict[str, Any]) -> dict[str, Any]:

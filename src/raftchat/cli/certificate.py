@@ -37,7 +37,7 @@ def list_certificates(url: str, as_json: bool) -> None:
     for each in found["Names"]:
         state = f"expires {_minute(each['ExpiresAt'])}" if each["ExpiresAt"] else "has no certificate"
         later = "" if found["Paused"] else f", next order {_minute(each['NextAttemptAt']) or 'now'}"
-        _echo_item(each["Name"], f"{state}{later}", "not replaced yet" * each.get("Replacing", 0), each["Error"])
+        _echo_item(each["Name"], f"{state}{later}", "not replaced yet" * each["Replacing"], each["Error"])
     _echo_revocations(found)
     if found["Paused"]:
         output.echo("Orders are paused since a restore, until: raft-chat certificate order")
@@ -71,8 +71,6 @@ def order(url: str, force: bool, revoke: bool) -> None:
 def _replace(url: str, revoke: bool) -> None:
     """Have all certificates replaced, and print the outcome. Exits with 1 unless all is done."""
     before = _certificates(url)
-    if "Revoking" not in before:
-        raise api.RequestFailed(f"nothing was replaced: --force needs version 0.5.0 on all nodes, and {url} is older")
     if not before["Names"]:
         raise api.RequestFailed("there are no certificates to replace; a node with --domain orders them")
     if _continues(before, revoke):
@@ -128,7 +126,7 @@ def _outcome(url: str) -> dict[str, Any]:
 
 
 def _certificates(url: str) -> dict[str, Any]:
-    return api.require_object(url, api.ask(url, "/team/certificates"), "Paused", "Names")
+    return api.require_object(url, api.ask(url, "/team/certificates"), "Paused", "Names", "Revoking")
 
 
 def _unfinished(found: dict[str, Any]) -> list[dict[str, Any]]:
@@ -136,7 +134,7 @@ def _unfinished(found: dict[str, Any]) -> list[dict[str, Any]]:
 
 
 def _echo_revocations(found: dict[str, Any]) -> None:
-    for each in found.get("Revoking", ()):
+    for each in found["Revoking"]:
         title = f"The old certificate of {each['Name']}" if each["Name"] else "The old ACME account"
         _echo_item(title, "not revoked yet", each["Error"])
 

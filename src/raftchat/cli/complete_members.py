@@ -40,5 +40,5 @@ def _why_unfit(member: dict[str, Any]) -> str:
     if member.get("Recovering"):
         return f"is recovering: {member['Waiting']}" if "Waiting" in member else "is recovering"
     if "CompleteIndex" not in member.get("Files", {}):
-        return "does not report its files: it is slow, or runs an older version"
+        return "does not report its files in time"
     return "is not a voter yet" if member.get("Promoting") else ""

@@ -43,7 +43,8 @@ def dns(url: str, as_json: bool) -> None:
     if not as_json:
         output.echo("Looking up the names, and asking each address which node it is.", err=True)
     with api.exit_on_error():
-        report = api.require_object(url, _fetch(url), "Domain", "Verdict", "Records", "Problems", "Notes")
+        answer = api.ask(url, "/team/dns", timeout_s=_TIMEOUT_S)
+        report = api.require_object(url, answer, "Domain", "Verdict", "Records", "Problems", "Notes", "PublicAccess")
     if as_json:
         click.echo(terminal.as_json(report))
     elif report["Domain"] is None:
@@ -60,17 +61,6 @@ def echo_steps(steps: Sequence[str], *, err: bool = True) -> None:
         output.say("", *dns_steps.as_list(steps), err=err)
 
 
-def _fetch(url: str) -> Any:
-    try:
-        return api.ask(url, "/team/dns", timeout_s=_TIMEOUT_S)
-    except api.RequestFailed as error:
-        if error.code != "not_found":
-            raise
-        raise api.RequestFailed(
-            f"`dns` needs a node of version 0.5.0 or later, and {url} is older. `raft-chat status` names wrong records"
-        ) from None
-
-
 def _show(report: dict[str, Any]) -> None:
     records = report["Records"]
     for name, group in groupby(records, lambda record: record["Name"]):
@@ -85,8 +75,8 @@ def _show(report: dict[str, Any]) -> None:
     paragraphs = [] if to_write or any(record["Action"] == "delete" for record in records) else report["Problems"]
     if not all(record["NewAddress"] for record in to_write):
         paragraphs = [_UNKNOWN_ADDRESS]
-    access, verdict = report.get("PublicAccess"), _VERDICTS.get(report["Verdict"], "")
-    if access and access["State"] == "blocked":
+    access, verdict = report["PublicAccess"], _VERDICTS.get(report["Verdict"], "")
+    if access["State"] == "blocked":
         *of_records, blocked = report["Problems"]
         paragraphs = [each for each in paragraphs if each != blocked]
         ending = [verdict, blocked] if of_records else [blocked]

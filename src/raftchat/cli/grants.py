@@ -34,8 +34,7 @@ def reported(
         before = fetch(url, name)
     except api.RequestFailed as error:
         yield
-        why = "this node is older than 0.4.0" if error.code == "not_found" else error
-        output.echo(f"What the account made may still work, and cannot be listed: {why}", err=True)
+        output.echo(f"What the account made may still work, and cannot be listed: {error}", err=True)
         return
     yield
     grants = before

@@ -10,11 +10,10 @@ from raftchat.console import terminal
 WIDTH = 80
 
 
-def fetch(url: str, status: dict[str, Any]) -> dict[str, Any] | None:
-    """`status`: that node's answer to `GET /raft`. None: it is older than 0.4.0. Raises RequestFailed."""
-    if not any("Version" in member for member in status["Members"] if member["ID"] == status["ID"]):
-        return None
-    return api.require_object(url, api.ask(url, "/team/health"), "Verdict", "Survives", "Problems")
+def fetch(url: str) -> dict[str, Any]:
+    """Raises RequestFailed."""
+    fields = ("Verdict", "Survives", "Problems", "Hints", "Backups", "PublicAccess")
+    return api.require_object(url, api.ask(url, "/team/health"), *fields)
 
 
 def summary(health: dict[str, Any]) -> str:
@@ -27,11 +26,11 @@ def summary(health: dict[str, Any]) -> str:
     lines = [healthy if health["Verdict"] == "ok" else output.red(f"{health['Verdict']}: {margin}")]
     for problem in health["Problems"]:
         lines += _wrapped(problem["Detail"], "- ") + _wrapped(problem["Remedy"], "  ")
-    for hint in health.get("Hints", ()):
+    for hint in health["Hints"]:
         lines += _wrapped(f"{hint['Detail']} {hint['Remedy']}", "hint: ")
-    if (access := health.get("PublicAccess")) is None or access["State"] != "blocked":
+    if (access := health["PublicAccess"])["State"] != "blocked":
         lines += _wrapped(access_text(access), "")
-    if backups := health.get("Backups"):
+    if backups := health["Backups"]:
         # The backup of a node that is down may be lost with it.
         down = [problem.get("Node") for problem in health["Problems"] if problem.get("Code") == "member_down"]
         newest = max(backups, key=lambda backup: (backup["Node"] not in down, backup["Time"]))
@@ -41,10 +40,8 @@ def summary(health: dict[str, Any]) -> str:
     return "\n".join(lines)
 
 
-def access_text(access: dict[str, Any] | None) -> str:
-    """Return the line that says whether public access was checked. `access` is None from a node older than 0.6.0."""
-    if access is None:
-        return "public access: not checked by this node's version."
+def access_text(access: dict[str, Any]) -> str:
+    """Return the line that says whether public access was checked."""
     state = "checked" if access["State"] == "confirmed" else "not checked"
     visitor = access["LastVisitor"] and f" The last visitor came at {access['LastVisitor'][:16].replace('T', ' ')} UTC."
     return f"public access: {state}. {access['Detail']}{visitor or ''}"

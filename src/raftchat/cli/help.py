@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any
 
 import click
 
@@ -82,14 +81,3 @@ def _write_flags(formatter: click.HelpFormatter, title: str, flags: tuple[str, .
             line = margin
         line += f" {flag}"
     formatter.write(f"{line}\n")
-
-
-class AliasedGroup(click.Group):
-    """A group that also takes the released names of its commands. Help does not show them."""
-
-    def __init__(self, *arguments: Any, released: dict[str, str], **attributes: Any) -> None:
-        super().__init__(*arguments, **attributes)
-        self._released = released
-
-    def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
-        return super().get_command(ctx, self._released.get(cmd_name, cmd_name))

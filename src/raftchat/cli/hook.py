@@ -28,7 +28,7 @@ from `raft-chat token login`.
 Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.
 """
 _POLICY = "/hooks/outgoing"
-_LOG_GAPS = "Requests from before a restart, and those to a node that is cut off or older than 0.6.0, may be missing."
+_LOG_GAPS = "Requests from before a restart, and those to a node that is cut off, may be missing."
 
 room_argument = click.argument("room")
 id_argument = click.argument("number", metavar="ID", type=Number(1))

@@ -87,9 +87,6 @@ def create(
             _mail_invites(url, body | {"Mail": recipients} | ({"Language": language} if language else {}))
             return
         made = api.require_object(url, api.send(url, "/invites", "POST", body), "ID", "URL", "ExpiresAt")
-        if external and made.get("Role") != "external":
-            api.send(url, f"/invites/{int(made['ID'])}", "DELETE")
-            raise api.RequestFailed("this node is too old for external people")
     output.echo(str(made["URL"]))
     is_local = is_loopback(urlsplit(str(made["URL"])).hostname or "")
     if qr and not is_local:
@@ -105,13 +102,10 @@ def create(
 def _mail_invites(url: str, body: dict[str, Any]) -> None:
     """Raises RequestFailed unless every address gets its invite."""
     try:
-        answer = api.require_object(url, api.send(url, "/invites", "POST", body | {"Uses": 1}))
+        answer = api.send(url, "/invites", "POST", body | {"Uses": 1})
     except api.RequestFailed as error:
         advice = " See `raft-chat mail status`." if error.code == "mail_off" else ""
         raise api.RequestFailed(f"{error}{advice}", error.code) from None
-    if "ID" in answer:  # The node has ignored `Mail`, and made a link.
-        api.send(url, f"/invites/{int(answer['ID'])}", "DELETE")
-        raise api.RequestFailed("this node is too old to mail invites. It made a link instead, which is revoked")
     api.require_object(url, answer, "Invites", "Unsent", "IsDelayed")
     for each in answer["Invites"]:
         output.echo(f"Invite {each['ID']} for {each['Mail']} is queued, and lasts until {each['ExpiresAt']}.")

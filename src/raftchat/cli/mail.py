@@ -123,13 +123,8 @@ def status(url: str, as_json: bool) -> None:
 
 
 def _settings(url: str) -> dict[str, Any]:
-    """Raises RequestFailed, also for a node that knows no mail."""
-    try:
-        return api.require_object(url, api.ask(url, _PATH), *_FIELDS, "FailedAt", "Confirmed", "WithoutLink")
-    except api.RequestFailed as error:
-        if error.code != "not_found":
-            raise
-        raise api.RequestFailed(f"mail needs a node of version 0.6.0 or later, and {url} is older") from None
+    """Raises RequestFailed."""
+    return api.require_object(url, api.ask(url, _PATH), *_FIELDS, "FailedAt", "Confirmed", "WithoutLink")
 
 
 def _sending_settings(url: str) -> dict[str, Any]:

@@ -121,27 +121,22 @@ def invite(url: str, as_json: bool, replace: int | None) -> None:
     """Print the command with which one more server joins. Its token works once, within an hour."""
     with api.exit_on_error():
         path = "/raft/join-tokens" + (f"?replace={replace}" if replace else "")
-        made = api.require_object(url, api.send(url, path, "POST"), "Token", "LocalOnly")
-        if replace and made.get("Replaces") != replace:
-            raise api.RequestFailed(
-                f"--replace needs a node of version 0.5.0 or later, and {url} is older. Run `raft-chat member remove "
-                f"{replace}`, and then invite without it"
-            )
+        made = api.require_object(url, api.send(url, path, "POST"), "Token", "LocalOnly", "Voters", "Down", "DnsSteps")
     click.echo(json.dumps(made) if as_json else f"raft-chat service install --join-token {made['Token']}")
     click.echo(LOCAL_ONLY if made["LocalOnly"] else INVITED, err=True)
     if replace:
         click.echo(REPLACES.format(node=replace), err=True)
-        if not made.get("DnsSteps"):
+        if not made["DnsSteps"]:
             click.echo(NEW_ADDRESS, err=True)
     elif "Node" in made:
         click.echo(ADDS.format(node=int(made["Node"])), err=True)
     if _has_bucket(url):
         click.echo(BUCKET, err=True)
-    if not replace and made.get("Voters", 1) == 1 and not made["LocalOnly"]:
+    if not replace and made["Voters"] == 1 and not made["LocalOnly"]:
         click.echo(NOT_TWO, err=True)
-    for node in () if replace else made.get("Down", ()):
+    for node in () if replace else made["Down"]:
         click.echo(DOWN.format(node=int(node)), err=True)
-    echo_steps(made.get("DnsSteps", ()))
+    echo_steps(made["DnsSteps"])
 
 
 def _has_bucket(url: str) -> bool:

@@ -11,7 +11,6 @@ import click
 
 from raftchat.cli import api, lookalikes, output
 from raftchat.cli.api import example
-from raftchat.cli.help import AliasedGroup
 from raftchat.common.units import format_size
 from raftchat.console import terminal
 
@@ -30,8 +29,6 @@ Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.
 
 
 @click.group(
-    cls=AliasedGroup,
-    released={"let-in": "add-member", "take-out": "remove-member", "open": "public"},
     epilog=example(
         "raft-chat room list",
         "raft-chat room create ops",

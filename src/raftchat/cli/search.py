@@ -67,23 +67,11 @@ def search(url: str, query: tuple[str, ...], limit: int, match: str, as_json: bo
 
 
 def _results(url: str, query: str, limit: int, match: str) -> Iterator[dict[str, Any]]:
-    given = {"q": query, "limit": limit}
+    given = {"q": query, "limit": limit, "match": match}
     if not _has_own_zone(url):
         given |= {"utc_offset": time.localtime().tm_gmtoff // 60, "time_zone": _time_zone()}
-    if match != "exact":
-        _refuse_old_node(url)
-        given["match"] = match
     for page in api.ask_pages(api.over_http(url), f"/search?{urlencode(given, errors='replace')}"):
         yield from api.require_objects(url, page, "RoomName", "Post", "Marks")
-
-
-def _refuse_old_node(url: str) -> None:
-    """A node before 0.5.0 would ignore `match`. It is known by a route that it lacks."""
-    try:
-        api.ask(api.over_http(url), "/me/sections?consistency=local")
-    except api.RequestFailed as error:
-        if error.code == "not_found":
-            raise api.RequestFailed(f"the node at {url} is too old for --match") from None
 
 
 def _has_own_zone(url: str) -> bool:

@@ -75,10 +75,7 @@ def status(url: str, as_json: bool, watch: bool, wait: bool, check: bool) -> Non
 def _report(url: str, *, as_json: bool, check: bool) -> tuple[str, int]:
     """The text and the exit code. Raises RequestFailed."""
     info = api.require_object(url, api.ask(url, "/raft"), *STATUS_FIELDS)
-    if (found := health.fetch(url, info)) is None:
-        if check:
-            raise api.RequestFailed(f"--check needs a node of version 0.4.0 or later, and {url} is older")
-        return terminal.as_json(info) if as_json else table(info), 0 if info["Leader"] else RUNTIME
+    found = health.fetch(url)
     text = terminal.as_json(info | {"Health": found}) if as_json else f"{table(info)}\n\n{health.summary(found)}"
     return text, 0 if info["Leader"] and (found["Verdict"] == "ok" or not check) else RUNTIME
 

@@ -127,10 +127,6 @@ def create(
         for room in rooms:
             lookalikes.refuse_misspelt(url, room)
         answer = _with_token(url, api.send(url, f"{_account_path(user)}/tokens", "POST", body))
-        if read_only and answer.get("ReadOnly") is not True:
-            # An older node ignores the wish, and has made a token that may write.
-            api.send(url, f"{_account_path(user)}/sessions/{int(answer['ID'])}", "DELETE")
-            raise api.RequestFailed(f"the node at {url} is too old for read-only tokens")
     write_token(answer["Token"], out)
     output.echo(f"Token {answer['ID']} lasts until {answer['ExpiresAt']}.", err=True)
 

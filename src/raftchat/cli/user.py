@@ -160,7 +160,7 @@ def _hook_text(hook: dict[str, Any]) -> str:
 
 
 def _hooks_of(url: str, path: str, *, are_needed: bool) -> list[dict[str, Any]]:
-    """An older node cannot list them, and nor can an administrator who has just disabled their own account."""
+    """An administrator who has just disabled their own account cannot list them."""
     try:
         return api.require_objects(url, api.ask(url, f"{path}/hooks"), "ID", "RoomName", "Label", "MayTake")
     except api.RequestFailed:
@@ -218,12 +218,7 @@ def delete(url: str, name: str, take_hooks: bool, dry_run: bool, yes: bool) -> N
 
 
 def _sole_rooms(url: str, path: str) -> list[str]:
-    try:
-        rooms = api.require_objects(url, api.ask(url, f"{path}/sole-rooms"), "RoomName", "Messages", "Direct")
-    except api.RequestFailed as error:
-        if error.code != "not_found":
-            raise
-        return ["any private room without another member (this node is too old to name them)"]
+    rooms = api.require_objects(url, api.ask(url, f"{path}/sole-rooms"), "RoomName", "Messages", "Direct")
     return [
         f"the {'notes or direct' if room['Direct'] else 'private'} room {room['RoomName']}"
         f" ({room['Messages']} message{'s' * (room['Messages'] != 1)})"

@@ -21,6 +21,8 @@ STATUS = {
         {"ID": 2, "URL": "http://b:1", "Role": "learner", "Promoting": True, "Waiting": "it has not answered yet"},
     ],
 }
+PUBLIC_ACCESS = {"State": "unchecked", "Detail": "The nodes know no public address.", "LastVisitor": None}
+HEALTH = {"Verdict": "ok", "Survives": 0, "Problems": [], "Hints": [], "Backups": [], "PublicAccess": PUBLIC_ACCESS}
 
 
 class Recording(BaseHTTPRequestHandler):
@@ -28,13 +30,15 @@ class Recording(BaseHTTPRequestHandler):
 
     status = 200
     answer: Any = STATUS
+    health: Any = HEALTH
     location = ""
     asked: list[tuple[str, str, bytes]]
 
     def _keep(self) -> None:
         body = self.rfile.read(int(self.headers.get("Content-Length") or 0))
         self.asked.append((self.command, self.path, body))
-        data = b"" if self.answer is None else json.dumps(self.answer).encode()
+        answer = self.health if self.path == "/team/health" else self.answer
+        data = b"" if answer is None else json.dumps(answer).encode()
         self.send_response(self.status)
         self.send_header("Content-Length", str(len(data)))
         if self.location:

@@ -37,6 +37,13 @@ STATUS = {
     "Members": [{**ANYTHING, "RemovalHeldBack": {"Until": HOSTILE, "Reason": HOSTILE}}],
     "Recovery": {"Reason": HOSTILE, "Waiting": HOSTILE},
 }
+HEALTH = {
+    "Verdict": HOSTILE,
+    "Survives": 0,
+    "Backups": [],
+    "PublicAccess": dict.fromkeys(("State", "Detail", "LastVisitor"), HOSTILE),
+    **{name: [dict.fromkeys(("Code", "Detail", "Remedy"), HOSTILE)] for name in ("Problems", "Hints")},
+}
 MAIL = {
     **dict.fromkeys(("URL", "From", "Address", "SentAt", "FailedAt", "Error", "To", "Waiting", "Confirmed"), HOSTILE),
     **dict.fromkeys(("NeedsPassword", "On", "Texts", "PerMinute", "WithoutLink"), True),
@@ -117,6 +124,7 @@ def password(tmp_path: Path) -> Path:
 @pytest.mark.parametrize("command", ASKING)
 def test_an_answer_is_shown_as_text(node: type[Recording], command: str, password: Path) -> None:
     node.answer = [ANYTHING] if command in ONE else MAIL if command.startswith("mail ") else STATUS
+    node.health = HEALTH
     said(command, password=password)
 
 
@@ -132,7 +140,8 @@ def test_an_error_that_quotes_an_answer_is_one_line_of_text(
 @pytest.mark.parametrize("command", ["room list", "user list", "token list", "room members", "member list", "status"])
 def test_programs_get_what_was_answered(node: type[Recording], command: str, password: Path) -> None:
     node.answer = [ANYTHING] if command in ONE else STATUS
-    exact = STATUS["Members"] if command == "member list" else node.answer
+    node.health = HEALTH
+    exact = {"member list": STATUS["Members"], "status": STATUS | {"Health": HEALTH}}.get(command, node.answer)
     assert json.loads(said(command, "--json", password=password)) == exact
 
 

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from tests.support.command_line import invoke
-from tests.support.stand_ins.recording_node import STATUS, Recording, node
+from tests.support.stand_ins.recording_node import HEALTH, STATUS, Recording, node
 
 __all__ = ["node"]
 
@@ -104,7 +104,7 @@ def test_members_are_listed_as_a_table_and_as_json(node: type[Recording]) -> Non
     assert lines[3].split()[:2] == ["2", "promoting"]
     assert lines[3].endswith("(it has not answered yet)")
     assert json.loads(invoke("member", "list", "--json").stdout) == STATUS["Members"]
-    assert json.loads(invoke("status", "--json").stdout) == STATUS
+    assert json.loads(invoke("status", "--json").stdout) == STATUS | {"Health": HEALTH}
 
 
 def test_the_status_of_a_cluster_without_a_leader_is_a_failure(node: type[Recording]) -> None:

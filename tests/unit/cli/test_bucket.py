@@ -223,7 +223,8 @@ def test_a_lost_marker_is_not_shown_as_a_missing_claim(team, ada):
 
 @pytest.mark.parametrize("has_bucket", [False, True])
 def test_an_invitation_says_that_the_new_server_needs_keys(team, ada, monkeypatch, has_bucket):
-    monkeypatch.setattr(api, "send", lambda *_: {"Token": "rcjoin-1", "LocalOnly": False, "Node": 4, "Voters": 3})
+    made = {"Token": "rcjoin-1", "LocalOnly": False, "Node": 4, "Voters": 3, "Down": [], "DnsSteps": []}
+    monkeypatch.setattr(api, "send", lambda *_: made)
     team.reports[1] = {"Bucket": {} if has_bucket else None}
     result = ada.run("member", "invite")
     assert result.stdout == "raft-chat service install --join-token rcjoin-1\n"

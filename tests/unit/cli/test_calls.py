@@ -68,19 +68,3 @@ def test_at_a_terminal_only_the_first_turn_server_asks_for_the_secret(zoe, monke
 def test_wrong_usage_asks_no_node(arguments, monkeypatch):
     monkeypatch.delattr(api, "ask")
     assert invoke("calls", *arguments).exit_code == 2
-
-
-def test_an_older_node_gets_only_a_change_that_it_carries_out_whole(monkeypatch):
-    changes = []
-
-    def older_node(url, path, method="GET", body=None, *_, **__):
-        if path != "/team/calls":
-            raise api.RequestFailed("Not found.", "not_found")
-        changes.append(json.loads(body))
-        return {"URL": MEETING}
-
-    monkeypatch.setattr(api, "ask", older_node)
-    command = ("calls", "set", "--url", "https://chat.example.org", "--meeting-url", MEETING)
-    refused = invoke(*command, "--built-in")
-    assert (refused.exit_code, "version 0.6.0" in refused.stderr, changes) == (1, True, [])
-    assert (invoke(*command).exit_code, changes) == (0, [{"URL": MEETING}])

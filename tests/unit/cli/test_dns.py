@@ -9,9 +9,11 @@ import pytest
 from raftchat.net import dialling
 from raftchat.net.dns_steps import for_joining, for_leaving
 from tests.support.command_line import invoke
-from tests.support.stand_ins.recording_node import Recording, node
+from tests.support.stand_ins.recording_node import PUBLIC_ACCESS, Recording, node
 
 __all__ = ["node"]
+
+NO_DOMAIN = {"Domain": None, "Verdict": "ok", "Records": [], "Problems": [], "Notes": [], "PublicAccess": PUBLIC_ACCESS}
 
 
 @pytest.fixture
@@ -71,22 +73,15 @@ def test_failed_lookups_still_give_the_names_to_change(zone: dict[str, str]) -> 
     assert for_leaving("chat", [2], [1])[1] == "Delete n2.chat."
 
 
-def test_dns_command_says_that_a_node_before_0_5_is_too_old(node: type[Recording]) -> None:
-    node.status, node.answer = 404, {"detail": "No such route.", "code": "not_found"}
-    result = invoke("dns", "--json")
-    assert (result.exit_code, result.stdout) == (1, "")
-    assert "needs a node of version 0.5.0" in result.stderr
-
-
 def test_node_without_a_domain_is_no_failure(node: type[Recording]) -> None:
-    node.answer = {"Domain": None, "Verdict": "ok", "Records": [], "Problems": [], "Notes": []}
+    node.answer = NO_DOMAIN
     result = invoke("dns")
     assert (result.exit_code, "has no --domain" in result.stdout) == (0, True)
 
 
 def test_incomplete_check_fails_and_its_text_cannot_control_the_terminal(node: type[Recording]) -> None:
     record = dict.fromkeys(("Name", "Type", "Action", "Address", "NewAddress", "Node", "Note"), "\x1b]0;\u202e")
-    node.answer = {"Domain": "chat", "Verdict": "unknown", "Records": [record], "Problems": [], "Notes": ["\u202e"]}
+    node.answer = NO_DOMAIN | {"Domain": "chat", "Verdict": "unknown", "Records": [record], "Notes": ["\u202e"]}
     result = invoke("dns")
     assert (result.exit_code, set(result.output) & {"\x1b", "\u202e"}) == (1, set())
     assert "Not all records could be checked" in result.stdout

@@ -224,7 +224,7 @@ def test_the_port_that_was_always_the_default_is_still_meant(
 
 @pytest.mark.parametrize("cluster", [CLUSTER, OTHER])
 @pytest.mark.usefixtures("strange")
-def test_a_node_of_an_older_version_at_that_port_is_asked_first(
+def test_node_of_a_container_at_the_default_port_is_asked_first(
     node: type[Recording], run: Callable[..., str], monkeypatch: pytest.MonkeyPatch, cluster: str
 ) -> None:
     """It has no name here, and what else runs changes nothing for a program that means it."""

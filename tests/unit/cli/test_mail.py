@@ -5,13 +5,11 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 
 import pytest
 
 from raftchat.chat.mail import quotas
-from raftchat.cli import api, secrets
-from tests.support.command_line import invoke
+from raftchat.cli import secrets
 from tests.support.server.mail import BOB, YAN, Mailed, mailing
 from tests.support.server.operator import Operator
 from tests.support.stand_ins.mail_server import PASSWORD, USER, MailServer
@@ -90,18 +88,3 @@ def test_links_and_invites_are_mailed_and_an_unsent_invite_fails(team: Mailed, z
     assert "for eve@example.org is queued" in partly.stdout
     team.settle()
     assert "(mailed to eve@example.org)" in zoe.done("invite", "list")
-
-
-def test_the_link_that_an_older_node_makes_instead_of_mails_is_revoked(monkeypatch: pytest.MonkeyPatch) -> None:
-    asked = []
-
-    def send(url: str, path: str, method: str, body: Any = None) -> Any:
-        asked.append((method, path))
-        return {"ID": 7, "URL": "https://chat.example.org/#//invite/secret"}
-
-    monkeypatch.setattr(api, "send", send)
-    result = invoke("invite", "create", "--url", "https://chat.example.org", "--mail", BOB)
-    assert result.exit_code == 1
-    assert "too old" in result.stderr
-    assert "secret" not in result.output
-    assert asked == [("POST", "/invites"), ("DELETE", "/invites/7")]

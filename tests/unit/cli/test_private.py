@@ -21,13 +21,13 @@ def test_a_private_room_from_its_beginning_to_its_end(operator: Operator) -> Non
     assert operator.run("room", "private", "board").exit_code == 1
     operator.login("zoe")
     assert operator.done("room", "private", "board") == "board is private.\n"
-    assert operator.done("room", "let-in", "board", "bob", "--owner") == "bob is in board and owns it.\n"
+    assert operator.done("room", "add-member", "board", "bob", "--owner") == "bob is in board and owns it.\n"
     found = json.loads(operator.done("room", "members", "board", "--json"))
     assert [(one["User"], one["Role"]) for one in found] == [("bob", "owner"), ("zoe", "owner")]
-    assert operator.done("room", "take-out", "board", "bob") == "bob is not in board.\n"
+    assert operator.done("room", "remove-member", "board", "bob") == "bob is not in board.\n"
     assert operator.done("room", "members", "board").splitlines()[1].split()[0::2] == ["owner", "zoe"]
-    assert operator.run("room", "take-out", "board", "zoe").exit_code == 1
-    assert operator.done("room", "open", "board") == "board is everybody's.\n"
+    assert operator.run("room", "remove-member", "board", "zoe").exit_code == 1
+    assert operator.done("room", "public", "board") == "board is everybody's.\n"
     assert operator.run("room", "members", "board").exit_code == 1
 
 
@@ -75,15 +75,15 @@ def test_a_name_that_looks_like_a_rooms_is_told_and_nothing_is_changed_by_a_gues
     operator.done("room", "private", CAFE)
     for command in (
         ["private", CAFE_APART],
-        ["open", CAFE_APART],
-        ["open", f"{CAFE}\u00a0"],
-        ["let-in", CAFE_APART, "bob"],
-        ["take-out", f"{CAFE} ", "zoe"],
+        ["public", CAFE_APART],
+        ["public", f"{CAFE}\u00a0"],
+        ["add-member", CAFE_APART, "bob"],
+        ["remove-member", f"{CAFE} ", "zoe"],
     ):
         result = operator.run("room", *command)
         assert result.exit_code == 1, command
         assert CAFE in result.stderr, result.stderr
-    said = operator.run("room", "open", CAFE_APART).stderr
+    said = operator.run("room", "public", CAFE_APART).stderr
     assert "no room $'cafe\\u0301', but one that looks the same: 'café'" in said
     rooms = json.loads(operator.done("room", "list", "--json"))
     assert [(room["Name"], room["Private"]) for room in rooms] == [(CAFE, True)]
@@ -99,7 +99,7 @@ def test_names_that_differ_in_case_or_are_there_themselves_are_names_of_their_ow
     for name in ("board", "Board", "q1-q2"):
         operator.done("room", "private", name)
     operator.worker.post("q1–q2", "hello")
-    assert operator.done("room", "open", "q1–q2") == "q1–q2 is everybody's.\n"
+    assert operator.done("room", "public", "q1–q2") == "q1–q2 is everybody's.\n"
 
 
 def test_rooms_that_look_the_same_are_told_apart_in_the_list(operator: Operator) -> None:
@@ -131,8 +131,8 @@ def test_accounts_that_may_be_meant_are_named(operator: Operator) -> None:
     operator.login("O'Neil")
     operator.done("room", "private", "board")
     member(operator.worker, "Zoë–Ann")
-    assert operator.done("room", "let-in", "board", "Zoë-Ann") == "Zoë–Ann is in board.\n"
-    assert operator.run("room", "take-out", "board", "Zoë-Ann").exit_code == 1
+    assert operator.done("room", "add-member", "board", "Zoë-Ann") == "Zoë–Ann is in board.\n"
+    assert operator.run("room", "remove-member", "board", "Zoë-Ann").exit_code == 1
     assert operator.run("token", "create", "--room", "board ").exit_code == 1
 
 

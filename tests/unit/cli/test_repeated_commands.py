@@ -49,7 +49,9 @@ def test_repeated_force_offers_to_continue_the_certificate_replacement(monkeypat
 def test_certificate_list_keeps_a_path_on_one_line(monkeypatch):
     path = "/var/lib/raft-chat/dns-command-output.present"
     names = [name("chat", replacing=False) | {"Error": f"{'word ' * 10}{path}"}]
-    result, _ = invoke(monkeypatch, certificate.list_certificates, [], {"Paused": False, "Names": names})
+    result, _ = invoke(
+        monkeypatch, certificate.list_certificates, [], {"Paused": False, "Names": names, "Revoking": []}
+    )
     assert f"\n  {path}\n" in result.output
 
 

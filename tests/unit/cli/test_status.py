@@ -7,6 +7,7 @@ from typing import Any
 from raftchat.cli import health
 from raftchat.cli.complete_members import CompleteMembers
 from raftchat.cli.status import table
+from tests.support.stand_ins.recording_node import HEALTH
 
 
 def test_it_says_that_removal_by_age_is_held_back_and_how_far_a_snapshot_is() -> None:
@@ -84,4 +85,4 @@ def test_it_names_a_member_with_a_weaker_auth() -> None:
 def test_command_in_a_remedy_is_never_broken_across_lines() -> None:
     command = "`raft-chat certificate order --force`"
     problem = {"Code": "dns_wrong", "Detail": "Wrong.", "Remedy": f"{'word ' * 10}{command}."}
-    assert command in health.summary({"Verdict": "warning", "Survives": 1, "Problems": [problem], "Hints": []})
+    assert command in health.summary(HEALTH | {"Verdict": "warning", "Survives": 1, "Problems": [problem]})
