@@ -27,9 +27,13 @@ REQUEST_ELECTIONS_MIN = 4
 """The shortest `--request-timeout`, in election timeouts. An election takes up to two (dissertation 9.3), and half the
 time is for finding a leader."""
 
-FEATURE_LEVEL_FIRST = 1
 CRASH_LOOP_MIN = 3
 """The number of crashes within `crash_window_ms` that count as a crash loop."""
+FEATURE_LEVEL_FIRST = 1
+"""The level at which every log begins. Its entries replay by the rules of the level that they were written at."""
+FEATURE_LEVEL_OLDEST = 6
+"""The level of the oldest release that runs beside this one. A leader raises a lower one at once."""
+RELEASE_OLDEST = "0.6.0"
 FEATURE_LEVEL = 7
 """The highest feature level that this program understands.
 

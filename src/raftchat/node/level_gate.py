@@ -1,7 +1,8 @@
 """Holds a higher feature level back until every member serves with its new version.
 
 The previous version cannot read a log of the higher level. A version whose Raft process starts but whose workers do not
-must therefore not raise it, or nothing but a backup would lead back.
+must therefore not raise it, or nothing but a backup would lead back. Up to `FEATURE_LEVEL_OLDEST` nothing is held back:
+workers serve only from that level on, and every member that can connect understands it.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ from collections.abc import Callable, Collection, Coroutine
 from dataclasses import dataclass, field
 from typing import Any
 
+from raftchat.config import FEATURE_LEVEL_OLDEST
 from raftchat.datadir.cluster_view import ClusterView
 
 _ASK_INTERVAL_S = 0.1
@@ -22,9 +24,9 @@ class LevelGate:
     is_new: Callable[[], bool]
     """Whether the cluster has only just begun, so that there is no previous version to go back to."""
     understood: Callable[[], int]
-    """The highest level that all members understand; 0 if one is unreachable."""
+    """The highest level that all members understand, by their last handshakes."""
     may_rise: Callable[[], bool]
-    """Whether this node leads, and the cluster's level is below the one that all understand."""
+    """Whether this node leads, reaches all members, and the cluster's level is below the one that all understand."""
     is_serving: Callable[[], bool]
     other_urls: Callable[[], Collection[str]]
     ask: Callable[[str], ClusterView]
@@ -35,13 +37,13 @@ class LevelGate:
     _is_open: bool = field(default=False, init=False)
 
     def level(self) -> int:
-        """Return the level that the cluster may have now, or 0. Begins to ask the members if it could rise."""
-        if self.is_new() or self._is_open:
+        """Return the level that the cluster may have now. Begins to ask the members if it could rise."""
+        if self.is_new() or (self._is_open and self.may_rise()):
             return self.understood()
         if not self._is_asking and self.may_rise():
             self._is_asking = True
             self.spawn(self._ask_until_raised())
-        return 0
+        return FEATURE_LEVEL_OLDEST
 
     async def _ask_until_raised(self) -> None:
         pause_s = _ASK_INTERVAL_S
@@ -57,7 +59,6 @@ class LevelGate:
 
     def _all_serve(self, urls: Collection[str]) -> bool:
         try:
-            # A version before 0.5.0 does not say whether it serves.
-            return all(self.ask(url).is_serving is not False for url in urls)
+            return all(self.ask(url).is_serving for url in urls)
         except OSError, ValueError:
             return False

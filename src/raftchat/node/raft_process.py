@@ -77,7 +77,6 @@ from raftchat.peers.cluster_info import fetch
 from raftchat.peers.codec import AnyMessage, Attempt, AttemptAnswer, Signal
 from raftchat.peers.file_transfer import FileServer
 from raftchat.peers.handshake_messages import Call
-from raftchat.peers.key_tls import ENCRYPTED_LEVEL
 from raftchat.peers.security import PeerFiles
 from raftchat.peers.signal_relay import SignalRelay
 from raftchat.peers.snapshot_files import SnapshotFiles
@@ -318,7 +317,7 @@ class RaftProcess:
         level_gate = LevelGate(
             is_new=lambda: began_empty and self._maintenance.counters.level == FIRST,
             understood=self._level,
-            may_rise=lambda: self._raft.is_ready and self._maintenance.counters.level < self._level(),
+            may_rise=self._may_level_rise,
             is_serving=self._is_serving,
             other_urls=lambda: [url for node, url in self._raft.possible_members.items() if node != child.node_id],
             ask=partial(fetch, node_id=child.node_id, security=self._security),
@@ -448,8 +447,6 @@ class RaftProcess:
         return min(self._driver.deadline_ms, self._event_logger.deadline_ms)
 
     def _iterate(self, now: float) -> None:
-        if self._maintenance.counters.level >= ENCRYPTED_LEVEL:
-            self._peers.require_encryption()
         self._driver.iterate(now, wall_ms(), boot_ms())
         raft = self._raft
         self._event_logger.check(now, raft.role, raft.term, raft.leader, self._followers, raft.contradictions)
@@ -533,9 +530,16 @@ class RaftProcess:
         return self._driver.caught_up and self._workers.are_serving
 
     def _level(self) -> int:
-        """The highest feature level that all members understand, learners included; 0 if one is unreachable."""
-        others = self._raft.possible_members.keys() - {self._child.node_id}
-        return min([KNOWN, *(self._peers.level(peer) for peer in others)])
+        """The highest feature level that all members understand, learners included, by their last handshakes."""
+        return min([KNOWN, *map(self._peers.level, self._others())])
+
+    def _may_level_rise(self) -> bool:
+        if not self._raft.is_ready or self._maintenance.counters.level >= self._level():
+            return False
+        return all(map(self._peers.connected, self._others()))  # An absent member may return as an older version.
+
+    def _others(self) -> set[int]:
+        return self._raft.possible_members.keys() - {self._child.node_id}
 
     def _broken(self, peer: int) -> None:
         self._driver.broken(peer)

@@ -128,7 +128,7 @@ def _member(status: Status, node: int, url: str, peers: Peers, now_ms: float, ti
         "Promoting": node in status.membership.promoting,
         "Leader": node == status.leader,
         "Connected": node == status.node_id or peers.connected(node),
-        "FeatureLevel": KNOWN if node == status.node_id else peers.level(node) or None,
+        "FeatureLevel": KNOWN if node == status.node_id else peers.level(node) if peers.connected(node) else None,
     }
     if differs_in := peers.differs_in(node):
         member["DiffersIn"] = differs_in

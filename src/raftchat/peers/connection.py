@@ -13,7 +13,7 @@ import socket
 from collections.abc import Callable, Sequence
 from typing import cast
 
-from raftchat.config import FEATURE_LEVEL_FIRST, Config
+from raftchat.config import FEATURE_LEVEL_OLDEST, Config
 from raftchat.ipc.frames import BadFrame, FrameSplitter
 from raftchat.peers import handshake
 from raftchat.peers._fast_codec import decode
@@ -68,7 +68,7 @@ class Outgoing(Writer, asyncio.Protocol):
         self.lost: asyncio.Future[None] = loop.create_future()
         self.peer_is_new = False
         """The peer has no term and no entry yet. Valid once `welcomed`."""
-        self.peer_level = FEATURE_LEVEL_FIRST
+        self.peer_level = FEATURE_LEVEL_OLDEST
         """The highest feature level that it understands."""
         self.peer_process = 0
         """The random number that identifies the peer's process; 0: unknown."""
@@ -110,7 +110,7 @@ class Outgoing(Writer, asyncio.Protocol):
                 if welcome.tls is not None:
                     self._tls = Tls(welcome.tls, SERVER_NAME)
                     self.write([])
-                if welcome.session is not None and welcome.has_one_mac:
+                if welcome.session is not None and welcome.tls is not None:
                     self.write(opening(welcome.session.dialled))
                 elif welcome.session is not None:
                     self._mac = welcome.session.dialled
@@ -159,7 +159,7 @@ class Incoming(asyncio.Protocol):
         self.announcement: Announcement | None = None
         self.peer_is_new = False
         """The peer has no term and no entry yet."""
-        self.peer_level = FEATURE_LEVEL_FIRST
+        self.peer_level = FEATURE_LEVEL_OLDEST
         self._accepted = accepted
         self._frame_max_bytes = config.peer_frame_max_bytes + HEADER_SIZE_BYTES
         self._opener: Opener | None = None
@@ -235,7 +235,7 @@ class Incoming(asyncio.Protocol):
                 self.announcement = welcome.announcement
                 self.peer_is_new = welcome.is_new
                 self.peer_level = welcome.level
-                if welcome.session is not None and welcome.has_one_mac:
+                if welcome.session is not None and welcome.tls is not None:
                     self._opening = OpeningCheck(welcome.session.dialled)
                 elif welcome.session is not None:
                     self._opener = Opener(welcome.session.dialled, self._frame_max_bytes)

@@ -11,8 +11,10 @@
     Raft-Chat-Members-At: 12                entry of the last membership that it knows to be committed
     Raft-Chat-Epoch: 1                      Raft-Chat-Epoch: 1         changes when the cluster is restored
     Raft-Chat-New: 1                        Raft-Chat-New: 1           only if it has no term and no entry
-    Raft-Chat-Level: 2                      Raft-Chat-Level: 2         highest feature level that it understands
+    Raft-Chat-Level: 7                      Raft-Chat-Level: 6         highest feature level that it understands
     Raft-Chat-Process: 4711                 Raft-Chat-Process: 4712    random; so two nodes with one id are told apart
+
+Both sides refuse a level below `FEATURE_LEVEL_OLDEST`.
 
 With a cluster key (`key_proof.py`) a challenge comes first. A client that fails it learns and changes nothing:
 
@@ -26,9 +28,8 @@ With a cluster key (`key_proof.py`) a challenge comes first. A client that fails
     Raft-Chat-Proof: <over the request>
     Raft-Chat-TLS: 2                        Raft-Chat-TLS: 2
 
-If both have sent `Raft-Chat-TLS`, all that follows is encrypted (`key_tls.py`). Nodes before 0.4.0 do not send it. The
-proofs cover that header, so nobody in between can remove or change it. Version 0.4 sends 1, and then each record of
-frames has a MAC too (`sealed_frames.py`).
+All that follows is encrypted (`key_tls.py`). With certificates it is so already, and neither sends `Raft-Chat-TLS`. The
+proofs cover that header, so nobody in between can remove or change it.
 
 A node that is in no configuration that may be in force here is refused. `Raft-Chat-Not-Member-At` gives the index of
 the membership entry. But if it knows a later configuration, this node is behind or new, and accepts it as a *guest*
@@ -56,6 +57,7 @@ from collections.abc import Callable, Container
 import h11
 import msgspec
 
+from raftchat.config import FEATURE_LEVEL_OLDEST
 from raftchat.datadir.histories import History
 from raftchat.peers.address_book import Announcement
 from raftchat.peers.handshake_messages import (
@@ -70,7 +72,6 @@ from raftchat.peers.handshake_messages import (
     LOOKS_FOR_ITS_CLUSTER,
     NONCE,
     NOT_MEMBER_AT,
-    ONE_MAC,
     OTHER_CLUSTER,
     OTHER_KEY,
     PROOF,
@@ -79,6 +80,7 @@ from raftchat.peers.handshake_messages import (
     REFUSAL_TEXT_MAX_BYTES,
     SNAPSHOT,
     TLS,
+    TLS_VERSION,
     UNPROVED_MAX_BYTES,
     Answered,
     Call,
@@ -97,6 +99,7 @@ from raftchat.peers.handshake_messages import (
     other_epoch,
     proof_transcript,
     raw,
+    too_old,
 )
 from raftchat.peers.key_proof import ACCEPTED, DIALLED, NONCE_SIZE_BYTES, ClusterKey, ClusterKeys
 from raftchat.peers.local_users import OTHER_USER, is_from_stranger
@@ -105,6 +108,7 @@ __all__ = ["CLUSTER", "RAFT", "SNAPSHOT", "Accepted", "Answered", "Continue", "D
 __all__ += ["FILES", "JOIN", "ClusterInfo", "Welcome"]
 
 ANSWER_SIZE_MAX_BYTES = 1 << 20
+_NOT_ENCRYPTED = "Only one of the two nodes offers to encrypt with the cluster key."
 _PLAIN_URL = re.compile(r"https?://[\w.:%\[\]-]{1,270}", re.ASCII)
 """A caller's URL must match this, because it is shown to the operator."""
 
@@ -156,7 +160,7 @@ class Dialled:
                 *([("Raft-Chat-URL", url)] if url else []),
                 *node_headers(epoch, is_new, process),
                 *([(NONCE.decode(), nonce.hex())] if self._key is not None else []),
-                *([(TLS.decode(), ONE_MAC.decode())] if self._tls is not None else []),
+                *([(TLS.decode(), TLS_VERSION)] if self._tls is not None else []),
                 *([(HISTORY.decode(), base64.b64encode(msgspec.json.encode(history)).decode())] if history else []),
             ]
         )
@@ -251,11 +255,12 @@ class Dialled:
         session = self._key.session(self._answer_transcript) if self._key is not None else None
         process = number(headers.get(b"raft-chat-process")) or 0
         trailing, level = bytes(self._http.trailing_data[0]), level_of(headers)
-        if self._tls is not None and self._tls.is_required and TLS not in headers:
-            raise HandshakeFailed("it does not encrypt, and this cluster does: upgrade that node")
-        tls = self._tls.dials if self._tls is not None and TLS in headers else None
-        has_one_mac = tls is not None and headers[TLS] == ONE_MAC
-        return Welcome(self._to, b"", trailing, RAFT, None, is_new, level, process, session, tls, has_one_mac)
+        if level < FEATURE_LEVEL_OLDEST:
+            raise HandshakeFailed(too_old(f"Node {self._to}"))
+        if self._tls is not None and TLS not in headers:
+            raise HandshakeFailed(_NOT_ENCRYPTED)
+        tls = self._tls.dials if self._tls is not None else None
+        return Welcome(self._to, b"", trailing, RAFT, None, is_new, level, process, session, tls)
 
 
 class Accepted:
@@ -358,6 +363,9 @@ class Accepted:
             if isinstance(unproved, Refused) and unproved.kind in ("another key", "no key here"):
                 self._report_call(headers, is_proved=False)
             return unproved
+        sender = number(headers.get(b"raft-chat-node"))
+        if sender is not None and level_of(headers) < FEATURE_LEVEL_OLDEST:
+            return self._refuse(403, too_old(f"Node {sender}" if sender else "The new node"), "too old")
         if target == CLUSTER:
             if HISTORY in headers:
                 with contextlib.suppress(ValueError):
@@ -473,9 +481,8 @@ class Accepted:
             # The peer would take the header as its removal. A node that has yet to learn the members cannot know that.
             removal = [(NOT_MEMBER_AT.decode(), str(members_at))] if self._members() else []
             return self._refuse(403, text, "no member", removal)
-        if self._tls is not None and self._tls.is_required and TLS not in headers:
-            text = "This cluster encrypts its traffic, which your version cannot: upgrade your node."
-            return self._refuse(403, text, "not encrypted")
+        if self._tls is not None and TLS not in headers:
+            return self._refuse(403, _NOT_ENCRYPTED, "not encrypted")
         return None
 
     def _refuse_former_member(self, sender: int, headers: dict[bytes, bytes]) -> Refused:
@@ -491,7 +498,7 @@ class Accepted:
         return self._refuse(403, advised if level_of(headers) < HISTORY_LEVEL else f"{text}.", "former member", ended)
 
     def _welcome(self, headers: dict[bytes, bytes], target: str) -> Welcome:
-        tls = self._tls.accepts if self._tls is not None and TLS in headers else None
+        tls = self._tls.accepts if self._tls is not None else None
         ours = raw(
             [
                 ("Connection", "Upgrade"),
@@ -499,7 +506,7 @@ class Accepted:
                 ("Raft-Chat-Cluster", self._cluster_id),
                 ("Raft-Chat-Node", str(self._node_id)),
                 *node_headers(self._epoch, self._is_new(), self._process),
-                *([(TLS.decode(), ONE_MAC.decode())] if tls is not None else []),
+                *([(TLS.decode(), TLS_VERSION)] if tls is not None else []),
             ]
         )
         proof, transcript = self._proof(101, ours)
@@ -517,7 +524,6 @@ class Accepted:
             number(headers.get(b"raft-chat-process")) or 0,
             self._key.session(transcript) if self._key is not None else None,
             tls,
-            tls is not None and headers[TLS] == ONE_MAC,
         )
 
     def _welcome_newcomer(self) -> Welcome | Refused:

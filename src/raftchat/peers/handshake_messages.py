@@ -7,7 +7,7 @@ from urllib.parse import urlsplit
 
 from msgspec import Struct
 
-from raftchat.config import FEATURE_LEVEL, FEATURE_LEVEL_FIRST
+from raftchat.config import FEATURE_LEVEL, FEATURE_LEVEL_OLDEST, RELEASE_OLDEST
 from raftchat.peers.address_book import Announcement
 from raftchat.peers.key_proof import Session, transcript
 
@@ -20,7 +20,7 @@ PROTOCOL = "raft-chat/1"
 RAFT, SNAPSHOT, CLUSTER = "/raft", "/raft/snapshot", "/raft/cluster"
 """Request targets: frames (`codec.py`), a snapshot (`snapshot_protocol.py`), the members (`cluster_info.py`)."""
 FILES = "/raft/files"
-"""From feature level 2 on, the request target for uploaded files (`file_transfer.py`)."""
+"""The request target for uploaded files (`file_transfer.py`)."""
 JOIN = "/raft/join"
 """The request target of a server that has a join token, and no key yet (`join_port.py`)."""
 LOOKS_FOR_ITS_CLUSTER = "looks for its cluster"
@@ -41,8 +41,8 @@ AFTER_ALL_ENTRIES = 10**17
 """An index that no log reaches. A former member's log may be longer than that of the cluster which left it behind."""
 LEVEL = b"raft-chat-level"
 TLS = b"raft-chat-tls"
-ONE_MAC = b"2"
-"""The value of `TLS` from a node that needs only one MAC for a stream of frames (`sealed_frames.py`)."""
+TLS_VERSION = "2"
+"""The value of `TLS`. It says that one MAC opens a stream of frames (`sealed_frames.py`)."""
 
 Headers = list[tuple[bytes, bytes]]
 
@@ -84,16 +84,14 @@ class Welcome(Struct, frozen=True):
     """The peer's URL, if the peer knows a later membership than this node."""
     is_new: bool = False
     """The peer has no term and no entry yet."""
-    level: int = FEATURE_LEVEL_FIRST
+    level: int = FEATURE_LEVEL_OLDEST
     """Highest feature level that the peer understands."""
     process: int = 0
-    """The random number that identifies the peer's process; 0 from older versions."""
+    """The random number that identifies the peer's process."""
     session: Session | None = None
     """The MACs for all later data; None without a cluster key."""
     tls: ssl.SSLContext | None = None
     """A TLS handshake with this context follows the reply (`tls.begin_tls`)."""
-    has_one_mac: bool = False
-    """Both nodes have agreed on one MAC at the start of the TLS stream, in place of one for each record."""
 
 
 class Refused(Struct, frozen=True):
@@ -142,7 +140,15 @@ def proof_transcript(start: bytes, headers: Headers, body: bytes = b"", before: 
 
 
 def level_of(headers: dict[bytes, bytes]) -> int:
-    return max(FEATURE_LEVEL_FIRST, number(headers.get(LEVEL)) or 0)
+    return number(headers.get(LEVEL)) or 0
+
+
+def too_old(node: str) -> str:
+    """Say what to do about a node below `FEATURE_LEVEL_OLDEST`."""
+    return (
+        f"{node} runs a version before {RELEASE_OLDEST}, which cannot run beside this one: "
+        "stop all nodes, upgrade all of them, and then start them again."
+    )
 
 
 def node_headers(epoch: int, is_new: bool, process: int) -> list[tuple[str, str]]:

@@ -19,16 +19,12 @@ from raftchat.net.join_token import FINGERPRINT_SIZE_BYTES
 
 SERVER_NAME = "raft-chat"
 """`ssl` wants a name from the side that dials. Nobody checks it."""
-ENCRYPTED_LEVEL = 4
-"""At this feature level, all members can encrypt."""
 
 
 class KeyTls:
     def __init__(self, seeds: Sequence[bytes]) -> None:
         """`seeds`: 32 secret bytes for each cluster key. The contexts are made at their first use."""
         self._seeds = seeds
-        self.is_required = False
-        """Peers that do not encrypt are refused."""
 
     @cached_property
     def dials(self) -> ssl.SSLContext:

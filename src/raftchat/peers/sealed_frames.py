@@ -4,7 +4,7 @@ All frames for a peer in one iteration share a record, and so one MAC (`key_proo
 after their record is complete and verified.
 
 Inside the cluster key's TLS, one MAC is enough: it binds the TLS stream to the handshake, and TLS protects the rest of
-the stream. So if both nodes announce `ONE_MAC`, an empty record opens the stream, and frames follow without records.
+the stream. So there an empty record opens the stream, and frames follow without records.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ def seal(mac: Mac, buffers: Iterable[Buffer]) -> list[Buffer]:
 
 
 def opening(mac: Mac) -> list[Buffer]:
-    """Return the empty record whose MAC opens a `ONE_MAC` stream."""
+    """Return the empty record whose MAC opens a stream inside the cluster key's TLS."""
     return _record(mac, [], 0)
 
 

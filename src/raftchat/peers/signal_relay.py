@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from raftchat.ipc.frames import SIGNAL_LEVEL
 from raftchat.peers.codec import Signal
 from raftchat.peers.transport import Peers
 from raftchat.raft import Raft
@@ -40,4 +39,4 @@ class SignalRelay:
 
     def _send(self, member: int, signal: Signal) -> bool:
         """False for this node itself, and for a member that is unreachable or too old."""
-        return self._peers.level(member) >= SIGNAL_LEVEL and self._peers.send(member, signal)
+        return self._peers.send(member, signal)

@@ -16,7 +16,7 @@ from urllib.parse import urlsplit
 
 from msgspec import Struct
 
-from raftchat.config import Config
+from raftchat.config import FEATURE_LEVEL_OLDEST, Config
 from raftchat.console.logs import LogThrottle
 from raftchat.datadir.histories import History
 from raftchat.maintenance.io_throttle import FlushTimes, IoThrottle, transfer_throttle
@@ -30,7 +30,6 @@ from raftchat.peers.dialler import Dialler
 from raftchat.peers.file_transfer import FileServer
 from raftchat.peers.handshake_messages import LOOKS_FOR_ITS_CLUSTER, Call
 from raftchat.peers.join_port import JoinPort
-from raftchat.peers.key_tls import ENCRYPTED_LEVEL
 from raftchat.peers.local_users import require_own_listener
 from raftchat.peers.peer_port import LoopbackWarning
 from raftchat.peers.security import PeerSecurity
@@ -157,17 +156,6 @@ class Peers(SendQueues):
             if sender.peer not in members:
                 sender.abort()
 
-    def require_encryption(self) -> None:
-        """From now on, if there is a cluster key. A member that goes on without encryption is disconnected."""
-        if (tls := self._security.key_tls) is not None and not tls.is_required:
-            tls.is_required = True
-            for dialler in self._diallers.values():
-                if dialler.connection is not None and not dialler.connection.is_encrypted:
-                    dialler.connection.abort()
-            for connection in list(self._incoming.values()):
-                if connection.peer_level < ENCRYPTED_LEVEL:
-                    connection.abort()
-
     def sending(self, peer: int) -> tuple[int, int] | None:
         """(bytes sent, total bytes) of the snapshot transfer to `peer`, or None."""
         for sender in self._senders:
@@ -185,8 +173,8 @@ class Peers(SendQueues):
         return self._diallers[peer].differs_in if peer in self._diallers else ""
 
     def level(self, peer: int) -> int:
-        """The peer's highest feature level. 0 if it is not connected, since it may return as an older version."""
-        return self._levels.get(peer, 0) if self.connected(peer) else 0
+        """The peer's highest feature level by its last handshake; the oldest possible one before the first."""
+        return self._levels.get(peer, FEATURE_LEVEL_OLDEST)
 
     def url(self, peer: int) -> str | None:
         """The URL of a member or guest, if known."""

@@ -6,9 +6,11 @@ import random
 
 import pytest
 
-from raftchat.chat.cluster.feature_level import FIRST, KNOWN
+from raftchat.chat.cluster.feature_level import KNOWN
+from raftchat.config import FEATURE_LEVEL_OLDEST
 from raftchat.peers.address_book import Announcement
 from raftchat.peers.handshake import Accepted, Answered, Dialled, HandshakeFailed, Refused, Welcome
+from raftchat.peers.handshake_messages import CLUSTER, FILES, JOIN, RAFT, SNAPSHOT
 
 
 def accepted(cluster: str = "c1", node: int = 2) -> Accepted:
@@ -42,14 +44,27 @@ def test_two_members_meet_however_the_bytes_are_cut(step: int) -> None:
     assert welcome.level == KNOWN
 
 
-def test_a_node_that_announces_no_feature_level_is_of_the_first_release() -> None:
-    said = request()
-    line = b"Raft-Chat-Level: %d\r\n" % KNOWN
-    assert said.lower().count(line.lower()) == 1
-    at = said.lower().index(line.lower())
-    outcome = accepted().feed(said[:at] + said[at + len(line) :])
-    assert isinstance(outcome, Welcome)
-    assert outcome.level == FIRST
+def announcing(level: int | None, said: bytes) -> bytes:
+    """None: as 0.1.0, which has no such header."""
+    line = b"raft-chat-level: %d\r\n" % KNOWN
+    assert said.count(line) == 1
+    return said.replace(line, b"" if level is None else b"raft-chat-level: %d\r\n" % level)
+
+
+@pytest.mark.parametrize("level", [None, 2, FEATURE_LEVEL_OLDEST - 1])
+def test_too_old_node_is_refused_on_both_sides_with_the_remedy(level: int | None) -> None:
+    for target in (RAFT, SNAPSHOT, FILES, CLUSTER, JOIN):
+        status, reason = refusal(announcing(level, Dialled("c1", 1, 2, "localhost:1", target).request))
+        assert status == 403
+        assert reason.startswith("Node 1 runs a version before 0.6.0")
+    with pytest.raises(HandshakeFailed, match=r"Node 2 runs a version before 0\.6\.0.*stop all nodes, upgrade all"):
+        Dialled("c1", 1, 2, "localhost:1").feed(announcing(level, accepted().feed(request()).reply))
+
+
+def test_node_of_the_oldest_level_is_welcome_on_both_sides() -> None:
+    welcome = accepted().feed(announcing(FEATURE_LEVEL_OLDEST, request()))
+    answer = Dialled("c1", 1, 2, "localhost:1").feed(announcing(FEATURE_LEVEL_OLDEST, welcome.reply))
+    assert welcome.level == answer.level == FEATURE_LEVEL_OLDEST
 
 
 def test_frames_sent_behind_the_handshake_are_not_lost() -> None:

@@ -278,16 +278,15 @@ def test_whoever_does_not_challenge_as_a_node_does_is_left(answer: bytes) -> Non
         dialled().feed(answer)
 
 
-def as_released() -> ClusterKeys:
+def beside_certificates() -> ClusterKeys:
     keys = ClusterKeys([b"k" * 32])
     keys.tls = None
     return keys
 
 
-def test_only_two_that_can_encrypt_agree_on_it() -> None:
-    for one, other in itertools.product((KEY, as_released()), repeat=2):
-        agreed = [welcome.tls is not None for welcome in met(dialled(one), accepted(other))]
-        assert agreed == [one is other is KEY] * 2
+def test_key_encrypts_unless_certificates_do() -> None:
+    for keys, encrypts in ((KEY, True), (beside_certificates(), False)):
+        assert [welcome.tls is not None for welcome in met(dialled(keys), accepted(keys))] == [encrypts] * 2
 
 
 def test_nobody_in_between_can_turn_encryption_off() -> None:
@@ -299,20 +298,8 @@ def test_nobody_in_between_can_turn_encryption_off() -> None:
         feed(one, re.sub(rb"raft-chat-tls: 2\r\n", b"", reply))
 
 
-def test_a_cluster_that_encrypts_accepts_no_less() -> None:
-    strict = ClusterKeys([b"k" * 32])
-    strict.tls.is_required = True
-    one, other = dialled(as_released()), accepted(strict)
-    assert "upgrade your node" in feed(other, challenged(one, other)).reason
-    with pytest.raises(HandshakeFailed, match="upgrade that node"):
-        met(dialled(strict), accepted(as_released()))
-
-
-@pytest.mark.parametrize(("answered", "has_one_mac"), [(b"1", False), (b"2", True)])
-def test_a_dialler_seals_each_record_for_a_node_of_0_4(answered: bytes, has_one_mac: bool) -> None:
-    one, other = dialled(), accepted()
-    request = challenged(one, other)
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("raftchat.peers.handshake.ONE_MAC", answered)
-        reply = feed(other, request).reply
-    assert feed(one, reply).has_one_mac == has_one_mac
+def test_node_that_encrypts_refuses_a_peer_that_does_not() -> None:
+    one, other = dialled(beside_certificates()), accepted()
+    assert "offers to encrypt" in feed(other, challenged(one, other)).reason
+    with pytest.raises(HandshakeFailed, match="offers to encrypt"):
+        met(dialled(), accepted(beside_certificates()))

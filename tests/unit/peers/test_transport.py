@@ -152,7 +152,7 @@ def test_a_peer_that_does_not_read_costs_bounded_memory_and_is_cut_off_at_last()
         await loop.sock_sendall(
             accepted,
             b"HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: raft-chat/1\r\n"
-            b"Raft-Chat-Cluster: c1\r\nRaft-Chat-Node: 2\r\n\r\n",
+            b"Raft-Chat-Cluster: c1\r\nRaft-Chat-Node: 2\r\nRaft-Chat-Level: 6\r\n\r\n",
         )
         await until("connected", lambda: node.peers.connected(2))
         connection = node.peers._diallers[2].connection

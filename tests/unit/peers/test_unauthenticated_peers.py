@@ -11,7 +11,6 @@ import socket
 import tracemalloc
 from collections.abc import AsyncIterator
 from dataclasses import replace
-from unittest.mock import patch
 
 import pytest
 
@@ -199,21 +198,20 @@ def test_strangers_change_nothing_and_are_told_once(caplog: pytest.LogCaptureFix
 
 
 def test_frames_of_somebody_in_between_end_the_connection(caplog: pytest.LogCaptureFixture) -> None:
-    """Even inside TLS, which does not tell members apart, no record counts that is not the next of this session."""
+    """Certificates do not tell members apart, so beside them no record counts that is not the next of this session."""
+    beside_certificates = PeerSecurity(ClusterKeys([b"k" * 32]))
+    beside_certificates.keys.tls = None
     frames = [b"".join(encode(AppendReply(2, term, True, term))) for term in range(1, 4)]
 
     async def scenario() -> None:
-        async with node_alone() as (node, port):
+        async with node_alone(beside_certificates) as (node, port):
             for number, order in enumerate(([0, 1, 1], [0, 2], [1], ["forged"], [0, "other session"])):
                 node.got.clear()
-                with patch("raftchat.peers.handshake.ONE_MAC", b"1"):  # As version 0.4, which seals each record.
-                    dialled = as_member(KEYED)
-                reader, writer, welcome = await proved(port, dialled)
+                reader, writer, welcome = await proved(port, as_member(beside_certificates))
                 assert welcome.session is not None
                 records = [b"".join(seal(welcome.session.dialled, [frame])) for frame in frames]
                 other = b"".join(seal(KEYED.keys.first.session(b"x").dialled, [frames[1]]))  # type: ignore[union-attr]
                 wire = {"forged": frames[0], "other session": other, **dict(enumerate(records))}
-                await writer.start_tls(welcome.tls, server_hostname="any")
                 writer.write(b"".join(wire[what] for what in order))
                 with contextlib.suppress(ConnectionError):
                     assert await reader.read() == b"", f"attack {number}"

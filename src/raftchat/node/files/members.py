@@ -8,7 +8,6 @@ from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from typing import Any
 
-from raftchat.chat.files.commands import LEVEL
 from raftchat.config import Config
 from raftchat.datadir.identity import Identity
 from raftchat.ipc.event_loop import call_on_loop
@@ -53,7 +52,7 @@ class Members:
     @contextmanager
     def ask(self, peer: int, request: dict[str, Any]) -> Iterator[Answer]:
         """Raises one of `file_transfer.FAILURES`."""
-        url = call_on_loop(self._loop, lambda: self._peers.url(peer) if self._peers.level(peer) >= LEVEL else None)
+        url = call_on_loop(self._loop, lambda: self._peers.url(peer) if self._peers.connected(peer) else None)
         if url is None:
             raise NotConnected("it is not connected")
         try:
