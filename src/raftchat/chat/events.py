@@ -161,8 +161,10 @@ class TakenOver(NamedTuple):
     ended_epoch: int
     epoch: int
     entry_index: int
-    notice: str
-    """What the administrators are told."""
+    complete_time_ms: int
+    """The time up to which that node has everything that was acknowledged."""
+    ends_links: bool
+    """There are invites or reset links, which `EntriesLost` will end."""
 
 
 class SettingTimeBack(NamedTuple):

@@ -444,10 +444,11 @@ class FullStory(Story):
         pick, state, name = self.random.choice, self.state, self.random.choice(("raft-chat", "u1"))
         notice, now_ms = pick((state.health.notice.id, self.log.last_index)), state.applied_time_ms
         problems = [health.OpenProblem(pick("ab"), pick((0, 1)), now_ms, TEXT, False) for _ in range(pick((0, 1, 3)))]
+        texts = [TEXT, *[[health.Paragraph("warning", {"detail": TEXT})]] * (state.level >= health.PARAGRAPHS_LEVEL)]
         codes = [code for code in dismissals.DISMISSIBLE if dismissals.level_for(code) <= max(state.level, 5)]
         return [
             health.CreateSender(name, names.guards(name)).command(),
-            health.Announce(notice, TEXT, problems, pick((True, False))).command(),
+            health.Announce(notice, pick(texts), problems, pick((True, False))).command(),
             *[TakeOver(1, pick((1, 2)), 3, self.log.last_index, now_ms).command()] * (state.level >= 5),
             health.Delivered(notice or 1).command(),
             *[Told([pick(list(Topic))]).command()] * (state.level >= CLOSING_LEVEL),

@@ -6,7 +6,7 @@ what counts as a problem (`server/jobs/health/`).
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Annotated, Any, NamedTuple
+from typing import TYPE_CHECKING, Annotated, Any, Literal, NamedTuple
 
 import msgspec
 
@@ -34,12 +34,22 @@ if TYPE_CHECKING:
 
 KIND_HEALTH = 57
 LEVEL = 4
+PARAGRAPHS_LEVEL = 7
+"""From this feature level on, a notice is stored as paragraphs. Below it, it is English Markdown."""
+
+# The notices below that level. They are part of the state, so their wording is fixed.
 _SET_BACK_NOTICE = (
-    "**Time corrected:** A wrong clock had dated the chat ahead, up to {time} UTC. New messages have the right date "
+    "**Time corrected:** A wrong clock had dated the chat ahead, up to {time}. New messages have the right date "
     "again, and earlier ones keep theirs.\nLogins, API tokens, invites and external people's access that had expired "
     "by that date stay ended. Create them again where they are needed."
 )
-"""The notice of a time correction. It is stored in the state, so another wording needs a new feature level."""
+_TAKEOVER_NOTICE = (
+    "**Recovered:** The chat goes on with node {node} alone, because `raft-chat recover` was run there. It has "
+    "everything up to {time}.\nWhat the other nodes accepted after that may be lost. If you have since deleted a "
+    "message, changed a password, or ended somebody's access, do that again.\nAdd two servers with "
+    "`raft-chat member invite`, and take the lost ones out of your DNS records or your proxy."
+)
+_LINKS_ENDED = "\nOpen invites and reset links have ended, because they may have been used or revoked. Make new ones."
 _UNDELIVERED_MAX = 3_000
 """How many characters of an undelivered notice are kept before `_SET_BACK_NOTICE`, so that both fit in a message."""
 
@@ -56,10 +66,36 @@ class OpenProblem(NamedTuple):
     is_critical: bool
 
 
+class Paragraph(NamedTuple):
+    """A part of a notice. It is worded on delivery, in each reader's language (`server/jobs/health/templates.py`)."""
+
+    code: Literal[
+        "critical",
+        "warning",
+        "unresolved",
+        "resolved",
+        "healthy",
+        "no_spare_node",
+        "shortened",
+        "recovered",
+        "links_ended",
+        "time_corrected",
+        "english",
+    ]
+    values: dict[str, str]
+
+    @staticmethod
+    def all_of(text: NoticeText) -> list[Paragraph]:
+        return [Paragraph("english", {"text": text})] * bool(text) if isinstance(text, str) else text
+
+
+NoticeText = str | list[Paragraph]
+
+
 class Notice(NamedTuple):
     id: int
     """Index of the entry that ordered it."""
-    text: str
+    text: NoticeText
 
 
 class GoodBackup(NamedTuple):
@@ -86,7 +122,7 @@ class Announce(HealthAct, tag="announce"):
     """Orders a notice. Has no effect unless `after` is the ID of the latest one, so a former leader's is dropped."""
 
     after: Natural
-    text: Filled
+    text: Filled | Annotated[list[Paragraph], msgspec.Meta(min_length=1)]
     open: list[OpenProblem]
     """All problems that administrators know of from now on."""
     reminds: bool
@@ -102,7 +138,7 @@ class NoteBackup(HealthAct, tag="backup"):
     backup: GoodBackup
 
 
-_STORED = tuple[Natural, Natural, str, Natural, list[OpenProblem], list[tuple[Positive, GoodBackup]]]
+_STORED = tuple[Natural, Natural, NoticeText, Natural, list[OpenProblem], list[tuple[Positive, GoodBackup]]]
 
 
 class Health(Part):
@@ -161,16 +197,21 @@ class Health(Part):
         # announced again if they last.
         told = [] if self.notice.text else self.open.values()
         self.open = _by_id([each for each in told if each.node in (0, taken.node) and each.code != "two_voters"])
-        self.notice = Notice(taken.entry_index, taken.notice)
+        self.notice = Notice(taken.entry_index, _takeover_text(state, taken))
 
     @on(TimeSetBack)
     def _tell_of_set_back(self, state: ChatState, back: TimeSetBack) -> None:
         self.reminded_ms = back.past(self.reminded_ms)
         lasting = (each for each in self.open.values() if each.code != "log_time_ahead")
         self.open = _by_id([each._replace(since_ms=back.past(each.since_ms)) for each in lasting])
-        text = _SET_BACK_NOTICE.format(time=rfc3339(back.from_ms)[:16].decode().replace("T", " "))
-        undelivered = self.notice.text[:_UNDELIVERED_MAX]
-        self.notice = Notice(back.entry_index, f"{undelivered}\n\n{text}".lstrip())
+        time, undelivered = f"{rfc3339(back.from_ms)[:16].decode().replace('T', ' ')} UTC", self.notice.text
+        if state.level < PARAGRAPHS_LEVEL:
+            text = f"{undelivered[:_UNDELIVERED_MAX]}\n\n{_SET_BACK_NOTICE.format(time=time)}".lstrip()
+            self.notice = Notice(back.entry_index, text)
+        else:
+            # Only the latest correction stays, so that the notice always fits in a message.
+            kept = [each for each in Paragraph.all_of(undelivered) if each.code != "time_corrected"]
+            self.notice = Notice(back.entry_index, [*kept, Paragraph("time_corrected", {"time": time})])
 
     @on(AccountExported)
     def _export(self, state: ChatState, exported: AccountExported) -> None:
@@ -187,6 +228,13 @@ class Health(Part):
         self.notice, self.open, self.backups = Notice(notice, text), _by_id(problems), dict(backups)
         if sender:
             self._set_sender(state.accounts.by_id[sender])
+
+
+def _takeover_text(state: ChatState, taken: TakenOver) -> NoticeText:
+    values = {"node": str(taken.node), "time": f"{rfc3339(taken.complete_time_ms)[:19].decode().replace('T', ' ')} UTC"}
+    if state.level < PARAGRAPHS_LEVEL:
+        return _TAKEOVER_NOTICE.format(**values) + _LINKS_ENDED * taken.ends_links
+    return [Paragraph("recovered", values), *[Paragraph("links_ended", {})] * taken.ends_links]
 
 
 def _by_id(problems: list[OpenProblem]) -> dict[ProblemID, OpenProblem]:

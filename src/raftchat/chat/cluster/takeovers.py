@@ -12,7 +12,6 @@ from raftchat.chat.events import OF_EVERY_PART, EntriesLost, Restored, TakenOver
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Natural, Positive, Value
-from raftchat.common.units import rfc3339
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
@@ -21,14 +20,6 @@ KIND_TAKEOVER = 81
 LEVEL = 5
 SAFEGUARDS_LEVEL = 6
 """From this feature level on, a takeover pauses the actions that lost entries may have cancelled."""
-_NOTICE = (
-    "**Recovered:** The chat goes on with node {node} alone, because `raft-chat recover` was run there. It has "
-    "everything up to {time} UTC.\nWhat the other nodes accepted after that may be lost. If you have since deleted a "
-    "message, changed a password, or ended somebody's access, do that again.\nAdd two servers with "
-    "`raft-chat member invite`, and take the lost ones out of your DNS records or your proxy."
-)
-"""The administrators' notice. It becomes part of the state, so another wording needs a new feature level."""
-_LINKS_ENDED = "Open invites and reset links have ended, because they may have been used or revoked. Make new ones."
 
 
 class TakeOver(Value):
@@ -68,11 +59,11 @@ class Takeovers(Part):
         self.kept[given.ended_epoch] = given.kept_index
         values = {"KeptIndex": given.kept_index, "CompleteUntil": time_value(given.complete_time_ms)}
         state.audit.append(AuditRecord(entry.index, entry.time_ms, "", "", "recover cluster", str(given.node), values))
-        notice = _NOTICE.format(node=given.node, time=rfc3339(given.complete_time_ms)[:19].decode().replace("T", " "))
         has_safeguards = state.level >= SAFEGUARDS_LEVEL
-        if has_safeguards and (state.team.invites or state.reset_links.links):
-            notice += f"\n{_LINKS_ENDED}"
-        state.tell(TakenOver(given.node, given.ended_epoch, given.epoch, entry.index, notice))
+        ends_links = has_safeguards and bool(state.team.invites or state.reset_links.links)
+        state.tell(
+            TakenOver(given.node, given.ended_epoch, given.epoch, entry.index, given.complete_time_ms, ends_links)
+        )
         if has_safeguards:
             self.ends[given.ended_epoch] = given.kept_term, entry.time_ms
             state.tell(EntriesLost(entry, given.complete_time_ms))

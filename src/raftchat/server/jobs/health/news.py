@@ -13,7 +13,7 @@ from raftchat.chat.state import ChatState
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.translation import Markdown
-from raftchat.server.jobs.health import notices, templates
+from raftchat.server.jobs.health import notices
 
 _NAMES_MAX = 20
 
@@ -21,8 +21,8 @@ _NAMES_MAX = 20
 async def deliver_due(services: Services) -> None:
     """Send one notice about all topics that are due. Raises Problem."""
     if topics := sorted(services.replica.state.due_notices.topics):
-        if _text(services, templates.STORED):
-            await notices.deliver_each(services, lambda words: _text(services, words), "+".join(topics))
+        if _text(services, notices.IN_ENGLISH):
+            await notices.deliver(services, lambda words: _text(services, words), "+".join(topics))
         await commit_change(services, Told(topics).command())
 
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 
 from raftchat.chat.accounts.accounts import Account
-from raftchat.chat.cluster.health import OpenProblem
-from raftchat.chat.conversation.escaping import as_sentence
+from raftchat.chat.cluster.health import PARAGRAPHS_LEVEL, NoticeText, OpenProblem, Paragraph
 from raftchat.chat.messages.message import encode_post
+from raftchat.languages.catalog import ENGLISH
 from raftchat.server.core.actions.system_account import SENDER, encode_notice, post_once, sender_account
 from raftchat.server.core.mail.queueing import mail_notice
 from raftchat.server.core.services.services import Services
@@ -16,38 +16,39 @@ from raftchat.server.jobs.health import templates
 from raftchat.server.jobs.health.facts import Finding, format_time
 from raftchat.server.jobs.health.report import Assessment
 
+IN_ENGLISH = Markdown(ENGLISH)
 _TEXT_MAX_BYTES = 16_000
 
 
 def notice_text(
     assessment: Assessment, new: Sequence[Finding], lasting: Sequence[Finding], ended: Sequence[OpenProblem]
-) -> str:
-    """Write a notice, whose beginning is what a phone shows. Details are escaped: they may quote names and errors."""
-    words, parts = templates.STORED, []
-    for each in new:
-        template = templates.critical if each.is_critical else templates.warning
-        parts.append(f"{template(words, as_sentence(each.detail))}\n{each.remedy}")
+) -> NoticeText:
+    """Compose a notice, as the log stores it at the cluster's feature level."""
+    parts = [
+        Paragraph("critical" if each.is_critical else "warning", {"detail": each.detail, "remedy": each.remedy})
+        for each in new
+    ]
     for each in lasting:
         since = format_time(assessment.first_seen[each.id])
-        parts.append(f"{templates.unresolved(words, since, as_sentence(each.detail))}\n{each.remedy}")
-    parts += [templates.resolved(words, as_sentence(each.detail)) for each in ended]
+        parts.append(Paragraph("unresolved", {"time": since, "detail": each.detail, "remedy": each.remedy}))
+    parts += [Paragraph("resolved", {"detail": each.detail}) for each in ended]
     if not assessment.findings and len(ended) == len(assessment.facts.state.health.open):
-        parts.append(templates.healthy(words))
+        parts.append(Paragraph("healthy", {}))
     elif any(each.code.startswith("member_") for each in (*new, *lasting)) and not assessment.facts.survives:
-        parts.append(templates.no_spare_node(words))
+        parts.append(Paragraph("no_spare_node", {}))
     kept = list(parts)
-    while len("\n\n".join(kept).encode()) > _TEXT_MAX_BYTES:
+    while len(templates.written(kept, IN_ENGLISH).encode()) > _TEXT_MAX_BYTES:
         kept.pop()
-    return "\n\n".join(kept if kept == parts else [*kept, templates.shortened(words)])
+    if kept != parts:
+        kept.append(Paragraph("shortened", {}))
+    return kept if assessment.facts.state.level >= PARAGRAPHS_LEVEL else templates.written(kept, IN_ENGLISH)
 
 
-async def deliver(services: Services, text: str, label: str) -> None:
-    """Post and mail a notice. A second call with the same `label` within a day sends nothing. Raises Problem."""
-    await deliver_each(services, lambda words: templates.translate(words, text), label)
+async def deliver(services: Services, write: Callable[[Markdown], str], label: str) -> None:
+    """Post and mail a notice in each administrator's language. Raises Problem.
 
-
-async def deliver_each(services: Services, write: Callable[[Markdown], str], label: str) -> None:
-    """`deliver` for a text that is written in each administrator's language."""
+    A second call with the same `label` within a day sends nothing.
+    """
     texts = {}
     # The mails come first, because they also reach administrators while nothing can be posted to them.
     for admin in _administrators(services):

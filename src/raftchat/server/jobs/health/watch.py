@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections import Counter
+from functools import partial
 from http import HTTPStatus
 from itertools import chain, repeat
 
@@ -21,7 +22,7 @@ from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.job_failures import JobFailures, Work
 from raftchat.server.core.services.services import Services
-from raftchat.server.jobs.health import news, notices
+from raftchat.server.jobs.health import news, notices, templates
 from raftchat.server.jobs.health.causes import AFTER_RESTORE, is_consequence
 from raftchat.server.jobs.health.checks.background import cause_of_crashes
 from raftchat.server.jobs.health.checks.histories import HISTORY_ENDED
@@ -212,7 +213,7 @@ class HealthWatch:
         notice = self._services.replica.state.health.notice
         if notice.text:
             try:
-                await notices.deliver(self._services, notice.text, str(notice.id))
+                await notices.deliver(self._services, partial(templates.written, notice.text), str(notice.id))
             except Problem as problem:
                 if problem.status < HTTPStatus.INTERNAL_SERVER_ERROR:  # A lost leader or a full disk has its own code.
                     JobFailures.of(self._services).failed(Work.NOTICES, problem.detail)
@@ -226,4 +227,4 @@ class HealthWatch:
         for finding in self._lasting(assessment):
             _require_disk_space(assessment.facts)
             text = notices.notice_text(assessment, [finding], [], [])
-            await notices.deliver_without_sender(self._services, text, f"{finding.code}/{finding.node}")
+            await notices.deliver_without_sender(self._services, str(text), f"{finding.code}/{finding.node}")

@@ -24,7 +24,7 @@ from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.translation import load_catalog_for
 from raftchat.server.core.services.trusted_time import wait_until_stamps_are_safe
-from raftchat.server.jobs.health import notices, templates
+from raftchat.server.jobs.health import notices
 from raftchat.server.jobs.health.facts import format_time
 from raftchat.server.jobs.health.first_seen import MISSED_CHECKS_MAX
 from raftchat.server.jobs.health.obstacles import Obstacle
@@ -154,7 +154,11 @@ class Alarm:
         async with asyncio.timeout(services.config.alarm_delay_ms / 1000):
             await wait_until_stamps_are_safe(services, "telling that an outage is over")
         await notices.deliver(
-            services, templates.outage_over(templates.STORED, time, detail), f"outage/{outage.since_ms}"
+            services,
+            lambda words: words.t(
+                "<b>Resolved.</b> The outage that began at {time} is over: “{detail}”", time=time, detail=detail
+            ),
+            f"outage/{outage.since_ms}",
         )
 
     # Pushing and mailing

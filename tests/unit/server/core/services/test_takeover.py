@@ -148,7 +148,9 @@ def test_takeover_revokes_invites_and_reset_links_and_notifies_administrators(de
     assert desk.ask("POST", "/users/yan/reset-link", desk.ada, {}).status_code == 201
     desk.take_over()
     assert (desk.state.team.invites, desk.state.reset_links.links) == ({}, {})
-    assert desk.state.health.notice.text.splitlines()[-1] == templates._links_ended(Markdown(ENGLISH))
+    assert "Open invites and reset links have ended" in templates.written(
+        desk.state.health.notice.text, Markdown(ENGLISH)
+    )
 
 
 def test_takeover_notifies_every_user_once_that_messages_may_be_missing(desk):

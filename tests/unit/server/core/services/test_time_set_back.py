@@ -3,6 +3,7 @@
 import asyncio
 import time
 from datetime import UTC, datetime
+from functools import partial
 
 import pytest
 
@@ -13,7 +14,7 @@ from raftchat.config import FEATURE_LEVEL
 from raftchat.ipc import frames
 from raftchat.ipc.cluster_time import boot_ms
 from raftchat.server.core.views import slack_ts
-from raftchat.server.jobs.health import notices
+from raftchat.server.jobs.health import notices, templates
 from tests.support.server.fake_raft import TIME_MS
 from tests.support.server.people import FAST, PASSWORD, login, member
 from tests.support.server.team import Office
@@ -200,7 +201,7 @@ def test_set_back_is_reported_in_a_notice_and_the_audit_log(chat):
     chat.leap()
     assert chat.ask("PUT", "/me/settings", chat.ada, {"Language": "de"}).is_success
     chat.set_back()
-    delivery = notices.deliver(chat.services, chat.state.health.notice.text, "1")
+    delivery = notices.deliver(chat.services, partial(templates.written, chat.state.health.notice.text), "1")
     asyncio.run_coroutine_threadsafe(delivery, chat.worker._loop).result(30)
     text = chat.get("/me/inbox")[0]["Post"]["Message"]
     assert "Zeit korrigiert" in text

@@ -3,13 +3,15 @@
 import asyncio
 import time
 from dataclasses import replace
+from unittest.mock import AsyncMock
 
 import pytest
 
 from raftchat._log import CorruptLog
 from raftchat.chat.attention.push import AddDevice
 from raftchat.chat.cluster.feature_level import raise_level
-from raftchat.chat.cluster.health import Announce, GoodBackup, NoteBackup
+from raftchat.chat.cluster.health import PARAGRAPHS_LEVEL, Announce, GoodBackup, NoteBackup
+from raftchat.chat.conversation.escaping import as_sentence
 from raftchat.chat.events import Restored, Restoring
 from raftchat.chat.hooks.commands import Delivery, Progress, report_progress
 from raftchat.chat.schedule.commands import Add, Content
@@ -17,6 +19,7 @@ from raftchat.chat.schedule.rows import Rows
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.commands import set_closed
 from raftchat.ipc.frames import Refusal
+from raftchat.languages.catalog import isolate
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.job_failures import JobFailures, Work
 from raftchat.server.jobs.health import notices
@@ -358,14 +361,27 @@ def test_a_problem_does_not_end_while_its_member_is_silent_or_just_over_the_limi
 
 @pytest.mark.slow
 def test_each_administrator_gets_the_frame_of_a_notice_in_their_language(team):
-    team.commit(raise_level(5))
+    team.commit(raise_level(PARAGRAPHS_LEVEL, closed=False))
     assert team.ask("PUT", "/users/zoe/role", team.ada, {"Role": "admin"}).is_success
     assert team.ask("PUT", "/me/settings", team.zoe, {"Language": "de"}).is_success
-    team.commit(Announce(0, "**Warning:** It is slow.\nWait.", [], True).command())
+    team.reports[3] = None
+    team.announce()
+    (problem,) = team.ask("GET", "/team/health", team.ada).json()["Problems"]
+    detail, remedy = as_sentence(problem["Detail"]), problem["Remedy"]
+    assert team.notices()[-1] == f"**Warning:** {detail}\n{remedy}\n\nIf one more node fails, the chat stops."
+    warning = translated("de", "<b>Warning:</b> {detail}", markdown=True, detail=detail)
+    stops = translated("de", "If one more node fails, the chat stops.")
+    assert team.notices(team.zoe)[-1] == f"{warning}\n{isolate(remedy)}\n\n{stops}"
+
+
+def test_notice_is_stored_as_english_text_while_a_member_may_run_the_last_release(team, monkeypatch):
+    team.commit(raise_level(PARAGRAPHS_LEVEL - 1))
+    monkeypatch.setattr(notices, "post_once", AsyncMock(side_effect=Problem("no_leader")))
+    team.reports[3] = None
     team.check()
-    assert team.notices() == ["**Warning:** It is slow.\nWait."]
-    german = translated("de", "<b>Warning:</b> {detail}", markdown=True, detail="It is slow.")
-    assert team.notices(team.zoe) == [f"{german}\nWait."]
+    with pytest.raises(Problem):
+        team.check(5 * MINUTE_S)
+    assert team.state.health.notice.text.startswith("**Warning:** Node 3 ")
 
 
 def test_a_new_leader_finishes_a_notice_without_repeating_it(team, monkeypatch):

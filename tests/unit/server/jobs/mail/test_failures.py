@@ -212,7 +212,9 @@ def test_rate_holds_mails_back_and_a_reset_link_overtakes_them(mailed: Mailed):
 def test_notice_of_health_is_mailed_once_and_only_to_administrators(mailed: Mailed):
     mailed.confirm("zoe", ZOE)
     for _ in range(2):
-        delivering = notices.deliver(mailed.worker.server._services, "**Warning:** Node 2 is down.\nRun `x`.", "17")
+        delivering = notices.deliver(
+            mailed.worker.server._services, lambda _: "**Warning:** Node 2 is down.\nRun `x`.", "17"
+        )
         mailed.worker.call(lambda: mailed.worker.server._loop.create_task(delivering))  # noqa: B023
         wait_for("the notice", lambda: mailed.notices("zoe"))
         mailed.settle()

@@ -2,6 +2,7 @@
 
 from datetime import UTC, datetime, timedelta
 from types import SimpleNamespace
+from typing import get_args, get_type_hints
 
 import orjson
 import pytest
@@ -11,8 +12,8 @@ from raftchat.chat.accounts.alerts import Alert, Pending
 from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.attention.rule import Reason
 from raftchat.chat.bots.bots import Tokens, create_bot
-from raftchat.chat.cluster import takeovers
 from raftchat.chat.cluster.feature_level import raise_level
+from raftchat.chat.cluster.health import Paragraph
 from raftchat.chat.schedule.commands import Fail
 from raftchat.chat.team.calls import set_calls
 from raftchat.languages.catalog import ENGLISH
@@ -90,15 +91,12 @@ def test_pushes_translate_the_first_word_of_polls_and_calls(away):
     assert body_of(Message="Poll: typed") == "Poll: typed"
 
 
-def test_every_frame_of_a_stored_notice_is_recognised():
-    words, detail = templates.STORED, "Node 2 says: “`*`”."
-    lines = [
-        *takeovers._NOTICE.format(node=2, time="2030-01-01 10:00:00").split("\n"),
-        *(frame(words) for frame in (templates.healthy, templates.no_spare_node, templates.shortened)),
-        *(frame(words, detail) for frame in (templates.critical, templates.warning, templates.resolved)),
-        *(frame(words, "2030-01-01 10:00 UTC", detail) for frame in (templates.unresolved, templates.outage_over)),
-    ]
-    assert templates.translate(Bracketed(ENGLISH), "\n".join(lines)).split("\n") == [f"⟦{line}⟧" for line in lines]
+def test_every_paragraph_of_a_notice_goes_through_the_catalog():
+    values = {"recovered": {"node": "2"}}
+    for code in set(get_args(get_type_hints(Paragraph)["code"])) - {"english"}:
+        paragraph = Paragraph(code, {"time": "2030-01-01 10:00 UTC", **values.get(code, {})})
+        lines = templates.written([paragraph], Bracketed(ENGLISH)).split("\n")
+        assert {line[0] + line[-1] for line in lines} == {"⟦⟧"}, code
 
 
 def test_every_security_alert_goes_through_the_catalog():
