@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import asyncio
+import codecs
 import contextlib
 import getpass
 import io
@@ -13,10 +14,10 @@ import re
 import signal
 import sys
 from collections.abc import AsyncIterator, Coroutine
+from pathlib import Path
 from typing import Any
 
 from raftchat.client import Client, ClientError
-from raftchat.common import text_files
 
 BROKEN_PIPE, INTERRUPTED = 128 + 13, 128 + 2
 """The shell's exit codes for SIGPIPE and SIGINT."""
@@ -36,10 +37,20 @@ def json_line(value: object) -> str:
     return _CONTROL.sub(lambda found: f"\\u{ord(found[0]):04x}", text)
 
 
+def read_text(path: str) -> str:
+    """A file in UTF-8, or in UTF-16 as PowerShell writes it, with `\\n` line ends. Raises OSError and ValueError."""
+    data = Path(path).read_bytes()
+    try:
+        text = data.decode("utf-16" if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8-sig")
+    except UnicodeDecodeError:
+        raise ValueError(f"{path} is not UTF-8: save it as UTF-8") from None
+    return text.replace("\r\n", "\n")
+
+
 def token() -> str | None:
     """The token from RAFTCHAT_TOKEN, else from the file that RAFTCHAT_TOKEN_FILE names. None: a guest."""
     path = os.environ.get("RAFTCHAT_TOKEN_FILE")
-    found = os.environ.get("RAFTCHAT_TOKEN") or (text_files.read(path) if path else None)
+    found = os.environ.get("RAFTCHAT_TOKEN") or (read_text(path) if path else None)
     return found and found.strip()
 
 
@@ -70,7 +81,7 @@ async def connected(given: argparse.Namespace, **client: Any) -> AsyncIterator[C
             yield chat
             return
         path = given.password_file
-        password = text_files.read(path).partition("\n")[0] if path else getpass.getpass(f"Password of {given.user}: ")
+        password = read_text(path).partition("\n")[0] if path else getpass.getpass(f"Password of {given.user}: ")
         await chat.login(given.user, password)
         try:
             yield chat
@@ -96,7 +107,7 @@ def run(work: Coroutine[Any, Any, int | None], *, interrupted: int = INTERRUPTED
         code = interrupted
     except BrokenPipeError:
         code = BROKEN_PIPE
-    except (ClientError, text_files.Unreadable, OSError, ValueError) as error:
+    except (ClientError, OSError, ValueError) as error:
         code = visible(str(error))
     try:
         sys.stdout.flush()

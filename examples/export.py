@@ -38,7 +38,7 @@ async def describe(chat: Client, name: str) -> dict[str, Any]:
 
 
 async def unless_missing(request: Awaitable[Any]) -> Any:
-    """A public room has no members, and an older node no topics or settings."""
+    """None if there is no such thing: a public room has no members."""
     try:
         return await request
     except Refused as refused:

@@ -269,7 +269,6 @@ export class RaftChat extends Calls {
   post(message: OutgoingMessage): Promise<Post["rooms/{}"]>;
   edit(change: MessageKey & { text: string; layout?: readonly object[]; key?: string }): Promise<api.Answers["PATCH"]["rooms/{}/messages/{}"]>;
   delete(message: MessageKey): Promise<null>;
-  remove(message: MessageKey): Promise<null>;
   react(reaction: MessageKey & { emoji: string; on?: boolean }): Promise<null>;
   unreact(reaction: MessageKey & { emoji: string }): Promise<null>;
   pin(message: MessageKey & { on?: boolean }): Promise<null>;

@@ -2,7 +2,7 @@
 // They are named as in the Python client, resolve to the API's JSON, and throw Problem.
 // tsc finds the type of each answer by the call's method and path, in `Answers` of protocol.d.ts.
 
-import { Problem, randomKey, warnOfDroppedFields } from "./raftchat-request.js";
+import { randomKey, warnOfDroppedFields } from "./raftchat-request.js";
 import { pageQuery, resultPage } from "./raftchat-search.js";
 
 /** @typedef {import("./protocol.js").Answers} Answers */
@@ -43,15 +43,6 @@ const useBody = (/** @type {ControlUse} */ { block, control, values, state, trig
 const accountPath = (/** @type {string | undefined} */ user) => (user === undefined ? "me" : userPath(user));
 /** @type {(room?: string) => "retention" | "rooms/{}/retention"} */
 const retentionPath = (room) => (room === undefined ? "retention" : `${roomPath(room)}/retention`);
-
-/**
- * Rejects if the node is older than 0.5.0. It would ignore a request's newer fields, and report success.
- * @param {Calls} chat
- */
-export const refuseOldNode = (chat) => chat.sections().catch((problem) => {
-  // Any other failure comes from a node that has this route, or will meet the actual request too.
-  if (problem.code === "not_found") throw new Problem("This node is too old for that.", { status: 409, code: "upgrade_pending" });
-});
 
 export class Calls {
   /**
@@ -105,8 +96,7 @@ export class Calls {
    * Sets a reminder, for the time `at` or by the rule `repeat`. With `room`, it is posted there.
    * @param {{ text: string, at?: Date | string, repeat?: import("./protocol.js").Repeat, room?: string, key?: string }} note
    */
-  async remind({ text, at, repeat, room, key = randomKey() }) {
-    if (repeat) await refuseOldNode(this);
+  remind({ text, at, repeat, room, key = randomKey() }) {
     return this.#postOnce(room ? `rooms/${part(room)}/reminders` : "me/reminders", key, { Message: text, At: at, Repeat: repeat });
   }
 
@@ -129,15 +119,14 @@ export class Calls {
       found.push(...(await response.json()));
       hasMore = response.headers.has("Link");
     }
-    return found.filter((item) => !failed || item.Error); // 0.4.0 ignores the parameter
+    return found;
   }
 
   /**
    * Changes the given fields of a scheduled message or a reminder. `at: null` is now, and `repeat: null` ends a repetition.
    * @param {{ id: number, text?: string, at?: Date | string | null, repeat?: import("./protocol.js").Repeat | null, room?: string }} change
    */
-  async changeScheduled({ id, text, at, repeat, room }) {
-    if (repeat) await refuseOldNode(this);
+  changeScheduled({ id, text, at, repeat, room }) {
     return this.#call("PATCH", `me/scheduled/${part(id)}`, { Message: text, At: at, Repeat: repeat, RoomName: room });
   }
 
@@ -587,7 +576,6 @@ export class Calls {
   async setSettings({ timeZone, quietFrom, quietTo, quietDays, pausedUntil, keywords, notify, nameInMuted, sound, language, browserLanguage }) {
     const body = { TimeZone: timeZone, QuietFrom: quietFrom, QuietTo: quietTo, QuietDays: quietDays, PausedUntil: pausedUntil };
     const newer = { Keywords: keywords, Notify: notify, NameInMuted: nameInMuted, Sound: sound, Language: language, BrowserLanguage: browserLanguage };
-    if (Object.values(newer).some((value) => value !== undefined)) await refuseOldNode(this);
     return this.#call("PUT", "me/settings", { ...body, ...newer });
   }
 
@@ -607,13 +595,7 @@ export class Calls {
    */
   async createToken({ label, rooms, expiresIn, readOnly, user } = {}) {
     const body = { Label: label, Rooms: rooms, ExpiresIn: expiresIn, ReadOnly: readOnly };
-    const made = await this.#call("POST", `${accountPath(user)}/tokens`, body);
-    if (readOnly && !made.ReadOnly) {
-      // An older node ignores the wish, and has made a token that may write.
-      await this.revokeSession({ id: made.ID, user });
-      throw new Problem("This node is too old for read-only tokens.", { status: 409, code: "upgrade_pending" });
-    }
-    return made;
+    return this.#call("POST", `${accountPath(user)}/tokens`, body);
   }
 
   /** Logins and API tokens. @param {{ user?: string }} [whose] */
@@ -713,11 +695,7 @@ export class Calls {
    */
   async mailInvites(addresses, { expiresIn, rooms, external, until, language } = {}) {
     const body = { Mail: addresses, Uses: 1, ExpiresIn: expiresIn, Rooms: rooms, Role: external ? "external" : undefined, Until: until, Language: language };
-    const answer = await this.#call("POST", "invites", body);
-    if ("Invites" in answer) return answer;
-    // An older node ignores the addresses, and has made a link.
-    await this.#call("DELETE", `invites/${numeric(answer.ID)}`);
-    throw new Problem("This node is too old for that.", { status: 409, code: "upgrade_pending" });
+    return /** @type {import("./protocol.js").MailedInvites} */ (await this.#call("POST", "invites", body));
   }
 
   /** For administrators, like the following: the mail server, and how sending goes. */
@@ -931,9 +909,7 @@ export class Calls {
    * @param {{ replace?: number }} [options] `replace`: a member that is down, whose place the server takes.
    */
   async createJoinToken({ replace } = {}) {
-    const made = await this.#call("POST", "raft/join-tokens", undefined, { replace });
-    if (!replace || made.Replaces) return made;
-    throw new Problem("This node is too old for that.", { status: 409, code: "upgrade_pending" });
+    return this.#call("POST", "raft/join-tokens", undefined, { replace });
   }
 
   /** Those of --domain, with their expiry and the last error. */
@@ -1011,9 +987,7 @@ export class Calls {
 
   /** @param {AuditFilters} [filters] @returns {Promise<Blob>} All that match, as CSV. */
   async auditFile(filters = {}) {
-    const file = await this.#call("GET", "audit", undefined, { ...filters, format: "csv" });
-    if (file instanceof Blob) return file;
-    throw new Problem("This node is too old for that.", { status: 409, code: "upgrade_pending" });
+    return /** @type {Blob} */ (/** @type {unknown} */ (await this.#call("GET", "audit", undefined, { ...filters, format: "csv" })));
   }
 
   /** Records a download of one's own data in the audit log. A browser can then open `me/downloads/{ID}`. */

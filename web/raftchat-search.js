@@ -1,7 +1,5 @@
 // What raftchat.js needs for searching: the query of a page, its answer, and the marked parts of a result.
 
-import { Problem } from "./raftchat-request.js";
-
 export const pageQuery = ({ limit, before, after = 0, order = "" }) =>
   ({ ...(limit && { limit }), ...(before && { before }), ...(after && { after }), ...(order && { order }) });
 
@@ -21,10 +19,6 @@ export const searchQuery = (q, page) => ({
 export async function resultPage(response, order = "") {
   const [link, results] = [response.headers.get("Link") ?? "", await response.json()];
   const next = (order === "oldest" ? /[?&]after=(\d+)/ : /[?&]before=(\d+)/).exec(link);
-  // Nodes before 0.5.0 ignore the order.
-  if (order === "oldest" && ((link && !next) || results[0]?.Post.ID > results[1]?.Post.ID)) {
-    throw new Problem("This server cannot show the oldest results first until it is upgraded.");
-  }
   return { results, next: next && Number(next[1]) };
 }
 

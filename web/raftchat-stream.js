@@ -302,7 +302,6 @@ export class Stream {
       this.#failures = 0;
       this.#lostAt = null;
       const frame = JSON.parse(event.data);
-      // Older nodes ignore the request for frequent heartbeats.
       if (frame.Hello?.Heartbeat) {
         beat = frame.Hello.Heartbeat * 1000;
         patience = Math.max(beat * BEATS_MISSED, this.#nodes.all.length > 1 && beat === 1000 ? SILENCE_MIN_MS : 0);

@@ -1,7 +1,5 @@
 // `chat.team` of raftchat.js: the team's profile, and the links by which people get in. All calls throw Problem.
 
-import { Problem } from "./raftchat-request.js";
-
 export class TeamCalls {
   #chat;
 
@@ -37,11 +35,7 @@ export class TeamCalls {
   // external: its accounts see only `rooms`, and are disabled at the Date `until`.
   async invite({ expiresIn, uses, rooms, address, qr = false, external = false, until } = {}) {
     const body = { ExpiresIn: expiresIn, Uses: uses, Rooms: rooms, Address: address, Until: until };
-    const invite = await this.#call("POST", "invites", { ...body, ...(external && { Role: "external" }) }, { qr });
-    if (!external || invite.Role === "external") return invite;
-    // An older node ignores the role, and has made an invite for members.
-    await this.revoke(invite.ID);
-    throw new Problem("This node is too old for external people.", { status: 409, code: "upgrade_pending" });
+    return this.#call("POST", "invites", { ...body, ...(external && { Role: "external" }) }, { qr });
   }
 
   invites() {

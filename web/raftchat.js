@@ -12,7 +12,7 @@
 import { acceptAddresses, isAddress, requireRoom, resolveRoom } from "./raftchat-addresses.js";
 import { AwaitedSends } from "./raftchat-awaiting.js";
 import { BusyRetries } from "./raftchat-busy.js";
-import { Calls, refuseOldNode } from "./raftchat-calls.js";
+import { Calls } from "./raftchat-calls.js";
 import { Failover, isNodesFault } from "./raftchat-failover.js";
 import { FileCalls } from "./raftchat-files.js";
 import { WayHome } from "./raftchat-home.js";
@@ -54,7 +54,6 @@ export class RaftChat extends Calls {
   #busy;
   #token; // of a login of this client
   #pageToken; // of the cookie's login, for other nodes
-  #cookieLogin = 0; // that login's ID
   #wayHome;
   #failover;
   #names;
@@ -328,8 +327,8 @@ export class RaftChat extends Calls {
 
   // { results: [{ RoomName, Post, Marks }], next }, newest first. page: limit, and before: an earlier answer's `next`,
   // which is null at the end. With order: "oldest", pass `next` as `after`. Throws Problem.
-  // match: "similar" also finds other forms of the words, and "fuzzy" typos too. Nodes before 0.5.0 ignore it.
-  // linkTitles: true also searches the titles of link previews. Nodes before 0.6.0 ignore it.
+  // match: "similar" also finds other forms of the words, and "fuzzy" typos too.
+  // linkTitles: true also searches the titles of link previews.
   async search(q, page = {}) {
     return resultPage(await this.#open("search", searchQuery(q, page)), page.order);
   }
@@ -370,7 +369,6 @@ export class RaftChat extends Calls {
         throw new Problem("The login or the cluster changed before the mark was confirmed.");
       }
     }
-    if (change.Section) await refuseOldNode(this);
     const options = { method: "PUT", body: JSON.stringify(change), keepalive };
     const response = await this.request(`me/rooms/${encodeURIComponent(room)}`, back ? { back } : {}, options);
     return { room: await response.json(), index: indexOf(response) };
@@ -424,11 +422,6 @@ export class RaftChat extends Calls {
   // Deletes a message; idempotent. Throws Problem.
   delete({ room, id }) {
     return this.#call("DELETE", messagePath(room, id));
-  }
-
-  // The released name of `delete`.
-  remove(message) {
-    return this.delete(message);
   }
 
   // One message as it is now. Throws Problem.
@@ -688,7 +681,6 @@ export class RaftChat extends Calls {
   #wantPageToken() {
     const hasCookie = this.#nodes.isHome(this.node) || this.#hasCookieCopy(this.node);
     if (!this.#account || this.#token || !hasCookie || this.#nodes.all.length < 2) return;
-    this.#cookieLogin = this.#account.Session?.ID ?? 0;
     this.#pageToken.want();
   }
 
@@ -749,9 +741,6 @@ export class RaftChat extends Calls {
   async logout() {
     this.#stream.hangUp();
     try {
-      // A node that predates page tokens would revoke only the page token, not the login.
-      const byPageToken = this.#pageToken.value && this.#tokenAt(this.node) === this.#pageToken.value;
-      if (byPageToken) await this.#call("DELETE", `me/sessions/${this.#cookieLogin}`).catch(() => {});
       await this.#call("POST", "logout");
       this.#logins += 1;
       this.#become(null);
@@ -763,10 +752,6 @@ export class RaftChat extends Calls {
   // A new account, for logging in. setup, invite: the code at the end of such a link. Throws Problem.
   // closed, with `setup`: also close or open the team, in the same step.
   async register({ user, password, setup, invite, closed }) {
-    // A node of 0.2.0 would create the administrator and leave the team open.
-    if (closed && !(await this.team.check({ setup })).MayClose) {
-      throw new Problem("A team can be closed once all nodes are upgraded.", { status: 409, code: "upgrade_pending" });
-    }
     return this.#call("POST", "users", { User: user, Password: password, Setup: setup, Invite: invite, Closed: closed });
   }
 

@@ -46,11 +46,11 @@ def test_the_page_marks_over_the_socket_and_by_request_at_an_older_node(
         ben.stream(presence=True),
     ):
         room = ben.direct("Ada")
-        ben.post(room, None, "hello")
+        ben.post(room, "hello")
 
         def talk(text: str, emoji: str) -> set[str]:
             """The kinds of frames and requests that a message and a reaction cause."""
-            posted = ben.post(room, None, text).id
+            posted = ben.post(room, text).id
             message = page.locator(f'#log [data-id="{posted}"]')
             expect(message).to_be_visible(timeout=60_000)
             page.mouse.click(700, 200)  # Only a page that is in use marks.

@@ -23,7 +23,7 @@ READER = """/** @param {import("./app.js").Chat} chat */
 export const read = async (chat) => [
   (await chat.health()).Verdict,
   (await chat.saved()).results[0].Post.Message,
-  (await chat.team.invites())[0].ExpiresAt,
+  (await chat.invites())[0].ExpiresAt,
 ];
 """
 CALLS = (ROOT / "web/raftchat-calls.js").read_text()

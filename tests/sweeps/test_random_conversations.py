@@ -105,17 +105,17 @@ class Person:
     async def post(self, room: str, message: Message | None) -> None:
         text, mentions = self._text(room)
         parent = message.id if message and self.random.random() < 0.5 else None
-        await self.client.social.typing(room)
-        posted = await self.client.post(room, None, text, reply_to=parent)
+        await self.client.typing(room)
+        posted = await self.client.post(room, text, reply_to=parent)
         self.done.mentions[posted.id], self.done.parents[posted.id] = mentions, parent
 
     async def react(self, room: str, message: Message) -> None:
         reaction = message.id, self.random.choice(EMOJI), self.name
-        await self.client.conversation.react(room, *reaction[:2], on=reaction not in self.done.reactions)
+        await self.client.react(room, *reaction[:2], on=reaction not in self.done.reactions)
         self.done.reactions ^= {reaction}
 
     async def pin(self, room: str, message: Message) -> None:
-        await self.client.conversation.pin(room, message.id, on=not message.pinned)
+        await self.client.pin(room, message.id, on=not message.pinned)
 
     async def change(self, room: str, message: Message) -> None:
         path = f"/rooms/{room}/messages/{message.id}"
@@ -134,10 +134,10 @@ class Person:
 
     async def direct(self, room: str, message: Message) -> None:
         others = [NAMES[NAMES.index(self.name) - back] for back in range(1, self.random.randint(2, 3))]
-        self.done.readers[await self.client.social.direct(*others)] = {self.name, *others}
+        self.done.readers[await self.client.direct(*others)] = {self.name, *others}
 
     async def topic(self, room: str, message: Message) -> None:
-        await self.client.social.set_topic(room, f"about {message.id}")
+        await self.client.set_topic(room, f"about {message.id}")
 
     async def compare(self, url: str) -> None:
         assert self.heard_of <= set(self.rooms)
@@ -147,7 +147,7 @@ class Person:
             for room in self.done.readers:
                 known = list(self.messages[room].values())
                 assert [message async for message in node.history(room)] == known
-                assert list(await node.conversation.pins(room)) == [message for message in known if message.pinned]
+                assert list(await node.pins(room)) == [message for message in known if message.pinned]
                 for root in known:
                     if root.replies and root.user == self.name:
                         thread = [message async for message in node.history(room, thread=root.id)]
@@ -198,13 +198,13 @@ async def run(cluster: Cluster, tokens: dict[str, str]) -> None:
         await first.create_room("hall")
         await first.set_private("vault")
         for name in NAMES[1:4]:
-            await first.let_in("vault", name)
+            await first.add_member("vault", name)
         for person in people:
             client = await stack.enter_async_context(person.client)
             stream = client.stream(since=0, me=True, conversation=True, presence=True)
             listening.append(tasks.create_task(person.listen(await stack.enter_async_context(stream))))
         await asyncio.gather(kill_in_turn(cluster, done, over), *(person.talk(over) for person in people))
-        end = (await first.post("hall", None, "end")).id
+        end = (await first.post("hall", "end")).id
         done.mentions[end], done.parents[end] = (), None
         await until("the last message", lambda: all(end in person.messages["hall"] for person in people), 60)
         await asyncio.gather(*(person.compare(url) for person in people for url in urls))

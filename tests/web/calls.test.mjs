@@ -10,7 +10,6 @@ const message = { room: "a b", id: 7 };
 const CALLS = [
   ["post", [{ room: "r", user: "u", text: "t" }], 'POST /rooms/r {"Message":"t","User":"u"}'],
   ["delete", [message], "DELETE /rooms/a%20b/messages/7"],
-  ["remove", [message], "DELETE /rooms/a%20b/messages/7"],
   ["unreact", [{ ...message, emoji: "👍" }], "DELETE /rooms/a%20b/messages/7/reactions/%F0%9F%91%8D"],
   ["unpin", [message], "DELETE /rooms/a%20b/pins/7"],
   ["save", [message], "PUT /me/saved/a%20b/7"],
@@ -74,6 +73,7 @@ const CALLS = [
   ["revokeSession", [{ id: 3, user: "bob" }], "DELETE /users/bob/sessions/3"],
   ["addNode", [{ id: 4, url: "http://d:1" }], "POST /raft/4?role=voter http://d:1"],
   ["setRetention", [{ MaxAge: "1d" }, { room: "r" }], 'PUT /rooms/r/retention {"MaxAge":"1d"}'],
+  ["register", [{ user: "a", password: "p", setup: "c", closed: true }], 'POST /users {"User":"a","Password":"p","Setup":"c","Closed":true}'],
   ["renameTeam", ["Us"], 'PUT /team/profile {"Name":"Us"}'],
   ["deleteHook", [message], "DELETE /rooms/a%20b/hooks/7"],
 ];
@@ -86,31 +86,5 @@ for (const [name, given, expected] of CALLS) {
     assert.equal(`${method} ${url.pathname}${url.search} ${body ?? ""}`.trim(), expected);
     answer(200, []);
     await called;
-  });
-}
-
-test("createToken revokes the token of a node that ignores readOnly", async () => {
-  const world = new World();
-  const called = new RaftChat({ nodes: "http://a:1", io: world.io }).createToken({ readOnly: true });
-  assert.equal(world.request.body, '{"ReadOnly":true}');
-  world.request.answer(201, { ID: 3, Token: "rct_writes" });
-  await new Promise(setImmediate);
-  assert.equal(`${world.request.method} ${world.request.url.pathname}`, "DELETE /me/sessions/3");
-  world.request.answer(200, []);
-  await assert.rejects(called, { code: "upgrade_pending" });
-});
-
-for (const [name, ...given] of [
-  ["setMyRoom", "hall", { Section: "Work" }],
-  ["setSettings", { keywords: ["relic"] }],
-  ["remind", { text: "water", repeat: { Every: "day", Time: "09:00" } }],
-  ["changeScheduled", { id: 7, repeat: { Every: "day", Time: "09:00" } }],
-]) {
-  test(`${name} sends no new field to a node that would ignore it`, async () => {
-    const world = new World();
-    const called = new RaftChat({ nodes: "http://a:1", io: world.io })[name](...given);
-    world.request.answer(404, { code: "not_found" });
-    await assert.rejects(called, { code: "upgrade_pending" });
-    assert.equal(world.request.method, "GET");
   });
 }

@@ -130,8 +130,8 @@ test("another password ends it, and the page has another one at once", async () 
   assert.deepEqual(world.socket.sent, [{ Token: "rct_q" }]);
 });
 
-test("logging out elsewhere ends the login, also at a node that knows nothing of such tokens", async () => {
-  const { world, chat, given, asked } = await page({ "b:2/logout": [204, null], "b:2/me/sessions/8": [204, null] });
+test("logging out elsewhere sends the page token, which ends its login", async () => {
+  const { world, chat, given, asked } = await page({ "b:2/logout": [204, null] });
   await homeDies({ world, given });
   world.socket.opens();
   // There it is a login of its own.
@@ -141,10 +141,7 @@ test("logging out elsewhere ends the login, also at a node that knows nothing of
   await pass(world, 40);
   asked.length = 0;
   await chat.logout();
-  assert.deepEqual(asked.slice(0, 2), [
-    ["DELETE", "b:2/me/sessions/8", "rct_p"],
-    ["POST", "b:2/logout", "rct_p"],
-  ]);
+  assert.deepEqual(asked[0], ["POST", "b:2/logout", "rct_p"]);
   assert.equal(chat.account, null);
 });
 

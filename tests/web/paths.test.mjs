@@ -16,7 +16,7 @@ test("a name of dots is told before a request about something else is made of it
       () => chat.deleteRoom(name),
       () => chat.deleteUser(name),
       () => chat.messages(name),
-      () => chat.remove({ room: name, id: 1 }),
+      () => chat.delete({ room: name, id: 1 }),
     ];
     for (const ask of asked) await assert.rejects(ask, { code: "invalid_path", passing: false });
   }

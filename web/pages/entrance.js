@@ -59,7 +59,7 @@ class LinkPage {
   async #check(code) {
     [this.#code, this.#facts, this.#problem, this.#wantsAnother] = [code, null, null, false];
     this.#draw();
-    const asked = this.app.chat.team.check({ [this.#kind]: code });
+    const asked = this.app.chat.checkLink({ [this.#kind]: code });
     const outcome = await asked.then((facts) => [facts, null], (problem) => [null, problem]);
     if (code !== this.#code) return;
     [this.#facts, this.#problem] = outcome;
@@ -102,11 +102,11 @@ class LinkPage {
   // It can be repeated if a later step fails.
   async #promote({ closed }) {
     const { chat, store } = this.app;
-    await chat.team.setUp(this.#code, { closed }).catch(async (problem) => {
+    await chat.setUpTeam(this.#code, { closed }).catch(async (problem) => {
       if ((await chat.identify())?.Role !== "admin") throw problem;
     });
     await chat.identify();
-    store.setTeam(await chat.team.profile());
+    store.setTeam(await chat.teamProfile());
   }
 
   async #getIn(given, chosen) {
@@ -199,7 +199,7 @@ export class SetupPage extends LinkPage {
     const { room } = store;
     const created = store.rooms.has(room) || session.createRoom(room).catch(() => {});
     try {
-      store.setTeam(await chat.team.rename(team));
+      store.setTeam(await chat.renameTeam(team));
     } catch (problem) {
       notice(sentences(t("The team's name was not saved."), errorText(problem), t("You can set it under Team in the main menu.")));
     }

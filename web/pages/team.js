@@ -60,7 +60,7 @@ export class TeamPage {
     const { store, chat } = this.#app;
     const form = this.#profile;
     const rename = async ({ name }) => {
-      await form.run(async () => store.setTeam(await chat.team.rename(name)), t("The name was saved."));
+      await form.run(async () => store.setTeam(await chat.renameTeam(name)), t("The name was saved."));
     };
     const save = (blob) => chat.setLogo(blob);
     return html`
@@ -86,7 +86,7 @@ export class TeamPage {
     const form = this.#access;
     const save = async ({ closed }) => {
       const done = closed ? /* Translators: Closed means that only invited people can join. */ t("The team is closed. Existing accounts stay.") : t("The team is open.");
-      await form.run(async () => store.setTeam(await chat.team.setClosed(Boolean(closed))), done);
+      await form.run(async () => store.setTeam(await chat.setClosed(Boolean(closed))), done);
       return true; // The box shows what holds again, also after a refusal.
     };
     return html`<section>

@@ -413,7 +413,7 @@ export class Session {
 
   async remove(room, id) {
     try {
-      await this.#chat.remove({ room, id });
+      await this.#chat.delete({ room, id });
       this.deleted(room, id);
       return "";
     } catch (problem) {

@@ -20,5 +20,5 @@ export function mountBrand({ store, chat, find }) {
   const follow = (team) => store.setTeam({ KeepOnDevices: false, Mail: false, ...team }); // They are left out while they are off.
   chat.on("team", follow);
   // There is no stream without a login.
-  chat.on("login", () => chat.team.profile().then(follow, () => {}));
+  chat.on("login", () => chat.teamProfile().then(follow, () => {}));
 }

@@ -42,7 +42,7 @@ export class InviteList {
   async enter() {
     const load = ++this.#loads;
     try {
-      const invites = await this.#app.chat.team.invites();
+      const invites = await this.#app.chat.invites();
       if (load === this.#loads) [this.invites, this.refusal] = [invites, null];
     } catch (problem) {
       if (load !== this.#loads) return;
@@ -91,7 +91,7 @@ export class InviteList {
     const revoke = async () => {
       const options = { explain: t("Whoever has not used it yet needs a new one."), yes: action, danger: true };
       if (State === "valid" && !(await this.#app.ask(t("Revoke this invite link?"), options))) return;
-      await this.#form.run(() => this.#app.chat.team.revoke(ID), t("The link no longer works."));
+      await this.#form.run(() => this.#app.chat.revokeInvite(ID), t("The link no longer works."));
       this.enter();
     };
     return html`<li>

@@ -69,7 +69,7 @@ export class NewInvite {
       send: ({ expires, uses, address = ownAddress().href, ...checked }) => {
         const rooms = Object.keys(checked).filter((name) => name.startsWith(ROOM)).map((name) => name.slice(ROOM.length));
         if (mail.isFilled) return mail.send(app, { expiresIn: expires, rooms });
-        return chat.team.invite({ expiresIn: expires, uses: Number(uses) || null, rooms, address, qr: true });
+        return chat.createInvite({ expiresIn: expires, uses: Number(uses) || null, rooms, address, qr: true });
       },
       done: (_, answer) => (typeof answer === "function" ? answer() : created(answer)),
       failed: (problem) => notice(errorText(problem)),

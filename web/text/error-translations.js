@@ -188,7 +188,6 @@ const FAULTS = [
 const CLIENT = [
   [/^It has waited for too long/, t("This message has waited too long to be sent automatically.")],
   [/before the mark was confirmed/, t("Your login or the cluster changed before your reading position was saved.")],
-  [/show the oldest results first/, t("This server cannot show the oldest results first until it is upgraded.")],
 ];
 
 /** @param {[RegExp, string][]} table @param {string} text */

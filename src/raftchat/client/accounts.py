@@ -8,7 +8,6 @@ from datetime import datetime
 from typing import Any, Literal
 
 from raftchat.client.connection import Connection, authorization, names, only_given
-from raftchat.client.errors import Problem, Refused
 from raftchat.client.paths import user_path
 
 
@@ -142,12 +141,7 @@ class AccountCalls(Connection):
         }
         response = await self._request("POST", f"{_account_path(user)}/tokens", json=only_given(body), idempotent=False)
         value = response.json()
-        made = NewToken(value["Token"], Session.from_json(value))
-        if read_only and not made.session.read_only:
-            # An older node ignores the wish, and has made a token that may write.
-            await self.revoke_session(made.session.id, user=user)
-            raise Refused(Problem(409, "upgrade_pending", "This node is too old for read-only tokens."))
-        return made
+        return NewToken(value["Token"], Session.from_json(value))
 
     async def sessions(self, *, user: str | None = None) -> tuple[Session, ...]:
         """Your logins and API tokens. Administrators may name another `user`."""

@@ -9,7 +9,6 @@ from typing import Any
 
 from raftchat.client.addresses import AddressCalls
 from raftchat.client.connection import names, only_given
-from raftchat.client.errors import Problem, Refused
 from raftchat.client.types import time_or_none
 
 
@@ -80,12 +79,7 @@ class BuiltInCallCalls(AddressCalls):
         change = only_given({"BuiltIn": built_in, "Servers": listed, "Secret": secret, "RelayOnly": relay_only})
         if not change:
             return await self.call_settings()
-        try:
-            return CallSettings.from_json((await self._request("PUT", "/team/calls", json=change)).json())
-        except Refused as refused:
-            if refused.problem.code != "url_missing":
-                raise
-            raise Refused(Problem(409, "upgrade_pending", "This node is too old for built-in calls.")) from None
+        return CallSettings.from_json((await self._request("PUT", "/team/calls", json=change)).json())
 
     async def call_credentials(self) -> CallCredentials:
         """Return the STUN and TURN servers with credentials for an hour, to check them. For administrators."""

@@ -4,18 +4,16 @@ from __future__ import annotations
 
 import os
 from collections.abc import Sequence
-from functools import cached_property
 
 from raftchat.client.accounts import AccountCalls
 from raftchat.client.assistants import AssistantCalls
 from raftchat.client.bots import BotCalls
 from raftchat.client.built_in_calls import BuiltInCallCalls
 from raftchat.client.cluster import ClusterCalls
-from raftchat.client.conversation import Conversation
 from raftchat.client.factors import FactorCalls
-from raftchat.client.files import FileCalls, Files
-from raftchat.client.habits import HabitCalls
-from raftchat.client.hooks import HookCalls, Hooks
+from raftchat.client.files import FileCalls
+from raftchat.client.groups import GroupCalls
+from raftchat.client.hooks import HookCalls
 from raftchat.client.inbox import InboxCalls
 from raftchat.client.interactions import InteractionCalls
 from raftchat.client.link_previews import LinkPreviewCalls
@@ -29,9 +27,8 @@ from raftchat.client.push import PushCalls
 from raftchat.client.rooms import RoomCalls
 from raftchat.client.schedule import ScheduleCalls
 from raftchat.client.search import SearchCalls
-from raftchat.client.social import Social
 from raftchat.client.stream import Stream
-from raftchat.client.team import Team, TeamCalls
+from raftchat.client.team import TeamCalls
 from raftchat.client.timing import Backoff
 
 
@@ -40,7 +37,7 @@ class Client(
     SearchCalls,
     InboxCalls,
     ScheduleCalls,
-    HabitCalls,
+    GroupCalls,
     BuiltInCallCalls,
     LinkPreviewCalls,
     AssistantCalls,
@@ -163,28 +160,3 @@ class Client(
             heartbeat_s=heartbeat_s,
             **flags,
         )
-
-    # Released names. Programs use them, so they stay; the manual and `SyncClient` do not have them.
-
-    let_in = RoomCalls.add_member
-    take_out = RoomCalls.remove_member
-
-    @cached_property
-    def conversation(self) -> Conversation:
-        return Conversation(self)
-
-    @cached_property
-    def social(self) -> Social:
-        return Social(self, self, self)
-
-    @cached_property
-    def files(self) -> Files:
-        return Files(self)
-
-    @cached_property
-    def hooks(self) -> Hooks:
-        return Hooks(self)
-
-    @cached_property
-    def team(self) -> Team:
-        return Team(self)

@@ -11,7 +11,6 @@ from typing import Any
 import httpx2
 
 from raftchat.client.connection import Connection, only_given
-from raftchat.client.errors import Problem, Refused
 from raftchat.client.paths import room_path, segment
 
 
@@ -39,10 +38,7 @@ class ClusterCalls(Connection):
 
     async def create_join_token(self, *, replace: int | None = None) -> Mapping[str, Any]:
         """`Token` lets one server join, within an hour. It takes the place of the member `replace`, which is down."""
-        made = dict((await self._request("POST", "/raft/join-tokens", params=only_given({"replace": replace}))).json())
-        if replace is not None and made.get("Replaces") != replace:
-            raise Refused(Problem(409, "upgrade_pending", "This node is too old to replace a member by a token."))
-        return made
+        return dict((await self._request("POST", "/raft/join-tokens", params=only_given({"replace": replace}))).json())
 
     async def set_time_back(self) -> None:
         """Set the chat's time back to the servers' clocks, for good. Only for `log_time_ahead` with right clocks."""

@@ -140,15 +140,6 @@ class Connection:
     async def _get(self, path: str, **params: Any) -> Any:
         return (await self._request("GET", path, params=params)).json()
 
-    async def _refuse_old_node(self, feature: str, version: str = "0.5.0") -> None:
-        """Raise Refused if the node is older than `version`. It would ignore the feature's fields, and succeed."""
-        try:
-            await self._get({"0.5.0": "/me/sections", "0.6.0": "/team/default-rooms"}[version], consistency="local")
-        except Refused as refused:
-            # Any other refusal comes from a node that has this route, or will meet the actual request too.
-            if refused.problem.code == "not_found":
-                raise Refused(Problem(409, "upgrade_pending", f"This node is too old for {feature}.")) from None
-
     async def _items(self, path: str, params: Mapping[str, Any]) -> AsyncIterator[Any]:
         """The items of a list. Each page is read when it is needed, from the link in the page before it."""
         while True:

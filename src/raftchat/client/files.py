@@ -13,9 +13,7 @@ from typing import IO, Any
 from urllib.parse import quote
 
 from raftchat.client.addresses import AddressCalls
-from raftchat.client.connection import Body as Body
-from raftchat.client.connection import OnProgress as OnProgress
-from raftchat.client.connection import only_given
+from raftchat.client.connection import Body, OnProgress, only_given
 from raftchat.client.errors import ClientError, Problem, Refused
 from raftchat.client.paths import user_path
 from raftchat.client.types import File, Message
@@ -117,14 +115,3 @@ class FileCalls(AddressCalls):
         if size_bytes > (max_bytes := response.json()["MaxUpload"]):
             detail = f"The file has {size_bytes:,} bytes; the limit is {max_bytes:,}."
             raise Refused(Problem(413, "file_too_large", detail))
-
-
-class Files:
-    """`Client.files`: released names of these calls."""
-
-    def __init__(self, calls: FileCalls) -> None:
-        self.upload = calls.upload
-        self.download = calls.download
-        self.set_avatar = calls.set_avatar
-        self.set_logo = calls.set_logo
-        self.pictures = calls.pictures

@@ -116,15 +116,3 @@ class HookCalls(Connection):
         """Change what is given. For administrators."""
         body = only_given({"Allowed": allowed, "Enabled": enabled})
         await self._request("PUT", "/hooks/outgoing", json=body)
-
-
-class Hooks:
-    """`Client.hooks`: released names of these calls."""
-
-    def __init__(self, calls: HookCalls) -> None:
-        self.create = calls.create_hook
-        self.list = calls.list_hooks
-        self.remove = calls.delete_hook
-        self.retry = calls.retry_hook
-        self.policy = calls.hook_policy
-        self.set_policy = calls.set_hook_policy

@@ -136,8 +136,6 @@ class InboxCalls(AddressCalls):
             | {"Keywords": keywords, "Notify": notify, "NameInMuted": name_in_muted, "Sound": sound}
             | {"Language": language, "BrowserLanguage": browser_language}
         )
-        if body.keys() - {"TimeZone", "QuietFrom", "QuietTo", "QuietDays"}:
-            await self._refuse_old_node("these settings")
         if paused_until is not None:
             body["PausedUntil"] = time_text(paused_until) if paused_until else None
         return Settings.from_json((await self._request("PUT", "/me/settings", json=body)).json())

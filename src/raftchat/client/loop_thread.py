@@ -6,17 +6,14 @@ The caller's thread only waits. So it may have a running loop itself, and stream
 from __future__ import annotations
 
 import asyncio
-import concurrent.futures
 import contextlib
 import os
 import queue
 import threading
 import time
 import weakref
-from collections.abc import Awaitable, Callable, Coroutine
-from concurrent.futures import Future
+from collections.abc import Awaitable, Callable
 from math import inf
-from typing import Any
 
 _LOOK_S = 0.1
 """How often a waiting caller wakes. Ctrl-C does not end a wait by itself on Windows, or in a task of asyncio."""
@@ -99,17 +96,9 @@ class LoopThread:
         """Begin the call, unless it has begun. Raises Closed, and RuntimeError where the caller would wait for ever."""
         self._hand_over(lambda: self._loop.call_soon_threadsafe(call._begin))
 
-    def start[T](self, work: Coroutine[Any, Any, T]) -> Future[T]:
-        """Like `begin`, but not safe from Ctrl-C. It stays, with `wait` and `result`, because releases have it."""
-        try:
-            return self._hand_over(lambda: asyncio.run_coroutine_threadsafe(work, self._loop))
-        except RuntimeError:
-            work.close()
-            raise
-
-    def run[T](self, work: Callable[[], Awaitable[T]] | Coroutine[Any, Any, T]) -> T:
+    def run[T](self, work: Callable[[], Awaitable[T]]) -> T:
         """Wait for the result. Ctrl-C cancels the work."""
-        call = Call(work if callable(work) else lambda: work)
+        call = Call(work)
         try:
             self.begin(call)
             call.wait()
@@ -146,15 +135,3 @@ def _poll(ends_within: Callable[[float], object], timeout_s: float | None) -> bo
         if ends_within(min(_LOOK_S, left_s)):
             return True
     return False
-
-
-def wait(future: Future[Any], timeout_s: float | None = None) -> bool:
-    """Block until a future from `LoopThread.start` is done, or the wait times out."""
-    return future.done() or _poll(lambda pause_s: concurrent.futures.wait([future], pause_s).done, timeout_s)
-
-
-def result[T](future: Future[T]) -> T:
-    """Return the result of a finished future from `LoopThread.start`."""
-    if future.cancelled():
-        raise Closed
-    return future.result()

@@ -8,7 +8,6 @@ from datetime import datetime
 from typing import Any
 
 from raftchat.client.connection import names, only_given
-from raftchat.client.errors import Problem, Refused
 from raftchat.client.team import Invite, TeamCalls, invite_body
 from raftchat.client.types import time_or_none
 
@@ -166,10 +165,7 @@ class MailCalls(TeamCalls):
         body = invite_body(expires_in, 1, rooms, external, until)
         body |= only_given({"Mail": names(addresses), "Language": language})
         response = await self._request("POST", "/invites", json=body, idempotent=False, timeout=_SLOW_TIMEOUT_S)
-        if "ID" in (value := response.json()):
-            # An older node ignores the addresses, and has made a link.
-            await self.revoke_invite(value["ID"])
-            raise Refused(Problem(409, "upgrade_pending", "This node is too old for mailed invites."))
+        value = response.json()
         unsent = (UnsentInvite(each["Mail"], each["Code"], each["Detail"]) for each in value["Unsent"])
         return MailedInvites(tuple(map(Invite.from_json, value["Invites"])), tuple(unsent), value["IsDelayed"])
 

@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import functools
 import json
 import logging
 import re
-from collections.abc import AsyncIterator, Callable, Mapping, Sequence
+from collections.abc import AsyncIterator, Mapping, Sequence
 from datetime import datetime
-from typing import Any, cast, overload
 from urllib.parse import quote
 
 from raftchat.client.addresses import AddressCalls
@@ -21,19 +19,6 @@ log = logging.getLogger(__name__)
 _PAGE_LIMIT = 1000
 
 
-def _user_may_come_first[F: Callable[..., Any]](post: F) -> F:
-    """Also take the released order of arguments: `post(room, user, text)`."""
-
-    @functools.wraps(post)
-    async def either(self: object, *given: Any, **named: Any) -> Any:
-        if len(given) == 3 or (len(given) == 2 and "text" in named):
-            room, user, *text = given
-            return await post(self, room, *text, user=user, **named)
-        return await post(self, *given, **named)
-
-    return cast("F", either)
-
-
 def warn_of_dropped_fields(headers: Mapping[str, str]) -> None:
     if "x-layout" in headers:
         log.warning("The message is shown without its layout: only a bot's token can post one.")
@@ -43,43 +28,6 @@ _NO_EMOJI = "a reaction is an emoji, not its name, unless the team has an emoji 
 
 
 class MessageCalls(AddressCalls):
-    @overload
-    async def post(
-        self,
-        room: str,
-        text: str,
-        *,
-        user: str | None = None,
-        key: str | None = None,
-        reply_to: int | None = None,
-        thread_only: bool = False,
-        files: Sequence[File] = (),
-        layout: Layout = (),
-        keep_unread: bool = True,
-        require_thread: bool = False,
-        link_preview: str | None = None,
-        create: bool = True,
-    ) -> Posted: ...
-
-    @overload
-    async def post(
-        self,
-        room: str,
-        user: str | None,
-        text: str,
-        *,
-        key: str | None = None,
-        reply_to: int | None = None,
-        thread_only: bool = False,
-        files: Sequence[File] = (),
-        layout: Layout = (),
-        keep_unread: bool = True,
-        require_thread: bool = False,
-        link_preview: str | None = None,
-        create: bool = True,
-    ) -> Posted: ...
-
-    @_user_may_come_first  # type: ignore[misc]  # The decorator adds the second overload.
     async def post(
         self,
         room: str,

@@ -51,8 +51,6 @@ class RoomCalls(AddressCalls):
 
         `section`: the name of a section, which is created if needed. An empty one takes the room out of its section.
         """
-        if section:
-            await self._refuse_old_node("sections")
         body = only_given(
             {"Joined": joined, "Starred": starred, "Notify": notify, "ReadID": read_id, "Section": section}
         )

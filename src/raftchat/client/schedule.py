@@ -45,6 +45,11 @@ class Repeat:
         return only_given({"Every": self.every, "Time": self.time, "TimeZone": self.time_zone, **days, **rich})
 
 
+def _when(at: datetime | Repeat) -> dict[str, Any]:
+    """Return the request's field for a time or a repetition."""
+    return {"Repeat": at.to_json()} if isinstance(at, Repeat) else {"At": time_text(at)}
+
+
 def _repeat_in(value: Mapping[str, Any]) -> Repeat | None:
     return Repeat.from_json(value["Repeat"]) if "Repeat" in value else None
 
@@ -127,15 +132,8 @@ class ScheduleCalls(AddressCalls):
         """Stop a reminder of a room in which you may post. Whoever set it is told."""
         await self._request("DELETE", f"{await self._room_path(room)}/reminders/{int(id)}", idempotent=False)
 
-    async def _when(self, at: datetime | Repeat) -> dict[str, Any]:
-        """Return the request's field for a time or a repetition."""
-        if not isinstance(at, Repeat):
-            return {"At": time_text(at)}
-        await self._refuse_old_node("repeating reminders")
-        return {"Repeat": at.to_json()}
-
     async def _add(self, path: str, body: dict[str, Any], at: datetime | Repeat, key: str | None) -> int:
-        response = await self._request("POST", path, key=self._key(key), json=body | await self._when(at))
+        response = await self._request("POST", path, key=self._key(key), json=body | _when(at))
         return int(response.json()["ID"])
 
     async def scheduled(self, *, language: str = "") -> AsyncIterator[Scheduled]:
@@ -159,7 +157,7 @@ class ScheduleCalls(AddressCalls):
         room = room and await self.resolve_room(room)
         body = only_given({"Message": text, "RoomName": room}) | ({"Repeat": None} if once else {})
         if at is not None:
-            body |= {"At": None} if isinstance(at, str) else await self._when(at)
+            body |= {"At": None} if isinstance(at, str) else _when(at)
         await self._request("PATCH", f"/me/scheduled/{int(id)}", json=body, idempotent=at != "now")
 
     async def delete_scheduled(self, id: int) -> None:

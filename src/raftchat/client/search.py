@@ -9,7 +9,6 @@ from typing import Any, Literal
 
 from raftchat.client.addresses import AddressCalls
 from raftchat.client.connection import only_given
-from raftchat.client.errors import Problem, Refused
 from raftchat.client.paths import segment
 from raftchat.client.types import Message, time_text
 
@@ -53,24 +52,9 @@ class SearchCalls(AddressCalls):
             params["match"] = match
         if link_titles:
             params["link_titles"] = "true"
-        found = self._oldest_first(params, before) if oldest_first else self._found("/search", params, before)
-        if link_titles:
-            return self._needing("0.6.0", "searching the titles of links", found)
-        return found if match == "exact" else self._needing("0.5.0", "searching for similar words", found)
-
-    async def _needing(self, version: str, feature: str, results: AsyncIterator[Found]) -> AsyncIterator[Found]:
-        await self._refuse_old_node(feature, version)
-        async for found in results:
-            yield found
-
-    async def _oldest_first(self, params: Mapping[str, Any], before: int | None) -> AsyncIterator[Found]:
-        await self._refuse_old_node("searching from the oldest message on")
-        last_id = 0
-        async for found in self._found("/search", {**params, "order": "oldest"}, before):
-            if found.message.id <= last_id:
-                raise Refused(Problem(409, "upgrade_pending", "The search failed over to a node that is too old."))
-            last_id = found.message.id
-            yield found
+        if oldest_first:
+            params["order"] = "oldest"
+        return self._found("/search", params, before)
 
     def mentions(self, *, before: int | None = None) -> AsyncIterator[Found]:
         """The messages that mention your account, newest first."""

@@ -188,7 +188,7 @@ class Stream:
         """Mark the room as read up to this ID, which costs the node far less than `Client.set_my_room`.
 
         With `me`, the answer is a `MyRoom` or a `MarkRefused`; a broken connection may lose the mark.
-        False: nothing was sent, because the stream is not `compact`, is not connected, or is at an older node.
+        False: nothing was sent, because the stream is not `compact` or is not connected.
         """
         if (socket := self._compact_socket) is None:
             return False
@@ -288,7 +288,6 @@ class Stream:
                     if "Hello" in frame:
                         self._begin(frame["Hello"])
                         self._compact_socket = socket if frame["Hello"].get("Compact") else None
-                    # Older nodes ignore the request for more heartbeats, and do not confirm it.
                     if "Hello" in frame and not is_watched:
                         silence_max_s = 3 * frame["Hello"].get("Heartbeat", 0) or SILENCE_MAX_S
                     await frames.put({})

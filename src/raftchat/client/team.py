@@ -8,7 +8,6 @@ from datetime import datetime
 from typing import Any
 
 from raftchat.client.connection import Connection, names, only_given
-from raftchat.client.errors import Problem, Refused
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,9 +109,6 @@ class TeamCalls(Connection):
         """
         if closed is not None and setup is None:
             raise ValueError("closed needs a setup link; an administrator calls set_closed")
-        # A node of 0.2.0 would create the administrator and leave the team open.
-        if closed and not (await self.check_link(invite=invite, setup=setup)).get("MayClose"):
-            raise Refused(Problem(409, "upgrade_pending", "A team can be closed once all nodes are upgraded."))
         body = {"User": user, "Password": password, **_codes(invite, setup), "Closed": closed}
         await self._request("POST", "/users", json=only_given(body))
 
@@ -142,12 +138,7 @@ class TeamCalls(Connection):
         people or a private room works once.
         """
         body = invite_body(expires_in, uses, rooms, external, until)
-        invite = Invite.from_json((await self._request("POST", "/invites", json=body)).json())
-        if external and not invite.external:
-            # An older node ignores the role, and has made an invite for members.
-            await self.revoke_invite(invite.id)
-            raise Refused(Problem(409, "upgrade_pending", "This node is too old for external people."))
-        return invite
+        return Invite.from_json((await self._request("POST", "/invites", json=body)).json())
 
     async def invites(self) -> tuple[Invite, ...]:
         """Newest first."""
@@ -166,22 +157,3 @@ def invite_body(
 
 def _codes(invite: str | None, setup: str | None) -> dict[str, str]:
     return {member: link.rpartition("/")[2] for member, link in only_given({"Invite": invite, "Setup": setup}).items()}
-
-
-class Team:
-    """`Client.team`: released names of these calls."""
-
-    def __init__(self, calls: TeamCalls) -> None:
-        self._profile = calls.team_profile
-        self.rename = calls.rename_team
-        self.set_closed = calls.set_closed
-        self.register = calls.register
-        self.invite = calls.create_invite
-        self.invites = calls.invites
-        self.revoke = calls.revoke_invite
-
-    async def name(self) -> str:
-        return (await self._profile()).name
-
-    async def is_closed(self) -> bool:
-        return (await self._profile()).closed

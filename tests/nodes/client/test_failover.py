@@ -21,7 +21,7 @@ def test_posts_and_a_stream_live_through_the_end_of_the_leader(three_nodes: Clus
 
         async def post(chat: Client, poster: int) -> None:
             for n in range(poster, POSTS, POSTERS):
-                posted[f"message {n}"] = await chat.post("general", f"poster {poster}", f"message {n}")
+                posted[f"message {n}"] = await chat.post("general", f"message {n}", user=f"poster {poster}")
                 if len(posted) == POSTS // 3:
                     await asyncio.to_thread(leader.kill)
 

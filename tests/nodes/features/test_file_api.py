@@ -261,10 +261,10 @@ def test_the_python_client_and_its_example(node: Node, dead_url: str, tmp_path: 
     async def fetch() -> None:
         async with Client([dead_url, node.url]) as chat:
             (file,), copy, steps = (await chat.messages("python")).messages[0].files, io.BytesIO(), []
-            await chat.files.download(file, copy, on_progress=lambda done, total: steps.append(done))
+            await chat.download(file, copy, on_progress=lambda done, total: steps.append(done))
             assert (file.name, file.media_type, steps) == ("film.mp4", "video/mp4", [4 << 20, 5_000_000])
             assert copy.getvalue() == path.read_bytes()
-            await chat.post("python", "bot", "", files=[replace(file, alt="a film")])
+            await chat.post("python", "", user="bot", files=[replace(file, alt="a film")])
             assert (await chat.messages("python")).messages[1].files[0].alt == "a film"
 
     asyncio.run(fetch())

@@ -31,7 +31,7 @@ async def until(stream: Stream, wanted: Event, repeat: Client | None = None) -> 
 
     async def keep_typing() -> None:
         while repeat is not None and isinstance(wanted, Typing):
-            await repeat.social.typing(wanted.room)
+            await repeat.typing(wanted.room)
             await asyncio.sleep(0.5)
 
     before, typing = [], asyncio.create_task(keep_typing())
@@ -51,25 +51,25 @@ async def talk(nodes: list[Node], tokens: dict[str, str]) -> None:
         yans, bobs, _ = [await enter(each.stream(conversation=True, presence=True)) for each in (yan, bob, zoe)]
         await until(yans, Presence("zoe", True))
 
-        (room,) = set(await asyncio.gather(zoe.social.direct("yan"), *(each.social.direct("zoe") for each in devices)))
-        await zoe.social.set_topic(room, "plans")
+        (room,) = set(await asyncio.gather(zoe.direct("yan"), *(each.direct("zoe") for each in devices)))
+        await zoe.set_topic(room, "plans")
         await until(yans, TopicChanged(room, "plans"))
         await until(yans, Typing(room, "zoe"), zoe)
-        posted = [(await zoe.post(room, None, f"psst {n}")).id for n in range(10)]
+        posted = [(await zoe.post(room, f"psst {n}")).id for n in range(10)]
         term = (await yan.status())["Term"]
-        claims = [await asyncio.gather(*(each.social.claim_notification(room, n) for each in devices)) for n in posted]
+        claims = [await asyncio.gather(*(each.claim_notification(room, n) for each in devices)) for n in posted]
         assert [sum(won) for won in claims] == [1] * len(posted) or (await yan.status())["Term"] > term
 
         nodes[0].kill()
-        assert not await yan.social.claim_notification(room, posted[0])
-        assert await devices[2].social.direct("zoe") == room
+        assert not await yan.claim_notification(room, posted[0])
+        assert await devices[2].direct("zoe") == room
         listed = (await devices[2].rooms(prefix=room)).rooms[0]
-        assert (listed.direct, listed.topic, await yan.social.topic(room)) == (("yan", "zoe"), "plans", "plans")
+        assert (listed.direct, listed.topic, await yan.topic(room)) == (("yan", "zoe"), "plans", "plans")
         overheard = await until(bobs, Typing("hall", "yan"), yan)
         assert all(isinstance(event, Presence) for event in overheard)
         heard = await until(yans, Presence("zoe", False))
         assert [event.message.id for event in heard if isinstance(event, Arrival)] == posted
-        assert yans.online == {"bob", "yan"} <= set(await yan.social.online())
+        assert yans.online == {"bob", "yan"} <= set(await yan.online())
 
 
 @pytest.mark.sampled(3, group="features in a failover")
@@ -86,7 +86,7 @@ async def applaud(nodes: list[Node], tokens: dict[str, str]) -> None:
         enter, urls = stack.enter_async_context, [node.url for node in nodes]
         yan = await enter(Client(urls, token=tokens["yan"]))
         zoe, bob = [await enter(Client(urls[1:], token=tokens[name])) for name in ("zoe", "bob")]
-        message = (await zoe.post("hall", None, "done")).id
+        message = (await zoe.post("hall", "done")).id
         yans = await enter(yan.stream(me=True, conversation=True, presence=True, compact=True))
         await enter(zoe.stream(presence=True))
         await until(yans, Presence("zoe", True))

@@ -41,12 +41,12 @@ def test_a_program_keeps_a_private_room(operator: Operator) -> None:
         url = operator.environment["RAFTCHAT_URL"]
         async with Client([url], token=zoe) as owner, Client([url], token=bob) as other:
             await owner.set_private("board")
-            await owner.post("board", None, "hello")
+            await owner.post("board", "hello")
             assert (await other.messages("board")).messages == ()
             with pytest.raises(Refused) as refused:
                 await other.members("board")
             assert refused.value.problem.code == "room_not_found"
-            await owner.let_in("board", "bob")
+            await owner.add_member("board", "bob")
             assert [message.text for message in (await other.messages("board")).messages] == ["hello"]
             assert [(one.user, one.role) for one in await other.members("board")] == [
                 ("bob", "member"),
@@ -54,7 +54,7 @@ def test_a_program_keeps_a_private_room(operator: Operator) -> None:
             ]
             ((room,), _) = (page := await other.rooms()).rooms, page.more
             assert (room.name, room.private, room.role) == ("board", True, "member")
-            await owner.take_out("board", "bob")
+            await owner.remove_member("board", "bob")
             assert (await other.rooms()).rooms == ()
             with pytest.raises(Refused) as refused:
                 await owner.set_private("board", False)

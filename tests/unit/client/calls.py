@@ -11,8 +11,7 @@ from typing import Any
 
 from raftchat.client import Client, File, Repeat
 
-RELEASED_NAMES = {"let_in", "take_out", "conversation", "social", "files", "hooks", "team"}
-CALLS = {name for name in dir(Client) if not name.startswith("_")} - RELEASED_NAMES
+CALLS = {name for name in dir(Client) if not name.startswith("_")}
 ARGUMENTS: dict[str, list[Any]] = {
     "Sequence[str]": [["a", "b"]],
     "Sequence[str] | None": [["a"], None],

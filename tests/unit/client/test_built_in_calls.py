@@ -1,14 +1,12 @@
 """The client's methods about built-in calls."""
 
-import httpx2
 import pytest
 
-from raftchat.client import CallSettings, Refused, SyncClient
+from raftchat.client import CallSettings, SyncClient
 from tests.support.server.calls import SECRET, STUN, TURN, calling
 from tests.support.server.people import FAST
 from tests.support.server.team import Team
 from tests.support.server.worker import running
-from tests.unit.client.support import problem
 
 
 @pytest.fixture
@@ -33,9 +31,3 @@ def test_a_program_sets_the_servers_and_sees_a_call_and_its_line(office):
         office.noted(1)
         yan.leave()
         assert zoe.message(room, office.last_line(room)["ID"]).built_in_call == {"State": "missed"}
-
-
-def test_an_older_nodes_refusal_of_the_settings_says_that_it_is_too_old():
-    older_node = httpx2.MockTransport(lambda request: problem(400, "url_missing", retryable=False))
-    with SyncClient("http://a:1", transport=older_node) as chat, pytest.raises(Refused, match="too old"):
-        chat.set_calls(built_in=True)

@@ -106,8 +106,6 @@ def test_the_javascript_client_has_the_same_calls() -> None:
     assert set(missing.split()) == NOT_IN_JAVASCRIPT.keys()
 
 
-def test_the_manual_names_every_call_and_no_released_name() -> None:
+def test_the_manual_names_every_call() -> None:
     page = (ROOT / "docs/programs/clients.md").read_text()
     assert set(re.findall(r"`(\w+)", page)) >= CALLS
-    shown = "".join(path.read_text() for path in [*ROOT.glob("docs/**/*.md"), *ROOT.glob("examples/*.py")])
-    assert not re.findall(r"let[-_]in\b|take[-_]out|chat\.(?:conversation|social|files|hooks|team)\b", shown)

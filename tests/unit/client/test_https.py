@@ -28,7 +28,7 @@ def worker(tmp_path: Path, authority: Authority) -> Iterator[Worker]:
 
 
 async def say_and_hear(chat: Client) -> None:
-    posted = await chat.post("a", "ada", "hello")
+    posted = await chat.post("a", "hello", user="ada")
     async with chat.stream(since=posted.id - 1) as stream:
         event = await anext(stream)
         assert isinstance(event, Arrival)
@@ -61,7 +61,7 @@ def test_a_certificate_that_is_not_trusted_is_told_unless_another_node_has_a_goo
             with pytest.raises(Unreachable, match="certificate verify failed"):
                 await chat.stream().__aenter__()
             with pytest.raises(Unreachable, match="certificate verify failed"):
-                await chat.post("a", "ada", "hello")
+                await chat.post("a", "hello", user="ada")
         async with Client([url, good], ssl=trusting, clock=Clock()) as chat:
             await say_and_hear(chat)
 

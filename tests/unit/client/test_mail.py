@@ -1,6 +1,5 @@
 """The client's calls about mail."""
 
-import httpx2
 import pytest
 
 from raftchat.chat.mail import quotas
@@ -32,18 +31,3 @@ def test_a_program_sets_the_server_confirms_its_address_and_invites(tmp_path, mo
             zoe.mail_invites(BOB)
         zoe.remove_mail_server()
         assert zoe.mail_settings().url == ""
-
-
-def test_the_link_that_an_older_node_makes_instead_of_mails_is_revoked():
-    asked = []
-
-    def older_node(request):
-        asked.append(f"{request.method} {request.url.path}")
-        return httpx2.Response(201, json={"ID": 7})
-
-    with (
-        SyncClient("http://a:1", transport=httpx2.MockTransport(older_node)) as chat,
-        pytest.raises(Refused, match="too old"),
-    ):
-        chat.mail_invites([BOB])
-    assert [each for each in asked if "/invites" in each] == ["POST /invites", "DELETE /invites/7"]

@@ -24,7 +24,7 @@ def test_a_post_is_tried_under_one_key_on_one_node_after_the_other() -> None:
         problem(503, "no_leader", retryable=True, retry_after="1"),
         created(7),
     )
-    posted = run(client(rest, clock := Clock()).post("a/ b", "ada", "hällo"))
+    posted = run(client(rest, clock := Clock()).post("a/ b", "hällo", user="ada"))
     assert (posted.id, posted.key, posted.posted_at.isoformat()) == (7, "key-1", "2026-01-31T12:00:00+00:00")
     assert rest.hosts == ["a", "b", "c", "a", "b"]
     assert {request.headers["idempotency-key"] for request in rest.requests} == {"key-1"}
@@ -53,7 +53,7 @@ def test_a_repeated_post_equals_the_first() -> None:
 
     async def work() -> list[Posted]:
         async with client(Rest(created(7), replayed), Clock()) as chat:
-            return [await chat.post("r", "u", "once", key="same") for _ in range(2)]
+            return [await chat.post("r", "once", user="u", key="same") for _ in range(2)]
 
     first, repeated = run(work())
     assert (first.before, repeated.before) == (False, True)
@@ -65,8 +65,8 @@ def test_it_stays_with_the_node_that_works() -> None:
     async def work() -> Rest:
         rest = Rest(httpx2.ConnectError("refused"), created(1), created(2))
         async with client(rest, Clock()) as chat:
-            await chat.post("r", "u", "one")
-            await chat.post("r", "u", "two")
+            await chat.post("r", "one", user="u")
+            await chat.post("r", "two", user="u")
         return rest
 
     rest = run(work())
@@ -78,43 +78,43 @@ def test_it_stays_with_the_node_that_works() -> None:
 def test_what_every_node_would_refuse_is_not_tried_again(status: int) -> None:
     rest = Rest(problem(status, "some_code", retryable=False))
     with pytest.raises(Refused, match="about some_code") as refused:
-        run(client(rest, Clock()).post("r", "u", "x"))
+        run(client(rest, Clock()).post("r", "x", user="u"))
     assert (refused.value.problem.status, refused.value.problem.code) == (status, "some_code")
 
 
 def test_what_is_not_the_nodes_own_answer_is_tried_again() -> None:
     rest = Rest(httpx2.Response(502, text="<html>"), httpx2.Response(504, json=["odd"]), created(3))
-    assert run(client(rest, Clock()).post("r", "u", "x")).id == 3
+    assert run(client(rest, Clock()).post("r", "x", user="u")).id == 3
 
 
 def test_429_is_waited_out() -> None:
     rest = Rest(problem(429, "slow_down", retryable=True, retry_after="9"), created(3))
-    assert run(client(rest, clock := Clock()).post("r", "u", "x")).id == 3
+    assert run(client(rest, clock := Clock()).post("r", "x", user="u")).id == 3
     assert clock.slept == [9.0]
 
 
 def test_when_patience_ends_it_says_whether_the_post_may_be_there() -> None:
     certain: list[Any] = [httpx2.ConnectError("refused"), problem(503, "no_leader", retryable=True)]
     with pytest.raises(Unreachable, match="no_leader"):
-        run(client(Rest(*certain), Clock(), patience_s=0.25).post("r", "u", "x"))
+        run(client(Rest(*certain), Clock(), patience_s=0.25).post("r", "x", user="u"))
     for doubtful in (httpx2.ReadError("broke"), problem(503, "outcome_unknown", retryable=True), httpx2.Response(502)):
         rest = Rest(doubtful, problem(503, "no_leader", retryable=True))
         with pytest.raises(Unknown) as unknown:
-            run(client(rest, Clock(), patience_s=0.25).post("r", "u", "x"))
+            run(client(rest, Clock(), patience_s=0.25).post("r", "x", user="u"))
         assert unknown.value.key == "key-1"
     rest = Rest(created(5))
-    assert run(client(rest, Clock()).post("r", "u", "x", key=unknown.value.key)).key == "key-1"
+    assert run(client(rest, Clock()).post("r", "x", user="u", key=unknown.value.key)).key == "key-1"
     assert rest.requests[0].headers["idempotency-key"] == "key-1"
 
 
 def test_a_refusal_after_an_attempt_that_may_have_posted_does_not_say_that_nothing_was_done() -> None:
     revoked = problem(401, "token_invalid", retryable=False)
     with pytest.raises(Unknown, match="token_invalid") as unknown:
-        run(client(Rest(httpx2.ReadTimeout("late"), revoked), Clock()).post("r", "u", "x"))
+        run(client(Rest(httpx2.ReadTimeout("late"), revoked), Clock()).post("r", "x", user="u"))
     assert unknown.value.key == "key-1"
     for certain in (httpx2.ConnectError("refused"), problem(503, "no_leader", retryable=True)):
         with pytest.raises(Refused):
-            run(client(Rest(certain, revoked), Clock()).post("r", "u", "x"))
+            run(client(Rest(certain, revoked), Clock()).post("r", "x", user="u"))
     # A read does nothing that could have been done.
     with pytest.raises(Refused):
         run(client(Rest(httpx2.ReadTimeout("late"), revoked), Clock()).messages("r"))
@@ -123,11 +123,11 @@ def test_a_refusal_after_an_attempt_that_may_have_posted_does_not_say_that_nothi
 def test_a_change_that_may_be_made_is_not_said_to_be_undone() -> None:
     gone = problem(404, "room_not_found", retryable=False)
     with pytest.raises(Unknown, match="room_not_found") as unknown:
-        run(client(Rest(httpx2.ReadTimeout("late"), gone), Clock()).take_out("board", "me"))
+        run(client(Rest(httpx2.ReadTimeout("late"), gone), Clock()).remove_member("board", "me"))
     assert unknown.value.key is None
     rest = Rest(httpx2.ReadError("broke"), problem(503, "no_leader", retryable=True))
     with pytest.raises(Unknown, match="no_leader"):
-        run(client(rest, Clock(), patience_s=0.25).let_in("board", "bob"))
+        run(client(rest, Clock(), patience_s=0.25).add_member("board", "bob"))
     with pytest.raises(Unreachable):
         run(client(Rest(httpx2.ConnectError("refused")), Clock(), patience_s=0.05).set_private("board"))
     with pytest.raises(Unreachable):
@@ -139,11 +139,11 @@ def test_names_of_dots_stay_in_their_place_in_the_path() -> None:
 
     async def work() -> None:
         async with client(rest, Clock()) as chat:
-            await chat.take_out("board", "..")
-            await chat.take_out("board", ".")
+            await chat.remove_member("board", "..")
+            await chat.remove_member("board", ".")
             await chat.messages("..")
             with pytest.raises(ValueError, match="name"):
-                await chat.take_out("board", "")
+                await chat.remove_member("board", "")
 
     run(work())
     paths = [request.url.raw_path.partition(b"?")[0] for request in rest.requests]
@@ -152,7 +152,7 @@ def test_names_of_dots_stay_in_their_place_in_the_path() -> None:
 
 def test_a_token_is_taken_as_a_file_has_it_and_what_is_none_is_told_without_it() -> None:
     rest = Rest(created(1))
-    run(client(rest, Clock(), token="rct_abc\n").post("r", None, "x"))
+    run(client(rest, Clock(), token="rct_abc\n").post("r", "x"))
     assert rest.requests[0].headers["authorization"] == "Bearer rct_abc"
     for token in ("", " \n", "rct_abc def", "rct_abc\nrct_def", "rct_äbc", "rct_a\x00bc"):
         with pytest.raises(ValueError, match="token") as error:
@@ -163,12 +163,12 @@ def test_a_token_is_taken_as_a_file_has_it_and_what_is_none_is_told_without_it()
 @pytest.mark.parametrize("key", ["", "a b", "ä", "a\n", "k" * 256])
 def test_a_key_that_no_node_takes_is_told_before_anything_is_sent(key: str) -> None:
     with pytest.raises(ValueError, match="key"):
-        run(client(Rest(), Clock()).post("r", "u", "x", key=key))
+        run(client(Rest(), Clock()).post("r", "x", user="u", key=key))
 
 
 def test_what_cannot_be_sent_was_not() -> None:
     with pytest.raises(Unreachable):
-        run(client(Rest(httpx2.LocalProtocolError("odd")), Clock(), patience_s=0.05).post("r", "u", "x"))
+        run(client(Rest(httpx2.LocalProtocolError("odd")), Clock(), patience_s=0.05).post("r", "x", user="u"))
 
 
 async def hang(request: httpx2.Request) -> httpx2.Response:
@@ -186,7 +186,7 @@ async def hang_while_connecting(request: httpx2.Request) -> httpx2.Response:
 def test_a_node_that_hangs_takes_no_more_than_the_patience_there_is() -> None:
     async def work(answer: Any) -> None:
         async with Client(["http://a"], transport=httpx2.MockTransport(answer), patience_s=0.05) as chat:
-            await chat.post("r", "u", "x")
+            await chat.post("r", "x", user="u")
 
     with pytest.raises(Unknown, match=r"no answer within 0\.05 s"):
         run(asyncio.wait_for(work(hang), 10))
@@ -211,7 +211,7 @@ def test_a_last_attempt_that_has_no_time_left_does_not_hide_why_the_others_faile
         return await hang_while_connecting(request)
 
     with pytest.raises(Unreachable) as raised:
-        run(client(answer, clock, patience_s=0.11).post("r", "u", "x"))
+        run(client(answer, clock, patience_s=0.11).post("r", "x", user="u"))
     assert str(raised.value) == f"http://b:1: no answer within 0 s; before that, http://a:1: {reason}"
 
 
@@ -227,7 +227,7 @@ def test_a_real_connection_tells_when_it_is_there() -> None:
             port = server.sockets[0].getsockname()[1]
             async with Client([f"http://127.0.0.1:{port}"], patience_s=2) as chat:
                 with pytest.raises(Unknown):
-                    await chat.post("r", "u", "x")
+                    await chat.post("r", "x", user="u")
             assert connected.is_set()
 
     run(work())
@@ -247,10 +247,10 @@ def test_a_post_that_waited_for_a_connection_to_become_free_was_not_sent() -> No
         async with await asyncio.start_server(never, "127.0.0.1", 0) as server:
             url = f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}"
             async with Client([url], transport=pool) as chat:
-                first = asyncio.create_task(chat.post("r", "u", "x"))
+                first = asyncio.create_task(chat.post("r", "x", user="u"))
                 await occupied.wait()
                 with pytest.raises(Unreachable):
-                    await Client([url], transport=pool, patience_s=0.05).post("r", "u", "y")
+                    await Client([url], transport=pool, patience_s=0.05).post("r", "y", user="u")
                 first.cancel()
                 with pytest.raises(asyncio.CancelledError):
                     await first
@@ -279,7 +279,7 @@ def test_a_page_that_keeps_coming_is_waited_for_however_long_it_takes() -> None:
             assert asked == 1
             # Whoever changes something is told in time that it may be done.
             with pytest.raises(Unknown):
-                await chat.post("r", "u", "x")
+                await chat.post("r", "x", user="u")
 
     run(work())
 
@@ -332,7 +332,7 @@ def test_a_post_can_be_cancelled_while_it_waits() -> None:
 
     async def work() -> None:
         async with client(Rest(httpx2.ConnectError("refused")), Never()) as chat:
-            task = asyncio.create_task(chat.post("r", "u", "x"))
+            task = asyncio.create_task(chat.post("r", "x", user="u"))
             for _ in range(20):
                 await asyncio.sleep(0)
             task.cancel()

@@ -50,7 +50,7 @@ def test_whatever_it_says_the_wait_has_a_bound(retry_after: str, date: str) -> N
 
 def test_a_post_waits_until_that_date() -> None:
     late = problem(429, "slow_down", retryable=True, retry_after="Sun, 06 Nov 1994 08:49:46 GMT", date=DATE)
-    assert run(client(Rest(late, created(3)), clock := Clock()).post("r", "u", "x")).id == 3
+    assert run(client(Rest(late, created(3)), clock := Clock()).post("r", "x", user="u")).id == 3
     assert clock.slept == [9.0]
 
 

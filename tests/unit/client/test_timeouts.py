@@ -150,7 +150,7 @@ def test_a_node_that_is_cut_off_is_left_though_it_answers_what_it_can_alone(hang
         async with chat_with(answer, clock) as chat:
             for _ in range(4):
                 with pytest.raises(asyncio.CancelledError):
-                    await (chat.post("r", "u", "x") if hangs == "post" else chat.messages("r"))
+                    await (chat.post("r", "x", user="u") if hangs == "post" else chat.messages("r"))
                 await (chat.messages("r", local=True) if works == "local" else chat.status())
         assert hosts == ["a", "a", "a", "b"]
 
@@ -176,8 +176,8 @@ def test_what_little_patience_is_left_for_the_last_attempt_says_nothing_of_its_n
 
         async with chat_with(answer, clock, random=Ceiling(), patience_s=0.15) as chat:
             with pytest.raises(Unknown):
-                await chat.post("r", "u", "x")
-            await chat.post("r", "u", "y")
+                await chat.post("r", "x", user="u")
+            await chat.post("r", "y", user="u")
         assert hosts == ["a", "b", "b"]
 
     run(work())
@@ -277,8 +277,8 @@ def test_who_posts_too_much_does_not_leave_the_node() -> None:
 
     async def work() -> None:
         async with client(rest, clock := Clock()) as chat:
-            await chat.post("r", "u", "x")
-            await chat.post("r", "u", "y")
+            await chat.post("r", "x", user="u")
+            await chat.post("r", "y", user="u")
             assert clock.slept == [2.0, 1.0]
 
     run(work())

@@ -24,12 +24,12 @@ def test_a_program_posts_under_its_own_name_until_its_token_is_revoked(worker: W
         url = f"http://127.0.0.1:{worker.port}"
         async with Client([url], token=token) as chat, Client([url]) as guest:
             async with chat.stream(since=0) as stream:
-                await chat.post("a", None, "hello")
+                await chat.post("a", "hello")
                 event = await anext(stream)
                 assert isinstance(event, Arrival)
                 assert (event.message.user, event.message.text) == ("bot", "hello")
                 with pytest.raises(Refused) as refused:
-                    await guest.post("a", "bot", "not me")
+                    await guest.post("a", "not me", user="bot")
                 assert refused.value.problem.code == "name_registered"
                 worker.client.post("/logout", headers=bearer(token))
                 # The socket is closed, and no node takes it back.
@@ -50,11 +50,11 @@ def test_a_name_of_dots_is_that_of_nobody_and_its_room_stays(worker: Worker) -> 
             await chat.set_private("board")
             for user in (".", ".."):
                 with pytest.raises(Refused) as refused:
-                    await chat.take_out("board", user)
+                    await chat.remove_member("board", user)
                 assert refused.value.problem.code == "account_not_found"
             assert [one.user for one in await chat.members("board")] == ["zoe"]
             # The second time, the node recognises the head.
-            for ask in (chat.messages, chat.messages, lambda room: chat.post(room, None, "x")):
+            for ask in (chat.messages, chat.messages, lambda room: chat.post(room, "x")):
                 for room in (".", ".."):
                     with pytest.raises(Refused) as refused:
                         await ask(room)
@@ -69,7 +69,7 @@ def test_whoever_watches_a_room_hears_that_it_becomes_private_and_is_opened(work
     async def work() -> None:
         url = f"http://127.0.0.1:{worker.port}"
         async with Client([url], token=token) as admin, Client([url]) as guest:
-            await guest.post("open", "ada", "hello")
+            await guest.post("open", "hello", user="ada")
             async with guest.stream(["open", "closed"]) as stream:
                 await admin.set_private("open")
                 assert await anext(stream) == Access("open", True, None)
@@ -99,7 +99,7 @@ def test_a_login_counts_for_requests_and_streams_until_the_logout(worker: Worker
             await chat.login("zoe", PASSWORD)
             await chat.set_private("board")
             async with chat.stream(since=0) as stream:
-                posted = await chat.post("board", None, "between us")
+                posted = await chat.post("board", "between us")
                 event = await anext(stream)
                 assert isinstance(event, Arrival)
                 assert (event.message.id, event.message.user, posted.before) == (posted.id, "zoe", False)
@@ -108,7 +108,7 @@ def test_a_login_counts_for_requests_and_streams_until_the_logout(worker: Worker
                 with pytest.raises(Refused, match="token_invalid"):
                     await anext(stream)
             with pytest.raises(Refused, match="room_private"):
-                await chat.post("board", "guest", "x")
+                await chat.post("board", "x", user="guest")
             with pytest.raises(Refused, match="login_failed"):
                 await chat.login("zoe", "wrong")
 

@@ -39,7 +39,7 @@ def test_an_upload_may_be_done_only_if_all_of_it_was_sent(
     async def run() -> None:
         transport = Breaking(taken_bytes, refuses)
         async with Client(["http://a:1"], clock=Clock(), random=Ceiling(), transport=transport) as chat:
-            await chat.files.upload(bytes(600_000))
+            await chat.upload(bytes(600_000))
 
     with pytest.raises(error):
         asyncio.run(run())

@@ -98,7 +98,7 @@ def test_commands(url: str, plain: Certificate, monkeypatch: pytest.MonkeyPatch)
 def test_client(run: Callable[..., None], url: str, plain: Certificate, monkeypatch: pytest.MonkeyPatch) -> None:
     async def post_and_hear() -> None:
         async with Client([url]) as chat:
-            posted = await chat.post("a", "ada", "hello")
+            posted = await chat.post("a", "hello", user="ada")
             async with chat.stream(since=posted.id - 1) as stream:
                 assert isinstance(await anext(stream), Arrival)
 

@@ -320,15 +320,15 @@ def test_the_python_client_closes_and_opens(tmp_path: Path) -> None:
     async def use(team: Team) -> None:
         async with Client([f"http://127.0.0.1:{team.worker.port}"]) as chat:
             with pytest.raises(Refused, match="upgrade_pending"):
-                await chat.team.register("ada", PASSWORD, setup="code", closed=True)
+                await chat.register("ada", PASSWORD, setup="code", closed=True)
             team.worker.call(lambda: team.entries(raise_level(3)))
-            await chat.team.register("ada", PASSWORD, setup="code", closed=True)
-            assert await chat.team.is_closed()
+            await chat.register("ada", PASSWORD, setup="code", closed=True)
+            assert (await chat.team_profile()).closed
             await chat.login("ada", PASSWORD)
-            await chat.team.set_closed(False)
-            assert not await chat.team.is_closed()
+            await chat.set_closed(False)
+            assert not (await chat.team_profile()).closed
             team.post(room="a")
-            await chat.post("a", None, "hello")
+            await chat.post("a", "hello")
             assert [each.guest async for each in chat.history("a")] == [True, False]
 
     with running(tmp_path, config=FAST) as worker:

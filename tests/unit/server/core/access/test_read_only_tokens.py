@@ -18,13 +18,12 @@ from raftchat.chat.accounts import account_commands
 from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from raftchat.chat.state import ChatState
 from raftchat.cli.token import token as token_command
-from raftchat.client import Client, Refused
+from raftchat.client import Client
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.feeds.presence import PresenceFeed
 from raftchat.server.core.feeds.typing import TypingFeed
 from raftchat.server.core.http.api import Access
 from raftchat.server.core.http.problems import Problem
-from raftchat.server.drivers.routes import sessions
 from raftchat.server.drivers.routing import declared_routes
 from tests.support.rest import problem
 from tests.support.server.people import FAST, member
@@ -158,9 +157,7 @@ def test_a_read_only_token_needs_feature_level_3(tmp_path: Path) -> None:
         assert team.ask("POST", "/me/tokens", team.yan, {"ReadOnly": False}).status_code == 201
 
 
-def test_client_and_command_make_read_only_tokens_and_revoke_what_an_older_node_makes_instead(
-    team: Team, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_client_and_command_make_read_only_tokens(team: Team) -> None:
     url = f"http://127.0.0.1:{team.worker.port}"
 
     async def by_client() -> bool:
@@ -173,13 +170,3 @@ def test_client_and_command_make_read_only_tokens_and_revoke_what_an_older_node_
     assert asyncio.run(by_client())
     assert by_command("create", "--read-only").exit_code == 0
     assert by_command("list").output.count("(read-only)") == 2
-
-    async def ignoring_the_wish(*_: Any) -> sessions.TokenWish:
-        return sessions.TokenWish()
-
-    monkeypatch.setattr(sessions, "read_shape", ignoring_the_wish)
-    with pytest.raises(Refused, match="too old"):
-        asyncio.run(by_client())
-    refusal = by_command("create", "--read-only")
-    assert (refusal.exit_code, "too old" in refusal.output, "rct_" in refusal.output) == (1, True, False)
-    assert len(team.ask("GET", "/me/sessions", team.yan).json()) == 3

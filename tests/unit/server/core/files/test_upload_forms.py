@@ -201,10 +201,10 @@ def test_the_python_client_sends_nothing_of_a_file_that_is_too_large(archive: Ar
     async def run() -> None:
         async with Client([f"http://127.0.0.1:{archive.worker.port}"], token=archive.yan) as chat:
             with pytest.raises(Refused, match="413 file_too_large"):
-                await chat.files.upload(film, on_progress=lambda done, total: steps.append(done))
+                await chat.upload(film, on_progress=lambda done, total: steps.append(done))
             with pytest.raises(Refused, match="413 file_too_large"):
-                await chat.files.set_avatar(bytes(MANY_BYTES))
-            assert (await chat.files.upload(bytes(UPLOAD_MAX_BYTES))).size_bytes == UPLOAD_MAX_BYTES
+                await chat.set_avatar(bytes(MANY_BYTES))
+            assert (await chat.upload(bytes(UPLOAD_MAX_BYTES))).size_bytes == UPLOAD_MAX_BYTES
 
     asyncio.run(run())
     assert steps == []

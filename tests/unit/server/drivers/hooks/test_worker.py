@@ -334,17 +334,17 @@ def test_the_command_line(office: Office, tmp_path: Path) -> None:
 def test_the_python_client(office: Office) -> None:
     async def program() -> None:
         async with Client([f"http://127.0.0.1:{office.worker.port}"], token=office.root) as chat:
-            await chat.hooks.set_policy(allowed=[office.receiver.url])
-            assert (await chat.hooks.policy()).allowed == (office.receiver.url,)
-            made = await chat.hooks.create("ops", "bot", target=office.receiver.url)
+            await chat.set_hook_policy(allowed=[office.receiver.url])
+            assert (await chat.hook_policy()).allowed == (office.receiver.url,)
+            made = await chat.create_hook("ops", "bot", target=office.receiver.url)
             assert made.secret not in repr(made)
             message = office.say("ops", "hi")
             wait_for("a delivery", lambda: office.hooks()[0]["Deliveries"])
-            (hook,) = await chat.hooks.list("ops")
+            (hook,) = await chat.list_hooks("ops")
             assert [(each.message_id, each.error) for each in hook.deliveries] == [(message, None)]
-            await chat.hooks.retry("ops", hook.id)
-            await chat.hooks.remove("ops", hook.id)
-            assert await chat.hooks.list("ops") == ()
+            await chat.retry_hook("ops", hook.id)
+            await chat.delete_hook("ops", hook.id)
+            assert await chat.list_hooks("ops") == ()
 
     asyncio.run(program())
 

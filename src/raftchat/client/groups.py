@@ -1,7 +1,4 @@
-"""The client's calls about the team's groups, its emoji, and calls.
-
-The module and its class keep their names because a release has them, and programs may import them.
-"""
+"""The client's calls about the team's groups, its emoji, and calls."""
 
 from __future__ import annotations
 
@@ -11,7 +8,7 @@ from raftchat.client.addresses import AddressCalls
 from raftchat.client.paths import segment
 
 
-class HabitCalls(AddressCalls):
+class GroupCalls(AddressCalls):
     async def groups(self) -> dict[str, tuple[str, ...]]:
         """The accounts that `@name` mentions, by that name."""
         return {group["Name"]: tuple(group["Users"]) for group in await self._get("/team/groups")}
