@@ -1,5 +1,5 @@
 # Three nodes on one machine, to try failover: stop any one, and the chat goes on. Their logs show the setup link.
-# To survive the loss of a machine, use three servers (docs/admin/deploy.md).
+# To survive the loss of a machine, use three servers (docs/admin/cluster.md).
 #
 #   docker compose --file deploy/compose-three.yaml up
 #   docker compose --file deploy/compose-three.yaml kill node1

@@ -48,6 +48,11 @@ def blocks(heading: str) -> list[str]:
     return re.findall(r"```sh\n(.*?)```", section(heading).replace("\\\n", ""), re.S)
 
 
+def on(where: str, heading: str) -> str:
+    """Return the first block of a section for one server, with the comment that makes `Operator` type it `where`."""
+    return f"# on {where}\n{blocks(heading)[0]}"
+
+
 class Operator:
     def __init__(self, servers: dict[int, Server], visitor: Visitor) -> None:
         self.servers = servers
@@ -75,7 +80,7 @@ class Operator:
 
 def released_lines(heading: str) -> str:
     """Return the first commands of a section in the manual of 0.4.0."""
-    page = run("git", "show", f"{FOURTH.commit}:docs/admin/deploy.md", cwd=ROOT)
+    page = run("git", "show", f"{FOURTH.commit}:docs/deploy.md", cwd=ROOT)
     return re.findall(rf"# {heading}\n.*?```sh\n#.*?\n(.*?)```", page, re.S)[0]
 
 
@@ -174,11 +179,11 @@ def on_the_internet(
 
 
 def start_team(net: Internet, first: Server, commands: str = "") -> None:
-    """Follow "One server", or type `commands`, and open the setup link. `net.token` is then the administrator's."""
+    """Follow "Start the chat", or type `commands`, and open the setup link. `net.token` is then the administrator's."""
     shutil.copy(net.directory / "acme-ca.pem", first.root / "etc")
     authority = "--acme-directory https://acme.test:14000/dir --ca-file /etc/acme-ca.pem"
     net.dns.records[NAME] = [net.machines[0].address]
-    said = first.type((commands or lines("One server")).replace("--domain", f"{authority} --domain"))
+    said = first.type((commands or lines("Start the chat")).replace("--domain", f"{authority} --domain"))
     code = re.findall(rf"{URL}/#//setup/(\S+)", said)[-1]
     wait_for("HTTPS", lambda: net.is_served(net.machines[0]), 60)
     assert net.request(net.machines[0], "POST", "/users", json={**Visitor.ACCOUNT, "Setup": code}).is_success
@@ -187,9 +192,11 @@ def start_team(net: Internet, first: Server, commands: str = "") -> None:
 
 
 def grow(net: Internet, servers: list[Server], login: str = "") -> None:
-    """Follow "Three servers". `login`: the line that gives the commands of 0.4.0 a token."""
+    """Follow docs/admin/cluster.md. `login`: the line that gives the commands of 0.4.0 a token."""
     net.put_first(net.machines[0])
+    if not login:  # The manual of 0.4.0 gave the first server its `--cluster` from the start.
+        servers[0].type(lines("Make the first server reachable"))
     for server in servers[1:]:
-        join = re.findall("^raft-chat .*", servers[0].type(login + lines("Three servers")), re.M)[0]
+        join = re.findall("^raft-chat .*", servers[0].type(login + lines("Add servers")), re.M)[0]
         assert "setup link" not in server.type(join)
     servers[0].type(f"{login}raft-chat status --wait")

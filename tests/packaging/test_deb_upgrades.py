@@ -1,4 +1,4 @@
-"""docs/admin/upgrades.md, typed as it stands on servers with systemd: `make wheels-test`."""
+"""The manual's upgrades, typed as they stand on servers with systemd: `make wheels-test`."""
 
 from __future__ import annotations
 
@@ -173,9 +173,9 @@ def test_chat_of_make_run_becomes_the_service(tmp_path: Path) -> None:
     with on_the_internet(tmp_path, count=1) as (net, (server,)):
         server.type("systemd-run -u trial -d -p Type=notify raft-chat --cluster http://127.0.0.1:12379 --port 12380")
         server.type("raft-chat post ops 'from the trial'\nsystemctl stop trial")
-        start_team(net, server, lines("Keep the chat of `make run`") + lines("One server"))
+        start_team(net, server, lines("Keep the chat of `make run`") + lines("Start the chat"))
         assert "from the trial" in Team(net, 1).ask("GET", "/rooms/ops").text
-        assert "rcjoin-" in server.type(lines("Three servers"))
+        assert "rcjoin-" in server.type(lines("Make the first server reachable") + lines("Add servers"))
         before = process(server)
         server.type("raft-chat service install --cluster http://10.0.0.77:12379")
         assert "has no address 10.0.0.77" in server.type("! raft-chat restart 2>&1")

@@ -21,6 +21,7 @@ from tests.packaging.manual import (
     behind_a_proxy,
     blocks,
     grow,
+    on,
     on_the_internet,
     start_team,
 )
@@ -70,21 +71,24 @@ def test_three_servers_with_a_domain_and_tokens(tmp_path: Path) -> None:
 def test_the_manual_word_for_word(operator: Operator, figure: Callable[[str], None]) -> None:
     servers, visitor = operator.servers, operator.visitor
     began_s = time.monotonic()
-    steps = blocks("Install the program") + blocks("Files for other programs") + blocks("Three servers behind a proxy")
-    url, code = operator.follow(*steps).strip().split("/#//setup/")
+    steps = blocks("Files for other programs") + blocks("Three servers behind a proxy")
+    url, code = operator.follow(on("each server", "Install the program"), *steps).strip().split("/#//setup/")
     assert url == URL
     wait_for("nginx has reloaded", lambda: visitor.ask(f"{URL}/readyz"), 30, 0.2)
     visitor.set_up(URL, code)
     operator.check_chat("setup")
-    figure(f"docs/admin/deploy.md: {time.monotonic() - began_s:.0f} s to the first message, one server after the other")
+    figure(f"docs/admin/proxy.md: {time.monotonic() - began_s:.0f} s to the first message, one server after the other")
     assert "leader" in servers[1].type("raft-chat status")
 
     check_service(operator)
     check_backups(operator)
     check_copies_off_the_machine(operator)
-    for heading in ("Prometheus", "Upgrades", "A lost or damaged directory"):
-        operator.follow(*blocks(heading))
-        operator.check_chat(heading.split()[-1])
+    operator.follow(*blocks("Prometheus"))
+    operator.check_chat("Prometheus")
+    operator.follow(on("each server", "Upgrades"))
+    operator.check_chat("upgrade")
+    operator.follow(*blocks("A lost or damaged directory"))
+    operator.check_chat("lost directory")
     watched = f"http://10.0.0.{PROXY}:9090/api/v1/query?query=sum(raftchat_raft_up)==3"
     wait_for("Prometheus sees all", lambda: (found := visitor.ask(watched)) and found["data"]["result"], 90, 1)
     check_restore(operator)
@@ -96,14 +100,14 @@ def test_the_manual_word_for_word(operator: Operator, figure: Callable[[str], No
     servers[1].type("raft-chat service install --port 12380")
     operator.wait_ready()
     figure(
-        f"docs/admin/deploy.md: {time.monotonic() - began_s:.0f} s with backups, monitoring, an upgrade and a restore"
+        f"docs/admin/proxy.md: {time.monotonic() - began_s:.0f} s with backups, monitoring, an upgrade and a restore"
     )
 
 
 def test_an_imported_server_grows_to_three_closed_and_under_posts(operator: Operator) -> None:
     first, visitor = operator.servers[1], operator.visitor
-    install, firewall, key, _, proxy, *_ = blocks("Install the program") + blocks("Three servers behind a proxy")
-    operator.follow(install, *blocks("Files for other programs"))
+    firewall, key, _, proxy, *_ = blocks("Three servers behind a proxy")
+    operator.follow(on("each server", "Install the program"), *blocks("Files for other programs"))
     first.type(blocks("One server behind a proxy")[0])
     with zipfile.ZipFile(first.home / "export.zip", "w") as export:
         export.writestr("users.json", json.dumps([{"id": "U1", "name": "alice", "is_admin": True}]))
@@ -172,7 +176,7 @@ def check_service(operator: Operator) -> None:
 def check_backups(operator: Operator) -> None:
     """One by hand; then the timer, set to every few seconds, rotates it away."""
     server = operator.servers[1]
-    first, latest = operator.follow(*blocks("Backups")).split()[-2:]
+    first, latest = operator.follow(on("10.0.0.1", "Backups")).split()[-2:]
     assert latest == "latest"
     edit = server.root / "etc/systemd/system/raft-chat-backup.timer.d"
     edit.mkdir()
@@ -205,7 +209,7 @@ def check_copies_off_the_machine(operator: Operator) -> None:
 
 def check_restore(operator: Operator) -> None:
     servers = operator.servers
-    operator.follow(*blocks("Backups"))
+    operator.follow(on("10.0.0.1", "Backups"))
     for number in NODES:
         servers[number].type("scp -r 10.0.0.1:/var/backups/raft-chat/latest/ best")
     (command,) = re.findall("^  (raft-chat restore .*)", operator.follow(*blocks("Restore the servers")), re.M)

@@ -67,7 +67,7 @@ def write_debians_nginx_conf(directory: Path, recipe: str) -> None:
     temporary = "".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
     text = text.replace("worker_processes auto", "worker_processes 1").replace("http {", "http {" + temporary)
     (directory / "nginx.conf").write_text(text)
-    (steps,) = re.findall(rf"cp deploy/{recipe} .*?\n(.*?)systemctl", (ROOT / "docs/admin/deploy.md").read_text(), re.S)
+    (steps,) = re.findall(rf"cp deploy/{recipe} .*?\n(.*?)systemctl", (ROOT / "docs/admin/proxy.md").read_text(), re.S)
     # Twice, because operators repeat steps.
     subprocess.run(["sh", "-ec", 2 * steps.replace("/etc/nginx", str(directory))], cwd=ROOT, check=True)
 

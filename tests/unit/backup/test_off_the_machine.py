@@ -17,7 +17,7 @@ from raftchat.cli import main
 from tests.support.repository import ROOT
 from tests.support.storage.data_dir import DataDir, contents
 
-MANUAL = ROOT / "docs/admin/backup.md"
+MANUAL = ROOT / "docs/admin/one-server.md"
 
 
 def run(*arguments: object) -> None:

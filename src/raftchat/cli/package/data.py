@@ -23,7 +23,7 @@ from raftchat.datadir.last_backup import UPGRADE_BACKUP_NAME
 
 BACKUPS_KEPT = 2
 """The number of former versions whose last backup stays."""
-ONLY_BY_BACKUP = 'Only a backup leads back: see "Going back" in /usr/share/doc/raft-chat/docs/admin/upgrades.md.'
+ONLY_BY_BACKUP = 'Only a backup leads back: see "Going back" in /usr/share/doc/raft-chat/docs/admin/one-server.md.'
 _BATCH_ENTRIES = 1000
 
 

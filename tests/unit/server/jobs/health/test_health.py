@@ -641,8 +641,8 @@ def test_the_cluster_is_called_healthy_only_with_the_end_of_its_last_problem(tea
     assert ("healthy again" in first, "healthy again" in last) == (False, True)
 
 
-def test_the_manual_has_every_code():
-    manual = (ROOT / "docs/admin/monitoring.md").read_text("utf-8")
+def test_the_reference_has_every_code():
+    manual = (ROOT / "docs/reference/bodies.md").read_text("utf-8")
     assert [code for code in CODES if f"`{code}`" not in manual] == []
 
 
