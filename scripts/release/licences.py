@@ -17,6 +17,7 @@ _COMPILED_IN = {
     "argon2-cffi-bindings": "Argon2",
     "cffi": "libffi",
     "cryptography": "OpenSSL, and crates of Rust",
+    "deflate": "libdeflate",
     "httptools": "llhttp",
     "lxml": "libxml2, libxslt, libiconv and zlib",
     "python": "HACL*, mimalloc, and what docs.python.org/3/license.html lists",

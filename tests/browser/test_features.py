@@ -55,9 +55,9 @@ def test_page_works_without_each_feature_and_without_all(new_context, node):
     whole, removed = page.request.get(address).text(), []
 
     def serve_without_removed(route):
-        # The bundle has a shorter name for the argument.
-        dropped = tuple(f"{lines[name].partition('(')[0]}(" for name in removed)
-        script = "\n".join(line for line in whole.split("\n") if not line.startswith(dropped))
+        script = whole
+        for name in removed:
+            script = script.replace(lines[name].replace(" ", ""), "")
         route.fulfill(body=script, content_type="text/javascript")
 
     page.route(address, serve_without_removed)

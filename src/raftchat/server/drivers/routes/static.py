@@ -14,12 +14,12 @@ import mimetypes
 import os
 import re
 import time
-import zlib
 from collections.abc import Callable, Iterator
 from hashlib import sha256
 from importlib.resources.abc import Traversable
 from pathlib import Path
 
+import deflate
 import orjson
 from starlette.requests import Request
 from starlette.responses import Response
@@ -55,15 +55,8 @@ _EMOJI_NAMES = "emoji-names.json"
 """The codes that hooks convert, so that the composer converts the same."""
 _EMOJI_LABELS = r"emoji-labels/(\w+)\.json"
 _IMMUTABLE = "public, max-age=31536000, immutable"
-_GZIP_FORMAT = 16 + zlib.MAX_WBITS
 _BROTLI_MIN_BYTES = 25_000
 """The smallest asset that is compressed with Brotli. A smaller one would save less than a packet."""
-
-
-def _gzip(body: bytes) -> bytes:
-    # Less memory makes shorter blocks, whose codes fit the page's mix of script, emoji and prose better.
-    compressor = zlib.compressobj(zlib.Z_BEST_COMPRESSION, wbits=_GZIP_FORMAT, memLevel=7)
-    return compressor.compress(body) + compressor.flush()
 
 
 class _File:
@@ -74,9 +67,10 @@ class _File:
         self.cache_control = _IMMUTABLE if name.startswith(ASSETS) else "no-cache"
         self.digest = sha256(body).hexdigest()[:32]
         self.body = body
-        self.gzipped = _gzip(body) if compress else None
-        self.brotli: bytes | None = None
         self.is_large_asset = name.startswith(ASSETS) and len(body) >= _BROTLI_MIN_BYTES
+        # libdeflate's level 10 makes 4 % less than zlib's best, and takes three times as long as its level 9.
+        self.gzipped = bytes(deflate.gzip_compress(body, 10 if self.is_large_asset else 9)) if compress else None
+        self.brotli: bytes | None = None
 
 
 def web_directory() -> Traversable:

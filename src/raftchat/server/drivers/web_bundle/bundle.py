@@ -12,8 +12,7 @@ import re
 from collections.abc import Mapping
 from hashlib import sha256
 
-from raftchat.server.drivers.web_bundle.linker import LinkError, link, resolve
-from raftchat.server.drivers.web_bundle.minify import minify_styles
+from raftchat.server.drivers.web_bundle.linker import LinkError, link, minify, resolve
 
 PAGE = "index.html"
 ASSETS = "assets/"
@@ -59,18 +58,20 @@ class _Bundler:
         self._assets: dict[str, bytes] = {}
 
     def run(self) -> dict[str, bytes]:
+        from rcssmin import cssmin  # Its import takes 5 ms, which a worker's start is spared.
+
         sheets = [*self._named(_STYLESHEET), "loading/notice.css"]
         parts = [re.split(_ON_DEMAND, self._stylesheet(name)) for name in sheets]
-        styles, views = (minify_styles("".join(part for each in parts for part in each[n::2])) for n in (0, 1))
+        styles, views = (cssmin("".join(part for each in parts for part in each[n::2])) for n in (0, 1))
         views_address = f"web/{self._add('views.css', views.encode())}"
         script = link(self._files, [*self._named(_SCRIPT), "loading/started.js"], self._chunk, views_address)
         head = _HEAD.format(
             settings=html.escape(self._files["settings.json"].decode()),
             script=self._add("main.js", self._versioned(_OWN_FILE, script).encode()),
             styles=self._add("style.css", styles.encode()),
-            prefetch=self._copy("loading/prefetch.js"),
-            too_old=self._copy("loading/too-old.js"),
-            retry=self._copy("loading/retry.js"),
+            prefetch=self._minified("loading/prefetch.js"),
+            too_old=self._minified("loading/too-old.js"),
+            retry=self._minified("loading/retry.js"),
         )
         page = self._versioned(_IMAGE, re.sub(f"{_SCRIPT}|{_STYLESHEET}", "", self._page))
         notice = self._files["loading/notice.html"].decode()
@@ -87,6 +88,9 @@ class _Bundler:
 
     def _copy(self, name: str) -> str:
         return self._add(name, self._files[name])
+
+    def _minified(self, name: str) -> str:
+        return self._add(name, minify(name, self._files[name].decode()).encode())
 
     def _named(self, pattern: str) -> list[str]:
         tags = list(re.finditer(pattern, self._page))

@@ -9,8 +9,8 @@ It takes these forms, at the start of a line, and rejects other module syntax wi
 `import("./x.js")` may stand anywhere. What only it needs goes into a *chunk*, a script that is loaded at that call.
 While the global `$prelude` names a module, that is loaded too, and runs before the chunk.
 
-Exports are copied, not bound, so there is no `export let` and there are no cycles. Comments are dropped, and the rest
-is minified. An imported name is declared for the whole script, so no module may use a global of that name.
+Exports are copied, not bound, so there is no `export let` and there are no cycles. An imported name is declared for
+the whole script, so no module may use a global of that name. Comments and spare white space go; nothing is renamed.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ import re
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping
 
-from raftchat.server.drivers.web_bundle.minify import LITERAL, minify_module
+from rjsmin import jsmin
 
 # Patterns are compiled at first use, not while a worker starts.
 _NAME = r"[\w$]+"
@@ -29,7 +29,6 @@ _IMPORT = r'import \{([^{}]*)\} from "(\.\.?/[^"\n]+)";'
 _DYNAMIC_IMPORT = r'import\("(\.\.?/[^"\n]+)"\)'
 _EXPORT_LIST = r"export \{([^{}]*)\};"
 _EXPORT = rf"export (?=(?:const|class|(?:async )?function\*?) ({_NAME}))"
-_SHARED_NAMES = rf"(?:im|ex)port \{{([^{{}}]*)\}}|{_EXPORT}"
 _KEYWORD = r"(?:import|export)(?<![\w$.#]......)(?![\w$:])"
 _TOP_LEVEL_AWAIT = r"(?m)^(?=\S)(?:(?!\basync\b).)*?(?<![\w$.])await\b"
 # The alternatives of each repeat exclude each other, so a text that does not match fails in linear time.
@@ -38,6 +37,8 @@ _TEMPLATE_TEXT = r"(?s)(?:[^`\\$]|\\.|\$(?!\{))*(`|\$\{)"
 _REGEX_TEXT = r"(?:[^/\\\[\n]|\\.|\[(?:[^\]\\\n]|\\.)*\])+/"
 _BEFORE_REGEX = (*"(,=:[!&|?{;>", "return", "case")
 """After anything else, a slash divides."""
+_MASK = "\uffff"
+"""Stands for a literal while rJSmin runs. It would take a nested template, or `/a b/` after an arrow, for code."""
 _LOADER = """\
 let $failures = 0;
 let $styled;
@@ -95,8 +96,12 @@ def link(
             linker.add(name, ())
             chunks[name] = publish(name, f"export default ($modules, $load) => {{\n{linker.script()}}};\n")
     tables = f"const $modules = {{}};\nconst $chunks = {json.dumps(chunks)};\nconst $styles = {json.dumps(styles)};\n"
-    loader = _Module("", tables + _LOADER)
-    return loader.minified() + main.script()
+    return minify("", tables + _LOADER) + main.script()
+
+
+def minify(name: str, source: str) -> str:
+    """Return a script without its comments and spare white space. Raises LinkError."""
+    return _Module(name, source).minified()
 
 
 def resolve(file: str, reference: str) -> str:
@@ -108,8 +113,8 @@ class _Module:
     def __init__(self, name: str, source: str) -> None:
         self.name = name
         self.source = source
-        self._texts: list[tuple[int, int, str]] = []
-        """The start, end and text of each literal. A comment has an empty text."""
+        self._literals: list[tuple[int, int]] = []
+        """The start and end of each regular expression, and of each piece of a template that is no code."""
         self.code = self._without_text()
         self.exports: dict[str, str] = {}
         """Exported name → local name."""
@@ -127,21 +132,17 @@ class _Module:
             pairs.append((found[1], found[2] or found[1]))
         return pairs
 
-    def minified(self, edits: Iterable[tuple[int, int, str]] = (), *, renames: bool = True) -> str:
-        """Return the source, minified, with as many lines as before. An edit is a start, an end, and the new text."""
-        source, code, literals, copied = self.source, [], [], 0
-        for start, end, text in sorted((*edits, *self._texts)):
-            if start < copied:
-                continue  # Inside a statement that was replaced.
-            code.append(source[copied:start])
-            if text:
-                code.append(LITERAL)
-                literals.append(text)
-            else:
-                code.append("\n" * source.count("\n", start, end) or " ")
+    def minified(self, edits: Iterable[tuple[int, int, str]] = ()) -> str:
+        """Return the source, minified. An edit is a start, an end, and the new text."""
+        masks = [(start, end, _MASK) for start, end in self._literals]
+        code: list[str] = []
+        copied = 0
+        for start, end, text in sorted((*edits, *masks)):
+            code += self.source[copied:start], text
             copied = end
-        shared = re.findall(_NAME, " ".join(map("".join, re.findall(_SHARED_NAMES, self.code))))
-        return minify_module("".join(code) + source[copied:], literals, set(shared) if renames else None)
+        parts = jsmin("".join(code) + self.source[copied:]).split(_MASK)
+        texts = [self.source[start:end] for start, end in self._literals]
+        return "".join(part + text for part, text in zip(parts, [*texts, ""], strict=True))
 
     def _without_text(self) -> str:
         """The source with spaces in place of comments, strings, template text and regular expressions."""
@@ -161,12 +162,13 @@ class _Module:
                 if rest[1] == "${":
                     braces.append(rest[1])
                 position = rest.end()
+                self._literals.append((start, position))
             elif text == "/":
                 before = source[source.rfind("\n", 0, start) + 1 : start].rstrip()
                 if (not before or before.endswith(_BEFORE_REGEX)) and (rest := regex_text.match(source, position)):
                     position = rest.end()
+                    self._literals.append((start, position))
             if position - start > 1:
-                self._texts.append((start, position, "" if text.startswith(("//", "/*")) else source[start:position]))
                 parts += source[copied:start], " " * (position - start)
                 copied = position
         return "".join(parts) + source[copied:]
@@ -179,8 +181,6 @@ class _Linker:
         self._wanted = wanted
         self._shared: dict[str, tuple[str, str]] = {}
         """The imports that are declared once for the whole script: local name → module and exported name."""
-        self._renames = not linked
-        """Only the first load gets short variables, because that takes time at each start of a node."""
         self.linked = linked
         self._definitions: dict[str, str] = {}
         """For each module of this script, the expression that runs it once and gives its exports."""
@@ -209,15 +209,15 @@ class _Linker:
             start, call = keyword.start(), ""
             if self._wanted is not None and (statement := re.compile(_DYNAMIC_IMPORT).match(source, start)):
                 self._wanted.append(self._target(module, statement.start(), statement[1]))
-                call = f' $load("{self._wanted[-1]}")'
+                call = f'$load("{self._wanted[-1]}")'
             elif statement := _statement(_IMPORT, source, start):
                 imports.append(self._import(module, statement, (*importers, name)))
             else:
                 statement = _export(module, start)
             edits.append((start, statement.end(), call))
         exports = ",".join(_property(public, local) for public, local in module.exports.items())
-        # Line n of the file is n lines below this first one. Two chunks may have the same module.
-        body = f"{''.join(imports)}\n{module.minified(edits, renames=self._renames)}\nreturn{{{exports}}}"
+        # Two chunks may have the same module.
+        body = f"{''.join(imports)}{module.minified(edits)}\nreturn{{{exports}}}"
         self._definitions[name] = f'$modules["{name}"]??=(()=>{{{body}}})()'
         self.linked[name] = module
         return module
@@ -270,4 +270,4 @@ def _statement(pattern: str, source: str, start: int) -> re.Match[str] | None:
 
 
 def _property(key: str, value: str) -> str:
-    return key if key == value else f"{key}: {value}"
+    return key if key == value else f"{key}:{value}"

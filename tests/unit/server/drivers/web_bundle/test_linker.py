@@ -10,8 +10,7 @@ from pathlib import Path
 import pytest
 
 from raftchat.server.drivers.web_bundle.bundle import bundle
-from raftchat.server.drivers.web_bundle.linker import LinkError, _Module, link
-from raftchat.server.drivers.web_bundle.minify import minify_styles
+from raftchat.server.drivers.web_bundle.linker import LinkError, link, minify
 from tests.support.repository import ROOT
 
 MODULES = {
@@ -50,57 +49,37 @@ def test_the_linked_script_does_what_the_modules_do(tmp_path: Path) -> None:
     assert native.startswith(b"a\nb\nmain 2 undefined\n")
 
 
-SAME_TOKENS = """
+@pytest.mark.slow
+def test_a_local_variable_does_not_hide_the_global_of_its_name_elsewhere() -> None:
+    source = b"function a() { const structuredClone = 1; return structuredClone; }\n"
+    script = link({"main.js": source + b"console.log(a(), typeof structuredClone);"}, ["main.js"])
+    assert subprocess.check_output(["node", "--input-type=module", "-e", script]) == b"1 function\n"
+
+
+SAME_TREES = """
 import { deepStrictEqual } from "node:assert";
 import { readFileSync } from "node:fs";
-import { parse, tokenizer, tokTypes } from "acorn";
-import { analyze } from "eslint-scope";
+import { parse } from "acorn";
 
-// Numbers the variables, by the offsets of their names. Globals, exports and shorthand properties count by name.
-function variables(text) {
-  const options = { ecmaVersion: 2024, sourceType: "module", ranges: true };
-  const [tree, numbers] = [parse(text, options), new Map()];
-  analyze(tree, options).scopes.flatMap((scope) => scope.variables).forEach(({ identifiers, references }, n) => {
-    for (const { start } of [...identifiers, ...references.map(({ identifier }) => identifier)]) numbers.set(start, n);
-  });
-  (function keepNames(node) {
-    const declared = node.type === "ExportNamedDeclaration" && node.declaration;
-    for (const { id } of declared ? (declared.declarations ?? [declared]) : []) numbers.delete(id.start);
-    if (node.shorthand || /^(Im|Ex)portSpecifier$/.test(node.type)) numbers.delete(node.start);
-    for (const key in node) if (node[key] && typeof node[key] === "object") keepNames(node[key]);
-  })(tree);
-  return numbers;
-}
-
-function tokens(text, onComment) {
-  const numbers = variables(text);
-  const found = [...tokenizer(text, { ecmaVersion: "latest", locations: true, onComment })];
-  // A private name counts by the order of its first use.
-  const names = [...new Set(found.filter(({ type }) => type === tokTypes.privateId).map(({ value }) => value))];
-  return found.map(({ type, value, start, end, loc }) =>
-    `${loc.start.line} ${type === tokTypes.privateId ? `#${names.indexOf(value)}` :
-      numbers.has(start) ? `variable ${numbers.get(start)}` : text.slice(start, end)}`);
-}
-for (const [name, source, stripped] of JSON.parse(readFileSync(0))) {
+const withoutPlaces = (key, value) => (key === "start" || key === "end" ? undefined : value);
+const tree = (text, onComment) =>
+  JSON.stringify(parse(text, { ecmaVersion: "latest", sourceType: "module", onComment }), withoutPlaces);
+for (const [name, source, minified] of JSON.parse(readFileSync(0))) {
   const comments = [];
-  const [found, expected] = [tokens(stripped, comments), tokens(source)];
-  const wrong = expected.find((token, n) => token !== found[n]);
-  deepStrictEqual([name, wrong, found.length, comments], [name, undefined, expected.length, []]);
+  deepStrictEqual([name, tree(minified, comments) === tree(source), comments], [name, true, []]);
 }
 """
 
 
 @pytest.mark.slow
-def test_minifying_leaves_every_token_of_the_page_on_its_line() -> None:
-    """The linker only guesses what is a regular expression, and what a variable. ESLint's parser knows.
-
-    If a global was renamed with a variable of its name, add that name to `_KEPT` in minify.py.
-    """
+def test_minifying_keeps_the_syntax_tree_of_every_module() -> None:
+    """The linker and rJSmin only guess what is a regular expression. ESLint's parser knows."""
     paths = [path for path in (ROOT / "web").rglob("*.js") if path.parent.name != "vendor"]
-    modules = [_Module(path.name, path.read_text()) for path in paths]
-    modules.append(_Module("close.js", "a + +b - -c, /d/ in  e; typeof/* */f; /g/ / 2; 1 .h; i < !--j; k ? .5 : 1"))
-    texts = json.dumps([(each.name, each.source, each.minified()) for each in modules])
-    subprocess.run(["node", "--input-type=module", "-e", SAME_TOKENS], input=texts, text=True, cwd=ROOT, check=True)
+    sources = {str(path.relative_to(ROOT)): path.read_text() for path in paths}
+    sources["close.js"] = "a + +b - -c, /d/ in  e; typeof/* */f; (g) => /[ ] h/; i < !--j; k ? .5 : 1"
+    sources["nested.js"] = "html`<p> ${a ? html`<b>  c // d </b>` : `${ e }`}\n </p>`"
+    texts = json.dumps([(name, source, minify(name, source)) for name, source in sources.items()])
+    subprocess.run(["node", "--input-type=module", "-e", SAME_TREES], input=texts, text=True, cwd=ROOT, check=True)
     assert "a comment" not in link(MODULES, ["main.js"])
 
 
@@ -129,11 +108,6 @@ def test_no_module_uses_a_global_with_the_name_of_an_import() -> None:
     """In the linked script, another module's import would hide that global. This also finds a forgotten import."""
     paths = [path for path in (ROOT / "web").rglob("*.js") if path.parent.name != "vendor"]
     subprocess.run(["node", "--input-type=module", "-e", HIDDEN_GLOBALS, *paths], cwd=ROOT, check=True)
-
-
-def test_styles_lose_comments_and_spare_spaces_but_keep_their_strings() -> None:
-    styles = '/* a */\na :is(b > i, c) {\n  content: "x; /* y */";\n  top: calc(0.5px + 10.5px);\n  opacity: 0.5;\n}\n'
-    assert minify_styles(styles) == 'a :is(b>i,c){content:"x; /* y */";top:calc(0.5px + 10.5px);opacity:.5}'
 
 
 @pytest.mark.slow
@@ -192,7 +166,7 @@ def test_a_change_renames_the_assets_that_depend_on_it() -> None:
         "settings.json": b"{}",
     }
     for changed, expected in {"lib/a.js": {"main"}, "lock.svg": {"lock", "style"}, "settings.json": set()}.items():
-        renamed = bundle({**files, changed: files[changed] + b"\n"}).keys() - bundle(files).keys()
+        renamed = bundle({**files, changed: files[changed] + b"\nchanged"}).keys() - bundle(files).keys()
         assert {Path(name).name.partition(".")[0] for name in renamed} == expected
     marked = bundle({**files, "a.css": b"a{}/* On demand */b{}/* End of on demand */c{}/* On demand */d{}"})
     sheets = {Path(name).name.partition(".")[0]: body for name, body in marked.items() if name.endswith(".css")}
