@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import http.client
 import json
 import os
 import re
@@ -10,22 +9,20 @@ import socket
 import ssl
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import Any
-from urllib.error import HTTPError, URLError
+from typing import Any, NamedTuple
 from urllib.parse import quote, urlsplit
-from urllib.request import HTTPRedirectHandler, ProxyHandler, Request, build_opener
 
 import click
 
 from raftchat import __version__
-from raftchat.cli import admin_sockets, local_nodes, output, systemd
+from raftchat.cli import admin_sockets, local_nodes, output
 from raftchat.cli.node_options import DEFAULT_PORT
 from raftchat.cli.param_types import expand_home
 from raftchat.cli.settings import Setting
 from raftchat.common import text_files
 from raftchat.console.exits import RUNTIME
 from raftchat.datadir.admin_handshake import CLOSED, NotAdmitted
-from raftchat.net.url_handler import SocketHandler, UrlHandler
+from raftchat.net import blocking_http
 
 DEFAULT_URL = f"http://127.0.0.1:{DEFAULT_PORT}"
 """The URL of a node that was started without --port."""
@@ -72,11 +69,11 @@ class StatusByDefault(click.Group):
         return super().parse_args(ctx, ["status", *args] if lacks_command and not ctx.resilient_parsing else args)
 
 
-class _NoRedirects(HTTPRedirectHandler):
-    """A redirect would turn a POST into a GET that seems to succeed, and could send the token to another host."""
-
-    def redirect_request(self, *_: Any) -> None:
-        return None
+class _Request(NamedTuple):
+    method: str
+    path: str
+    body: bytes | None
+    headers: dict[str, str]
 
 
 class _DiscoveredUrl(str):
@@ -197,10 +194,11 @@ def local_cluster() -> list[str]:
 def _is_node(url: str) -> bool:
     """Whether raft-chat answers at `url`. A timeout counts as yes, so that a busy node is not skipped."""
     try:
-        with build_opener(ProxyHandler({}), _NoRedirects()).open(f"{url}/livez", timeout=PROBE_TIMEOUT_S) as response:
-            return bool(json.loads(response.read(ANSWER_SIZE_MAX)) == {"Live": True})
-    except (OSError, http.client.HTTPException, ValueError) as error:
-        return isinstance(getattr(error, "reason", error), TimeoutError)
+        sock = blocking_http.connect(url, PROBE_TIMEOUT_S)
+        response = blocking_http.request(sock, "GET", f"{url}/livez", size_max_bytes=ANSWER_SIZE_MAX)
+        return bool(json.loads(response.body) == {"Live": True})
+    except (OSError, ValueError) as error:
+        return isinstance(error, TimeoutError)
 
 
 def token_headers() -> dict[str, str]:
@@ -260,7 +258,7 @@ def ask(
 ) -> Any:
     """Send a request and return the JSON answer, or None if it is empty. `as_guest`: send no token. Raises
     RequestFailed."""
-    return _answer(url, Request(url + path, data=body, method=method), timeout_s, as_guest=as_guest)[0]
+    return _answer(url, path, method, body, timeout_s, as_guest=as_guest)[0]
 
 
 def send(
@@ -282,14 +280,14 @@ def user_path(name: str) -> str:
 
 def ask_page(url: str, path: str) -> tuple[Any, bool]:
     """The JSON of one page, and whether its Link header says that there is another. Raises RequestFailed."""
-    page, link = _answer(url, Request(url + path))
+    page, link = _answer(url, path)
     return page, 'rel="next"' in link
 
 
 def ask_pages(url: str, path: str) -> Iterator[Any]:
     """The JSON of a page, and of those that follow by its Link header. Raises RequestFailed."""
     while path:
-        page, link = _answer(url, Request(url + path))
+        page, link = _answer(url, path)
         yield page
         path = following[1] if (following := re.search(r'<(/[^>]*)>; rel="next"', link)) else ""
 
@@ -306,26 +304,33 @@ def require_objects(url: str, answer: Any, *members: str) -> list[dict[str, Any]
     return [require_object(url, item, *members) for item in (answer if isinstance(answer, list) else [None])]
 
 
-def _answer(url: str, request: Request, timeout_s: float = TIMEOUT_S, *, as_guest: bool = False) -> tuple[Any, str]:
+def _answer(
+    url: str,
+    path: str,
+    method: str = "GET",
+    body: bytes | None = None,
+    timeout_s: float = TIMEOUT_S,
+    *,
+    as_guest: bool = False,
+) -> tuple[Any, str]:
     if isinstance(url, _DiscoveredUrl) and url.notice:
         output.echo(url.notice, err=True)
         url.notice = ""
     sends_token = not as_guest and not (isinstance(url, _DiscoveredUrl) and url.ignores_token)
     # The User-Agent becomes the label of a login session.
     headers = {"User-Agent": f"raft-chat {__version__}"} | (token_headers() if sends_token else {})
-    for name, value in headers.items():
-        request.add_header(name, value)
+    request = _Request(method, path, body, headers)
     try:
         if isinstance(url, _DiscoveredUrl) and url.allows_socket and not as_guest and "Authorization" not in headers:
             return _exchange_without_token(url, request, timeout_s)
         if as_guest or "Authorization" in headers:
             return _exchange(url, request, timeout_s)
         return _exchange_at_given_url(url, request, timeout_s)
-    except (URLError, OSError, http.client.HTTPException, ValueError) as error:
+    except (OSError, ValueError) as error:
         raise RequestFailed(_no_answer(url, error)) from None
 
 
-def _exchange_at_given_url(url: str, request: Request, timeout_s: float) -> tuple[Any, str]:
+def _exchange_at_given_url(url: str, request: _Request, timeout_s: float) -> tuple[Any, str]:
     """Ask over HTTP. Before the setup no token can exist, so a node of this machine is then asked by its socket."""
     try:
         return _exchange(url, request, timeout_s)
@@ -333,11 +338,10 @@ def _exchange_at_given_url(url: str, request: Request, timeout_s: float) -> tupl
         local_url = url.replace("//localhost:", "//127.0.0.1:")
         if error.code != "loopback_only" or (sock := _admin_connection(local_url, timeout_s)[0]) is None:
             raise
-    with sock:
-        return _exchange(url, request, timeout_s, sock)
+    return _exchange(url, request, timeout_s, sock)
 
 
-def _exchange_without_token(url: str, request: Request, timeout_s: float) -> tuple[Any, str]:
+def _exchange_without_token(url: str, request: _Request, timeout_s: float) -> tuple[Any, str]:
     """Use the node's admin socket. If it has none or does not admit this process, ask as a guest over HTTP."""
     sock, refusal = _admin_connection(url, timeout_s)
     if sock is None:
@@ -348,8 +352,7 @@ def _exchange_without_token(url: str, request: Request, timeout_s: float) -> tup
             if error.code not in _NEEDS_RIGHTS or (sock := _admin_connection(url, timeout_s)[0]) is None:
                 raise
     try:
-        with sock:
-            return _exchange(url, request, timeout_s, sock)
+        return _exchange(url, request, timeout_s, sock)
     except ConnectionResetError:  # Over TCP, this would be taken for a port that expects TLS.
         raise ConnectionAbortedError(CLOSED) from None
 
@@ -365,26 +368,24 @@ def _admin_connection(url: str, timeout_s: float) -> tuple[socket.socket | None,
 
 
 def _exchange(
-    url: str, request: Request, timeout_s: float, sock: socket.socket | None = None, *, refusal: str = ""
+    url: str, request: _Request, timeout_s: float, sock: socket.socket | None = None, *, refusal: str = ""
 ) -> tuple[Any, str]:
     """Send the request over the admin socket `sock`, or else to `url`. Return the JSON and the Link header."""
-    handler = UrlHandler(tls_context(url)) if sock is None else SocketHandler(sock)
-    try:
-        # Ignore the environment's proxy: a proxy for the web cannot reach a node.
-        with build_opener(ProxyHandler({}), _NoRedirects(), handler).open(request, timeout=timeout_s) as response:
-            data = response.read()
-            return json.loads(data) if data else None, response.headers.get("Link", "")
-    except HTTPError as error:
-        if error.code // 100 == 3 and (place := error.headers.get("Location")):
-            raise RequestFailed(f"{url} answers {error.code}: it redirects to {place}; use that as --url") from None
-        detail, code = _problem(error)
-        if code == "login_required" and sock is not None:
-            raise RequestFailed(_needs_a_person(request.selector), code) from None
-        # Only a leader can tell that a token has expired, so without one `status` would recommend itself.
-        lacks_rights = code in _NEEDS_RIGHTS or (code == "no_leader" and request.selector == "/raft")
-        if lacks_rights and sock is None and (advice := _way_without_token(url, request, refusal)):
-            detail = f"{detail.rstrip('.')}. {advice}"
-        raise RequestFailed(f"{url} answers {error.code}: {detail}", code) from None
+    connection = sock or blocking_http.connect(url, timeout_s, tls_context(url))
+    response = blocking_http.request(connection, request.method, url + request.path, request.headers, request.body)
+    if response.status // 100 == 2:
+        return json.loads(response.body) if response.body else None, response.headers.get("link", "")
+    # Following it would turn a POST into a GET that seems to succeed, and could send the token to another host.
+    if response.status // 100 == 3 and (place := response.headers.get("location")):
+        raise RequestFailed(f"{url} answers {response.status}: it redirects to {place}; use that as --url")
+    detail, code = _problem(response)
+    if code == "login_required" and sock is not None:
+        raise RequestFailed(_needs_a_person(request.path), code)
+    # Only a leader can tell that a token has expired, so without one `status` would recommend itself.
+    lacks_rights = code in _NEEDS_RIGHTS or (code == "no_leader" and request.path == "/raft")
+    if lacks_rights and sock is None and (advice := _way_without_token(url, request.path, refusal)):
+        detail = f"{detail.rstrip('.')}. {advice}"
+    raise RequestFailed(f"{url} answers {response.status}: {detail}", code)
 
 
 def _needs_a_person(path: str) -> str:
@@ -395,11 +396,11 @@ def _needs_a_person(path: str) -> str:
     return f"root has no account here, and only a person can do this. Log in: {_LOG_IN}"
 
 
-def _way_without_token(url: str, request: Request, refusal: str) -> str:
+def _way_without_token(url: str, path: str, refusal: str) -> str:
     """Advice on how to reach the admin socket. Empty if that would not help, or this machine has none."""
     if refusal:
         return f"Or run this where the node runs, such as in its container. The admin socket failed here: {refusal}."
-    if _OF_A_PERSON.match(request.selector):
+    if _OF_A_PERSON.match(path):
         return ""
     nodes = [node for node, _ in admin_sockets.find() if node.is_trusted or node.url == DEFAULT_URL]
     has_choice = len({node.cluster for node in nodes}) > 1
@@ -419,9 +420,8 @@ def _way_without_token(url: str, request: Request, refusal: str) -> str:
     return f"Or administer this machine's node without a token: run this {', '.join(steps)}." if steps else ""
 
 
-def _no_answer(url: str, error: Exception) -> str:
+def _no_answer(url: str, reason: Exception) -> str:
     """Describe a failed connection and its remedy."""
-    reason = getattr(error, "reason", None) or error
     if isinstance(reason, ssl.SSLCertVerificationError):
         remedy = "to trust your own certificate authority, set SSL_CERT_FILE=ca.pem"
         if "mismatch" in reason.verify_message:
@@ -440,6 +440,8 @@ def _no_answer(url: str, error: Exception) -> str:
 
 
 def _has_service() -> bool:
+    from raftchat.cli import systemd  # It imports asyncio, which would delay every command.
+
     return (systemd.UNIT_DIRECTORY / systemd.NODE).exists()
 
 
@@ -449,21 +451,17 @@ def tls_context(url: str) -> ssl.SSLContext | None:
     The certificate of a discovered node is not verified, because certificates rarely cover loopback addresses. The
     kernel has already identified the node's user (`local_nodes.py`).
     """
-    if not isinstance(url, _DiscoveredUrl) or not url.startswith("https:"):
-        return None
-    context = ssl.create_default_context()
-    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-    return context
+    return blocking_http.unverified_context() if isinstance(url, _DiscoveredUrl) and url.startswith("https:") else None
 
 
-def _problem(error: HTTPError) -> tuple[str, str]:
+def _problem(response: blocking_http.Response) -> tuple[str, str]:
     """The detail, with a remedy, and the code of a problem document. For other answers, the HTTP reason phrase."""
     try:
-        problem = json.load(error)
+        problem = json.loads(response.body)
         code = str(problem.get("code", ""))
         return with_remedy(str(problem["detail"]), code, retryable=bool(problem.get("retryable"))), code
     except ValueError, KeyError, TypeError, AttributeError:
-        return error.reason, ""
+        return response.reason, ""
 
 
 def with_remedy(detail: str, code: str, *, retryable: bool = False) -> str:

@@ -5,14 +5,11 @@ The check is not given the node's options, so it reads the scheme, address and p
 
 from __future__ import annotations
 
-import http.client
-import ssl
 import sys
-from contextlib import closing
-from urllib.parse import urlsplit
 
 from raftchat.cli import admin_sockets, local_nodes
 from raftchat.datadir.admin_handshake import credentials_of_peer
+from raftchat.net import blocking_http
 
 _TIMEOUT_S = 20.0
 """Less than the engine waits, so that the engine can show the reason."""
@@ -27,27 +24,17 @@ def _own_urls() -> list[str]:
     return [urls[name] for name, sock in local_nodes.connections(urls) if credentials_of_peer(sock).pid]
 
 
-def _connection(url: str) -> http.client.HTTPConnection:
-    parts = urlsplit(url)
-    if parts.scheme == "http":
-        return http.client.HTTPConnection(parts.netloc, timeout=_TIMEOUT_S)
-    # The certificate is for the public name, and nothing secret is sent.
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-    return http.client.HTTPSConnection(parts.netloc, timeout=_TIMEOUT_S, context=context)
-
-
 def failure() -> str | None:
     """Return why the container is unhealthy, or None if it is healthy."""
     if not (urls := _own_urls()):
         return "No node serves in this container. It may still start or wait to join: see its log."
     for url in urls:
         try:
-            with closing(_connection(url)) as connection:
-                connection.request("GET", "/livez")
-                if (status := connection.getresponse().status) != http.client.OK:
-                    return f"{url}/livez answers {status}."
-        except (OSError, http.client.HTTPException) as error:
+            # The certificate is for the public name, and nothing secret is sent.
+            sock = blocking_http.connect(url, _TIMEOUT_S, blocking_http.unverified_context())
+            if (status := blocking_http.request(sock, "GET", f"{url}/livez").status) != 200:
+                return f"{url}/livez answers {status}."
+        except OSError as error:
             return f"{url}/livez does not answer: {error}"
     return None
 

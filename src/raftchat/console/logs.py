@@ -60,7 +60,9 @@ def setup(process: str, *, log_format: str, level: str, stream: TextIO | None = 
     root = logging.getLogger()
     root.handlers[:] = [handler]
     root.setLevel(level.upper())
-    logging.getLogger("asyncio").setLevel(max(root.level, logging.WARNING))
+    # httpx2 logs each URL, and those of Slack's files hold a token.
+    for library in ("asyncio", "httpx2", "httpcore2"):
+        logging.getLogger(library).setLevel(max(root.level, logging.WARNING))
 
 
 def _details(record: logging.LogRecord) -> dict[str, Any]:

@@ -7,18 +7,17 @@ from __future__ import annotations
 
 import errno
 import html
-import http.client
 import os
 import re
-import shutil
 import tempfile
-import urllib.error
-import urllib.request
 from collections.abc import Iterable, Iterator, Sequence
+from contextlib import ExitStack
 from decimal import Decimal
 from functools import partial
 from time import sleep
 from typing import IO, Any
+
+import httpx2
 
 from raftchat.import_export import slack_fields
 from raftchat.import_export.choices import set_language
@@ -47,8 +46,8 @@ from raftchat.import_export.model import (
 )
 from raftchat.import_export.slack_export import INTEGRATIONS, SlackExport, is_day, workspaces_in
 from raftchat.import_export.slack_previews import first_preview
+from raftchat.net.dialling import client_context
 from raftchat.net.retry_after import retry_after_s
-from raftchat.net.url_handler import UrlHandler
 from raftchat.slack_text.elements import has_controls
 from raftchat.slack_text.emoji_names import emoji_of
 from raftchat.slack_text.markdown import fenced, finished, link, literal
@@ -399,14 +398,15 @@ class SlackReader:
             pause_s = 1 << attempt
             try:
                 return _downloaded(path)
-            except urllib.error.HTTPError as error:
-                if error.code in _GONE:
-                    raise FileNotFoundError(errno.ENOENT, f"Slack answers {error.code}") from None
-                why = f"it answers {error.code}"
-                pause_s = max(pause_s, retry_after_s(error.headers.get("Retry-After"), error.headers.get("Date")))
-            except FileNotFoundError, http.client.InvalidURL, UnicodeError:
+            except httpx2.HTTPStatusError as error:
+                status, headers = error.response.status_code, error.response.headers
+                if status in _GONE:
+                    raise FileNotFoundError(errno.ENOENT, f"Slack answers {status}") from None
+                why = f"it answers {status}"
+                pause_s = max(pause_s, retry_after_s(headers.get("Retry-After"), headers.get("Date")))
+            except FileNotFoundError, httpx2.InvalidURL, UnicodeError:
                 raise FileNotFoundError(errno.ENOENT, "its link is not valid any more") from None
-            except (OSError, http.client.HTTPException) as error:
+            except (OSError, httpx2.RequestError) as error:
                 why = str(error)
         raise BadExport(f"cannot download from {FILES_URL}: {why}; the same command goes on from here")
 
@@ -458,14 +458,17 @@ def _require_temporary_files() -> None:
 
 
 def _downloaded(url: str) -> IO[bytes]:
-    with urllib.request.build_opener(UrlHandler()).open(url, timeout=60) as answer:
-        if answer.url != url and answer.headers.get_content_type() == "text/html":
+    try:
+        http = httpx2.Client(verify=client_context(), follow_redirects=True, timeout=60)
+    except (ImportError, ValueError, httpx2.InvalidURL) as error:
+        raise BadExport("HTTPS_PROXY, HTTP_PROXY or ALL_PROXY names no HTTP proxy, or NO_PROXY is malformed") from error
+    with http, http.stream("GET", url, headers={"Accept-Encoding": "identity"}) as answer, ExitStack() as on_error:
+        answer.raise_for_status()
+        if answer.history and answer.headers.get("Content-Type", "").lower().startswith("text/html"):
             raise FileNotFoundError  # A link whose token was revoked leads to the login page.
-        copy = tempfile.TemporaryFile()  # noqa: SIM115
-        shutil.copyfileobj(answer, copy)
-        if answer.length:
-            copy.close()
-            raise ConnectionError("the answer ended early")
+        copy = on_error.enter_context(tempfile.TemporaryFile())
+        copy.writelines(answer.iter_raw())
+        on_error.pop_all()
     copy.seek(0)
     return copy
 

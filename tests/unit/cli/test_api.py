@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+import socket
+import threading
 from typing import Any
 
 import pytest
@@ -94,6 +96,35 @@ def test_nobody_may_answer(command: str) -> None:
     assert result.exit_code == 1
     assert "no node answers at http://127.0.0.1:1 (Connection refused)" in result.stderr
     assert invoke(*command.split(), "--url", "127.0.0.1:1").exit_code == 2
+
+
+def test_commands_ignore_the_proxy_of_the_environment(node: type[Recording], monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("http_proxy", "http://127.0.0.1:1")
+    monkeypatch.setenv("no_proxy", "")
+    assert invoke("member", "list").exit_code == 0
+
+
+@pytest.mark.parametrize(
+    ("answer", "words"),
+    [
+        (b"", "ends the connection; if that node has a certificate"),
+        (b"SSH-2.0-OpenSSH\r\n\r\n", "no node answers at"),
+        (b"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{}", "no node answers at"),
+        (b"HTTP/1.1 502 Bad Gateway\r\n\r\n<html>", "answers 502: Bad Gateway"),
+    ],
+    ids=["nothing", "other protocol", "cut short", "page of a proxy"],
+)
+def test_answer_of_another_kind_of_server_is_one_line_of_error(answer: bytes, words: str) -> None:
+    def serve() -> None:
+        with server.accept()[0] as connection:
+            connection.recv(65536)
+            connection.sendall(answer)
+
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        threading.Thread(target=serve, daemon=True).start()
+        result = invoke("member", "list", "--url", f"http://127.0.0.1:{server.getsockname()[1]}")
+    assert (result.exit_code, result.stderr.count("\n")) == (1, 1)
+    assert words in result.stderr
 
 
 def test_members_are_listed_as_a_table_and_as_json(node: type[Recording]) -> None:

@@ -35,3 +35,10 @@ def test_who_starts_a_node_does_not_wait_for_the_other_commands() -> None:
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, check=True)
     imported: list[str] = json.loads(done.stdout)
     assert not set(imported) & {*SLOW, *COMMANDS.values()} - {COMMANDS["serve"]}
+
+
+@pytest.mark.slow
+def test_command_that_asks_a_node_imports_neither_asyncio_nor_httpx2() -> None:
+    code = "import sys, raftchat.cli.status, raftchat.cli.user; print(*sys.modules)"
+    done = subprocess.run([sys.executable, "-c", code], capture_output=True, check=True, text=True)
+    assert not {"asyncio", "httpx2"} & set(done.stdout.split())

@@ -3,11 +3,14 @@
 The shapes are those of Slack's "How to read Slack data exports", and of the sample export in Mattermost's tests.
 """
 
+import io
+import logging
 import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 
+from raftchat.console import logs
 from raftchat.import_export import slack as reader
 from raftchat.import_export.model import BadExport
 from tests.support.storage.exports import GENERAL, USERS, Outcome, imported, said, slack, ts, write_zip
@@ -118,6 +121,65 @@ def test_files_come_from_the_zip_or_are_downloaded_or_named(tmp_path, monkeypatc
     assert out.column("Message") == ["(file not imported: c.txt)"]
     assert "Slack answers 451\tc.txt" in out.report
     assert pauses == [1, 2, 4, 8, 30]
+
+
+@pytest.fixture
+def file_server(monkeypatch):
+    """Slack's file server, which is also a proxy for any other. Yields the targets of its requests."""
+    asked = []
+
+    class Files(BaseHTTPRequestHandler):
+        def do_GET(self):
+            asked.append(self.path)
+            name = self.path.rpartition("/")[2].partition("?")[0]
+            self.send_response(302 if name in ("moved", "revoked") else 200)
+            self.send_header("Location", "/login" if name == "revoked" else "/file")
+            self.send_header("Content-Type", "text/html; charset=utf-8" if name == "login" else "text/plain")
+            self.send_header("Content-Length", "100" if name == "cut" else "7")
+            self.end_headers()
+            self.wfile.write(b"fetched")
+
+    with HTTPServer(("127.0.0.1", 0), Files) as server:
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        monkeypatch.setattr(reader, "FILES_URL", f"http://127.0.0.1:{server.server_port}/")
+        monkeypatch.setattr(reader, "sleep", lambda _: None)
+        yield asked
+        server.shutdown()
+
+
+def with_links(tmp_path, *names):
+    files = [{"id": name, "name": name, "url_private": f"{reader.FILES_URL}{name}?t=xoxe-secret"} for name in names]
+    return slack(tmp_path, said(1, "", files=files))
+
+
+@pytest.mark.usefixtures("file_server")
+def test_download_follows_a_redirect_but_not_to_the_login_page_and_logs_no_token(tmp_path, monkeypatch):
+    logged, root = io.StringIO(), logging.getLogger()
+    monkeypatch.setattr(root, "handlers", [])
+    monkeypatch.setattr(root, "level", root.level)
+    logs.setup("import", log_format="text", level="debug", stream=logged)
+    out = Outcome(tmp_path, with_links(tmp_path, "moved", "revoked"), download=True)
+    assert [out.bytes_of(file) for file in out.messages[0]["Files"]] == [b"fetched"]
+    assert "its link is not valid any more\trevoked" in out.report
+    assert "xoxe-secret" not in logged.getvalue()
+
+
+@pytest.mark.usefixtures("file_server")
+def test_download_that_ends_early_stops_the_import(tmp_path):
+    with pytest.raises(BadExport, match="cannot download"):
+        imported(tmp_path / "data", with_links(tmp_path, "cut"), download=True)
+
+
+def test_download_uses_the_proxy_of_the_environment_or_names_it(tmp_path, monkeypatch, file_server):
+    for name in ("no_proxy", "NO_PROXY"):
+        monkeypatch.delenv(name, raising=False)
+    source = with_links(tmp_path, "file")
+    monkeypatch.setenv("http_proxy", reader.FILES_URL.replace("http:", "ftp:"))
+    with pytest.raises(BadExport, match="HTTP_PROXY"):
+        imported(tmp_path / "data", source, download=True)
+    monkeypatch.setenv("http_proxy", reader.FILES_URL)
+    assert imported(tmp_path / "data", source, download=True).counts.files == 1
+    assert file_server == [f"{reader.FILES_URL}file?t=xoxe-secret"]
 
 
 def test_a_download_without_a_temporary_folder_stops_the_import_instead_of_losing_the_file(tmp_path, monkeypatch):

@@ -6,12 +6,10 @@ no secret, and an answer can only keep a takeover from happening, so certificate
 
 from __future__ import annotations
 
-import http.client
 import socket
-import ssl
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, suppress
+from contextlib import suppress
 from typing import NamedTuple
 from urllib.parse import urlsplit
 
@@ -20,7 +18,7 @@ import orjson
 from raftchat.chat.cluster.domain import node_name
 from raftchat.datadir.histories import Addresses
 from raftchat.datadir.identity import Identity
-from raftchat.net import dialling, probe_answer
+from raftchat.net import blocking_http, dialling, probe_answer
 from raftchat.net.public_ports import HTTP_PORT, HTTPS_PORT
 from raftchat.node.takeover.verdict import Place, Sign
 from raftchat.peers.cluster_info import TIMEOUT_S
@@ -100,7 +98,7 @@ def _sign(way: Way, own: Identity) -> Sign | None:
             is_other_member = found and found.cluster_id == own.cluster_id and found.node != own.member_id
             return Sign(found.node, url, False) if found and is_other_member and found.epoch != 0 else None
         answer = orjson.loads(body)
-    except OSError, ValueError, http.client.HTTPException:
+    except OSError, ValueError:
         return None
     if not isinstance(answer, dict):
         return None
@@ -111,12 +109,6 @@ def _sign(way: Way, own: Identity) -> Sign | None:
 
 
 def _get(way: Way) -> bytes:
-    with closing(http.client.HTTPConnection(way.name, way.port)) as connection:
-        connection.sock = dialling.create_connection(way.host, way.port, TIMEOUT_S)
-        if way.scheme == "https":
-            context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-            context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-            connection.sock = context.wrap_socket(connection.sock, server_hostname=way.name)
-        connection.request("GET", way.path, headers={"Connection": "close"})
-        with connection.getresponse() as response:
-            return response.read(_ANSWER_MAX_BYTES)
+    url = f"{way.scheme}://{address_text((way.name, way.port))}{way.path}"
+    sock = blocking_http.connect(url, TIMEOUT_S, blocking_http.unverified_context(), address=way.host)
+    return blocking_http.request(sock, "GET", url, size_max_bytes=_ANSWER_MAX_BYTES).body
