@@ -1,7 +1,7 @@
 """Names the fields of a Mattermost export that the import does not use, for the report.
 
 Whatever is not listed as used is reported, so a field of a later Mattermost is not lost in silence. The report names
-no value: some are passwords, or the secret URLs of integrations. docs/admin/import-mattermost.md lists them for users.
+no value: some are passwords, or the secret URLs of integrations.
 """
 
 from __future__ import annotations
