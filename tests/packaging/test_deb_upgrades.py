@@ -76,14 +76,18 @@ def test_three_servers_upgrade_at_once_and_a_broken_version_stops_at_the_first(
         assert max(in_upgrade) <= failover_s
 
 
-def test_three_servers_with_wheels_of_0_4_are_taken_over_at_once(tmp_path: Path) -> None:
+def test_three_servers_with_wheels_of_0_4_are_told_to_stop_and_then_taken_over(tmp_path: Path) -> None:
     with on_the_internet(tmp_path, released=True) as (net, servers):
         start_team(net, servers[0], released_lines("One server"))
         grow(net, servers, f"export RAFTCHAT_TOKEN={net.token}\n")
         team = Team(net)
         team.post()
+        before = [process(server) for server in servers]
         with team.posting():
-            assert all(DONE in said for said in at_once(lines("Upgrades"), *servers))
+            assert all("stop all nodes" in said for said in at_once(lines("Upgrades"), *servers))
+        assert [process(server) for server in servers] == before
+        for command in lines("From 0.5.0 or older").splitlines():
+            at_once(command, *servers)
         wait_for("the level", lambda: team.ask("GET", "/raft").json()["FeatureLevel"] == FEATURE_LEVEL, 60, 0.5)
         for server in servers:
             assert f"/versions/{__version__}-" in program(server)
@@ -106,17 +110,18 @@ def test_one_server_from_wheels_of_0_4_through_failures_to_a_purge(tmp_path: Pat
 
 
 def check_takeover(tmp_path: Path, server: Server, team: Team) -> None:
-    """A first package that fails has a way back. A good one keeps drop-ins, and makes a backup for the old version."""
+    """A refused package has a way back. A good one keeps drop-ins, and makes a backup for the old version."""
     (drop_ins := server.root / "etc/systemd/system/raft-chat-backup.service.d").mkdir()
     (drop_ins / "override.conf").write_text("[Service]\nEnvironment=KEEP=1 FOLDER=/srv/backups\n")
     server.type("install -d -o raft-chat /srv/backups\nsystemctl daemon-reload")
     (said,) = upgrade(debs.repacked(tmp_path, BROKEN, debs.HAS_NO_WORKER), server)
     assert FAILED in said
-    assert "/opt/raft-chat/bin/raft-chat service install" in said
+    assert "stop all nodes" in said
     at_once(lines("From wheels to the package"), server)
     assert program(server).startswith("/opt/")
 
-    assert DONE in upgrade(debs.built(), server)[0]
+    bring(debs.built(), server)
+    at_once(lines("From 0.5.0 or older"), server)
     assert __version__ in server.type("raft-chat version")
     assert "Kept the previous" not in server.type("raft-chat service install"), "the units are the new version's"
     server.type("systemctl is-active raft-chat-backup.timer\nsystemctl start raft-chat-backup\nls /srv/backups/latest")
@@ -210,7 +215,8 @@ def test_wheels_on_an_older_python_are_upgraded_while_the_node_serves(tmp_path: 
         add_python(server.root)
         server.type(lines("Upgrades with wheels", 1) + install)
         team.post()
-        server.type(f"{restart} --timeout 2m\nrm -r /opt/raft-chat/lib/python3.11")
+        assert "stop all nodes" in server.type(f"! {restart} 2>&1")
+        server.type("systemctl restart raft-chat\nrm -r /opt/raft-chat/lib/python3.11")
         assert "python3.14" in server.type(f"readlink /proc/{process(server)}/exe")
         team.post()
         team.check_history()

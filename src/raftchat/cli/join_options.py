@@ -34,15 +34,13 @@ SHARED = frozenset(
     for flag in (
         *(flag for group in ("Single sign-on", "Outgoing calls", "Limits") for flag in NODE_OPTION_GROUPS[group]),
         *("--auth", "--allow-origins", "--public-urls", "--trusted-proxies", "--backup-overdue", "--delete-grace"),
-        *("--domain", "--acme-directory"),
+        *("--domain", "--acme-directory", "--ping-url", "--files-bucket", "--files-cache", "--files-keep"),
         *("--election-timeout", "--heartbeat-interval", "--request-timeout", "--segment-size"),
     )
 )
-"""What a newcomer gets from the member that admits it, besides the cluster key."""
-SHARED_IF_KNOWN = ("ping-url",)
-"""Further options for a newcomer. They are sent apart, because 0.4.0 refuses to start with one that it lacks."""
-SHARED_OF_BUCKET = ("files-bucket", "files-cache", "files-keep")
-"""Sent apart from those too, for the same reason in 0.5.0. Never the keys: whoever has a token would get them."""
+"""What a newcomer gets from the member that admits it, besides the cluster key.
+
+Never the keys of the bucket: whoever has a token would get them."""
 
 
 def join_options[F: Callable[..., Any]](function: F) -> F:
@@ -163,8 +161,6 @@ def shared_options(ctx: click.Context) -> dict[str, dict[str, Any]]:
     typed = {name: value for name, value in typed_values(ctx).items() if name in SHARED}
     return {
         "options": {name: value for name, value in typed.items() if name not in COPIES},
-        "optional": {name: value for name, value in typed_values(ctx).items() if name in SHARED_IF_KNOWN},
-        "bucket": {name: value for name, value in typed_values(ctx).items() if name in SHARED_OF_BUCKET},
         "files": {name: os.path.abspath(os.path.expanduser(typed[name])) for name in COPIES if typed.get(name)},
     }
 

@@ -22,7 +22,7 @@ from raftchat.ipc.join_requests import JoinAnswer, JoinRequest, OptionValue
 from raftchat.net import dial_back
 from raftchat.net.dialling import create_connection
 from raftchat.net.join_token import JoinToken
-from raftchat.peers import join_port, nat, peer_port
+from raftchat.peers import join_port, peer_port
 from raftchat.peers.handshake_messages import HandshakeFailed
 from raftchat.peers.listen import address_text, is_loopback
 
@@ -47,7 +47,6 @@ class Join:
         self.files: dict[Path, bytes] = {}
         self.notes: list[str] = []
         """What the caller should show to the user after `run`."""
-        self._is_behind_nat = False
 
     def run(self) -> dict[str, OptionValue]:
         """Become a member. Returns this node's options."""
@@ -61,12 +60,6 @@ class Join:
         shared = {**answer.options, **answer.optional, **answer.bucket}
         self._state = JoinState(self._token.digest, options={**shared, **names, **own})
         self.notes = answer.notes or []
-        if answer.notes is None and self._is_behind_nat and self._peer_url is None:
-            self.notes.append(
-                f"The cluster runs an older version, and has not checked that it reaches {url}. If it does not, run "
-                f"`raft-chat member remove {answer.node}` there, stop this node, empty its data directory, and join "
-                "with a new token and this server's public address in --peer-url."
-            )
         log.info("This server is node %d of the cluster, at %s", answer.node, url)
         return self._state.options_in(self._directory)
 
@@ -115,12 +108,11 @@ class Join:
         assert member.hostname is not None
         assert member.port is not None
         with closing(create_connection(member.hostname, member.port, _CONNECT_TIMEOUT_S)) as sock:
-            self._is_behind_nat = nat.needs_nat(sock.getsockname()[0], sock.getpeername()[0])
             own, claim = self._peer_url or self._state.url or _own_url(sock), self._state.claim
             remedy = "stop that, or choose another port with --peer-url"
             with dial_back.answering(peer_port.listen(own, (), authenticates=True, joins=True, remedy=remedy), claim):
                 self._store_url(own)
-                request = JoinRequest(self._token.secret, claim, own, answers=True, is_url_guessed=not self._peer_url)
+                request = JoinRequest(self._token.secret, claim, own, is_url_guessed=not self._peer_url)
                 return join_port.ask(sock, member.netloc, self._token.fingerprint, request)
 
     def _store_url(self, url: str) -> None:

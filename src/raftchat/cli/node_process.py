@@ -6,15 +6,12 @@ import contextlib
 import os
 import re
 import subprocess
-import tomllib
 from pathlib import Path
 from typing import NamedTuple
 
 import click
 
 from raftchat.cli import installed, systemd
-from raftchat.cli.settings import PREFIX, normalized_name
-from raftchat.common import text_files
 from raftchat.datadir import lock, writable
 from raftchat.datadir.errors import explain_os_error
 from raftchat.supervisor.supervisor import REEXEC_SIGNAL
@@ -40,27 +37,13 @@ class NodeProcess(NamedTuple):
 
     @property
     def can_reexecute(self) -> bool:
-        """Whether it handles REEXEC_SIGNAL, which would kill an older node, or one that is still starting."""
+        """Whether it handles REEXEC_SIGNAL, which would kill a node that is still starting."""
         return bool(int(self._status("SigCgt")[0], 16) >> (REEXEC_SIGNAL - 1) & 1)
-
-    def path_option(self, name: str) -> str:
-        """Return the path that an option has in the node's command line, environment or TOML file. Empty: none."""
-        words = [
-            part for word in self._strings("cmdline") for part in (word.split("=", 1) if word[:2] == "--" else [word])
-        ]
-        value = self._environment().get(PREFIX + name.upper().replace("-", "_"), "")
-        if f"--{name}" in words[:-1]:
-            value = words[words.index(f"--{name}") + 1]
-        if not value and name != "config" and (config := self.path_option("config")):
-            with contextlib.suppress(text_files.Unreadable, tomllib.TOMLDecodeError):
-                written = {normalized_name(key): each for key, each in tomllib.loads(text_files.read(config)).items()}
-                value = str(written.get(normalized_name(name), ""))
-        return value and os.path.join(f"/proc/{self.pid}/cwd", value)
 
     def check_options(self, python: str = "") -> str:
         """Try the node's command with `--check`, and return the version that a restart would run.
 
-        Return an empty string if that version is too old for the check. Raises ClickException if it would not start.
+        Raises ClickException if it would not start.
         `python` replaces the command's interpreter, to try another installation.
         """
         command = self._strings("cmdline")
@@ -91,7 +74,7 @@ class NodeProcess(NamedTuple):
         except (OSError, subprocess.TimeoutExpired) as error:
             reason = getattr(error, "strerror", None) or "it hangs"
             raise click.ClickException(f"The node's program cannot be run again ({command[0]}: {reason}).") from None
-        if done.returncode and not re.search("No such option.*--check", done.stderr):
+        if done.returncode:
             logged = "\n".join(re.findall(r"^\S+ CRITICAL \S+ +(?:.*? ends: )?(.*)", done.stderr, re.MULTILINE))
             reason = logged or done.stderr.strip().rpartition("\n")[2].removeprefix("Error: ")
             raise would_not_start(reason)

@@ -12,10 +12,7 @@ from raftchat.cli.param_types import Age, GivenPath, Number
 from raftchat.cli.restart_turns import ask_node, restart_in_turn
 from raftchat.cli.settings import option
 from raftchat.common.package_manager import package_commands
-from raftchat.datadir.files import free_bytes
 
-_NEEDING_A_BLOCK = "0.5."
-"""The version prefix of the release that passes its start check on a disk that root has filled, but cannot start."""
 EPILOG = """
 \b
 Examples:
@@ -56,8 +53,6 @@ def restart(node_id: int | None, data_dir: str | None, timeout_ms: int, now: boo
     try:
         process = node_process.find(data_dir)
         version = "" if process is None else process.check_options()
-        if process is not None and process.uid and version.startswith(_NEEDING_A_BLOCK) and not free_bytes(data_dir):
-            raise node_process.would_not_start(f"version {version} needs free space on the disk of {data_dir}")
     except PermissionError:
         raise click.ClickException(f"You may not restart the node of {data_dir}: run this command with sudo.") from None
     except OSError:

@@ -13,7 +13,7 @@ from typing import Any
 
 import click
 
-from raftchat.cli import api, node_process, older_node, output
+from raftchat.cli import api, node_process, output
 from raftchat.cli.node_process import NodeProcess
 from raftchat.datadir import upgrade_note
 from raftchat.datadir.upgrade_note import REASON_MAX_CHARACTERS, Stage, Upgrade, forget_upgrade
@@ -27,8 +27,6 @@ _SLOW_POLL_S = 5.0
 _ASK_TIMEOUT_S = 15.0
 _SETTLED_S = 1.5
 """How long a node must stay ready, so that a version that crashes at once does not count as ready."""
-_OLDER_USABLE_S = 20.0
-"""How long the judgement holds that a node older than 0.5.0 may restart."""
 _UNREADY_S = 10.0
 """A node that is not ready for this long has more trouble than an election."""
 _READY_WAIT_MIN_S = 60.0
@@ -87,7 +85,7 @@ def ask_node(data_dir: str, path: str, body: dict[str, str] | None = None) -> An
     """Ask the directory's node by its socket: with a body by POST, otherwise by GET. Raises RequestFailed."""
     method, data = ("GET", None) if body is None else ("POST", json.dumps(body).encode())
     if (url := api.node_of(data_dir)) is None:
-        raise api.RequestFailed(f"no node of version 0.5.0 or later answers for {data_dir}")
+        raise api.RequestFailed(f"no node answers for {data_dir}")
     return api.ask(url, path, method, data, _ASK_TIMEOUT_S)
 
 
@@ -128,7 +126,7 @@ class _Restart:
             now = True
         elif process is not None and not now:
             self.is_stuck = False
-            self._warn_of_pause(process)
+            self._warn_of_pause()
         try:
             if now:
                 if process is not None:
@@ -170,8 +168,7 @@ class _Restart:
                 return self._is_service(None)
             if not process.can_reexecute:
                 raise RestartFailed(
-                    f"Process {process.pid} cannot restart itself: it is still starting, or older than 0.5.0. "
-                    "Stop and start it yourself."
+                    f"Process {process.pid} cannot restart itself: it is still starting. Stop and start it yourself."
                 )
             return False
         return True
@@ -185,13 +182,13 @@ class _Restart:
             time.sleep(_POLL_S)
         return False
 
-    def _warn_of_pause(self, process: NodeProcess) -> None:
+    def _warn_of_pause(self) -> None:
         try:
             status = ask_node(self.data_dir, "/raft")
             ids = [member["ID"] for member in status["Members"] if member["Role"] == "voter"]
             voters = len(ids) if status["ID"] in ids else 0
         except api.RequestFailed:
-            voters = older.members if (older := older_node.find(self.data_dir, process)) else 0
+            return
         if voters in (1, 2):
             output.say(f"With {'one voter' if voters == 1 else 'two voters'}, the chat pauses until this node is back.")
 
@@ -216,7 +213,7 @@ class _Restart:
                     return None
                 if (process := node_process.find(self.data_dir)) is None:
                     raise _MustWait("This node has stopped. It takes its turn once it runs again.")
-                until_s = self._take_turn(process)
+                until_s = self._take_turn()
                 if _now_s() - began_s > _PREPARED_FOR_S:
                     prepare()
                     began_s = _now_s()
@@ -249,7 +246,7 @@ class _Restart:
         if node_process.find(self.data_dir) != process or _now_s() >= until_s:
             raise _MustWait("The turn has ended before it was used.")
 
-    def _take_turn(self, process: NodeProcess) -> float:
+    def _take_turn(self) -> float:
         """Return the time by which the restart must begin. Raises _MustWait, RestartFailed."""
         asked_s = _now_s()
         try:
@@ -262,14 +259,7 @@ class _Restart:
                     f"{_reason(error)} This node is left as it is. To cancel the upgrade, install the previous version "
                     "here too. To try the new one again, run `raft-chat restart --retry`."
                 ) from None
-            if error.code or (older := older_node.find(self.data_dir, process)) is None:
-                raise _MustWait(_reason(error)) from None
-            for pause_s in (0, _SETTLED_S):
-                time.sleep(pause_s)
-                asked_s = _now_s()
-                if reason := older.why_needed():
-                    raise _MustWait(reason) from None
-            return asked_s + _OLDER_USABLE_S
+            raise _MustWait(_reason(error)) from None
         self.has_turn = True
         return asked_s + float(granted["UsableMs"]) / 1000
 
@@ -277,9 +267,7 @@ class _Restart:
         try:
             ask_node(self.data_dir, "/readyz")
         except api.RequestFailed as error:
-            process = None if error.code else node_process.find(self.data_dir)
-            older = process and older_node.find(self.data_dir, process)
-            return "" if older and older.is_ready() else _reason(error)
+            return _reason(error)
         return ""
 
     def _wait_until_ready(self, before: NodeProcess | None, has_ended: Callable[[], bool]) -> None:

@@ -381,14 +381,24 @@ def _check_start(options: _CheckedOptions) -> None:
     if options.config.files_bucket:
         start_check.warn_of_bucket_keys(options.config.files_bucket_keys)
     require_original(options.data_dir)
+    _require_no_older_node(options)
     with_changed_limits(options.config, click.get_current_context(), options.data_dir)
     start_check.check(options.data_dir, options.own, domain, authenticates=authenticates, joins=options.join)
+
+
+def _require_no_older_node(options: _CheckedOptions) -> None:
+    from raftchat.cli import older_cluster  # Imported late: it would delay every start.
+
+    older_cluster.require_no_older_node(options.data_dir, options.security)
 
 
 def _run(options: _CheckedOptions, forks: Forks, shared: dict[str, dict[str, Any]]) -> None:
     """Lock the directory, bind the ports, run the node, and exit with its exit code. Raises NodeFailed."""
     own, data_dir, config = options.own, options.data_dir, options.config
     peer_files, security = options.peer_files, options.security
+    # Version 0.6.0 and later leave this mark, so a usual start waits for no member.
+    if os.path.exists(Path(data_dir, identity.FILE_NAME)) and not os.path.exists(Path(data_dir, run_mark.FILE_NAME)):
+        _require_no_older_node(options)
     with _lock_directory(data_dir) as lock:
         check_ports(config)
         config = with_changed_limits(config, click.get_current_context(), data_dir)

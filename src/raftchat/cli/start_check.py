@@ -104,7 +104,7 @@ def _user_of(data_dir: str) -> int:
 def _ports_in_use(data_dir: str) -> tuple[set[int], set[int]]:
     """Return the ports that the running node listens on, and those of other users' programs.
 
-    If no admin socket tells the node's ports, as with 0.4.0 or a stopped node, all those of its user count.
+    If no admin socket tells the node's ports, as with a stopped node, all those of its user count.
     """
     uid, nodes, others = _user_of(data_dir), set[int](), set[int]()
     for address, user in local_nodes.tcp_listeners():

@@ -33,23 +33,23 @@ class ClusterView:
     """Node id → URL."""
     api: str
     """URL of the node's HTTP API."""
-    is_new: bool | None = None
-    """The node has taken part in nothing: its cluster has not started. None: an older version, which does not say."""
+    is_new: bool = False
+    """The node has taken part in nothing: its cluster has not started."""
     founders: dict[int, str] = field(default_factory=dict)
-    """The initial members. Empty: the node does not know them, or is of an older version."""
+    """The initial members. Empty: the node does not know them."""
     ended_epochs: tuple[int, ...] = ()
     """The cluster's earlier epochs that `raft-chat recover` has ended."""
     standing: Standing | None = None
-    """None: the node is of an older version."""
-    is_serving: bool | None = None
-    """The node has caught up with a leader, and answers clients. None: it is older than 0.5.0, and does not say."""
+    """None: the node has not opened its log."""
+    is_serving: bool = False
+    """The node has caught up with a leader, and answers clients."""
     history: History | None = None
-    """The node's description of its history. None: the node is older than 0.6.0."""
+    """The node's description of its history. None: the node has not opened its log."""
 
     @property
     def has_begun(self) -> bool:
         """Whether the cluster is running or has ever run."""
-        return bool(self.members) and (self.members_at > 0 if self.is_new is None else not self.is_new)
+        return bool(self.members) and not self.is_new
 
 
 def latest(views: Sequence[ClusterView]) -> ClusterView:

@@ -24,8 +24,8 @@ class JoinRequest(Struct, rename="pascal"):
     """Its peer URL."""
     address: str = ""
     """From which it has connected. The peer port sets it."""
-    answers: bool = False
-    """Whether the newcomer answers the check of `net/dial_back.py` at its peer port. Version 0.4.0 does not."""
+    answers: bool = True
+    """Tells a member of 0.6.0 that the newcomer answers the check of `net/dial_back.py`."""
     is_url_guessed: bool = False
     """Whether `url` is a guess and not from `--peer-url`. The cluster may then replace its host with `address`."""
 
@@ -39,10 +39,9 @@ class JoinAnswer(Struct, rename="pascal", omit_defaults=True):
     options: dict[str, OptionValue] = {}
     """By their names in a configuration file, as they were typed."""
     optional: dict[str, OptionValue] = {}
-    """Further options, which a newcomer of version 0.4.0 ignores."""
     bucket: dict[str, OptionValue] = {}
-    """The options for a bucket, which a newcomer of version 0.5.0 ignores too."""
+    """A member of 0.6.0 sends some options in these two."""
     files: dict[str, bytes] = {}
     """The content for each option that names a file."""
     notes: list[str] | None = None
-    """What the user should know about the members. None: a 0.4.0 node answered, and has not checked the URL."""
+    """What the user should know about the members. A newcomer of 0.6.0 needs the list even if it is empty."""

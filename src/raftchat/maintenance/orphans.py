@@ -26,7 +26,7 @@ class Orphans:
     def round(self, view: LogView, state: ChatState) -> None:
         now_ms = self._clock.monotonic_ms()
         has_candidates = state.files.uploads or state.conversation or state.team.invites
-        if not view.leads or state.level < orphans.LEVEL or not has_candidates:
+        if not view.leads or not has_candidates:
             self.due_ms = inf
             return
         if now_ms < self.due_ms < inf:

@@ -52,11 +52,8 @@ def answering(listening: Sequence[socket.socket], claim: bytes) -> Iterator[None
             sock.close()
 
 
-async def why_unreachable(url: str, claim: bytes, *, answers: bool) -> str:
-    """Connect to the newcomer with this claim at `url`. Return why that fails, or "" if it succeeds.
-
-    `answers` is false for version 0.4.0, which does not listen yet. A refused connection then counts as success.
-    """
+async def why_unreachable(url: str, claim: bytes) -> str:
+    """Connect to the newcomer with this claim at `url`. Return why that fails, or "" if it succeeds."""
     host, port = str(urlsplit(url).hostname), urlsplit(url).port or 0
     try:
         async with asyncio.timeout(TIMEOUT_S):
@@ -65,14 +62,14 @@ async def why_unreachable(url: str, claim: bytes, *, answers: bool) -> str:
             reader, writer = await asyncio.open_connection(sock=await dialling.open_socket(addresses, port))
             with closing(writer), suppress(asyncio.IncompleteReadError):
                 writer.write(_QUESTION)
-                if not answers or await reader.readexactly(len(_proof(claim))) == _proof(claim):
+                if await reader.readexactly(len(_proof(claim))) == _proof(claim):
                     return ""
     except TimeoutError:
         return "no answer in time"
     except socket.gaierror, UnicodeError:
         return "that name is not known there"
     except ConnectionRefusedError:
-        return "connection refused" if answers else ""
+        return "connection refused"
     except OSError as error:
         return os.strerror(error.errno).lower() if error.errno else str(error)
     return "another program or machine answers"

@@ -1,6 +1,6 @@
 """Asks the other members for their wall clocks, and publishes the time that `cluster_clock.py` chooses from them.
 
-The question is a `ViewRequest`, whose answer has had the member's clock since feature level 3. It is sent as soon as a
+The question is a `ViewRequest`, whose answer has the member's clock. It is sent as soon as a
 connection exists, so a candidate knows the clock of each voter before it has that voter's vote.
 """
 

@@ -41,8 +41,6 @@ OWN = frozenset(
     )
 )
 """The fields that a member reports about itself."""
-OWN_LEVEL = 3
-"""Older members report nothing about themselves."""
 Reply = Callable[[bytes], None]
 
 
@@ -82,7 +80,7 @@ class MemberReports:
         self._request, self._leader, self._answers = self._request + 1, own["Leader"], {}
         for member in own["Members"]:
             node, leads = member["ID"], member["ID"] == self._leader
-            if node == self._node_id or not (leads or (member["FeatureLevel"] or 0) >= OWN_LEVEL):
+            if node == self._node_id:
                 continue
             if self._transport.send(node, ViewRequest(self._request)) and (leads or node not in self._silent):
                 self._awaited.add(node)

@@ -46,8 +46,6 @@ class Newcomers:
         answer = msgspec.json.decode(decision, type=JoinAnswer)
         if not answer.refusal:
             answer.options = self._shared.get("options", {})
-            answer.optional = self._shared.get("optional", {})
-            answer.bucket = self._shared.get("bucket", {})
             try:
                 answer.files = {name: Path(path).read_bytes() for name, path in self._shared.get("files", {}).items()}
             except OSError as error:

@@ -242,7 +242,6 @@ class RaftProcess:
             removal.on_not_member,
             self._called,
             self._histories.refused_by,
-            self._histories.called,
             self._histories.told,
         )
         new_throttle = partial(transfer_throttle, self._config, self._flushes)

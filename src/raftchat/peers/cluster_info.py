@@ -18,6 +18,7 @@ from raftchat.datadir.cluster_view import ClusterView, Standing, latest
 from raftchat.datadir.histories import History
 from raftchat.peers import blocking_connection
 from raftchat.peers.handshake import HandshakeFailed
+from raftchat.peers.handshake_messages import too_old
 from raftchat.peers.listen import is_loopback
 from raftchat.peers.security import PeerSecurity
 
@@ -26,6 +27,10 @@ log = logging.getLogger(__name__)
 ASK_INTERVAL_S = 0.3
 LOG_INTERVAL_S = 10.0
 TIMEOUT_S = 3.0
+
+
+class NodeTooOld(ValueError):
+    """The node that answered cannot run beside this version."""
 
 
 def encode(view: ClusterView) -> bytes:
@@ -47,25 +52,28 @@ def encode(view: ClusterView) -> bytes:
 
 
 def decode(data: bytes) -> ClusterView:
-    """Raises ValueError for a malformed answer."""
+    """Raises ValueError for a malformed answer, and NodeTooOld."""
     try:
         fields = orjson.loads(data)
         members = {int(node): str(url) for node, url in fields["Members"].items()}
-        is_new = fields.get("New")
         cluster_id, api = str(fields["ClusterID"]), str(fields["API"])
+        if "History" not in fields:  # The answer has no feature level. This field came with 0.6.0.
+            raise NodeTooOld(too_old("It"))
         return ClusterView(
             cluster_id,
             int(fields["Epoch"]),
             int(fields["MembersAt"]),
             members,
             api,
-            is_new if isinstance(is_new, bool) else None,
-            {int(node): str(url) for node, url in fields.get("Founders", {}).items()},
-            ended_epochs=tuple(map(int, fields.get("EndedEpochs", ()))),
-            standing=msgspec.convert(fields.get("Standing"), Standing | None),
-            is_serving=None if fields.get("Serving") is None else fields["Serving"] is True,
-            history=msgspec.convert(fields.get("History"), History | None, str_keys=True),
+            fields["New"] is True,
+            {int(node): str(url) for node, url in fields["Founders"].items()},
+            ended_epochs=tuple(map(int, fields["EndedEpochs"])),
+            standing=msgspec.convert(fields["Standing"], Standing | None),
+            is_serving=fields["Serving"] is True,
+            history=msgspec.convert(fields["History"], History | None, str_keys=True),
         )
+    except NodeTooOld:
+        raise
     except (KeyError, TypeError, AttributeError, ValueError) as error:
         raise ValueError(f"not the answer of a node: {error!r}") from None
 

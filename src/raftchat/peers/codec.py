@@ -140,7 +140,7 @@ class AttemptAnswer(msgspec.Struct, frozen=True):
 
 
 class Signal(msgspec.Struct, frozen=True):
-    """Bytes from one worker for all others (`signal_relay.py`). Needs feature level 2."""
+    """Bytes from one worker for all others (`signal_relay.py`)."""
 
     ordered: bool
     """The receiver, as the leader, passes it on to all nodes."""

@@ -36,8 +36,7 @@ the membership entry. But if it knows a later configuration, this node is behind
 until its own log has caught up. Until then, the URL in the request also overrides the log's (`address_book.py`).
 
 A node of an epoch that `raft-chat recover` has ended is refused with `Raft-Chat-Epoch-Ended`, whoever has its id or the
-dialled address by now. A node before 0.6.0 then stops for good, so it gets that header only if it does not serve. A
-later one compares the two histories (`node/takeover/histories.py`).
+dialled address by now. It then compares the two histories (`node/takeover/histories.py`).
 
 `GET /raft/cluster` without an upgrade returns the cluster's id and members (`cluster_info.py`). If the cluster has a
 key, this requires the proof too. A node of another epoch describes itself in the request's `Raft-Chat-History`.
@@ -61,13 +60,11 @@ from raftchat.config import FEATURE_LEVEL_OLDEST
 from raftchat.datadir.histories import History
 from raftchat.peers.address_book import Announcement
 from raftchat.peers.handshake_messages import (
-    AFTER_ALL_ENTRIES,
     CHALLENGE,
     CLUSTER,
     EPOCH_ENDED,
     FILES,
     HISTORY,
-    HISTORY_LEVEL,
     JOIN,
     LOOKS_FOR_ITS_CLUSTER,
     NONCE,
@@ -283,18 +280,15 @@ class Accepted:
         on_call: Callable[[Call], None] = lambda call: None,
         url_of: Callable[[int], str | None] = lambda node: None,
         ended_epochs: Container[int] = (),
-        on_former_member: Callable[[Call, int], bool] = lambda call, level: True,
         on_history: Callable[[History], None] = lambda history: None,
     ) -> None:
         """`members()`: the nodes of every configuration that may be in force. `describe()`: the answer to `GET
         /raft/cluster`. `process_at(node, announcement)`: the process that answers at that member's URL, 0 if unknown.
         `for_newcomers()`: the context for servers with a join token. `on_call` is told of a call from another cluster.
-        `url_of(node)`: that member's URL in the log. `on_former_member` is told of a call from one of the
-        `ended_epochs`, and of the caller's feature level. It returns whether to say that the epoch has ended.
+        `url_of(node)`: that member's URL in the log. `ended_epochs`: those that `raft-chat recover` has ended.
         `on_history` is told how a caller describes itself. The other arguments are as in `Dialled`."""
         self._on_history = on_history
         self._ended_epochs = ended_epochs
-        self._on_former_member = on_former_member
         self._on_call = on_call
         self._url_of = url_of
         self._for_newcomers = for_newcomers
@@ -487,15 +481,10 @@ class Accepted:
 
     def _refuse_former_member(self, sender: int, headers: dict[bytes, bytes]) -> Refused:
         text = f"This cluster was recovered without node {sender}"
-        advised = f"{text}, which can join again by `raft-chat member invite`."
         if b"raft-chat-new" in headers:  # It has nothing of that epoch, and joins this one if it is added.
+            advised = f"{text}, which can join again by `raft-chat member invite`."
             return self._refuse(503, advised, LOOKS_FOR_ITS_CLUSTER)
-        url = headers.get(b"raft-chat-url", b"").decode("ascii", "replace")
-        if is_peer_url(url) and not self._on_former_member(Call(sender, url, True), level_of(headers)):
-            return self._refuse(403, f"{text}: `raft-chat status` here says what to do.", "other history")
-        # Version 0.4.0 understands only the second header.
-        ended = [(EPOCH_ENDED.decode(), "1"), (NOT_MEMBER_AT.decode(), str(AFTER_ALL_ENTRIES))]
-        return self._refuse(403, advised if level_of(headers) < HISTORY_LEVEL else f"{text}.", "former member", ended)
+        return self._refuse(403, f"{text}.", "former member", [(EPOCH_ENDED.decode(), "1")])
 
     def _welcome(self, headers: dict[bytes, bytes], target: str) -> Welcome:
         tls = self._tls.accepts if self._tls is not None else None

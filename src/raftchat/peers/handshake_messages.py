@@ -35,10 +35,6 @@ NONCE, CHALLENGE, PROOF = b"raft-chat-nonce", b"raft-chat-challenge", b"raft-cha
 NOT_MEMBER_AT = b"raft-chat-not-member-at"
 EPOCH_ENDED = b"raft-chat-epoch-ended"
 HISTORY = b"raft-chat-history"
-HISTORY_LEVEL = 6
-"""From this feature level on, a member that a takeover has left behind decides by itself whether to stop."""
-AFTER_ALL_ENTRIES = 10**17
-"""An index that no log reaches. A former member's log may be longer than that of the cluster which left it behind."""
 LEVEL = b"raft-chat-level"
 TLS = b"raft-chat-tls"
 TLS_VERSION = "2"

@@ -1,8 +1,7 @@
 """The wire form of the members' progress in a `ViewAnswer`: JSON, node id → name → value.
 
-A value is a scalar, or an object of scalars. Version 0.1.0 sends such objects, but closes a connection on which it
-receives one. So `{"Snapshot": {"SentBytes": 5}}` is sent as `{"Snapshot.SentBytes": 5}`, which that version ignores.
-A list is sent as its JSON text, under its name with `[]`, which versions before 0.6.0 ignore.
+A value is a scalar, or an object of scalars. Version 0.6.0 refuses a list, so one is sent as its JSON text, under its
+name with `[]`. An object is sent flat: `{"Snapshot": {"SentBytes": 5}}` as `{"Snapshot.SentBytes": 5}`.
 """
 
 from __future__ import annotations

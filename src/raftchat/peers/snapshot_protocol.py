@@ -16,7 +16,7 @@ would have to be computed before its first byte is sent.
 
 `Room` is the receiver's disk space for the files. `"Spared":true` beside a manifest means that the sender leads and can
 do so without the receiver. Earlier versions send neither. A manifest names whole files, so a new connection can resume
-a broken transfer. It has `Tables` only if the snapshot names such files, which needs feature level 3.
+a broken transfer. It has `Tables` only if the snapshot names such files.
 
 Knows neither sockets nor disks, nor what is in the files.
 """

@@ -78,8 +78,6 @@ class PeerEvents(Struct):
     """A node of another cluster expects its member here. While this node is new, another epoch counts too."""
     on_epoch_ended: Callable[[str], None] = lambda url: None
     """The node at this URL says that the cluster was recovered without this node."""
-    on_former_member: Callable[[Call, int], bool] = lambda call, level: True
-    """Called when a node of an ended epoch dials, with its feature level. True: tell it that the epoch has ended."""
     on_history: Callable[[History], None] = lambda history: None
     """Called with the history that a node of another epoch has sent."""
 
@@ -214,7 +212,6 @@ class Peers(SendQueues):
             self._events.on_call,
             lambda peer: self._node.members().get(peer),
             self._node.ended_epochs,
-            self._events.on_former_member,
             self._events.on_history,
         )
         connection = Incoming(

@@ -79,7 +79,7 @@ async def _run(child: ChildConfig) -> int:
         return 0
     if isinstance(error, UnknownKind):
         return 3
-    if table_files.is_damage(error) and "damage" in child.fds:  # An older supervisor may have started this.
+    if table_files.is_damage(error):
         damaged_table.report(child.fds["damage"], error.path)
     return 4 if isinstance(error, _log.CorruptLog) else 1
 

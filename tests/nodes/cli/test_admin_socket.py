@@ -15,15 +15,12 @@ import pytest
 from raftchat.cli import admin_sockets, api
 from raftchat.datadir.admin_handshake import ADMITTED, END, NotAdmitted, prove_access, receive_greeting
 from raftchat.server.admin_listener import HANDSHAKES_MAX
-from tests.support import released
 from tests.support.certificates import Authority
 from tests.support.command_line import invoke
 from tests.support.nodes.cluster import Node, raft_chat, with_limits
 from tests.support.nodes.own_machine import (
-    PASSWORD,
     STRANGER,
     add_administrator,
-    add_app,
     as_user,
     ask,
     fails,
@@ -231,30 +228,3 @@ def test_the_socket_works_with_tls_without_a_loopback_address_and_on_a_full_disk
         with pytest.raises(OSError, match="No space"):
             (disk / "filler").write_bytes(bytes(64 << 20))
         assert "node 1 leads" in succeeds("status")
-
-
-@pytest.mark.deep
-def test_an_old_node_needs_a_token_as_before_and_applies_what_root_does_on_a_new_one() -> None:
-    old_command = released.FOURTH.command()
-    with own_cluster(2, "--auth", "required") as cluster:
-        first, old, new_command = cluster[1], cluster[2], cluster[1].command
-        for each in cluster:
-            each.command = [*old_command, *each.command[1:]]
-        add_administrator(cluster.start()[1])
-        assert fails("user", "list").endswith("`export RAFTCHAT_TOKEN_FILE=FILE`")
-        assert first.stop() == 0
-        first.command = new_command
-        first.start()
-        first.wait_ready()
-        succeeds("member", "transfer", 2)
-        assert "feature level 4" in succeeds("status")
-        add_app(old, log_in(old))
-        succeeds("user", "reset", "alice", "--factors", "--password-file", password_file(first))
-        succeeds("member", "invite")
-        bot = succeeds("bot", "create", "robot").split()[0].partition("=")[2]
-        assert ask(old, "POST", "/rooms/ops", {"Message": "hello"}, bot).status_code == 201
-        hook = succeeds("hook", "create", "ops").removeprefix(first.url)
-        assert ask(old, "POST", hook, {"text": "hello"}).text == "ok"
-        code = succeeds("invite", "create").rpartition("/")[2]
-        assert ask(old, "GET", "/audit", token=log_in(old)).json()[-1]["From"] == "root on server 1"
-        assert ask(old, "POST", "/users", {"User": "bob", "Password": PASSWORD, "Invite": code}).status_code == 201

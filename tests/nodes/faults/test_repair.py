@@ -18,7 +18,6 @@ from raftchat.backup.verify import verify
 from raftchat.datadir import snapshot
 from tests.nodes.edited_room import Chat, files_with
 from tests.nodes.faults.repairing import PADDING, SMALL, assert_healthy, fill, read_until_repaired, with_tables
-from tests.support import released
 from tests.support.certificates import Authority
 from tests.support.nodes import aged
 from tests.support.nodes.cluster import Node, command, new_key, raft_chat, tell_the_same, with_limits
@@ -357,20 +356,6 @@ def test_an_aged_cluster_repairs_an_imported_message_and_a_table(new_cluster):
     assert "Installed the received snapshot" in node.said()
     assert node.history(aged.ROOM) == expected
     assert_healthy(cluster)
-
-
-@pytest.mark.deep
-def test_over_tls_a_member_too_old_to_repair_is_passed_over(new_cluster, tmp_path):
-    cluster = new_cluster(3, *SMALL, *Authority(tmp_path).issue().peer_flags, scheme="https")
-    cluster[1].command = [*released.THIRD.command(), *cluster[1].command[1:]]
-    with_tables(cluster, cluster.nodes[1:])
-    node, expected = cluster[3], cluster[2].history("general")
-    spoil_text(node, "<7> ")
-    read_until_repaired(node, "general", expected)
-    spoil_table(node)
-    wait_for_another_table(node)
-    read_until_repaired(node, "talk", cluster[2].history("talk"))
-    tell_the_same(cluster.nodes)
 
 
 @pytest.mark.deep

@@ -5,11 +5,9 @@ from __future__ import annotations
 import shutil
 from collections.abc import Callable
 
-import httpx2
 import pytest
 
 from raftchat.client import Refused, SyncClient
-from tests.support import released
 from tests.support.nodes.aged import also_aged
 from tests.support.nodes.cluster import Cluster, command
 from tests.support.nodes.people import PASSWORD
@@ -52,12 +50,3 @@ def test_a_bot_survives_a_failover_and_needs_new_tokens_after_a_restore(
     with SyncClient(single.url, token=renewed.token) as bot:
         bot.post("ops", "restored")
     assert single.texts("ops") == ["before", "after", "restored"]
-
-
-def test_no_bot_is_created_while_an_older_node_is_a_member(new_cluster: Callable[..., Cluster]) -> None:
-    new, older = cluster = new_cluster(2, "--workers", "1")
-    older.command = [*released.SECOND.command(), *older.command[1:]]
-    cluster.start()
-    answer = httpx2.post(f"{new.url}/team/bots", json={"Name": "robot"}, timeout=30)
-    assert (answer.status_code, answer.json()["code"]) == (409, "upgrade_pending")
-    older.must_post("ops", "the older node goes on")

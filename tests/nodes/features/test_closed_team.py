@@ -7,15 +7,12 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-import pytest
 from websockets.sync.client import connect
 
-from tests.support import released
-from tests.support.nodes.cluster import Cluster, Node, command, raft_chat
+from tests.support.nodes.cluster import Cluster, Node, command
 from tests.support.nodes.people import PASSWORD, asked, setup_link
 from tests.support.server.sockets import frames_until_closed
 from tests.support.server.team import POST
-from tests.support.waiting import wait_for
 
 ADA = {"User": "Ada", "Password": PASSWORD}
 REFUSED = ["login_required", "login_required", "login_required", "registration_closed"]
@@ -71,32 +68,3 @@ def test_every_node_keeps_strangers_out(new_cluster: Callable[..., Cluster], tmp
     command("backup", tmp_path / "backup", "--data-dir", leader.data_dir)
     command("restore", tmp_path / "backup", "--data-dir", restored[1].data_dir, "--cluster", restored.peers[0])
     assert stranger_gets(restored.start()[1]) == REFUSED
-
-
-@pytest.mark.deep
-def test_setup_waits_for_the_last_node_of_the_release(new_cluster: Callable[..., Cluster]) -> None:
-    cluster = new_cluster(3)
-    new, old = cluster[1], cluster[3]
-    arguments = old.command[len(raft_chat()) :]
-    old.command = [*released.SECOND.command(), *arguments]
-    for node in cluster:
-        node.start()
-    wish = setup(new, Closed=True)
-    assert asked(new, "POST", "/users", body=wish).json()["code"] == "upgrade_pending"
-    for node in (new, old):
-        facts = asked(node, "POST", "/team/check", body={"Setup": wish["Setup"]}).raise_for_status().json()
-        assert not facts.get("MayClose")
-        assert asked(node, "POST", "/login", body=ADA).status_code == 401
-
-    asked(new, "POST", "/users", body=wish | {"Closed": False}).raise_for_status()
-    token = asked(old, "POST", "/login", body=ADA).json()["Token"]
-    assert asked(new, "PUT", "/team/profile", token, {"Name": "Acme", "Closed": True}).status_code == 409
-    new.must_post("general", "a guest")
-    assert asked(old, "GET", "/team/profile").json()["Name"] == ""
-    assert "Guest" not in asked(old, "GET", "/rooms/general").json()[0]
-
-    assert old.stop() == 0
-    old.command = [*raft_chat(), *arguments]
-    old.start()
-    wait_for("the upgrade", lambda: asked(new, "PUT", "/team/profile", token, {"Closed": True}).is_success, 60)
-    assert [stranger_gets(node) for node in cluster] == [REFUSED] * 3

@@ -3,14 +3,11 @@
 import asyncio
 from contextlib import AsyncExitStack
 
-import httpx2
 import pytest
 
 from raftchat.chat.conversation.polls import OPTION_EMOJI
-from raftchat.client import Client, SyncClient
-from tests.support import released
+from raftchat.client import Client
 from tests.support.nodes.people import account
-from tests.support.rest import bearer
 
 NAMES = ("ada", "bob", "cyd", "dan")
 OPTIONS = ("Pizza", "Soup", "Salad")
@@ -52,19 +49,3 @@ def test_votes_that_race_through_a_failover_are_each_counted_once(three_nodes):
     assert others == [polls, polls]
     voters = [sorted(user for each in poll["Reactions"] for user in each["Users"]) for poll in polls]
     assert voters == [sorted(NAMES)] * ROUNDS + [sorted(NAMES * 3)] * ROUNDS
-
-
-@pytest.mark.deep
-def test_no_node_posts_a_poll_while_one_runs_0_4_0(new_cluster):
-    cluster = new_cluster(3)
-    new, old = cluster[1], cluster[3]
-    old.command = [*released.FOURTH.command(), *old.command[1:]]
-    cluster.start()
-    token, poll = account(new, "ada"), {"Question": "Lunch?", "Options": OPTIONS}
-    answers = [
-        httpx2.post(f"{node.url}/rooms/hall/polls", json=poll, headers=bearer(token), timeout=30) for node in (new, old)
-    ]
-    assert [answer.json()["code"] for answer in answers] == ["upgrade_pending", "not_found"]
-    with SyncClient(new.url, token=token) as chat:
-        chat.react("hall", chat.post("hall", "no poll").id, OPTION_EMOJI[0])
-    assert [(each["Message"], each["Reactions"][0]["Users"]) for each in old.history("hall")] == [("no poll", ["ada"])]

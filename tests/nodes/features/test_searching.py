@@ -6,12 +6,9 @@ import contextlib
 import shutil
 from pathlib import Path
 
-import pytest
-
 from raftchat._log import TERMS_SUFFIX
 from tests.nodes.edited_room import SMALL, files_with
-from tests.support import released
-from tests.support.nodes.cluster import Cluster, Node, command, raft_chat
+from tests.support.nodes.cluster import Cluster, Node, command
 from tests.support.nodes.people import account, asked
 from tests.support.waiting import wait_for
 
@@ -74,26 +71,3 @@ def test_every_node_finds_the_same_and_forgets_the_same(tmp_path: Path) -> None:
         assert found(leader, "private", zoe) == [private]
         assert second.stop() == 0
         command("verify", second.data_dir)
-
-
-@pytest.mark.deep
-@pytest.mark.timeout(600)
-def test_a_released_directory_gets_its_index_and_loses_it_on_the_way_back() -> None:
-    """0.1.0 would not erase the index with its text. Two members stay on it, so the feature level stays too."""
-    with Cluster(3, *SMALL, command=released.FIRST.command()) as cluster:
-        node = cluster.start()[1]
-        number, old = node.must_post("hall", "needle"), node.command
-        fill(node, 1)
-
-        def restart(as_command: list[str]) -> None:
-            assert node.stop() == 0
-            node.command = as_command
-            node.start()
-            node.wait_ready()
-
-        restart([*raft_chat(), *old[old.index("--id") :]])
-        assert found(node, "needle") == [number]
-        wait_indexed(node, b"needle")
-        restart(old)
-        assert not list(node.data_dir.glob(f"log/*{TERMS_SUFFIX}"))
-        assert asked(node, "GET", "/rooms/hall").json()[0]["ID"] == number

@@ -11,7 +11,6 @@ from datetime import datetime
 import pytest
 from cryptography import x509
 
-from tests.support import released
 from tests.support.nodes.cluster import command, raft_chat
 from tests.support.nodes.internet import DOMAIN, HUB, Internet, needs_internet
 from tests.support.nodes.notices import INBOX, labels_in
@@ -280,29 +279,3 @@ def test_revocation_that_fails_is_told_by_the_command_and_by_health():
         net.first.run("certificate", "order")
         wait_for("health", lambda: not net.first.problems())
         assert net.status_of(old) == "Revoked"
-
-
-@pytest.mark.deep
-def test_beside_a_node_of_0_4_force_is_refused_and_retry_after_is_honoured():
-    with ProxiedInternet() as net:
-        first, second, _ = net.machines
-        old = released.FOURTH.command()
-        net.install(program=old)
-        net.wait_for_https()
-        assert "nothing was replaced" in net.refused("certificate", "order", "--force")
-        net.proxy.always[acme.NEW_ORDER] = problem(429, "rateLimited", "too many new orders", 100_000)
-        second.serve(*first.run("member", "invite").split()[3:], program=old)
-        first.run("status", "--wait")
-        assert first.node.stop() == 0
-        net.install()
-        first.run("status", "--wait")
-        first.run("member", "transfer", 1)
-        first.run("certificate", "order")
-
-        def waits_long():
-            next_at = second.ask("/team/certificates")["Names"][-1]["NextAttemptAt"]
-            return next_at and datetime.fromisoformat(next_at).timestamp() > time.time() + 99_000
-
-        wait_for("the old node knows the pause", waits_long)
-        assert "409: Not every node" in net.refused("certificate", "order", "--force")
-        assert (net.issued(), second.node.running()) == (1, True)

@@ -9,7 +9,6 @@ import time
 import pytest
 
 from raftchat.config import Config
-from tests.support import released
 from tests.support.nodes.cluster import raft_chat
 from tests.support.nodes.internet import DOMAIN, Internet, needs_internet
 from tests.support.nodes.nat import BehindNat, nft
@@ -81,16 +80,15 @@ def test_single_server_reports_public_access_as_not_checked(network, words):
                 assert "The last visitor came at" in text
 
 
-def test_port_of_a_stopped_or_older_node_is_not_reported_as_blocked():
+def test_port_of_a_stopped_node_is_not_reported_as_blocked():
     with Internet() as net:
         first, second, third = net.machines
         net.dns.records[DOMAIN] = [first.address]
-        first.serve(*net.first_options(), program=released.FIFTH.command())
+        first.serve(*net.first_options())
         wait_for("HTTPS", lambda: net.is_served(first), 60)
         net.set_up()
         net.put_first(first)
         net.grow()
-        assert "public access: not checked" in said(first, "status")
         first.run("member", "transfer", 2)
         wait_for_access(second, "'confirmed'")
         for machine in (third, first):

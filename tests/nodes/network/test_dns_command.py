@@ -9,7 +9,6 @@ import subprocess
 
 import pytest
 
-from tests.support import released
 from tests.support.nodes.cluster import raft_chat
 from tests.support.nodes.internet import DOMAIN, HUB, Internet, Machine, needs_internet
 from tests.support.nodes.starts import run_command
@@ -83,16 +82,6 @@ def test_mistyped_first_record_is_not_taken_for_nat_once_the_authority_has_faile
         first.serve(*net.first_options())
         wait_for("a failed order", lambda: any(each["Error"] for each in first.ask("/team/certificates")["Names"]), 60)
         assert f"check A {second.address} Neither a node" in unwrapped(typed(first, "dns", 1).stdout)
-
-
-@pytest.mark.deep
-def test_released_node_is_called_too_old() -> None:
-    with Internet() as net:
-        net.dns.records[DOMAIN] = [net.machines[0].address]
-        net.machines[0].serve(*net.first_options(), program=released.FOURTH.command())
-        wait_for("HTTPS", lambda: net.is_served(net.machines[0]), 60)
-        net.set_up()
-        assert "needs a node of version 0.5.0" in typed(net.machines[0], "dns", 1).stderr
 
 
 @pytest.mark.deep

@@ -8,7 +8,6 @@ import threading
 import pytest
 
 from tests.support import released
-from tests.support.nodes.cluster import raft_chat
 from tests.support.nodes.files import Person
 from tests.support.nodes.namespaces import AVAILABLE, PEER_PORT, NetworkCluster
 from tests.support.nodes.people import account, asked
@@ -63,10 +62,9 @@ def test_capture_shows_no_message_and_no_file():
 
 
 @pytest.mark.deep
-def test_an_upgrade_hides_messages_and_files_and_an_old_node_stays_out():
+def test_messages_files_and_snapshots_are_hidden_also_beside_the_last_release():
     with NetworkCluster(3) as cluster, captured(cluster.link(3)) as seen:
-        for node in cluster:
-            run(node, released.THIRD.command())
+        run(cluster[3], released.LATEST.command())
         token = account(cluster.start()[1], "ann")
 
         def is_visible(text):
@@ -80,21 +78,8 @@ def test_an_upgrade_hides_messages_and_files_and_an_old_node_stays_out():
             wait_for("the capture has caught up", lambda: len(seen) > before + 2000)
             return text.encode() in seen
 
-        assert is_visible("before")
-        for node in cluster:
-            assert node.stop() == 0
-            run(node, raft_chat())
-            node.start()
-            node.wait_ready()
-            assert is_visible(f"with {node.id} upgraded") == (node.id < 3)
-        wait_for("the level", lambda: all(node.get("/raft").json()["FeatureLevel"] >= 4 for node in cluster))
+        assert not is_visible("secret")
         seen.clear()
         cluster.replace_disk(cluster[3])
         assert len(seen) > 10_000
-        assert not [word for word in (b"upgraded", b"before") if word in seen]
-        assert cluster[3].stop() == 0
-        run(cluster[3], released.THIRD.command())
-        cluster[3].command += ["--data-dir", "empty"]
-        cluster[3].start()
-        wait_for("the refusal", lambda: "upgrade your node" in cluster[3].said(), 60)
-        assert b"upgraded" not in seen
+        assert b"secret" not in seen

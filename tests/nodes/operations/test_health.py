@@ -294,7 +294,7 @@ def test_a_member_whose_disk_hangs_is_behind(new_cluster):
 
 def as_released(cluster):
     for node in cluster:
-        node.command = [*released.THIRD.command(), *node.command[1:]]
+        node.command = [*released.LATEST.command(), *node.command[1:]]
     return cluster.start()
 
 
@@ -310,7 +310,6 @@ def upgrade(node, **limits):
 def test_a_rolling_upgrade_and_restarts_tell_nobody(new_cluster):
     cluster = as_released(new_cluster(3))
     admin = Admin(cluster)
-    assert (admin.run("status").returncode, admin.run("status", "--check").returncode) == (0, 1)
     for step in (partial(upgrade, health_delay_ms=30_000), restart):
         for node in cluster:
             step(node)
@@ -325,7 +324,7 @@ def test_an_upgrade_that_is_left_unfinished_is_told_although_the_leader_is_old(n
     for node in cluster.nodes[:2]:
         upgrade(node, health_delay_ms=2000)
     assert admin.run("member", "transfer", 3).returncode == 0
-    admin.is_told("versions_differ", "node 3 runs an older version")
+    admin.is_told("versions_differ", f"node 3 runs {released.LATEST.version}")
     restart(cluster[1])
     upgrade(cluster[3])
     wait_for("health", lambda: admin.health()["Verdict"] == "ok")

@@ -10,7 +10,6 @@ import pytest
 from raftchat.client import Refused, SyncClient
 from raftchat.console.exits import CANNOT_START, CORRUPT, NodeFailed
 from raftchat.peers import peer_port
-from tests.support import released
 from tests.support.nodes.cluster import raft_chat, with_limits
 from tests.support.nodes.internet import DOMAIN, LOCAL_URL, Internet, Machine, needs_internet
 from tests.support.nodes.nat import PRIVATE, BehindNat, close_peer_port, open_peer_port
@@ -269,31 +268,3 @@ def test_three_servers_behind_three_nats_get_certificates_and_are_healthy():
         net.wait_until_whole()
         wait_for("health", lambda: not any(machine.problems() for machine in net.machines), 60)
         assert first.ask("/team/health")["Survives"] == 1
-
-
-@pytest.mark.deep
-def test_joins_and_recovery_of_a_lost_directory_work_between_0_4_and_this_version():
-    old = released.FOURTH.command()
-    with Internet() as net:
-        first, second, third = net.machines
-        first.serve("--cluster", "http://10.0.0.1:12379", program=old)
-        post(first, "before")
-        assert "needs a node of version 0.5.0" in typed(first, "member", "invite", "--replace", 1).stderr
-        serve(second, *invite(first))
-        first.run("status", "--wait")
-        second.node.kill()
-        second.serve(program=old)
-        first.node.kill()
-        serve(first, "--cluster", "http://10.0.0.1:12379")
-        close_peer_port(third)
-        token = invite(first)
-        assert "cannot be reached" in refusal(third, *token, program=old)
-        open_peer_port(third)
-        third.serve(*token, program=old)
-        first.run("status", "--wait")
-        lose_directory(first)
-        first.node.start()
-        copy_key_as_told(first, second)
-        assert texts(first) == ["before"]
-        third.node.kill()
-        assert "raft-chat member remove 3" in typed(first, "member", "invite", "--replace", 3).stderr

@@ -317,21 +317,11 @@ def test_each_node_pings_once_at_its_start_and_a_joining_node_gets_the_url(site)
 
 
 @pytest.mark.deep
-def test_version_0_4_joins_through_a_node_with_a_ping_url(site):
-    cluster = site.plan(2)
-    old = cluster[2].command
-    cluster[2].command = [*released.FOURTH.command(), *old[old.index("--id") : old.index("--ping-url")]]
-    cluster.start()
-    join(site, released.FOURTH.command()).must_post("general", "hello")
-    site.wait_for_pings()
-
-
-@pytest.mark.deep
-def test_rolling_upgrade_from_version_0_4_rings_nobody(site):
+def test_rolling_upgrade_from_the_last_release_rings_nobody(site):
     cluster = site.plan(3, alarm_delay_ms=10_000, health_delay_ms=20_000)
     upgraded = [node.command for node in cluster]
     for node, new in zip(cluster, upgraded, strict=True):
-        node.command = [*released.FOURTH.command(), *new[new.index("--id") : new.index("--ping-url")]]
+        node.command = [*released.LATEST.command(), *new[new.index("--id") : new.index("--ping-url")]]
     site.start_team()
     for node, new in zip(cluster, upgraded, strict=True):
         node.stop()

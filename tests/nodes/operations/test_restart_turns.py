@@ -10,10 +10,9 @@ import pytest
 
 from raftchat.cli import node_process
 from raftchat.cli.restart_turns import NotReady, RestartFailed, ask_node, restart_in_turn
-from raftchat.config import FEATURE_LEVEL
 from tests.support import released
 from tests.support.nodes.administrator import Admin
-from tests.support.nodes.cluster import Cluster, new_key, raft_chat
+from tests.support.nodes.cluster import raft_chat
 from tests.support.nodes.load import Load
 from tests.support.nodes.own_machine import own_cluster, own_machine
 from tests.support.nodes.starts import run_command
@@ -147,49 +146,6 @@ def test_version_that_cannot_start_stops_at_the_first_node_and_causes_one_notice
         assert restart(cluster[3], "--retry")[0] == 0
         restart_in_turn(second, version="9", folder=str(released.ROOT))
         admin.is_told_of_the_end("The backup has failed")
-
-
-@pytest.mark.deep
-def test_nodes_of_0_4_0_are_upgraded_in_the_order_of_their_ids(tmp_path, monkeypatch):
-    """There is no systemd here, so the test itself stops each node and starts the new version."""
-
-    def replace(node):
-        assert node.stop() == 0
-        node.command = [*raft_chat(), *node.command[node.command.index("--id") :]]
-        node.start()
-        if node.id == 1:
-            node.wait_ready()
-            with pytest.raises(RestartFailed, match="Node 3 is older"):
-                restart_in_turn(str(node.data_dir), timeout_s=0)
-
-    def upgrade(node, timeout_s=200):
-        restart_in_turn(
-            str(node.data_dir), version="0.5.0", before_restart=lambda: order.append(node), timeout_s=timeout_s
-        )
-
-    order = []
-    with (
-        own_machine(),
-        Cluster(3, "--cluster-key-file", new_key(tmp_path), command=released.FOURTH.command()) as cluster,
-    ):
-        admin = Admin(cluster.start())
-        assert "cannot restart itself" in restart(cluster[1])[1]
-        monkeypatch.setattr(node_process.NodeProcess, "is_service", True)
-        monkeypatch.setattr(node_process, "restart_service", lambda: replace(order[-1]))
-        monkeypatch.setattr(node_process, "has_service_ended", lambda: False)
-        with pytest.raises(RestartFailed, match="Node 1 is not upgraded yet"):
-            upgrade(cluster[2], 0)
-        cluster[3].kill()
-        wait_for("the others go on", lambda: cluster[1].post("other", "hello").is_success)
-        with pytest.raises(RestartFailed, match="Node 3 is down"):
-            upgrade(cluster[1], 0)
-        cluster[3].output.unlink()
-        cluster[3].start()
-        cluster[3].wait_ready()
-        at_once_under_posts(cluster, upgrade)
-        assert [node.id for node in order] == [1, 2, 3]
-        assert_one_at_a_time(cluster)
-        wait_for("the level has risen", lambda: admin.ask("GET", "/raft")["FeatureLevel"] == FEATURE_LEVEL)
 
 
 def test_service_that_runs_on_another_directory_is_not_taken_for_stopped(tmp_path, monkeypatch):

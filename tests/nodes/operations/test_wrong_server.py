@@ -28,7 +28,7 @@ def error_s(text):
 
 
 def use_release(node):
-    node.command = [*released.FIFTH.command(), *node.command[list(node.command).index("--id") :]]
+    node.command = [*released.LATEST.command(), *node.command[list(node.command).index("--id") :]]
 
 
 def post(node, token):

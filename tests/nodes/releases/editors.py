@@ -25,9 +25,9 @@ EARLIER = 7
 class Editor:
     """Each step changes a new message and an earlier one. So the loss of nearly any change shows at the end."""
 
-    def __init__(self, nodes: Sequence[Node], *, reacts: bool = True) -> None:
+    def __init__(self, nodes: Sequence[Node]) -> None:
         self.steps = 0
-        self._nodes, self._reacts = list(nodes), reacts
+        self._nodes = list(nodes)
         self._headers = {"Authorization": f"Bearer {account(nodes[0], 'editor')}"}
         self._random = Random(1)
         self._messages: list[tuple[str, int]] = []
@@ -72,7 +72,7 @@ class Editor:
         def change(room: str, number: int, text: str, reactions: dict[str, str]) -> None:
             path = f"/rooms/{room}/messages/{number}"
             ask("PATCH", path, {"Message": text})
-            for emoji, method in reactions.items() if self._reacts else ():
+            for emoji, method in reactions.items():
                 ask(method, f"{path}/reactions/{emoji}")
             self._shown[number] = text, {emoji for emoji, method in reactions.items() if method == "PUT"}
 
@@ -94,5 +94,5 @@ class Editor:
             message["ID"]: (message["Message"], {reaction["Emoji"] for reaction in message.get("Reactions", ())})
             for message in itertools.chain.from_iterable(map(node.history, rooms))
         }
-        expected = {n: shown and (shown[0], shown[1] if self._reacts else set()) for n, shown in self._shown.items()}
+        expected = dict(self._shown)
         assert {number: found.get(number) for number in expected} == expected, f"node {node.id}"

@@ -1,4 +1,4 @@
-"""A rolling upgrade from each release under load, and a rollback before the feature level rises."""
+"""A rolling upgrade from the last release under load, and a rollback before the feature level rises."""
 
 from __future__ import annotations
 
@@ -18,27 +18,18 @@ from tests.support import released
 from tests.support.nodes.cluster import Cluster, Node, change_version, raft_chat, tell_the_same, with_limits
 from tests.support.nodes.files import Person
 from tests.support.nodes.load import Load
-from tests.support.nodes.people import account, asked
+from tests.support.nodes.people import account
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.timeout(600)
 
 
-def level(node: Node) -> int | None:
-    """The cluster's feature level, as this node has applied it; None: it knows of none."""
-    return node.get("/raft").json().get("FeatureLevel")
+def level(node: Node) -> int:
+    """The cluster's feature level, as this node has applied it."""
+    return node.get("/raft").json()["FeatureLevel"]
 
 
-def talk_at_level_1(new: Node, old: Node) -> None:
-    """Replies, mentions and reactions bring nothing into the log that the released node would halt at."""
-    zoe, root = account(new, "zoe"), new.must_post("talk", "root")
-    reply = asked(new, "POST", "/rooms/talk", zoe, {"Message": "@all", "ReplyTo": root}).json()["ID"]
-    assert asked(new, "PATCH", f"/rooms/talk/messages/{reply}", zoe, {"Message": "@zoe"}).is_success
-    assert asked(new, "PUT", f"/rooms/talk/messages/{root}/reactions/👍", zoe).json()["code"] == "upgrade_pending"
-    assert asked(old, "GET", "/rooms/talk").json()[-1]["Message"] == "@zoe"
-
-
-def talk_at_level_2(new: Node, old: Node) -> None:
+def talk_beside(new: Node, old: Node) -> None:
     """Logins, files, threads and reactions pass between the versions in both directions."""
     zoe = account(new, "zoe")
     for writer, reader, data in ((new, old, b"from the new node"), (old, new, b"from the old node")):
@@ -52,15 +43,8 @@ def talk_at_level_2(new: Node, old: Node) -> None:
             assert receiving.sees(data)
 
 
-@pytest.mark.parametrize(
-    "release",
-    [
-        pytest.param(release, id=release.version, marks=() if release is released.LATEST else pytest.mark.deep)
-        for release in released.RELEASES
-    ],
-)
-def test_upgraded_and_taken_back_a_node_at_a_time_nothing_is_lost(release: released.Release) -> None:
-    talk_beside = talk_at_level_1 if release.feature_level == 1 else talk_at_level_2
+def test_upgraded_and_taken_back_a_node_at_a_time_nothing_is_lost() -> None:
+    release = released.LATEST
 
     async def replace(cluster: Cluster, node: Node, command: list[str], load: Load) -> None:
         assert await asyncio.to_thread(node.stop) == 0
@@ -87,7 +71,7 @@ def test_upgraded_and_taken_back_a_node_at_a_time_nothing_is_lost(release: relea
 
     with Cluster(3, command=release.command()) as cluster:
         cluster.start()
-        editor = Editor(cluster.nodes, reacts=release.feature_level > 1)
+        editor = Editor(cluster.nodes)
         with editor.running(pause_s=0.1):
             load = asyncio.run(run(cluster))
             editor.goes_on(2)
@@ -124,23 +108,18 @@ def test_version_whose_workers_cannot_start_leaves_the_way_back_open(size: int, 
 
 
 @pytest.mark.deep
-def test_no_edit_or_reaction_is_lost_on_the_way_into_the_table(
+def test_no_edit_or_reaction_is_lost_when_the_old_node_gets_a_snapshot_of_a_new_one(
     new_cluster: Callable[..., Cluster], figure: Callable[[str], None]
 ) -> None:
     cluster = new_cluster(3, "--segment-size", "512KiB", "--delete-grace", "0s")
     for node in cluster:
-        change_version(node, released.SECOND.command())
+        change_version(node, released.LATEST.command())
     first, second, last = cluster.start()
     for number in range(5):
         # The rooms that `fill` posts to, so that segments are compacted.
         first.must_post(f"room-{number}", "hello")
         put(first, f"/rooms/room-{number}/retention", {"MaxMessages": 5})
-    editor, numbers, zoe = Editor(cluster.nodes), itertools.count(), account(first, "zoe")
-    busy = asked(first, "POST", "/rooms/busy", zoe, {"Message": "0"}).json()["ID"]
-
-    def edit(node: Node, number: int) -> str:
-        answer = asked(node, "PATCH", f"/rooms/busy/messages/{busy}", zoe, {"Message": str(number)})
-        return "done" if answer.is_success else answer.json()["code"]
+    editor, numbers = Editor(cluster.nodes), itertools.count()
 
     def snapshots(node: Node) -> list[str]:
         return snapshot.paths(str(node.data_dir / "snapshots"))
@@ -170,11 +149,9 @@ def test_no_edit_or_reaction_is_lost_on_the_way_into_the_table(
         editor.goes_on(10)
 
     with editor.running():
-        assert [edit(first, number) for number in range(1, 61)] == ["done"] * 60
         take_snapshots()
         upgrade(first)
         upgrade(second)
-        assert [edit(first, number) for number in range(61, 101)] == ["done"] * 40
         # The old node gets its state from a new one.
         assert last.stop() == 0
         editor.goes_on(10)
@@ -184,14 +161,11 @@ def test_no_edit_or_reaction_is_lost_on_the_way_into_the_table(
         editor.goes_on(10)
     editor.check(last)
     assert "Installed the received snapshot" in last.output.read_text().rpartition("--- start ")[2]
-    assert [edit(node, 101) for node in cluster] == ["too_many_edits"] * 3
-    assert [level(node) for node in cluster] == [released.SECOND.feature_level] * 3
-    assert not list(cluster.directory.glob("*/snapshots/*.table"))
+    assert [level(node) for node in cluster] == [released.LATEST.feature_level] * 3
 
     with editor.running():
         upgrade(last)
         wait_for("all have the new level", lambda: [level(node) for node in cluster] == [FEATURE_LEVEL] * 3, 30)
-        assert [edit(cluster[1 + number % 3], number) for number in range(101, 131)] == ["done"] * 30
         wait_for("a merge on each node", have_merged, 120)
         editor.goes_on(10)
     for node in cluster:
@@ -201,5 +175,4 @@ def test_no_edit_or_reaction_is_lost_on_the_way_into_the_table(
         node.start()
         node.wait_ready()
         editor.check(node)
-        assert node.texts("busy") == ["130"]
     figure(f"{editor.steps} messages edited and reacted to during the upgrade")

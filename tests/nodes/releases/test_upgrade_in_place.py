@@ -1,32 +1,19 @@
 """A node of the last release goes on when pip replaces its package by main's, until it is restarted."""
 
-import shutil
-import subprocess
-import sys
 from pathlib import Path
 
 import raftchat
 from raftchat.config import FEATURE_LEVEL
+from tests.nodes.releases.in_place import install, restart_in_place
 from tests.support.nodes import run_with_limits
 from tests.support.nodes.cluster import START_TIMEOUT_S, Cluster
 from tests.support.released import LATEST
 from tests.support.waiting import wait_for
 
 
-def install(package, site):
-    """Replace the installed package as pip does, removing all old files. Bytecode is copied too, to save time."""
-    new = shutil.copytree(package, site / "new", ignore=shutil.ignore_patterns("*.c", "*.pyx", "web"))
-    shutil.copytree(package.parents[1] / "web", new / "web")
-    if (site / "raftchat").exists():
-        (site / "raftchat").rename(site / "removed")
-    new.rename(site / "raftchat")
-    shutil.rmtree(site / "removed", ignore_errors=True)
-
-
 def test_a_new_worker_a_backup_and_a_restart_work_under_the_running_release(tmp_path):
     site, backups = tmp_path / "site", tmp_path / "backups"
-    install(LATEST.build() / "raftchat", site)
-    python = ["env", f"PYTHONPATH={site}", sys.executable]
+    python = install(LATEST.build() / "raftchat", site)
     # The supervisor starts the backup's process 24 times in an interval, so once in five seconds here.
     command = [*python, "-P", run_with_limits.__file__, '{"backup_interval_ms": 120000}']
     with Cluster(1, "--backup-dir", str(backups), command=command) as cluster:
@@ -51,8 +38,7 @@ def test_a_new_worker_a_backup_and_a_restart_work_under_the_running_release(tmp_
         assert (status["Members"][0]["Version"], status["FeatureLevel"]) == (LATEST.version, LATEST.feature_level)
         assert node.processes().raft == before.raft
 
-        restart = [*python, "-m", "raftchat", "restart", "--data-dir", node.data_dir]
-        done = subprocess.run(restart, capture_output=True, text=True, timeout=2 * START_TIMEOUT_S)
+        done = restart_in_place(node, python)
         assert done.returncode == 0, done.stderr + node.tail()
         assert node.get("/raft").json()["Members"][0]["Version"] == raftchat.__version__
         wait_for("main's feature level", lambda: node.get("/raft").json()["FeatureLevel"] == FEATURE_LEVEL)

@@ -15,11 +15,10 @@ from raftchat.backup.failed_entries import replayed
 from raftchat.client import Arrival, Reset, SyncClient
 from raftchat.datadir import identity
 from raftchat.datadir.id_gap import SKIPPED_IDS
-from tests.support import released
 from tests.support.certificates import Authority
 from tests.support.nodes import aged
 from tests.support.nodes.administrator import Admin
-from tests.support.nodes.cluster import Cluster, Node, command, new_key, raft_chat, tell_the_same
+from tests.support.nodes.cluster import Cluster, Node, command, new_key, tell_the_same
 from tests.support.nodes.disaster import join_again, lose_all_but, recover, require_left_behind
 from tests.support.nodes.people import asked
 from tests.support.stand_ins.hook_receiver import Receiver
@@ -181,33 +180,6 @@ def test_of_two_survivors_among_five_the_more_recent_takes_over(new_cluster: New
     for node in (recent, lost[1]):
         node.start()
         require_left_behind(node)
-
-
-@deep
-def test_former_members_of_0_4_0_that_have_a_leader_stop_when_they_reach_the_survivor(cluster: Cluster) -> None:
-    for node in cluster:
-        node.command = [*released.FOURTH.command(), *node.command[1:]]
-    *former, survivor = cluster.start()
-    survivor.must_post("ops", "kept")
-    for node in cluster:
-        node.kill()
-    recover(survivor)
-    for node in former:
-        node.start()
-    for node in former:
-        node.wait_ready()
-    former[0].must_post("ops", "lost")
-    assert former[1].texts("ops") == ["kept", "lost"]
-    survivor.command = [*raft_chat(), *survivor.command[survivor.command.index("--id") :]]
-    survivor.start()
-    for node in former:
-        wait_for(f"node {node.id} stops", lambda node=node: not node.running(), 30)
-        assert "recovered without" in node.said()
-        assert (node.data_dir / "removed").exists()
-        command("export", "--data-dir", node.data_dir, exported := cluster.directory / f"export-{node.id}.jsonl")
-        assert '"lost"' in exported.read_text()
-    survivor.wait_ready()
-    assert survivor.texts("ops") == ["kept"]
 
 
 @deep

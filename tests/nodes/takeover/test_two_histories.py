@@ -10,9 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.support import released
-from tests.support.nodes.administrator import QUICK, Admin
-from tests.support.nodes.cluster import Cluster, Node, new_key, raft_chat, with_limits
+from tests.support.nodes.administrator import Admin
+from tests.support.nodes.cluster import Cluster, Node, new_key
 from tests.support.nodes.disaster import named_messages, peer_ports_blocked, recover, require_left_behind
 from tests.support.nodes.notices import INBOX
 from tests.support.nodes.people import register
@@ -163,51 +162,3 @@ def test_lost_servers_that_return_together_never_end_the_survivor(cluster: Clust
             assert "Only here: 1 post" in node.said()
         assert named_messages(notice(admin, survivor, "Only there: 1 post"), cluster.directory) == ["majority 0"]
     survivor.must_post("ops", "survivor")
-
-
-def as_released(node: Node) -> None:
-    node.command = [*released.FIFTH.command(), *node.command[node.command.index("--id") :]]
-
-
-@deep
-@pytest.mark.parametrize("is_serving", [True, False], ids=["serving", "down"])
-def test_former_members_of_0_5_0_are_stopped_only_if_they_do_not_serve(cluster: Cluster, is_serving: bool) -> None:
-    for node in cluster:
-        as_released(node)
-    first, second, third = cluster.start()
-    admin = Admin(cluster)
-    assert third.stop() == 0
-    first.must_post("ops", "majority")
-    third.command = [*raft_chat(), *third.command[third.command.index("--id") :]]
-    with_limits(third, **QUICK)
-    for node in () if is_serving else (first, second):
-        node.kill()
-    with peer_ports_blocked(cluster):
-        recover(third)
-        start(third)
-    if is_serving:
-        notice(admin, third, "another history of this chat runs")
-        time.sleep(3)
-        second.must_post("ops", "the majority goes on")
-    else:
-        first.start()
-        require_left_behind(first)
-        assert "raft-chat export" in notice(admin, third, "may have posts and changes")
-
-
-@deep
-def test_serving_majority_goes_on_beside_a_survivor_of_0_5_0(cluster: Cluster) -> None:
-    first, second, third = cluster
-    as_released(third)
-    start(*cluster)
-    admin = Admin(cluster)
-    assert third.stop() == 0
-    first.must_post("ops", "majority")
-    with peer_ports_blocked(cluster):
-        key = third.command[third.command.index("--cluster-key-file") :][:2]
-        flags = ["--data-dir", str(third.data_dir), "--wait", "0", "--yes", *key]
-        subprocess.run([*released.FIFTH.command(), "recover", *flags], check=True)
-        start(third)
-    for node in (first, second):
-        wait_for("the alarm", lambda node=node: "two_histories" in codes(admin, node), 30)
-    second.must_post("ops", "the majority goes on")

@@ -88,7 +88,6 @@ def test_only_a_service_in_a_crash_loop_skips_its_turn(monkeypatch, tmp_path, cr
     monkeypatch.setattr(restart_turns, "time", SimpleNamespace(sleep=sleep, time_ns=lambda: 0))
     monkeypatch.setattr(restart_turns, "_now_s", lambda: clock.s)
     monkeypatch.setattr(restart_turns, "ask_node", ask_node)
-    monkeypatch.setattr(restart_turns.older_node, "find", lambda *_: None)
     monkeypatch.setattr(node_process, "find", find)
     monkeypatch.setattr(node_process, "service_crashes", lambda: 7 + max(0, clock.s - crashes_from_s) // 10)
     monkeypatch.setattr(node_process, "restart_service", lambda: events.append("restart"))

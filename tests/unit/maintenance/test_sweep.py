@@ -292,15 +292,6 @@ def test_rolling_retention_rewrites_each_segment_once_a_period_at_most(
     assert len({at_ms // GRACE_MS for _, at_ms in rewritten}) > len(rooms), "not all at once"
 
 
-def test_nothing_is_forgotten_below_feature_level_3(tmp_path: Path) -> None:
-    store = open_store(tmp_path, CONFIG)
-    do(store, raise_level(2))
-    file_name(store)()
-    wait(store, 5 * GRACE_MS)
-    assert store.state.files.unshown_uploads()
-    assert orphans.KIND_FORGET not in [command.kind for command in store.owner.proposed]
-
-
 def test_the_upload_of_a_message_that_is_shown_or_was_just_deleted_is_not_forgotten(store: Store) -> None:
     remove = file_name(store)
     wait(store, 3 * GRACE_MS)

@@ -21,7 +21,7 @@ MINE = identity.bootstrap(3, [A, B, C])
 
 
 def view(
-    members: Mapping[int, str], *, at: int = 5, cluster: str = "c1", epoch: int = 1, is_new: bool | None = False
+    members: Mapping[int, str], *, at: int = 5, cluster: str = "c1", epoch: int = 1, is_new: bool = False
 ) -> ClusterView:
     return ClusterView(cluster, epoch, at, dict(members), "http://127.0.0.1:12380", is_new)
 
@@ -38,11 +38,6 @@ def test_it_belongs_to_the_cluster_that_has_it_at_its_url() -> None:
 def test_a_restored_cluster_has_another_epoch() -> None:
     restored = view(MINE.members, cluster=MINE.cluster_id, epoch=1743240913)
     assert choose_cluster(MINE, {A: restored}) == (restored, "")
-
-
-def test_a_version_that_does_not_say_whether_it_is_new_is_believed_once_it_has_members() -> None:
-    assert choose_cluster(MINE, {A: view(HAS_ME, is_new=None)})[0]
-    assert choose_cluster(MINE, {A: view(HAS_ME, at=0, is_new=None)}) == (None, "")
 
 
 @pytest.mark.parametrize("is_new", [True, False])

@@ -28,10 +28,10 @@ class Timer:
 
 
 class Node:
-    """Node 2 of three; who leads is the test's to say."""
+    """Node 2 of three; who leads is the test's to say. By default, a follower reaches only its leader."""
 
-    def __init__(self, leader: int, id: int = 2, level: int = 2) -> None:
-        self.id, self.leader, self.level = id, leader, level
+    def __init__(self, leader: int, id: int = 2, *, reaches_all: bool = False) -> None:
+        self.id, self.leader, self.reaches_all = id, leader, reaches_all
         self.itself: dict[str, Any] = {}
         self.sent: list[tuple[int, AnyMessage]] = []
         self.flushed = 0
@@ -42,16 +42,17 @@ class Node:
 
     def own(self) -> dict[str, Any]:
         leads = self.leader == self.id
-        members = [{"ID": id, "URL": f"http://n{id}", "FeatureLevel": self.level} for id in (1, 2, 3)]
+        members = [{"ID": id, "URL": f"http://n{id}"} for id in (1, 2, 3)]
         if leads:
             members = [{**member, "Lag": member["ID"], "LastContactMs": None} for member in members]
         members[self.id - 1] |= self.itself
         return {"ID": self.id, "Leader": self.leader, "ProgressFrom": self.id if leads else None, "Members": members}
 
     def send(self, to: int, message: AnyMessage) -> bool:
-        if self.up:
+        is_sent = self.up and (self.reaches_all or to == self.leader or isinstance(message, ViewAnswer))
+        if is_sent:
             self.sent.append((to, message))
-        return self.up
+        return is_sent
 
     def flush(self) -> None:
         self.flushed = len(self.sent)
@@ -77,18 +78,9 @@ def test_a_follower_tells_what_the_leader_knows_and_who_told_it() -> None:
     assert node.views.take(1, answer) is None
     (told,) = node.told
     assert told["ProgressFrom"] == 1
-    assert told["Members"] == [
-        {"ID": id, "URL": f"http://n{id}", "FeatureLevel": 2, "Lag": id, "LastContactMs": None} for id in (1, 2, 3)
-    ]
+    assert told["Members"] == [{"ID": id, "URL": f"http://n{id}", "Lag": id, "LastContactMs": None} for id in (1, 2, 3)]
     node.timers[0].go_off()
     assert len(node.told) == 1
-
-
-def test_older_followers_are_not_asked() -> None:
-    for node in (Node(2), Node(0)):
-        node.ask()
-        assert node.told == [node.own()]
-        assert node.sent == []
 
 
 def test_without_a_way_to_the_leader_it_answers_at_once() -> None:
@@ -158,7 +150,7 @@ def ask_all(node: Node, *others: Node) -> list[dict[str, Any]]:
 
 
 def test_every_node_shows_what_each_member_says_of_its_files() -> None:
-    nodes = [Node(1, id, level=3) for id in (1, 2, 3)]
+    nodes = [Node(1, id, reaches_all=True) for id in (1, 2, 3)]
     for node in nodes:
         node.itself = {"Files": {"Missing": node.id}}
     nodes[2].itself |= {"Recovering": True, "Waiting": "it has 3 files left to fetch"}
@@ -170,7 +162,7 @@ def test_every_node_shows_what_each_member_says_of_its_files() -> None:
 
 
 def test_a_recovering_member_that_answers_late_stays_recovering_and_delays_one_request() -> None:
-    leader, second, third = (Node(1, id, level=3) for id in (1, 2, 3))
+    leader, second, third = (Node(1, id, reaches_all=True) for id in (1, 2, 3))
     third.itself = {"Recovering": True, "Files": {}}
     ask_all(leader, second, third)
     late = ask_all(leader, second)[2]

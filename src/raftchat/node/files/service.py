@@ -199,9 +199,7 @@ class FileService:
         if member == self._raft.node_id:
             return self.local.inventory.complete_index
         with self._members.ask(member, {"Want": "status"}) as answer:
-            if (index := answer.number("CompleteIndex")) is not None:
-                return index
-            return (answer.number("CheckedIndex") or 0) if answer.number("Missing") == 0 else 0  # Version 0.2.0.
+            return answer.number("CompleteIndex") or 0
 
     # A client of the driver, for the read index that comes before deleting
 

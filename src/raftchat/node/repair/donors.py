@@ -35,8 +35,8 @@ class SnapshotOffer(NamedTuple):
     name: str | None
     """Of its newest snapshot in the range that was asked for."""
     newest_index: int
-    has_whole_log: bool = True
-    """The member has opened its log, and is not recovering. This is assumed of versions before 0.5.0."""
+    has_whole_log: bool
+    """The member has opened its log, and is not recovering."""
 
 
 class Donors:
@@ -101,7 +101,7 @@ class Donors:
             match fields:
                 case {"Name": str() | None as name, "Newest": int(newest)}:
                     name = name if snapshot.NAME.fullmatch(name or "") else None
-                    yield SnapshotOffer(peer, name, newest, fields.get("WholeLog") is not False)
+                    yield SnapshotOffer(peer, name, newest, fields.get("WholeLog") is True)
 
     def stored(self, peer: int, name: str) -> Iterator[bytes]:
         """The pieces of a snapshot, or of a file of its table. Raises one of `FAILURES`."""

@@ -14,5 +14,4 @@ The cluster keeps its id, on which cookies, passkeys and sealed secrets depend, 
 | `histories.py` | finds the nodes of another history, and exchanges with them what only each side holds |
 | `diverged_writes.py` | counts that in the log |
 | `fork_resolution.py` | decides which history ends by itself |
-| `former_members.py` | stops former members of version 0.4.0, which do not know of takeovers |
 """

@@ -31,7 +31,6 @@ def append(log: _log.Log, hard: HardStateFile, own: Identity) -> None:
     )
     records = [
         _log.pack(_log.KIND_MEMBERSHIP, b"", Membership({own.member_id: own.own_url}).encode()),
-        # No older member is left that could hold the level back.
         _log.pack(*raise_level(takeover.level)),
         _log.pack(*command.command()),
         *[_log.pack(_log.KIND_NOOP, b"", b"")] * takeover.noops,

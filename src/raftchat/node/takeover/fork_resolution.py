@@ -35,15 +35,12 @@ def has_leader(view: ClusterView) -> bool:
     return view.standing is not None and view.standing.has_leader
 
 
-def of_former_member(own: History, fellows: Sequence[ClusterView], survivor: History | None, now_ms: int) -> Fate:
+def of_former_member(own: History, fellows: Sequence[ClusterView], survivor: History, now_ms: int) -> Fate:
     """Decide whether a former member's history ends. A former member is one that a takeover has left behind.
 
-    `fellows`: the other members of its epoch that answer. `survivor`: None if the survivor runs version 0.5.0.
+    `fellows`: the other members of its epoch that answer.
     """
     side = [own, *(view.history for view in fellows if view.history)]
-    is_old_one_serving = any(has_leader(view) for view in fellows if view.history is None)
-    if survivor is None:  # Version 0.5.0 does not say when it took over.
-        return Fate.GOES_ON if is_old_one_serving or any(each.served_ms for each in side) else Fate.ENDS
     epoch, age_ms = survivor.epochs[-1], survivor.forks[own.epochs[-1]].age_ms
     if any(each.goes_on.get(epoch) or (age_ms is not None and each.served_ms > age_ms) for each in side):
         return Fate.NEVER_STOPPED
@@ -55,7 +52,7 @@ def of_former_member(own: History, fellows: Sequence[ClusterView], survivor: His
         was_used = bool(held.counts) and held.last_time_ms > now_ms - age_ms
     # A partial count may miss compacted entries, and a history that may hold data never ends by itself.
     was_used |= held.is_partial
-    return Fate.GOES_ON if was_used or is_old_one_serving or any(epoch in each.goes_on for each in side) else Fate.ENDS
+    return Fate.GOES_ON if was_used or any(epoch in each.goes_on for each in side) else Fate.ENDS
 
 
 def of_survivor(own: History, former: History, *, is_alone: bool) -> Fate:

@@ -21,7 +21,6 @@ from typing import Any, NoReturn
 import msgspec
 
 from raftchat import _log
-from raftchat.chat.cluster.takeovers import LEVEL as TAKEOVER_LEVEL
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.console.exits import NodeFailed
@@ -34,9 +33,8 @@ from raftchat.ipc.cluster_time import boot_ms, wall_ms
 from raftchat.node.takeover import fork_resolution
 from raftchat.node.takeover.diverged_writes import Tally, last_shared
 from raftchat.node.takeover.fork_resolution import Fate
-from raftchat.node.takeover.former_members import FormerMembers
 from raftchat.peers import cluster_info
-from raftchat.peers.handshake_messages import HISTORY_LEVEL, Call, is_peer_url
+from raftchat.peers.handshake_messages import is_peer_url
 from raftchat.peers.security import PeerSecurity
 from raftchat.raft import Raft
 
@@ -51,8 +49,6 @@ _SEARCH_FOR_MS = 30 * 86_400_000
 _SILENT_S = 15.0
 _GAP_ELECTIONS = 10
 """A node that has had no leader for this many election timeouts has stopped serving."""
-_SENTENCE_S = 3.0
-"""How long a former member of 0.5.0 that had no leader counts as not serving. It dials at least once a second."""
 
 
 class Host(msgspec.Struct):
@@ -88,11 +84,6 @@ class Histories:
         self._asking: dict[str, asyncio.Task[None]] = {}
         self._deciding, self._storing = asyncio.Lock(), asyncio.Lock()
         self._wake = asyncio.Event()
-        self._not_serving_s: dict[str, tuple[float, OtherNode]] = {}
-        """By URL, the former members of 0.5.0 that were found without a leader, and when."""
-        self._unanswered_s: dict[str, float] = {}
-        """By URL, since when a former member of 0.5.0 has called without answering in turn."""
-        self._oldest = FormerMembers(own, security)
 
     # What the Raft process asks and reports
 
@@ -122,28 +113,6 @@ class Histories:
         if not any(each.url == url and each.presence == "running" for each in self._nodes.values()):
             self._to_ask.add(url)
             self._wake.set()
-
-    def called(self, call: Call, level: int) -> bool:
-        """Handle a call from a node of an ended epoch, and return whether to tell the caller that its epoch has ended.
-
-        A node older than 0.6.0 stops for good when it is told.
-        """
-        if level < TAKEOVER_LEVEL:  # The caller is too old to say whether it serves.
-            self._oldest.called(call)
-        elif level < HISTORY_LEVEL:
-            found_s, node = self._not_serving_s.pop(call.url, (-inf, None))
-            if node is None or time.monotonic() > found_s + _SENTENCE_S or node.epoch in self._goes_on:
-                self._called_by_older(call)
-                return False
-            self._record(node)
-        return True
-
-    def _called_by_older(self, call: Call) -> None:
-        self.refused_by(call.url)
-        if time.monotonic() > self._unanswered_s.setdefault(call.url, time.monotonic()) + _SILENT_S:
-            # The caller is running, but a firewall keeps this node from asking whether it serves.
-            self._goes_on.setdefault(epoch := self._own.ended_epochs[-1], False)
-            self._record(OtherNode(epoch, call.node, call.url, "running"))
 
     def told(self, theirs: History) -> None:
         """Record the history that another node has sent with its request, and start comparing it with this node's."""
@@ -270,9 +239,7 @@ class Histories:
             return
         if view.is_new or not self._is_other(view.cluster_id, (*view.ended_epochs, view.epoch)):
             self._has_left(url)
-        elif view.history is None:
-            await self._meet_older(url, view)
-        else:
+        elif view.history is not None:
             self._record(self._node_of(view.history))
             await self._compare(view.history, [url, *view.members.values()])
 
@@ -302,39 +269,9 @@ class Histories:
             await self._carry_out(decided, epoch, urls)
 
     async def _fellows(self) -> list[ClusterView]:
-        return await self._side(self._own.epoch, {*self._host.raft.membership.members.values()} - {self._own.own_url})
-
-    async def _side(self, epoch: int, urls: Iterable[str]) -> list[ClusterView]:
-        views = await self._ask_all(urls)
-        return [view for view in views if (view.cluster_id, view.epoch) == (self._own.cluster_id, epoch)]
-
-    async def _meet_older(self, url: str, view: ClusterView) -> None:
-        """Handle a pre-0.6.0 node of another history. It sends no counts, and stops if told its epoch has ended."""
-        self._unanswered_s.pop(url, None)
-        if view.standing is None:
-            return
-        number = next((node for node, each in view.members.items() if each == url), 0)
-        node, fork = OtherNode(view.epoch, number, url, "running"), self._forks().get(view.epoch)
-        if (
-            fork is not None
-            and view.standing.last_term <= fork.kept_term
-            and view.standing.last_index <= fork.kept_index
-        ):
-            node.holds = ""
-        if view.epoch not in self._goes_on:
-            decided = Fate.GOES_ON
-            if view.epoch in self._own.ended_epochs:
-                side = await self._side(view.epoch, {*view.members.values()} - {url, self._own.own_url})
-                if not any(map(fork_resolution.has_leader, (view, *side))):
-                    self._not_serving_s[url] = time.monotonic(), msgspec.structs.replace(node, presence="ended")
-                    return
-            elif self._own.epoch in view.ended_epochs:
-                decided = fork_resolution.of_former_member(
-                    self.history(), await self._fellows(), None, self._host.now_ms()
-                )
-            async with self._deciding:
-                await self._carry_out(decided, view.epoch, [url])
-        self._record(node)
+        own = self._own
+        views = await self._ask_all({*self._host.raft.membership.members.values()} - {own.own_url})
+        return [view for view in views if (view.cluster_id, view.epoch) == (own.cluster_id, own.epoch)]
 
     async def _carry_out(self, decided: Fate, epoch: int, urls: list[str]) -> None:
         if decided is Fate.ENDS:

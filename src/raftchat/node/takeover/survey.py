@@ -30,6 +30,8 @@ def _ask(url: str, node_id: int, security: PeerSecurity) -> Answer:
         return NoView.DARK
     try:
         return cluster_info.fetch(url, node_id, security)
+    except cluster_info.NodeTooOld:
+        return NoView.TOO_OLD
     except TimeoutError:
         return NoView.HANGS
     except (OSError, ValueError) as error:

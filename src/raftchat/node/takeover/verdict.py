@@ -6,6 +6,7 @@ from collections.abc import Container, Iterable, Mapping
 from enum import Enum
 from typing import NamedTuple
 
+from raftchat.config import RELEASE_OLDEST
 from raftchat.datadir.cluster_view import ClusterView, Standing
 from raftchat.datadir.identity import Identity
 from raftchat.raft import Membership
@@ -40,10 +41,16 @@ class NoView(Enum):
     BROKEN = "does not answer as a working node"
     HANGS = "accepts connections, but does not answer"
     LOCKED = "has another cluster key or certificate"
+    TOO_OLD = f"runs a version before {RELEASE_OLDEST}"
 
 
 Answer = ClusterView | NoView
-_MAY_BE_ALIVE = (NoView.HANGS, NoView.LOCKED)
+_MAY_BE_ALIVE = {
+    NoView.HANGS: "It may only be slow, or starting",
+    NoView.LOCKED: "Compare those of both nodes",
+    NoView.TOO_OLD: "Upgrade it first",
+}
+"""With what to do about it."""
 
 
 class Verdict:
@@ -64,7 +71,8 @@ class Verdict:
     def note(self, answers: Mapping[Place, Answer]) -> None:
         for place, answer in answers.items():
             before = self._answers.get(place, NoView.DARK)
-            if isinstance(answer, ClusterView) or not (place in self.members() or before in _MAY_BE_ALIVE):
+            seemed_alive = before in _MAY_BE_ALIVE if isinstance(before, NoView) else place in self.members()
+            if isinstance(answer, ClusterView) or not seemed_alive:
                 self._answers[place] = answer
 
     def _views(self) -> dict[Place, ClusterView]:
@@ -85,7 +93,7 @@ class Verdict:
     def _state_of(self, place: Place) -> str:
         if isinstance(answer := self._answers[place], NoView):
             sign = min((each for each in self._signs if each.node == place.node), default=None)
-            if sign is None or answer is NoView.LOCKED:
+            if sign is None or answer in (NoView.LOCKED, NoView.TOO_OLD):
                 return answer.value
             return f"answers at {sign.url}, but not at its peer port"
         return "runs" if place in self.members() else "runs, but without this chat's data"
@@ -140,16 +148,11 @@ class Verdict:
         if reason := self.early_refusal():
             return reason
         for place, view in self.members().items():
-            if view.standing is None:
-                return (
-                    f"{place} runs an older version, which does not say how recent its copy is. Stop it, and recover "
-                    "the node for which `raft-chat verify` prints the highest term and entry."
-                )
-            if view.standing.has_leader:
+            if view.standing and view.standing.has_leader:
                 return f"The majority is not lost. {place} has a leader, so check this server's network."
         for place, answer in self._answers.items():
-            if answer in _MAY_BE_ALIVE and place.node not in self._lost:
-                cure = "It may only be slow, or starting" if answer is NoView.HANGS else "Compare those of both nodes"
+            if isinstance(answer, NoView) and answer in _MAY_BE_ALIVE and place.node not in self._lost:
+                cure = _MAY_BE_ALIVE[answer]
                 return (
                     f"{place} {self._state_of(place)}. {cure}. If it is lost for good, switch it off, or repeat this "
                     f"command with --lost {place.node}."

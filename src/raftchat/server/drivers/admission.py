@@ -113,7 +113,7 @@ async def _reachable_url(request: JoinRequest, members: dict[int, Member]) -> st
         urls.insert(1 if is_known else 0, f"http://{request.address}:{port}")
     failures = []
     for url in dict.fromkeys(urls):
-        if not (reason := await dial_back.why_unreachable(url, request.claim, answers=request.answers)):
+        if not (reason := await dial_back.why_unreachable(url, request.claim)):
             return url
         failures.append(f"{url} ({reason})")
     raise Problem(

@@ -57,9 +57,6 @@ def fellow(history: History | None, *, has_leader: bool = False) -> ClusterView:
         (replace(FORMER, holds={9: SINCE}), [], SURVIVOR, Fate.GOES_ON),
         (FORMER, [], replace(SURVIVOR, forks=UNDATED), Fate.GOES_ON),
         (replace(FORMER, served_ms=1, holds={9: Holdings(5)}), [], replace(SURVIVOR, forks=UNDATED), Fate.GOES_ON),
-        (FORMER, [fellow(None, has_leader=True)], SURVIVOR, Fate.GOES_ON),
-        (FORMER, [fellow(None)], None, Fate.ENDS),
-        (replace(FORMER, served_ms=1), [], None, Fate.GOES_ON),
     ],
 )
 def test_former_history_ends_only_if_it_had_downtime_and_no_later_writes(own, fellows, survivor, expected) -> None:

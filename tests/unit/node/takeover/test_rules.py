@@ -42,7 +42,7 @@ KEYS = ClusterKeys([bytes(32)])
         ([[replace(EQUAL, standing=Standing(4, 10))]], "more recent"),
         ([[replace(EQUAL, standing=Standing(3, 51))]], "more recent"),
         ([[replace(EQUAL, standing=Standing(3, 50, has_leader=True))]], "has a leader"),
-        ([[replace(EQUAL, standing=None)]], "older version"),
+        ([[NoView.TOO_OLD]], "runs a version before 0.6.0. Upgrade it first"),
         ([[replace(EQUAL, epoch=9, ended_epochs=(1,))]], "recovered already"),
     ],
 )

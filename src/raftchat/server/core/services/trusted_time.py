@@ -52,8 +52,6 @@ async def trusted_time(services: Services) -> TrustedTime:
         status = await services.link.status(services.config.status_timeout_ms)
     except TimeoutError, ConnectionError:
         raise Problem("raft_process_silent") from None
-    if "Clock" not in status:  # The package was upgraded under a running 0.4.0, which then restarted this worker.
-        return TrustedTime(services.time_ms())
     if status["Clock"] is None:
         raise Problem("no_leader")
     return msgspec.convert(status["Clock"] | {"IsAlone": len(status["Members"]) == 1}, TrustedTime)

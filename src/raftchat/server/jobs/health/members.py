@@ -161,7 +161,7 @@ class Member(Shape):
     recovering: bool = False
     waiting: str = ""
 
-    # Reported by the member itself. `version` is empty if it did not answer, or is older than 0.4.0.
+    # Reported by the member itself. `version` is empty if it did not answer.
     version: str = ""
     time_ms: int = 0
     options: Options | None = None

@@ -1,4 +1,4 @@
-"""An assistant's login from 0.5.0 through a rolling upgrade, and a refresh whose answer is lost."""
+"""An assistant's refresh whose answer is lost."""
 
 import contextlib
 import socket
@@ -7,12 +7,9 @@ from urllib.parse import urlencode, urlsplit
 import httpx2
 import pytest
 
-from tests.support import released
-from tests.support.nodes.cluster import Cluster, raft_chat
 from tests.support.nodes.people import ask, register, token_of
 from tests.support.nodes.round_robin import round_robin
 from tests.support.server.oauth import Assistant
-from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.deep, pytest.mark.timeout(600)]
 
@@ -44,23 +41,3 @@ def test_a_refresh_whose_answer_was_lost_can_be_repeated_after_the_leader_was_ki
         repeated = helper.refresh(tokens)
         assert helper.works(repeated)
         assert helper.works(helper.refresh(repeated))
-
-
-def test_a_login_from_0_5_0_is_refreshed_before_during_and_after_the_upgrade():
-    with Cluster(3, command=released.FIFTH.command()) as cluster, connected(cluster.start()) as (login, helper, tokens):
-        for node in cluster:
-            for _ in cluster:
-                tokens = helper.refresh(previous := tokens)
-                assert all(helper.works(tokens) for _ in cluster)
-            # Until the last node is upgraded, old and new nodes refuse a second use alike.
-            assert {helper.refresh(previous) for _ in cluster} == {"invalid_grant"}
-            assert node.stop() == 0
-            node.command = [*raft_chat(), *node.command[list(node.command).index("--id") :]]
-            node.start()
-            node.wait_ready()
-        wait_for("level 6", lambda: all(ask(node, login, "GET", "/raft")["FeatureLevel"] >= 6 for node in cluster), 60)
-        lose_refresh(cluster[1], helper, tokens)
-        pairs = [tokens, helper.refresh(previous), helper.refresh(tokens)]
-        assert all(helper.works(each) for each in pairs for _ in cluster)
-        (session,) = [each for each in ask(cluster[1], login, "GET", "/me/sessions") if each["Kind"] == "api"]
-        assert [each["Network"] for each in session["Networks"]] == ["127.0.0.0/24"]
