@@ -1,4 +1,4 @@
-"""Data directories that released versions have made open whole.
+"""Data directories, backups and exports that released versions have made open whole.
 
 `N/directory.tar.xz` was made by the first version that wrote data format N, `N/told.json` is what it told of each
 public room: the number of messages, the first one and the last three as ID, user, beginning of the text, and whether
@@ -11,6 +11,9 @@ sample 4 after an upgrade, with polls, keywords, sections, link previews, member
 Sample 6 was begun by 0.5.0, so it has a legacy hook, and its administrator never chose to open or close the team. Both
 in its snapshot and after it, it has mail, default rooms, a built-in call, a closed poll, a late preview, a voice note,
 a new hook, a bot's subscriptions, an assistant's post, and ordered sections. Its files were in a bucket for a while.
+
+`N/backup.tar.xz` and `N/export.tar.xz` are what release 0.N.0 made of that directory. 0.1.0 had no export, and that of
+0.4.0 failed until cy's pause was ended.
 """
 
 from __future__ import annotations
@@ -19,6 +22,7 @@ import contextlib
 import json
 import subprocess
 from collections.abc import Callable
+from hashlib import sha256
 from pathlib import Path
 from typing import Any
 
@@ -31,7 +35,7 @@ from raftchat.datadir import snapshot
 from raftchat.search import index_file
 from raftchat.search.query import parse
 from tests.support.nodes.cluster import Cluster, Node, command, with_limits
-from tests.support.released import LATEST
+from tests.support.released import RELEASES
 from tests.support.rest import bearer
 from tests.support.waiting import wait_for
 
@@ -43,6 +47,11 @@ def unpack(made: Path, new_cluster: Callable[..., Cluster]) -> Cluster:
     subprocess.run(["tar", "-xJf", made / "directory.tar.xz", "-C", cluster.directory], check=True)
     command("trust", cluster[1].data_dir)
     return cluster
+
+
+def extracted(made: Path, name: str, cluster: Cluster) -> Path:
+    subprocess.run(["tar", "-xJf", made / f"{name}.tar.xz", "-C", cluster.directory], check=True)
+    return cluster.directory / name
 
 
 def log_in(node: Node, user: str, **more: str) -> httpx2.Response:
@@ -101,6 +110,19 @@ def check_answers(bob: httpx2.Client, made: Path) -> None:
         assert bob.post("/rooms/trips", json={"Message": "me too"}, headers=bearer(kept["BotToken"])).is_success
 
 
+def check_private_room_and_files(bob: httpx2.Client, made: Path) -> None:
+    assert [message["Message"] for message in bob.get("/rooms/board").json()] == ["secret"]
+    shown = [
+        file["Hash"]
+        for name in told(bob)
+        for message in bob.get(f"/rooms/{name}?limit=1000").json()
+        for file in message.get("Files", ())
+    ]
+    assert shown or made.name == "1"
+    for digest in shown:
+        assert sha256(bob.get(f"/files/{digest}/name").raise_for_status().content).hexdigest() == digest
+
+
 def check_level_4(node: Node, bob: httpx2.Client, kept: dict[str, Any]) -> None:
     assert log_in(node, "ann").json()["code"] == "code_required"
     assert log_in(node, "ann", Code=kept["RecoveryCode"]).status_code == 200
@@ -125,17 +147,33 @@ def test_a_directory_of_an_earlier_version_opens_whole(new_cluster: Callable[...
         assert told(bob) == {**expected, "new": [1, [[new, "bob", "hello", False]] * 2]}
 
 
-def test_the_last_releases_export_is_imported_whole(new_cluster: Callable[..., Cluster]) -> None:
+def test_each_release_has_its_samples() -> None:
+    assert [made.name for made in FORMATS] == [str(release.feature_level) for release in RELEASES]
+
+
+@pytest.mark.sampled(2, group="released backups")
+@pytest.mark.parametrize("made", FORMATS, ids=lambda path: path.name)
+def test_a_backup_of_an_earlier_version_is_restored_whole(new_cluster: Callable[..., Cluster], made: Path) -> None:
+    cluster = new_cluster(1, "--segment-size", "1MiB")
+    command("verify", backup := extracted(made, "backup", cluster))
+    command("restore", backup, "--data-dir", cluster[1].data_dir, "--cluster", cluster.peers[0])
+    with as_bob(cluster.start()[1]) as bob:
+        assert told(bob) == json.loads((made / "told.json").read_text())
+        check_private_room_and_files(bob, made)
+
+
+@pytest.mark.sampled(2, group="released exports")
+@pytest.mark.parametrize("made", FORMATS[1:], ids=lambda path: path.name)
+def test_an_export_of_an_earlier_version_is_imported_whole(new_cluster: Callable[..., Cluster], made: Path) -> None:
     def without_ids(rooms: dict[str, Any]) -> dict[str, Any]:
         return {name: [count, [shown[1:] for shown in some]] for name, (count, some) in rooms.items()}
 
-    old, new = unpack(made := FORMATS[-1], new_cluster), new_cluster(1)
-    export = old.directory / "export.jsonl"
-    subprocess.run([*LATEST.command(), "export", export, "--data-dir", old[1].data_dir], check=True)
-    command("import", "jsonl", export, "--data-dir", new[1].data_dir, "--cluster", new.peers[0], "--strict")
-    with as_bob(new.start()[1]) as bob:
+    cluster = new_cluster(1)
+    export = extracted(made, "export", cluster).with_suffix(".jsonl")
+    command("import", "jsonl", export, "--data-dir", cluster[1].data_dir, "--cluster", cluster.peers[0], "--strict")
+    with as_bob(cluster.start()[1]) as bob:
         assert without_ids(told(bob)) == without_ids(json.loads((made / "told.json").read_text()))
-        assert [message["Message"] for message in bob.get("/rooms/board").json()] == ["secret"]
+        check_private_room_and_files(bob, made)
 
 
 def test_a_released_search_index_is_searched_until_it_is_rebuilt(new_cluster: Callable[..., Cluster]) -> None:
