@@ -265,10 +265,17 @@ def _fields(shape: Json, before: str = "") -> Iterator[list[str]]:
 def errors() -> Iterator[str]:
     yield "An error is answered as [problem details](requests.md#problem-details), with one of these codes."
     rows = [
-        [str(status), CODE_GROUPS.get(code, f"`{code}`"), "yes" if retryable else "", meaning]
-        for code, (status, retryable, meaning) in sorted(KINDS.items(), key=lambda item: item[1].status)
+        [str(kind.status), CODE_GROUPS.get(code, f"`{code}`"), "yes" if kind.retryable else "", kind.meaning]
+        for code, kind in sorted(KINDS.items(), key=lambda item: item[1].status)
     ]
     yield from table("status", "`code`", "retryable", "meaning", rows=rows)
+    yield from ("", "## Causes", "", "These errors have a `cause` among their `values`.")
+    causes = {}
+    for code, detail, values in runpy.run_path(str(Path(__file__).with_name("refusals.py")))["refusals"]():
+        if cause := values.pop("cause", ""):
+            others = ", ".join(f"`{name}`" for name in values)
+            causes[code, cause] = [f"`{code}`", f"`{cause}`", others, detail or KINDS[code].meaning]
+    yield from table("`code`", "`cause`", "other values", "`detail`, for example", rows=sorted(causes.values()))
 
 
 def commands() -> Iterator[str]:

@@ -168,10 +168,12 @@ export interface MemoryOutbox extends Outbox {}
 
 /** What calls reject with: an answer that is not 2xx, or no answer, and then `status` is 0. */
 export class Problem extends Error {
-  constructor(detail: string, facts?: { status?: number; code?: string; retryable?: boolean; retryAfter?: number; timedOut?: boolean; cause?: unknown });
+  constructor(detail: string, facts?: { status?: number; code?: string; values?: Problem["values"]; retryable?: boolean; retryAfter?: number; timedOut?: boolean; cause?: unknown });
   status: number;
   /** Empty if the answer is not a node's own. */
   code: string;
+  /** What the message names, such as `max_bytes` or a `cause`. */
+  values: Record<string, string | number>;
   retryable: boolean;
   retryAfterMs: number;
   timedOut: boolean;

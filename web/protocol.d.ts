@@ -902,6 +902,7 @@ export type FrameProblem = {
   code: string;
   detail: string;
   retryable: boolean;
+  values?: Record<string, unknown>;
 };
 
 export type GivenConsent = {
@@ -2228,6 +2229,7 @@ export type UnsentInvite = {
   Mail: string;
   Code: string;
   Detail: string;
+  Values?: Record<string, unknown>;
 };
 
 export type UsedCommand = {

@@ -67,7 +67,7 @@ async function requireFits(io, url, size, options) {
   const { MaxUpload } = await io.fetch(url, options).then((response) => response.json()).catch(() => ({}));
   if (size > MaxUpload) {
     const detail = `The file has ${size} bytes; the limit is ${MaxUpload}.`;
-    throw new Problem(detail, { status: 413, code: "file_too_large" });
+    throw new Problem(detail, { status: 413, code: "file_too_large", values: { max_bytes: MaxUpload } });
   }
 }
 

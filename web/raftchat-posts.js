@@ -5,7 +5,7 @@ import { backoffMs, DELAY_MIN_MS, Problem } from "./raftchat-request.js";
 
 const DELAY_MAX_MS = 3_000; // a user is waiting
 const KEY_LIFE_MS = 23 * 3600_000; // nodes keep keys for 24 h at least
-const TOO_OLD = "It has waited for too long to be sent by itself.";
+const tooOld = () => new Problem("It has waited for too long to be sent by itself.", { values: { cause: "waited_too_long" } });
 const MOVE_AFTER = 4; // failed attempts to post before it goes to another node
 const MOVES_MAX = 3; // for a failure that may be the message's own
 const ITS_OWN_MAX = 4; // failures that may be a message's own, before those to other rooms go first
@@ -141,7 +141,7 @@ export class Posts {
 
   #adopt(entry) {
     const old = this.#isOld(entry);
-    const problem = old ? new Problem(TOO_OLD) : (entry.problem ?? null);
+    const problem = old ? tooOld() : (entry.problem ?? null);
     const adopted = { ...entry, state: old ? "failed" : entry.state, problem, unsure: !entry.waiting };
     this.#entries.set(entry.key, adopted);
     this.#tell(adopted);
@@ -154,7 +154,8 @@ export class Posts {
 
   #fail(entry, problem) {
     Object.assign(entry, { state: "failed", problem });
-    this.#outbox.save({ ...entry, problem: { message: problem.message, code: problem.code } });
+    const { message, status, code, values } = problem;
+    this.#outbox.save({ ...entry, problem: { message, status, code, values } });
     this.#tell(entry);
   }
 
@@ -192,7 +193,7 @@ export class Posts {
         const entry = this.#next();
         if (!entry) return;
         if (this.#isOld(entry)) {
-          this.#fail(entry, new Problem(TOO_OLD));
+          this.#fail(entry, tooOld());
           continue;
         }
         const problem = await this.#try(entry);

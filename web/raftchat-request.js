@@ -9,10 +9,11 @@ const HTTP_DATE = /^(mon|tue|wed|thu|fri|sat|sun)[a-z]*,? .*\d\d:\d\d:\d\d/i;
 
 // An answer that is not 2xx (RFC 9457), or none at all: then status is 0. code: "" if it is not a node's own.
 export class Problem extends Error {
-  constructor(detail, { status = 0, code = "", retryable = false, retryAfter = 0, timedOut = false, cause } = {}) {
+  constructor(detail, { status = 0, code = "", values = {}, retryable = false, retryAfter = 0, timedOut = false, cause } = {}) {
     super(detail, cause && { cause });
     this.status = status;
     this.code = code;
+    this.values = values;
     this.retryable = retryable;
     this.retryAfterMs = retryAfter * 1000;
     this.timedOut = timedOut;

@@ -366,7 +366,7 @@ export class RaftChat extends Calls {
       if (answer) return answer;
       // The request tells why, or does better. But it must not mark for somebody else, or other messages.
       if (account !== this.#account?.ID || token !== this.#token || epoch !== this.epoch) {
-        throw new Problem("The login or the cluster changed before the mark was confirmed.");
+        throw new Problem("The login or the cluster changed before the mark was confirmed.", { values: { cause: "login_or_cluster_changed" } });
       }
     }
     const options = { method: "PUT", body: JSON.stringify(change), keepalive };

@@ -1,42 +1,26 @@
-"""Errors on a page that is not in English. Most of their texts come after the first load."""
+"""A refusal of a real node reaches a German page with its limit or its cause."""
 
-from __future__ import annotations
+from playwright.sync_api import expect
 
-import pytest
-from playwright.sync_api import Page, expect
-
-from raftchat.languages.pseudo import pseudo_translation
-from tests.support.browser.fixtures import NewContext
-from tests.support.nodes.cluster import Node
-
-TEXTS = "**/error-translations.*"
-REVOKED = pseudo_translation("This invite link is incomplete, or was revoked. Ask for a new one.")
+from raftchat.languages.po_file import load
+from tests.support.browser.page import visit_as
+from tests.support.nodes.people import register
 
 
-@pytest.fixture
-def page(new_context: NewContext, node: Node) -> Page:
-    context = new_context()
-    context.add_cookies([{"name": "raft-chat-language", "value": "en-XA", "url": node.url}])
-    return context.pages[0]
-
-
-@pytest.mark.sampled(group="short")
-def test_a_page_that_opens_with_an_error_waits_for_its_translation(page: Page, node: Node) -> None:
-    held = []
-    page.route(TEXTS, lambda route: held.append(route))
-    with page.expect_websocket(), page.expect_request_finished(lambda request: "/entrance." in request.url):
-        page.goto(f"{node.url}/#//invite/wrong", wait_until="commit")
-    held[0].continue_()
-    expect(page.get_by_text(REVOKED)).to_be_visible()
-
-
-@pytest.mark.sampled(group="short")
-def test_a_network_failure_is_translated_without_the_further_texts_which_then_load_again(
-    page: Page, node: Node
-) -> None:
-    page.route("**/*", lambda route: route.abort() if route.request.resource_type == "fetch" else route.continue_())
-    page.route(TEXTS, lambda route: route.abort(), times=1)
-    with page.expect_request_finished(lambda request: "/error-translations." in request.url):
-        page.goto(f"{node.url}/#//invite/wrong")
-    failure = page.locator(".status-line[role=alert]")
-    expect(failure).to_have_text(pseudo_translation("The server cannot be reached."))
+def test_refused_keywords_are_explained_in_german(new_context, node):
+    german = {text: forms[0] for text, forms in load("de").for_page.items()}
+    register(node, "ada")
+    page = visit_as(new_context(locale="de").pages[0], node, "ada", "/#//notifications")
+    keywords = page.get_by_label(german["Keywords"], exact=True)
+    expected = {
+        ",".join(map(str, range(51))): (
+            "The limit has been reached, so no more can be added.",
+            "The limit is {limit}.",
+        ),
+        "tea, ?!": ("This value is not valid.", "The keyword “{keyword}” has no letter, digit or emoji."),
+    }
+    for typed, texts in expected.items():
+        keywords.fill(typed)
+        page.locator("#choices button").press("Enter")
+        shown = " ".join(german[text] for text in texts).format(limit=50, keyword="?!")
+        expect(keywords).to_have_accessible_description(shown)

@@ -64,6 +64,14 @@ test("what is saved is what was previewed and confirmed, whatever the fields hol
   assert.deepEqual([saved.calls.length, form.text, form.busy, policy.fields.MaxAge.text], [1, "Saved.", false, "30"]);
 });
 
+test("an owner's limit above the default is refused at its field, by the error's cause", async () => {
+  const { api, policy, form } = shown();
+  policy.edit("MaxAge", { text: "30" });
+  policy.save();
+  await api.tryPolicy.fail(new Problem("reworded", { status: 403, code: "admin_only", values: { cause: "longer_than_cluster" } }));
+  assert.match(form.errors.MaxAge, /longer than the default/);
+});
+
 test("the form sends only the limits that were edited, and null for one that was emptied", () => {
   const { api, policy } = shown();
   policy.show({ MaxAge: 315_360_000, MaxMessages: 5 });

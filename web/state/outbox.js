@@ -55,7 +55,7 @@ export class StoredOutbox {
     const known = read(PREFIX + key, null);
     const isKnown = known?.tab === this.#tab;
     const order = isKnown ? known.order : (this.#order = Math.max(this.#order + 1, Date.now() * 1000));
-    const why = problem && { message: problem.message, code: problem.code };
+    const why = problem && { message: problem.message, status: problem.status, code: problem.code, values: problem.values };
     write(PREFIX + key, { ...kept, key, problem: why, order, tab: this.#tab, owner: this.owner });
   }
 

@@ -83,7 +83,7 @@ export async function mailAll(chat, addresses, options) {
       const { Invites, Unsent, IsDelayed } = await chat.mailInvites(batch, { ...options, language });
       outcome.sent.push(...Invites.map(({ Mail = "" }) => Mail));
       outcome.isDelayed = IsDelayed;
-      for (const { Mail, Code, Detail } of Unsent) refuse(Mail, { code: Code, message: Detail });
+      for (const { Mail, Code, Detail, Values } of Unsent) refuse(Mail, { code: Code, message: Detail, values: Values });
     } catch (/** @type {any} */ problem) {
       failure ??= problem;
       // Any other failure would meet the remaining requests too.

@@ -1,7 +1,7 @@
 // Translates the errors that an English page shows as the server, the client or the browser words them. Only pages in
 // other languages load this. tests/unit/web/test_error_texts.py checks that no code is missing.
 
-import { translatedDetail } from "./error-details.js";
+import { valuesText } from "./error-details.js";
 import { isolated, sentences, t } from "./i18n.js";
 
 /** Gives several codes one text. @param {string[]} codes @param {string} text */
@@ -81,6 +81,9 @@ const COMPLETE = {
     t("A name cannot contain a slash.")),
   ...shared(["room_dot", "user_dot"],
     t("A name cannot be “.” or “..”.")),
+  user_space: sentences(t("This name has a space where none is allowed."), t("Spaces can stand only between words, and one at a time.")),
+  user_mixed_scripts: t("This name mixes letters from different alphabets."),
+  emoji_name_invalid: sentences(t("This name is not allowed."), t("Use lowercase letters of one alphabet, digits, _, + and -.")),
   message_empty: t("The message is empty."),
   poll_closed: t("This poll is closed. Its votes cannot change."),
   poll_not_editable: t("A poll cannot be edited. Delete it, and post a new one."),
@@ -119,39 +122,24 @@ const COMPLETE = {
   already_learner: t("This is already a non-voting server."),
 };
 
-/** @type {Record<string, string>} Texts that the server's detail follows, because it names the cause, the limit or the field. */
+/** @type {Record<string, string>} Texts that a sentence for the error's values follows, which names the cause or the limit. */
 const SUMMARIES = {
-  ...shared(["bad_request", "invalid_json", "invalid_path", "invalid_query", "invalid_key", "body_unknown_member", "method_not_allowed", "range_not_satisfiable"],
-    t("The server could not understand the request.")),
   not_found: t("The server could not find this."),
-  ...shared(["body_too_large", "offer_too_large", "layout_too_large"],
+  ...shared(["body_too_large", "offer_too_large"],
     t("This is too large to send.")),
   invalid_search: t("This search is not valid."),
   code_wrong: t("This code was not accepted."),
-  passkey_invalid: t("This passkey was not accepted."),
   passwords_off: t("You cannot use a password here. Use single sign-on."),
   password_too_short: t("This password is too short."),
   sign_on_return_invalid: t("Single sign-on does not work at this address."),
   name_taken: t("This name, or one that looks like it, is already taken."),
-  user_space: t("This name has a space where none is allowed."),
-  user_mixed_scripts: t("This name mixes letters from different alphabets."),
-  ...shared(["section_invalid", "emoji_name_invalid", "file_name_invalid"],
-    t("This name is not allowed.")),
-  ...shared(["time_invalid", "until_invalid", "paused_until_invalid"],
-    t("This date or time is not valid, or is too far ahead.")),
-  repeat_invalid: t("This cannot repeat in this way."),
-  ...shared(["url_invalid", "call_url_invalid", "address_invalid", "target_invalid"],
-    t("This URL is not valid.")),
+  section_invalid: t("This name is not allowed."),
   retention_out_of_range: t("This limit is too high or too low."),
   file_too_large: t("This file is too large."),
-  mail_not_sent: t("The mail server did not take the test mail."),
-  no_link_preview: t("The server could not get a preview of this link."),
   push_not_allowed: t("Push notifications are off, or are not allowed for this browser."),
   address_not_allowed: t("An administrator has to allow this address first."),
   hook_off: t("This webhook is off, because the chat was restored from a backup."),
   bot_offline: t("The bot is not available here, and did not get this."),
-  bot_failed: t("The bot failed. It may or may not have done what you asked."),
-  oauth_request_invalid: t("The assistant’s request for access is not valid."),
 
   ...shared(["too_many_posts", "too_many_signals"],
     t("You are doing this too often. Try again in a moment.")),
@@ -167,8 +155,26 @@ const SUMMARIES = {
   ...shared(["too_many_sections", "too_many_passkeys", "too_many_own_emoji", "too_many_scheduled"],
     t("You have reached your limit. Remove one before you add another.")),
   too_many_reminders: t("This room has reached its limit of reminders. Stop one first."),
-
   join_by_certificate: t("These servers use their own certificates, so a join command cannot add one."),
+};
+
+/** @type {Record<string, string>} Summaries that the English detail follows if there are no values: it may quote another program. */
+const BEFORE_DETAILS = {
+  ...shared(["bad_request", "invalid_json", "invalid_path", "invalid_query", "invalid_key", "body_unknown_member", "method_not_allowed", "range_not_satisfiable"],
+    t("The server could not understand the request.")),
+  layout_too_large: t("This is too large to send."),
+  passkey_invalid: t("This passkey was not accepted."),
+  file_name_invalid: t("This name is not allowed."),
+  ...shared(["time_invalid", "until_invalid", "paused_until_invalid"],
+    t("This date or time is not valid, or is too far ahead.")),
+  repeat_invalid: t("This cannot repeat in this way."),
+  ...shared(["url_invalid", "call_url_invalid", "address_invalid", "target_invalid"],
+    t("This URL is not valid.")),
+  mail_not_sent: t("The mail server did not take the test mail."),
+  no_link_preview: t("The server could not get a preview of this link."),
+  bot_failed: t("The bot failed. It may or may not have done what you asked."),
+  oauth_request_invalid: t("The assistant’s request for access is not valid."),
+
   member_not_replaceable: t("This server cannot be replaced."),
   files_not_copied: t("The other voting servers do not have all files yet."),
   not_caught_up: t("This server cannot vote yet."),
@@ -181,21 +187,24 @@ const FAULTS = [
   [/_(missing|empty)$/, t("A required field is empty.")],
   [/_too_long$/, t("This text is too long.")],
   [/_(character|nul|invalid_utf8)$/, t("This text contains a character that is not allowed.")],
-  [/_(invalid|wrong_type|unknown_member)$/, t("This value is not valid.")],
 ];
+const INVALID_FIELD = /_(invalid|wrong_type|unknown_member)$/;
 
-/** @type {[RegExp, string][]} The problems of raftchat.js that have no code, by their messages. */
-const CLIENT = [
-  [/^It has waited for too long/, t("This message has waited too long to be sent automatically.")],
-  [/before the mark was confirmed/, t("Your login or the cluster changed before your reading position was saved.")],
-];
+/** @type {Record<string, string>} The problems of raftchat.js that have no code, by their causes. */
+const CLIENT = {
+  waited_too_long: t("This message has waited too long to be sent automatically."),
+  login_or_cluster_changed: t("Your login or the cluster changed before your reading position was saved."),
+};
 
-/** @param {[RegExp, string][]} table @param {string} text */
-const matching = (table, text) => table.find(([pattern]) => pattern.test(text))?.[1];
-
-/** Returns an error's text, or undefined if the error is unknown. @param {string} code @param {string} detail In English. */
-export function translatedError(code, detail) {
-  if (!code) return matching(CLIENT, detail);
-  const summary = SUMMARIES[code] ?? matching(FAULTS, code);
-  return COMPLETE[code] ?? (summary && sentences(summary, translatedDetail(detail) ?? isolated(detail)));
+/**
+ * Returns an error's text, or undefined if the error is unknown.
+ * @param {string} code @param {Record<string, string | number>} values @param {string} detail In English.
+ */
+export function translatedError(code, values, detail) {
+  if (!code) return CLIENT[values.cause];
+  if (code in COMPLETE) return COMPLETE[code];
+  const summary = SUMMARIES[code] ?? FAULTS.find(([ending]) => ending.test(code))?.[1];
+  if (summary) return sentences(summary, valuesText(values));
+  const beforeDetail = BEFORE_DETAILS[code] ?? (INVALID_FIELD.test(code) ? t("This value is not valid.") : undefined);
+  return beforeDetail && sentences(beforeDetail, valuesText(values) ?? isolated(detail));
 }

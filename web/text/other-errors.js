@@ -9,19 +9,22 @@ const load = () => import("./error-translations.js").then((module) => (translati
 /** Resolves when the first attempt to load the translations has ended. */
 export const errorsLoaded = language === "en" ? null : load();
 
-/** Translates a failure of the network, which may also keep the other translations from loading. @param {string} detail */
-function networkText(detail) {
-  if (detail === "The server cannot be reached.") return t("The server cannot be reached.");
-  if (detail === "The server did not answer in time.") return t("The server did not answer in time.");
-  const status = /^The server answered (\d+)/.exec(detail)?.[1];
+/** @typedef {Partial<import("../client.js").Problem> & { message: string, detail?: string }} Failure */
+
+/** Translates a request that no node answered, which may also keep the other translations from loading. @param {Failure} failure */
+function networkText({ code, status, retryable, timedOut }) {
+  if (code !== "") return undefined;
   // Translators: {status} is an HTTP error code, such as 502.
-  return status && t("The server answered {status}.", { status });
+  if (status) return t("The server answered {status}.", { status });
+  if (timedOut) return t("The server did not answer in time.");
+  return retryable ? t("The server cannot be reached.") : undefined;
 }
 
-/** @param {{ code?: string, status?: number, name?: string, message: string, detail?: string }} problem */
-export function otherErrorText({ code, status, name = /* untranslated */ "Error", message, detail = message }) {
+/** @param {Failure} failure */
+export function otherErrorText(failure) {
+  const { code, status, values = {}, name = /* untranslated */ "Error", message, detail = message } = failure;
   // A plain Error is the page's own, and is translated where it is thrown.
   if (language === "en" || !detail || (code === undefined && !status && name === "Error")) return detail;
   if (!translations) load();
-  return networkText(detail) ?? translations?.translatedError(code ?? "", detail) ?? sentences(t("Something went wrong."), isolated(detail));
+  return networkText(failure) ?? translations?.translatedError(code ?? "", values, detail) ?? sentences(t("Something went wrong."), isolated(detail));
 }

@@ -72,8 +72,7 @@ export class PolicyForm {
     if (Object.values(errors).some(Boolean)) return this.form.reject(errors);
     const isAnswered = await this.form.run(async (isCurrent) => {
       const preview = await this.#options.api.tryPolicy(policy).catch((problem) => {
-        // The server has no code of its own for this refusal.
-        if (problem.code === "admin_only" && /longer/.test(problem.message)) return null;
+        if (problem.values?.cause === "longer_than_cluster") return null;
         throw problem;
       });
       if (isCurrent()) this.preview = preview;

@@ -49,8 +49,10 @@ def target_of(url: str) -> Target:
     if found is None or not 0 < int(found[3] or 1) < 65536:
         raise Refused(
             "target_invalid",
-            f"Write the URL like https://bot.example.org/chat: at most {URL_SIZE_MAX} ASCII characters, without spaces,"
+            "Write the URL like {example}: at most {max_characters} ASCII characters, without spaces,"
             " password or fragment.",
+            example="https://bot.example.org/chat",
+            max_characters=URL_SIZE_MAX,
         )
     scheme, path = found[1].lower(), found[4] or ""
     return Target(scheme, found[2].lower().strip("[]"), int(found[3] or _PORTS[scheme]), "/" + path.removeprefix("/"))
@@ -62,7 +64,7 @@ def allow_list(given: list[str], *, wildcards: bool = False) -> list[str]:
     `wildcards`: an origin may be like `https://*.example.org`, for all hosts below that domain.
     """
     if len(given) > ALLOWED_MAX:
-        raise Refused("allowed_invalid", f"Allowed must be an array of at most {ALLOWED_MAX} strings.")
+        raise Refused("allowed_invalid", "Allowed must be an array of at most {max} strings.", max=ALLOWED_MAX)
     return sorted({_normal(entry.strip(), wildcards) for entry in given})
 
 
@@ -78,7 +80,8 @@ def _normal(entry: str, wildcards: bool) -> str:
         pass
     raise Refused(
         "allowed_invalid",
-        f"{entry[:80]!r} is neither an origin without a path (https://bot.example.org) nor a network (10.0.0.0/24).",
+        f"{entry[:80]!r} is neither an origin without a path ({{example}}) nor a network (10.0.0.0/24).",
+        example="https://bot.example.org",
     )
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 from itertools import islice
 from typing import NoReturn
@@ -13,14 +14,32 @@ _MEMBER_NAME_MAX = 40
 _INSTALL = "Install that version on this node"
 _LEAVE_OUT = "restore the directory with --without-entry {} (docs/admin/troubleshooting.md)"
 
+ErrorValue = str | int | float
+
+
+def filled(template: str, values: dict[str, ErrorValue]) -> str:
+    """Replace each value's `{name}` or `{name:,}`. Other braces stay, because a template may quote what was sent."""
+    if not values:
+        return template
+    return re.sub(
+        r"\{(\w+)(:,)?\}", lambda found: found[0].format_map(values) if found[1] in values else found[0], template
+    )
+
 
 class Refused(ValueError):
-    """Input that breaks a rule: `code` is stable and for programs, `detail` for people."""
+    """Input that breaks a rule. `code` and `values` are for programs and for translations, and `detail` is English.
 
-    def __init__(self, code: str, detail: str) -> None:
-        super().__init__(detail)
+        Refused("title_too_long", "A title has at most {max_characters} characters.", max_characters=80)
+
+    Where a code has several causes that a person must tell apart, the value `cause` names one. The usual names of
+    values are listed in docs/reference/requests.md.
+    """
+
+    def __init__(self, code: str, detail: str, /, **values: ErrorValue) -> None:
         self.code = code
-        self.detail = detail
+        self.detail = filled(detail, values)
+        self.values = values
+        super().__init__(self.detail)
 
 
 def missing_member_detail(name: str, body: Iterable[str]) -> str:

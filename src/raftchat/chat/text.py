@@ -18,19 +18,24 @@ def _readable(text: str, what: str, called: str, size_max_bytes: int, *, may_be_
     try:
         data = text.encode()
     except UnicodeEncodeError:
-        raise Refused(f"{what}_invalid_utf8", f"{called} is not valid Unicode (a lone surrogate).") from None
+        raise Refused(
+            f"{what}_invalid_utf8", f"{called} is not valid Unicode (a lone surrogate).", cause="hidden_character"
+        ) from None
     if len(data) > size_max_bytes:
         raise Refused(
-            f"{what}_too_long", f"{called} has {len(data)} bytes in UTF-8; at most {size_max_bytes} are allowed."
+            f"{what}_too_long",
+            f"{called} has {len(data)} bytes in UTF-8; at most {{max_bytes}} are allowed.",
+            max_bytes=size_max_bytes,
         )
     if not may_be_empty and (not text or text.isspace()):
         raise Refused(f"{what}_empty", f"{called} is empty.")
     if _CONTROL.search(text):
-        raise Refused(f"{what}_control_character", f"{called} contains a control character.")
+        raise Refused(f"{what}_control_character", f"{called} contains a control character.", cause="hidden_character")
     if (char := invisible.find(text)) is not None:
         raise Refused(
             f"{what}_invisible_character",
-            f"{called} contains U+{ord(char):04X}, which is invisible or reorders text.",
+            f"{called} contains {{character}}, which is invisible or reorders text.",
+            character=f"U+{ord(char):04X}",
         )
     return data
 
@@ -82,13 +87,16 @@ def check_text(text: str, config: Config) -> None:
         # ASCII text, the common case, can be measured without encoding it.
         size_bytes = len(text) if text.isascii() else len(text.encode())
     except UnicodeEncodeError:
-        raise Refused("message_invalid_utf8", "The message is not valid Unicode (a lone surrogate).") from None
+        raise Refused(
+            "message_invalid_utf8", "The message is not valid Unicode (a lone surrogate).", cause="hidden_character"
+        ) from None
     if size_bytes > config.message_size_max_bytes:
         raise Refused(
             "message_too_long",
-            f"The message has {size_bytes} bytes in UTF-8; at most {config.message_size_max_bytes} are allowed.",
+            f"The message has {size_bytes} bytes in UTF-8; at most {{max_bytes}} are allowed.",
+            max_bytes=config.message_size_max_bytes,
         )
     if not text or text.isspace():
         raise Refused("message_empty", "The message is empty.")
     if "\x00" in text:
-        raise Refused("message_nul", "The message contains NUL.")
+        raise Refused("message_nul", "The message contains NUL.", cause="hidden_character")

@@ -54,11 +54,12 @@ _OF_A_PERSON = re.compile(r"/(me|login|logout|search)\b")
 
 
 class RequestFailed(Exception):
-    """The message is for the user. `code` is the API's error code, or empty."""
+    """The message is for the user. `code` is the API's error code, or empty. `detail` is the node's own text."""
 
-    def __init__(self, message: str, code: str = "") -> None:
+    def __init__(self, message: str, code: str = "", detail: str = "") -> None:
         super().__init__(message)
         self.code = code
+        self.detail = detail or message
 
 
 class StatusByDefault(click.Group):
@@ -378,14 +379,15 @@ def _exchange(
     # Following it would turn a POST into a GET that seems to succeed, and could send the token to another host.
     if response.status // 100 == 3 and (place := response.headers.get("location")):
         raise RequestFailed(f"{url} answers {response.status}: it redirects to {place}; use that as --url")
-    detail, code = _problem(response)
+    problem = _problem(response)
+    detail, code = with_remedy(*problem), problem.code
     if code == "login_required" and sock is not None:
         raise RequestFailed(_needs_a_person(request.path), code)
     # Only a leader can tell that a token has expired, so without one `status` would recommend itself.
     lacks_rights = code in _NEEDS_RIGHTS or (code == "no_leader" and request.path == "/raft")
     if lacks_rights and sock is None and (advice := _way_without_token(url, request.path, refusal)):
         detail = f"{detail.rstrip('.')}. {advice}"
-    raise RequestFailed(f"{url} answers {response.status}: {detail}", code)
+    raise RequestFailed(f"{url} answers {response.status}: {detail}", code, problem.detail)
 
 
 def _needs_a_person(path: str) -> str:
@@ -454,19 +456,26 @@ def tls_context(url: str) -> ssl.SSLContext | None:
     return blocking_http.unverified_context() if isinstance(url, _DiscoveredUrl) and url.startswith("https:") else None
 
 
-def _problem(response: blocking_http.Response) -> tuple[str, str]:
-    """The detail, with a remedy, and the code of a problem document. For other answers, the HTTP reason phrase."""
+class _Problem(NamedTuple):
+    detail: str
+    code: str = ""
+    cause: str = ""
+    retryable: bool = False
+
+
+def _problem(response: blocking_http.Response) -> _Problem:
+    """Parse a problem document. The detail of any other answer is the HTTP reason phrase."""
     try:
-        problem = json.loads(response.body)
-        code = str(problem.get("code", ""))
-        return with_remedy(str(problem["detail"]), code, retryable=bool(problem.get("retryable"))), code
+        sent = json.loads(response.body)
+        code, cause = str(sent.get("code", "")), str(sent.get("values", {}).get("cause", ""))
+        return _Problem(str(sent["detail"]), code, cause, bool(sent.get("retryable")))
     except ValueError, KeyError, TypeError, AttributeError:
-        return response.reason, ""
+        return _Problem(response.reason)
 
 
-def with_remedy(detail: str, code: str, *, retryable: bool = False) -> str:
+def with_remedy(detail: str, code: str, cause: str = "", retryable: bool = False) -> str:
     """A problem's detail, with advice for the command line in place of that for programs."""
-    if code in ("login_required", "token_invalid") and "bot new-tokens" not in detail:
+    if code in ("login_required", "token_invalid") and cause != "bot_token":
         return f"{detail.partition(':')[0].rstrip('.')}: {_LOG_IN}"
     if code == "code_required":
         return "This account has a second factor: give --code. With only a passkey, get a code in the web client."

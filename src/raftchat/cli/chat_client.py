@@ -63,7 +63,8 @@ def connected(urls: list[str], timeout_ms: int) -> Iterator[SyncClient]:
                 yield chat
         except Refused as error:
             problem = error.problem
-            raise api.RequestFailed(api.with_remedy(problem.detail, problem.code), problem.code) from None
+            message = api.with_remedy(problem.detail, problem.code, str(problem.values.get("cause", "")))
+            raise api.RequestFailed(message, problem.code, problem.detail) from None
         except Unreachable as error:
             raise api.RequestFailed(f"{error}; check --url, or try again later") from None
         except UnicodeEncodeError:

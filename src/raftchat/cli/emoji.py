@@ -98,7 +98,7 @@ def _add(url: str, name: str, file: Path, known_hash: str | None, replace: bool)
     except api.RequestFailed as failed:
         if failed.code not in _OF_ONE_FILE:
             raise
-        return str(failed).partition(": ")[2] or str(failed)
+        return failed.detail
     return ""
 
 

@@ -294,8 +294,4 @@ def _reason(error: api.RequestFailed) -> str:
     """Word a failed request as the reason for waiting."""
     if error.code in ("", "raft_process_silent"):
         return "This node does not answer: it is starting, or hangs."
-    return (
-        _NO_MAJORITY
-        if error.code == "no_leader"
-        else str(error).partition(": ")[2].removesuffix(" This may be tried again.")
-    )
+    return _NO_MAJORITY if error.code == "no_leader" else error.detail

@@ -309,6 +309,8 @@ def problem_of(response: httpx2.Response) -> Problem:
     """Parse an error answer. One from a proxy has no code, and does not tell whether the request took effect."""
     try:
         value = response.json()
-        return Problem(response.status_code, value["code"], value["detail"], value["retryable"])
+        return Problem(
+            response.status_code, value["code"], value["detail"], value["retryable"], value.get("values", {})
+        )
     except ValueError, LookupError, TypeError:
         return Problem(response.status_code, detail=response.reason_phrase)

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Mapping
+from dataclasses import dataclass, field
 
 
 class ClientError(Exception):
@@ -18,6 +19,8 @@ class Problem:
     code: str = ""
     detail: str = ""
     retryable: bool = False
+    values: Mapping[str, str | int | float] = field(default_factory=dict, hash=False)
+    """What `detail` names, such as `max_bytes` or a `cause`."""
 
     def __str__(self) -> str:
         return f"{self.status} {self.code or 'without a code'}: {self.detail or 'no details'}"

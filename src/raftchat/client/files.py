@@ -114,4 +114,4 @@ class FileCalls(AddressCalls):
             return  # A proxy may pass only some paths.
         if size_bytes > (max_bytes := response.json()["MaxUpload"]):
             detail = f"The file has {size_bytes:,} bytes; the limit is {max_bytes:,}."
-            raise Refused(Problem(413, "file_too_large", detail))
+            raise Refused(Problem(413, "file_too_large", detail, values={"max_bytes": max_bytes}))

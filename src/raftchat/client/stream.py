@@ -454,6 +454,8 @@ def _problem(error: InvalidStatus) -> Problem:
     response = error.response
     try:
         value = json.loads(response.body or b"")
-        return Problem(response.status_code, value["code"], value["detail"], value["retryable"])
+        return Problem(
+            response.status_code, value["code"], value["detail"], value["retryable"], value.get("values", {})
+        )
     except ValueError, LookupError, TypeError:
         return Problem(response.status_code, detail=response.reason_phrase)

@@ -70,11 +70,16 @@ def parse_url(url: str) -> tuple[Server, str]:
     """Return a URL's server and password. Raises Refused `url_invalid`, which never quotes the URL."""
     found = re.fullmatch(_URL, url.strip(), re.ASCII | re.IGNORECASE) if len(url) <= URL_MAX else None
     if found is None or not 0 < int(found[5] or 1) < 65536 or not unquote(url.strip()).isprintable():
-        detail = "Write the URL like smtp://user:password@mail.example.org:587, or with smtps:// for port 465."
-        raise Refused("url_invalid", detail)
+        detail = "Write the URL like {example}, or with smtps:// for port 465."
+        raise Refused("url_invalid", detail, example="smtp://user:password@mail.example.org:587")
     server = Server(found[1].lower(), unquote(found[2] or ""), found[4].lower().strip("[]"), int(found[5] or 0))
     if server.scheme == "smtp" and server.port == _TLS_PORT:
-        raise Refused("url_invalid", "Port 465 expects TLS from the start, so the URL must begin with smtps://.")
+        raise Refused(
+            "url_invalid",
+            "Port 465 expects TLS from the start, so the URL must begin with {prefix}.",
+            cause="wrong_scheme",
+            prefix="smtps://",
+        )
     default = _TLS_PORT if server.scheme == "smtps" else _RELAY_PORT if server.is_loopback else _SUBMISSION_PORT
     return server._replace(port=server.port or default), unquote(found[3] or "")
 

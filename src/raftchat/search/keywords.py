@@ -19,14 +19,24 @@ def checked_keywords(keywords: Sequence[str]) -> list[str]:
     """Return the keywords, trimmed and deduplicated. Raises Refused `too_many_keywords` and `keyword_invalid`."""
     if len(keywords) > KEYWORDS_MAX:
         advice = f"Remove {len(keywords) - KEYWORDS_MAX:,} of these {len(keywords):,}."
-        raise Refused("too_many_keywords", f"You can have at most {KEYWORDS_MAX} keywords. {advice}")
+        raise Refused("too_many_keywords", f"You can have at most {{max}} keywords. {advice}", max=KEYWORDS_MAX)
     distinct: dict[tuple[tuple[bytes, str, bool], ...], str] = {}
     for keyword in (" ".join(each.split()) for each in keywords):
         if len(keyword) > KEYWORD_MAX_CHARACTERS:
-            limit = f"{KEYWORD_MAX_CHARACTERS} characters"
-            raise Refused("keyword_invalid", f"The keyword “{keyword[:20]}…” is longer than {limit}.")
+            raise Refused(
+                "keyword_invalid",
+                "The keyword “{keyword}” is longer than {max_characters} characters.",
+                cause="keyword_too_long",
+                keyword=f"{keyword[:20]}…",
+                max_characters=KEYWORD_MAX_CHARACTERS,
+            )
         if not (patterns := patterns_for(keyword)):
-            raise Refused("keyword_invalid", f"The keyword “{keyword}” has no letter, digit or emoji.")
+            raise Refused(
+                "keyword_invalid",
+                "The keyword “{keyword}” has no letter, digit or emoji.",
+                cause="keyword_without_letter",
+                keyword=keyword,
+            )
         if "," in keyword:
             raise Refused("keyword_invalid", f"The keyword “{keyword}” has a comma. Give each keyword by itself.")
         # Spellings that differ only in case or accents are one keyword.

@@ -15,6 +15,7 @@ from itertools import islice
 from typing import NamedTuple
 
 from raftchat.chat.accounts.accounts import Account
+from raftchat.chat.errors import ErrorValue, Refused
 from raftchat.chat.state import ChatState
 from raftchat.search import spelling
 from raftchat.search._terms import character_ends, field_term, words_of
@@ -42,8 +43,9 @@ _PART = re.compile(
 )
 
 
-class BadQuery(ValueError):
-    """Its text is for the person who searches."""
+class BadQuery(Refused):
+    def __init__(self, detail: str, /, **values: ErrorValue) -> None:
+        super().__init__("invalid_search", detail, **values)
 
 
 class Clause(NamedTuple):
@@ -116,10 +118,10 @@ def parse(
 ) -> Query:
     """Dates are days in `zone`. `people`: the only accounts that `me` sees. `match`: see MATCHES. Raises BadQuery."""
     if len(text) > QUERY_MAX_CHARACTERS:
-        raise BadQuery(f"A search has at most {QUERY_MAX_CHARACTERS:,} characters.")
+        raise BadQuery("A search has at most {max_characters:,} characters.", max_characters=QUERY_MAX_CHARACTERS)
     parts = _PART.findall(text)
     if len(parts) > PARTS_MAX:
-        raise BadQuery(f"A search has at most {PARTS_MAX} words, phrases and operators.")
+        raise BadQuery("A search has at most {max} words, phrases and operators.", max=PARTS_MAX)
     parser = _Parser(state, me, zone, people)
     exact = set(" ".join(_OTHER_QUOTATION.findall(text)).split())
     for minus, operator, quoted, star, bare in dict.fromkeys(_with_spaced_names(parts, parser.resolve, me)):
@@ -195,20 +197,20 @@ class _Parser:
             self._mentions(value, negated)
         elif name == "has":
             if value.lower() not in ("file", "link"):
-                raise BadQuery("has: takes file or link.")
+                raise BadQuery("has: takes file or link.", example="has:file, has:link")
             self._query.clauses.append(Clause((field_term(b":", value.lower().encode()),), negated))
         elif name == "thread":
             if not (value.isascii() and value.isdigit()):
-                raise BadQuery("thread: takes the ID of a thread's first message.")
+                raise BadQuery("thread: takes the ID of a thread's first message.", example="thread:1234")
             self._query.clauses.append(Clause((field_term(b":t", value.encode()),), negated))
         elif negated:
-            raise BadQuery(f"{name}: cannot be negated.")
+            raise BadQuery("{operator} cannot be negated.", cause="negated_operator", operator=f"{name}:")
         else:
             self._date(name, value)
 
     def _me(self) -> Account:
         if self._account is None:
-            raise BadQuery("Log in to use from:me or mentions:me.")
+            raise BadQuery("Log in to use from:me or mentions:me.", cause="login_required")
         return self._account
 
     def _authors(self, value: str) -> list[bytes]:
@@ -223,7 +225,11 @@ class _Parser:
         if self._account is None or self.resolve(name) is not None:
             return []
         if len(found := list(filter(self._sees, shown_as(self._state, name)))) > _NAMESAKES_MAX:
-            raise BadQuery(f"Too many people are called {name}. Give the whole name, in quotation marks.")
+            raise BadQuery(
+                "Too many people are called {name}. Give the whole name, in quotation marks.",
+                cause="ambiguous_name",
+                name=name,
+            )
         return found
 
     def _rooms(self, value: str) -> list[bytes]:
@@ -260,7 +266,7 @@ class _Parser:
         query = self._query
         query.clauses += [Clause(tuple(patterns)) for patterns in self._alternatives.values()]
         if all(clause.negated for clause in query.clauses) and query.since_ms is None and query.until_ms is None:
-            raise BadQuery("Give a word to search for, or an operator such as from: or in:.")
+            raise BadQuery("Give a word to search for, or an operator such as from: or in:.", cause="no_word")
         # First what probably leaves the fewest candidates.
         query.clauses.sort(key=lambda clause: (clause.negated, -len(clause.patterns[0])))
         return query
@@ -293,7 +299,7 @@ def _day_ms(operator: str, value: str, zone: tzinfo) -> tuple[int, int]:
         following = date.fromordinal(min(day.toordinal() + 1, date.max.toordinal()))
         start_s, end_s = (datetime.combine(each, time(), zone).timestamp() for each in (day, following))
         return round(start_s * 1000), round(end_s * 1000)
-    raise BadQuery(f"{operator}: takes a date such as 2026-12-01.")
+    raise BadQuery(f"{operator}: takes a date such as 2026-12-01.", example=f"{operator}:2026-12-01")
 
 
 def marks(text: str, clauses: Sequence[Clause]) -> list[list[int]]:

@@ -1,8 +1,9 @@
 """Plays `scenarios.yaml` with a runner: a process that makes the calls with one of the two clients.
 
 A step has `who` makes the `call`, and its arguments in `with`. Its result must contain what `gives` has, or it `fails`
-with that `code` and a text that `says` so. `keep` names the result, and later steps use it as `$name`. A step's
-`nodes` replace the server's URL. The step `restart` kills the runner, and starts another in the same folder.
+with that `code`, these `values` and a text that `says` so. `keep` names the result, and later steps use it as `$name`.
+A step's `nodes` replace the server's URL. The step `restart` kills the runner, and starts another in the same
+folder.
 """
 
 from __future__ import annotations
@@ -89,6 +90,7 @@ class Player:
             assert ("fails" in answer) == ("fails" in step), context
             if expected := step.get("fails"):
                 assert expected.get("code") in (None, answer["fails"].get("code")), context
+                assert expected.get("values") in (None, answer["fails"].get("values")), context
                 assert expected.get("says", "") in answer["fails"]["says"], context
             if "gives" in step:
                 assert _contains(answer["gives"], step["gives"]), context

@@ -64,6 +64,6 @@ for await (const line of createInterface({ input: process.stdin })) {
     const call = CALLS[step.call] ?? ((chat) => chat[camelCase(step.call)](given));
     console.log(JSON.stringify({ gives: (await call(clients.get(key), given, options)) ?? null }));
   } catch (error) {
-    console.log(JSON.stringify({ fails: { code: error.code, says: error.message } }));
+    console.log(JSON.stringify({ fails: { code: error.code, values: error.values, says: error.message } }));
   }
 }

@@ -3,6 +3,7 @@
 import io
 import json
 import sys
+from dataclasses import asdict
 from datetime import UTC, datetime, timedelta
 
 from raftchat.client import Arrival, Click, File, Refused, SyncClient
@@ -60,5 +61,6 @@ for step in map(json.loads, sys.stdin):
         call = CALLS.get(step["call"]) or getattr(SyncClient, step["call"])
         result = {"gives": call(clients[key], **step["with"])}
     except Exception as error:
-        result = {"fails": {"code": error.problem.code if isinstance(error, Refused) else "", "says": str(error)}}
+        problem = asdict(error.problem) if isinstance(error, Refused) else {"code": ""}
+        result = {"fails": problem | {"says": str(error)}}
     print(json.dumps(result, default=str), flush=True)

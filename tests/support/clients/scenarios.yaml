@@ -151,6 +151,9 @@
   - {who: bot, call: listen, with: {position_file: report.txt}, fails: {says: report.txt holds no position}}
   - {who: bot, call: listen, with: {position_file: missing/bot.position}, fails: {says: missing/bot.position}}
 
+"a refusal has its cause as a value (unreleased)":
+  - {who: ada, call: post, with: {room: general, text: "a\0"}, fails: {code: message_nul, values: {cause: hidden_character}}}
+
 "a client whose token is refused does not become a guest":
   - {who: revoked, call: messages, with: {room: general}, fails: {code: token_invalid}}
   - {who: revoked, call: messages, with: {room: general}, fails: {code: token_invalid}}

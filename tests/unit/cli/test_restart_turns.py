@@ -26,7 +26,7 @@ def test_backup_is_repeated_before_the_restart_only_after_a_long_wait(monkeypatc
 
     def ask_node(data_dir, path, body=None):
         if path == "/raft/turn" and clock.s < wait_s:
-            raise api.RequestFailed("409: Node 2 is down.", "turn_unavailable")
+            raise api.RequestFailed("409: Node 2 is down.", "turn_unavailable", "Node 2 is down.")
         return {"ID": 1, "Members": [], "UsableMs": 20_000}
 
     monkeypatch.setattr(restart_turns, "time", SimpleNamespace(sleep=sleep, time_ns=lambda: 0))

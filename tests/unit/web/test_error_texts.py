@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import ast
 import json
 import re
 import subprocess
@@ -11,8 +10,11 @@ import pytest
 
 from raftchat.server.core.http.problems import KINDS
 from raftchat.server.drivers.routing import declared_routes
+from scripts.refusals import Refusal, refusals
 from tests.support.nodejs import NODEJS
 from tests.support.repository import ROOT
+from tests.support.server.people import FAST, member
+from tests.support.server.worker import running
 
 UNREACHABLE = {
     "no codes, but groups of them": "invalid_body invalid_name outcome_unknown_keyed",
@@ -41,21 +43,22 @@ ENGLISH_DETAILS = {
     "for operators, who search the manual for them": "change_refused member_not_replaceable not_caught_up",
 }
 """The codes whose details may stay English."""
-ENGLISH_STARTS = (
-    *("Without its files, a form", "The form has too many files", "time_zone must be", "The keyword “7” has a comma"),
-    *("Give either At or Repeat", "In Repeat", "7 must be a date with a time", "7 needs an offset", "ExpiresIn: 7"),
-    *("This passkey is", "The passkey", "This is not the JSON", "Another account has just taken this endpoint"),
-    *("An administrator has just changed", "The chat's address cannot have a query"),
-    *("A mailed invite is for one", "A password needs a user", "Port 465 expects TLS", "You have no address here"),
-    "ReplyTo must be",
+ONLY_BY_BUGS = (
+    *("time_zone must be", "The keyword “…” has a comma", "Give either At or Repeat", "In Repeat", "ExpiresIn: …"),
+    *("… must be a date with a time", "… needs an offset", "… must be a string", "ReplyTo must be", "This passkey is"),
+    *("The passkey", "This is not the JSON", "Another account has just taken this endpoint"),
+    *("An administrator has just changed", "The chat's address cannot have a query", "A mailed invite is for one"),
+    *("You have no address here", "Closed is for the first administrator"),
 )
-"""How the details begin that may stay English although their code is not above. Only a bug or a race causes them."""
-FILLED = {
-    "7 is too 7 7; null is no limit.": "MaxAge is too large: at most 7 seconds; null is no limit.",
-    "This name, or one that looks like it, is taken. 7": "This name is taken. If it is yours, log in.",
-    "Retention keeps only 7 of files here.": "Retention keeps only 7.0 MiB of files here.",
-}
-"""Examples for the details in which a value is more than a number or a name."""
+"""How the details begin that need no translation although their code is not above. Only a bug or a race causes them."""
+REPETITIONS = (
+    *("… is empty", "The section's name is empty", "Only administrators and external people have passwords"),
+    *("The account or the cluster has too many uploads", "The account has too many logins", "Pushes are off"),
+    *("This hook is off", "The file is above", "The form or message is too large", "These members use `--peer-cert`"),
+    *("An outgoing hook needs its receiver's URL", "Calls are limited to a relay", "Relay only needs a server"),
+    *("This account sends too many frames", "You have joined too many calls"),
+)
+"""How the details begin that say no more than their code's translated text."""
 UNKNOWN = "«Something went wrong.»"
 ANY_FIELD = "«This value is not valid.»"
 
@@ -66,8 +69,9 @@ globalThis.raftchatCatalog = { language: process.argv[1], direction: "ltr", samp
 const { ask } = await import("./web/raftchat-request.js");
 const { errorText } = await import("./web/text/words.js");
 await (await import("./web/text/other-errors.js")).errorsLoaded;
+const error = new TypeError(); // The client's source names it as a problem's cause.
 const failure = (fetch) => ask(fetch, "", null, 1000).catch((problem) => problem);
-const refusal = (code) => failure(() => Response.json({ code, detail: "DETAIL" }, { status: 400 }));
+const refusal = (code, values) => failure(() => Response.json({ code, values, detail: "DETAIL" }, { status: 400 }));
 console.log(JSON.stringify((await Promise.all([PROBLEMS])).map(errorText)));
 """
 
@@ -82,9 +86,7 @@ def shown(problems, language="de"):
 @pytest.mark.slow
 def test_every_code_of_the_server_is_translated_or_listed_as_unreachable():
     assert list(declared_routes())  # Importing the routes declares their codes.
-    sources = "".join(path.read_text("utf-8") for path in (ROOT / "src" / "raftchat").rglob("*.py"))
-    written = re.findall(r'(?:Refused|Problem)\(\s*f?"((?:\{[^"}]+\})?\w+)"', sources)
-    codes = {*KINDS, *(re.sub(r"\{.*\}", "field", code) for code in written)}
+    codes = {*KINDS, *(each.code.replace("…", "field") for each in refusals())} - {"field"}
     unreachable = set(" ".join(UNREACHABLE.values()).split())
     assert unreachable | {"field_too_long", "calls_off"} <= codes
     texts = dict(zip(codes, shown([f"refusal('{code}')" for code in codes]).values(), strict=True))
@@ -97,9 +99,9 @@ def test_every_code_of_the_server_is_translated_or_listed_as_unreachable():
 @pytest.mark.slow
 def test_every_problem_of_the_client_without_a_code_is_translated_also_from_the_stored_outbox():
     sources = "".join(path.read_text("utf-8") for path in (ROOT / "web").glob("raftchat*.js"))
-    messages = re.findall(r'(?:new Problem\(|TOO_OLD = )("[^"]+")(?!.*code:)', sources)
-    assert len(messages) >= 4
-    texts = shown([f"{{ message: {message}, code: '' }}" for message in messages])
+    problems = re.findall(r'new Problem\(("[^"]+")(?!.*code:)(?:, (\{.*\}))?\)', sources)
+    assert len(problems) >= 4
+    texts = shown([f"{{ message: {message}, code: '', ...{facts or 'null'} }}" for message, facts in problems])
     assert [text for text in texts.values() if not text.endswith("»")] == []
 
 
@@ -107,8 +109,10 @@ def test_every_problem_of_the_client_without_a_code_is_translated_also_from_the_
 def test_english_details_follow_only_where_they_add_a_fact():
     expected = {
         "refusal('invite_expired')": "«This invite link has expired. Ask for a new one.»",
-        "refusal('file_too_large')": "«This file is too large.» DETAIL",
-        "refusal('label_too_long')": "«This text is too long.» DETAIL",
+        # A node of 0.6.0 sends no values.
+        "refusal('file_too_large')": "«This file is too large.»",
+        "refusal('label_too_long')": "«This text is too long.»",
+        "refusal('change_refused')": "«The cluster refused this change.» DETAIL",
         "refusal('of_a_newer_node')": f"{UNKNOWN} DETAIL",
         "failure(() => Promise.reject(new TypeError()))": "«The server cannot be reached.»",
         "failure(() => Promise.reject({ name: 'TimeoutError' }))": "«The server did not answer in time.»",
@@ -122,63 +126,79 @@ def test_english_details_follow_only_where_they_add_a_fact():
 
 
 @pytest.mark.slow
-def test_the_advice_for_a_taken_name_is_translated():
-    advice = re.findall(r'way_in = "(.*)"', (ROOT / "src/raftchat/server/core/actions/login.py").read_text())
-    texts = shown([json.dumps({"code": "name_taken", "detail": each}) for each in advice])
-    assert advice
-    assert [text.partition("» ")[2] for text in texts.values()] == [f"«{each}»" for each in advice]
-
-
-@pytest.mark.slow
 def test_an_english_page_shows_the_detail_alone():
     assert set(shown(["refusal('file_too_large')", "new TypeError('DETAIL')"], "en").values()) == {"DETAIL"}
 
 
-def _written_details():
-    """Yield the code and the detail of each refusal that spells them out. Each value in a detail is 7."""
-    for path in (ROOT / "src" / "raftchat").rglob("*.py"):
-        if not re.search(r"(?<!class )(Refused|Problem|BadQuery)\(", source := path.read_text("utf-8")):
-            continue
-        for call in ast.walk(ast.parse(source)):
-            name = isinstance(call, ast.Call) and getattr(call.func, "id", "")
-            if name in ("Refused", "Problem", "BadQuery") and "client" not in path.parts:
-                code, *detail = [ast.Constant("invalid_search")] * (name == "BadQuery") + call.args
-                if (code := _filled(code, "field")) and (detail or code in KINDS):
-                    yield code, _filled(detail[0], "7") if detail else KINDS[code].meaning
-
-
-def _filled(node, value):
-    parts = node.values if isinstance(node, ast.JoinedStr) else [node] if isinstance(node, ast.Constant) else []
-    return "".join(str(part.value) if isinstance(part, ast.Constant) else value for part in parts)
-
-
-@pytest.mark.slow
-def test_every_detail_that_a_person_can_meet_is_translated():
+def _refusals():
+    """Return each refusal that a person can meet, as the page gets it. What is known only at run time is 7."""
     assert list(declared_routes())
-    written = {(code, FILLED.get(detail, detail)) for code, detail in _written_details()}
-    codes = {code for code, _ in written}
-    written |= {(code, kind.meaning) for code, kind in KINDS.items() if code.startswith("too_") and code not in codes}
+    written = [*refusals()]
+    spelled_out = {each.code for each in written}
+    # The state refuses by a code alone.
+    written += [Refusal(code, "", {}) for code in KINDS if code.startswith("too_") and code not in spelled_out]
     excused = set(" ".join([*ENGLISH_DETAILS.values(), *UNREACHABLE.values()]).split())
-    # Those whose words are mostly values are among the examples of the next test.
-    worded = [each for each in written if len(re.findall("[a-z]{2,}", each[1])) > 2 and each[0] not in excused]
-    texts = shown([json.dumps({"code": code, "detail": detail}) for code, detail in worded]).values()
-    english = {detail for (_, detail), text in zip(worded, texts, strict=True) if not text.endswith("»")}
-    assert len(worded) > 100
-    missing = sorted(each for each in english if not each.startswith(ENGLISH_STARTS))
-    assert not missing, "add these to web/text/error-details.js:\n" + "\n".join(missing)
+    for code, detail, values in written:
+        code = code.replace("…", "field")
+        if not detail and code in KINDS:
+            detail, values = KINDS[code].meaning, KINDS[code].values | values
+        # Where the code or all of the detail is passed on, another place spells it out.
+        if code not in (*excused, "field") and detail.strip("…."):
+            yield {
+                "code": code,
+                "detail": detail,
+                "values": {name: 7 if each == "…" else each for name, each in values.items()},
+            }
 
 
 @pytest.mark.slow
-def test_translated_detail_keeps_its_values():
-    expected = {
-        "The option “b” is there twice.": " «The option “b” is there twice.»",
-        "This upload may have at most 25.0 MiB.": " «The maximum size is 25\xa0«unit\x04MiB».»",
-        "This account has 10,000 scheduled messages and reminders.": " «The limit is 10.000.»",
-        "MaxAge is too small: at least 60 seconds; null is no limit.": " «The minimum is 60 Sekunden.»",
-        "Title has 120 characters; at most 100 are allowed.": " «Maximum number of characters: 100.»",
-        "Uses must be a whole number (1 to 1000) or null.": " «It must be between 1 and 1.000.»",
-        "Address must be like https://a.example, in at most 9 characters": " «Write it like https://a.example.»",
-        "The section's name is empty.": "",
+def test_every_detail_that_a_person_can_meet_is_translated_with_its_cause_or_limit():
+    written = {json.dumps(each): each for each in _refusals()}
+    probes = {
+        each["code"]: json.dumps({"code": each["code"], "detail": "DETAIL", "values": {"max": 7}})
+        for each in written.values()
     }
-    texts = shown([json.dumps({"code": "field_invalid", "detail": detail}) for detail in expected])
-    assert [text.removeprefix(ANY_FIELD) for text in texts.values()] == list(expected.values())
+    texts = shown([*written, *probes.values()])
+    assert len(written) > 100
+    assert [text for text in texts.values() if re.search(r"undefined|NaN|\{\w+\}»", text)] == []
+    lost = set()
+    for key, each in written.items():
+        summary, has_room, _ = texts[probes[each["code"]]].partition(" «The limit is 7.»")
+        if has_room and (texts[key] == summary or not texts[key].endswith("»")):
+            lost.add(each["detail"])
+    lost = {each for each in lost if "has reached its limit of" not in each}
+    lost.remove("… is too … …; null is no limit.")  # The names of its values are computed, so the next test has it.
+    missing = sorted(each for each in lost if not each.startswith((*ONLY_BY_BUGS, *REPETITIONS)))
+    assert not missing, "give these values that web/text/error-details.js knows:\n" + "\n".join(missing)
+
+
+@pytest.mark.slow
+def test_limit_of_a_policy_or_of_a_field_reaches_the_page(tmp_path):
+    expected = {
+        ("PUT", "/retention", '{"MaxAge": 0}'): "«The minimum is 0,001 Sekunden.»",
+        ("PUT", "/retention", '{"MaxBytes": 0}'): "«The minimum is 1\xa0«unit\x04B».»",
+        ("PUT", "/retention", '{"MaxMessages": 0}'): "«The minimum is 1.»",
+        ("POST", "/invites", '{"Uses": 0}'): "«It must be between 1 and 1.000.000.»",
+    }
+    with running(tmp_path, config=FAST) as worker:
+        headers = {"Authorization": f"Bearer {member(worker, 'ada', Role='admin')}"}
+        answers = [
+            worker.client.request(method, path, content=body, headers=headers).text for method, path, body in expected
+        ]
+    assert [text.partition("» ")[2] for text in shown(answers).values()] == list(expected.values())
+
+
+@pytest.mark.slow
+def test_values_are_formatted_for_the_language():
+    expected = {
+        '{ cause: "option_repeated", option: "b" }': "«The option “b” is there twice.»",
+        "{ max_bytes: 25 << 20 }": "«The maximum size is 25\xa0«unit\x04MiB».»",
+        "{ max: 10000 }": "«The limit is 10.000.»",
+        "{ min_seconds: 60 }": "«The minimum is 60 Sekunden.»",
+        "{ max_characters: 100 }": "«Maximum number of characters: 100.»",
+        "{ min: 1, max: 1000 }": "«It must be between 1 and 1.000.»",
+        '{ max_characters: 9, example: "https://a.example" }': "«Write it like https://a.example.»",
+        '{ cause: "of_a_newer_node", max: 3 }': "DETAIL",
+    }
+    texts = shown([f"refusal('field_invalid', {values})" for values in expected])
+    assert [text.removeprefix(f"{ANY_FIELD} ") for text in texts.values()] == list(expected.values())

@@ -36,11 +36,15 @@ _TIME_ZONE = lazy_pattern(r"[A-Za-z][\w+-]*(/[\w+-]+){0,2}", re.ASCII)
 def checked(text: str, member: str, length_max: int) -> str:
     """The text with single spaces between its words. Raises Refused `profile_too_long`, `profile_character`."""
     if len(text) > length_max:
-        raise Refused("profile_too_long", f"{member} has {len(text)} characters; at most {length_max} are allowed.")
+        raise Refused(
+            "profile_too_long",
+            f"{member} has {len(text)} characters; at most {{max_characters}} are allowed.",
+            max_characters=length_max,
+        )
     text = " ".join(text.split())
     if (at := _fault(text)) is not None:
-        detail = f"{member} contains U+{ord(text[at]):04X}, which is invisible, reorders text or covers other text."
-        raise Refused("profile_character", detail)
+        detail = f"{member} contains {{character}}, which is invisible, reorders text or covers other text."
+        raise Refused("profile_character", detail, character=f"U+{ord(text[at]):04X}")
     return text
 
 

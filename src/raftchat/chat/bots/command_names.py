@@ -19,5 +19,5 @@ def checked_commands(commands: Iterable[str]) -> list[str]:
     """Sorted, each once. Raises Refused `commands_invalid`."""
     names = sorted(set(commands))
     if not all(map(is_command, names)):
-        raise Refused("commands_invalid", COMMAND_RULE)
+        raise Refused("commands_invalid", COMMAND_RULE, example="/deploy")
     return names

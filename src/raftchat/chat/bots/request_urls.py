@@ -48,7 +48,11 @@ def checked_urls(events: str, interactivity: str, commands: dict[str, str]) -> R
     """Validate a bot's request URLs, and return them. Raises Refused."""
     checked_commands(commands)
     if sum(map(len, (events, interactivity, *commands, *commands.values()))) > _SIZE_MAX:
-        raise Refused("target_invalid", f"A bot's request URLs may have {_SIZE_MAX:,} characters together.")
+        raise Refused(
+            "target_invalid",
+            "A bot's request URLs may have {max_characters:,} characters together.",
+            max_characters=_SIZE_MAX,
+        )
     return RequestUrls(events, interactivity, {name: url for name, url in sorted(commands.items()) if url})
 
 

@@ -68,15 +68,33 @@ def checked_poll(exported: Any) -> Poll:
 def new_poll(question: str, options: Sequence[str], *, multiple: bool) -> Poll:
     """Return a poll with each text on one line. Raises Refused `question_invalid`, `options_invalid`."""
     if len(question) > QUESTION_MAX_CHARACTERS or not (question := _one_line(question)):
-        raise Refused("question_invalid", f"A poll needs a question of 1 to {QUESTION_MAX_CHARACTERS} characters.")
+        raise Refused(
+            "question_invalid",
+            "A poll needs a question of 1 to {max_characters} characters.",
+            max_characters=QUESTION_MAX_CHARACTERS,
+        )
     if not OPTIONS_MIN <= len(options) <= OPTIONS_MAX:
-        raise Refused("options_invalid", f"A poll needs {OPTIONS_MIN} to {OPTIONS_MAX} options.")
+        raise Refused(
+            "options_invalid",
+            "A poll needs {min} to {max} options.",
+            cause="option_count",
+            min=OPTIONS_MIN,
+            max=OPTIONS_MAX,
+        )
     texts: list[str] = []
     for number, option in enumerate(options, 1):
         if len(option) > OPTION_MAX_CHARACTERS or not (text := _one_line(option)):
-            raise Refused("options_invalid", f"Option {number} must have 1 to {OPTION_MAX_CHARACTERS} characters.")
+            raise Refused(
+                "options_invalid",
+                "Option {number} must have 1 to {max_characters} characters.",
+                cause="option_length",
+                number=number,
+                max_characters=OPTION_MAX_CHARACTERS,
+            )
         if text in texts:
-            raise Refused("options_invalid", f"The option “{text}” is there twice.")
+            raise Refused(
+                "options_invalid", "The option “{option}” is there twice.", cause="option_repeated", option=text
+            )
         texts.append(text)
     return Poll(question, [Option(emoji, text) for emoji, text in zip(OPTION_EMOJI, texts, strict=False)], multiple)
 

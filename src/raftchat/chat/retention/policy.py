@@ -119,14 +119,15 @@ def _seconds(duration_ms: int) -> int | float:
 
 def _out_of_range(name: str, is_small: bool) -> Refused:
     _, read, least = _MEMBERS[name]
-    bound = least if is_small else POLICY_MAX
+    bound: float = least if is_small else POLICY_MAX
+    which, key = ("small: at least", "min") if is_small else ("large: at most", "max")
     shown = str(bound)
     if read is _duration_ms:
-        shown = f"{_seconds(bound)} seconds"
+        bound = _seconds(int(bound))
+        shown, key = f"{bound} seconds", f"{key}_seconds"
     elif read is _size_bytes:
-        shown = f"{bound} byte{'s' if bound > 1 else ''}"
-    which = "small: at least" if is_small else "large: at most"
-    return Refused("retention_out_of_range", f"{name} is too {which} {shown}; null is no limit.")
+        shown, key = f"{bound} byte{'s' if bound > 1 else ''}", f"{key}_bytes"
+    return Refused("retention_out_of_range", f"{name} is too {which} {shown}; null is no limit.", **{key: bound})
 
 
 def _whole(given: Any) -> Any:

@@ -109,7 +109,7 @@ def checked_name(text: str) -> str:
     try:
         name = profile_texts.checked(text, "The section's name", NAME_MAX_CHARACTERS)
     except Refused as refused:
-        raise Refused("section_invalid", refused.detail) from None
+        raise Refused("section_invalid", refused.detail, **refused.values) from None
     if not name:
         raise Refused("section_invalid", "The section's name is empty.")
     return name

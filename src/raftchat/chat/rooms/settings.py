@@ -62,11 +62,19 @@ class ChangeSettings(Requested):
 def checked_title(text: str) -> str:
     """The title as it is stored. Raises Refused."""
     if len(text := text.strip(" ")) > TITLE_MAX_CHARACTERS:
-        raise Refused("title_too_long", f"A title has at most {TITLE_MAX_CHARACTERS} characters.")
+        raise Refused(
+            "title_too_long", "A title has at most {max_characters} characters.", max_characters=TITLE_MAX_CHARACTERS
+        )
     if _CONTROL.search(text):
-        raise Refused("title_control_character", "The title contains a line break or another control character.")
+        raise Refused(
+            "title_control_character",
+            "The title contains a line break or another control character.",
+            cause="hidden_character",
+        )
     if invisible.find(text := " ".join(text.split())) is not None:
-        raise Refused("title_invisible_character", "The title contains an invisible character.")
+        raise Refused(
+            "title_invisible_character", "The title contains an invisible character.", cause="hidden_character"
+        )
     return text
 
 

@@ -51,7 +51,11 @@ def set_topic(key: bytes, text: str) -> Command:
     """An empty text removes the topic. Raises Refused `topic_too_long`, `topic_control_character`."""
     given = SetTopic(text)
     if _CONTROL.search(text):
-        raise Refused("topic_control_character", "The topic contains a line break or another control character.")
+        raise Refused(
+            "topic_control_character",
+            "The topic contains a line break or another control character.",
+            cause="hidden_character",
+        )
     return given.command(key)
 
 

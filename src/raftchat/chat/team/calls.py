@@ -43,14 +43,26 @@ def set_calls(template: str) -> SetCalls:
     """Raises Refused `call_url_invalid`."""
     if template:
         if not template.startswith("https://"):
-            raise Refused("call_url_invalid", "The URL must begin with https://: browsers give no camera otherwise.")
+            raise Refused(
+                "call_url_invalid",
+                "The URL must begin with {prefix}: browsers give no camera otherwise.",
+                cause="wrong_scheme",
+                prefix="https://",
+            )
         if PLACEHOLDER not in template:
-            raise Refused("call_url_invalid", f"The URL needs {PLACEHOLDER} where each call gets its own random name.")
+            raise Refused(
+                "call_url_invalid",
+                "The URL needs {placeholder} where each call gets its own random name.",
+                cause="no_placeholder",
+                placeholder=PLACEHOLDER,
+            )
         if len(template) > TEMPLATE_MAX_CHARACTERS or not _URL.fullmatch(template.replace(PLACEHOLDER, "x")):
             raise Refused(
                 "call_url_invalid",
-                f"Write the URL like https://meet.example.org/{PLACEHOLDER}: at most {TEMPLATE_MAX_CHARACTERS} ASCII"
-                " characters, without spaces, quotes, brackets or a password.",
+                "Write the URL like {example}: at most {max_characters} ASCII characters, without spaces, quotes,"
+                " brackets or a password.",
+                example=f"https://meet.example.org/{PLACEHOLDER}",
+                max_characters=TEMPLATE_MAX_CHARACTERS,
             )
     return SetCalls(template)
 

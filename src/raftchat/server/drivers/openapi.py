@@ -259,6 +259,12 @@ _ERRORS = {
     "Problem details": (
         "An error is answered with the problem details of RFC 9457. Its `code` is stable and meant for programs; its"
         " `detail` is for people. A 401 has the header `WWW-Authenticate: Bearer`.\n\n"
+        "Some errors have `values`, so that nobody has to parse `detail`, whose wording may change. Limits are `min`"
+        " and `max`, or have their unit in the name: `min_characters`, `max_characters`, `min_bytes`, `max_bytes`,"
+        " `min_seconds`, `max_seconds`, `max_days`, `max_years`. `wait_seconds` is the time until the next try,"
+        " `example` a valid input, `character` a refused one as `U+200B`, and `origin` an address that is not allowed."
+        " Where a code has several causes, `cause` is a stable name for one. Later versions may add values and"
+        " causes.\n\n"
         "`retryable` is true if the same request may succeed later and is safe to repeat. Answers of 429, 503 and 507"
         " have `Retry-After` only if they are retryable. But `curl --retry`, many HTTP libraries and some proxies"
         " repeat every 503, so give each post an `Idempotency-Key`."
@@ -377,4 +383,8 @@ def _schemas(config: Config) -> Json:
         "code": text | {"description": "Stable; for programs."},
         "retryable": {"type": "boolean", "description": "Whether the same request may safely be repeated."},
     }
-    return {"Problem": api.shape(members)}
+    values = {
+        "type": "object",
+        "description": "What `detail` names, such as a limit or a `cause`: strings and numbers.",
+    }
+    return {"Problem": api.shape(members, values=values)}

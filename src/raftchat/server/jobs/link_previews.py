@@ -89,7 +89,7 @@ class LatePreviews:
                 preview = await self._fetch(id, request)
                 if is_current():
                     await self._add(id, request, preview)
-            except NoPreview, Refused:
+            except Refused:
                 pass
             except Problem as problem:
                 if problem.code != "disk_full":  # That may last, and each new try would call the site.

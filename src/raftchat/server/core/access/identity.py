@@ -217,13 +217,16 @@ def refusal_of(services: Services, session: Session | None, credential: Credenti
 
 def token_invalid(credential: Credential | None = None, ended: Session | None = None) -> Problem:
     # Delete the invalid cookie, so that the browser's next request is a guest's.
-    detail = "This token is unknown here, has expired or was revoked. Log in."
+    headers = forget_cookies(credential, ended)
     if credential is not None and credential.is_bots:
-        detail = (
+        return Problem(
+            "token_invalid",
             "This bot's token is unknown here or was revoked, or the bot is disabled or suspended."
-            " `raft-chat bot new-tokens NAME` replaces its tokens."
+            " `raft-chat bot new-tokens NAME` replaces its tokens.",
+            headers=headers,
+            cause="bot_token",
         )
-    return Problem("token_invalid", detail, headers=forget_cookies(credential, ended))
+    return Problem("token_invalid", "This token is unknown here, has expired or was revoked. Log in.", headers=headers)
 
 
 def session_of(scope: Scope) -> Session | None:

@@ -50,13 +50,13 @@ async def begin_attempt(services: Services, caller: Caller, name: str) -> Attemp
         raise no_leader() from None
     if wait_ms:
         services.counters.logins_refused += 1
-        seconds = math.ceil(wait_ms / 1000)
-        raise too_many("too_many_logins", f"Too many wrong passwords; try again in {seconds} s.", seconds)
+        detail = "Too many wrong passwords; try again in {wait_seconds} s."
+        raise too_many("too_many_logins", detail, math.ceil(wait_ms / 1000))
     return attempt
 
 
 def too_many(code: str, detail: str, wait_s: int) -> Problem:
-    return Problem(code, detail, headers=[(b"retry-after", b"%d" % wait_s)])
+    return Problem(code, detail, headers=[(b"retry-after", b"%d" % wait_s)], wait_seconds=wait_s)
 
 
 def _account(name: str) -> bytes:

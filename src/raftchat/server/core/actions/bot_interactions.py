@@ -24,7 +24,7 @@ from raftchat.server.core.actions.slash_commands import EPHEMERAL, holder_of, is
 from raftchat.server.core.actions.writers import Writer, logged_in
 from raftchat.server.core.bot_endpoints.status import is_called
 from raftchat.server.core.feeds.interactions import holder_of_clicks
-from raftchat.server.core.http.problems import Kind, Problem, declare
+from raftchat.server.core.http.problems import Kind, Problem, as_problem, declare
 from raftchat.server.core.services.bot_calls import BotCalls
 from raftchat.server.core.services.bot_refusals import BotRefusals
 from raftchat.server.core.services.interaction import Interaction, Offer, Reaction, opened_offer
@@ -161,7 +161,7 @@ def _author(services: Services, room: bytes, found: Message) -> Bot:
     state = services.replica.state
     account = state.accounts.named(found.user)
     if account is None or account.id > found.id or (bot := state.bots.by_id.get(account.id)) is None:
-        raise Problem("bot_offline", "The bot that posted this was deleted.")
+        raise Problem("bot_offline", "The bot that posted this was deleted.", cause="bot_deleted")
     _require_reader(services, bot, room)
     return bot
 
@@ -170,7 +170,12 @@ def _require_reader(services: Services, bot: Bot, room: bytes) -> None:
     if bot.session is None:
         raise offline(services, bot)
     if not services.visibility.sees(bot.session, room):
-        raise Problem("bot_offline", f"{bot.account.name} cannot read this room. One of its owners can add it.")
+        raise Problem(
+            "bot_offline",
+            "{bot} cannot read this room. One of its owners can add it.",
+            cause="bot_not_in_room",
+            bot=bot.account.name,
+        )
 
 
 def _exists(services: Services, session: Session, kind: str, name: str) -> bool:
@@ -185,7 +190,7 @@ def _click(services: Services, session: Session, offer: Offer, choice: Choice) -
     try:
         values = layout.checked_use(blocks, choice.block, choice.control, choice.values, exists)
     except Refused as refused:
-        raise Problem(refused.code, refused.detail) from None
+        raise as_problem(refused) from None
     state = layout.checked_state(blocks, choice.state, exists)
     if choice.control in state.get(choice.block, ()):
         state[choice.block][choice.control] = values
@@ -210,7 +215,9 @@ async def _tell(services: Services, bot: Bot, given: Interaction, holder: int) -
     reaction = convert(answer, Reaction) if answer else Reaction("offline" if answer is None else "silent")
     match reaction.outcome:
         case "offline" if reaction.detail:
-            raise Problem("bot_offline", f"{bot.account.name} {reaction.detail}, and did not get this.")
+            raise Problem(
+                "bot_offline", f"{bot.account.name} {reaction.detail}, and did not get this.", cause="bot_unreachable"
+            )
         case "failed":
             raise Problem("bot_failed", f"{bot.account.name} {reaction.detail}. It may or may not have acted.")
         case "offline":
@@ -220,7 +227,9 @@ async def _tell(services: Services, bot: Bot, given: Interaction, holder: int) -
             BotRefusals.of(services).note(
                 bot.session, f"{given.operation} {given.name}".rstrip(), "not_responding", why
             )
-            raise Problem("bot_offline", f"{bot.account.name} does not respond, and did not get this.")
+            raise Problem(
+                "bot_offline", f"{bot.account.name} does not respond, and did not get this.", cause="bot_unreachable"
+            )
         case "silent":
             raise Problem("bot_silent", f"{bot.account.name} gave no answer in time. It may or may not have acted.")
         case "refused":

@@ -44,7 +44,7 @@ async def pass_second_factor(services: Services, caller: Caller, account: Accoun
     if factor.passkey is not None:
         assertion = passkeys.verify_login(services, *factor.passkey)
         if assertion.account is not account:
-            raise Problem("passkey_invalid", "This passkey belongs to another account.")
+            raise Problem("passkey_invalid", "This passkey belongs to another account.", cause="foreign_passkey")
         await spend_assertion(services, caller, assertion)
     elif not codes.plain(factor.code):
         raise Problem("code_required")
@@ -53,7 +53,7 @@ async def pass_second_factor(services: Services, caller: Caller, account: Accoun
     elif (digest := codes.digest_of(factor.code)) in (*own.recovery, own.login_code[0]):
         await commit_account_change(services, None, ProveCode(account.id, caller.host, digest).command())
     else:
-        raise Problem("code_wrong")
+        raise Problem("code_wrong", cause="wrong_recovery_code")
     return True
 
 
@@ -65,7 +65,9 @@ async def spend_assertion(services: Services, caller: Caller, assertion: Asserti
 
 async def _spend_totp(services: Services, caller: Caller, account: Account, code: str) -> None:
     if (totp := services.replica.state.factors.of(account.id).totp) is None:
-        raise Problem("code_wrong", "This account has no authenticator app. Use a passkey or a recovery code.")
+        raise Problem(
+            "code_wrong", "This account has no authenticator app. Use a passkey or a recovery code.", cause="no_app"
+        )
     if wait := _wait(services, account):
         raise wait
     step = codes.step_of(totp.secret, code, services.time_ms())
@@ -74,7 +76,9 @@ async def _spend_totp(services: Services, caller: Caller, account: Account, code
     except Problem as problem:
         raise (problem.code == "too_many_codes" and _wait(services, account)) or problem from None
     if not step:
-        raise Problem("code_wrong", "This code is wrong. If that repeats, check the clock of your phone.")
+        raise Problem(
+            "code_wrong", "This code is wrong. If that repeats, check the clock of your phone.", cause="wrong_app_code"
+        )
 
 
 def _wait(services: Services, account: Account) -> Problem | None:

@@ -153,7 +153,15 @@ def name_taken(services: Services, name: str) -> Problem:
         or account.disabled
         or account.id in state.sign_on.identities
     ):
-        way_in = "If it is yours, log in, or ask an administrator for a reset link."
-    else:
-        way_in = "If it is yours, your account is waiting: open your personal link, or ask an administrator for one."
-    return Problem("name_taken", f"This name, or one that looks like it, is taken. {way_in}")
+        return Problem(
+            "name_taken",
+            "This name, or one that looks like it, is taken. If it is yours, log in, or ask an administrator for a"
+            " reset link.",
+            cause="account_in_use",
+        )
+    return Problem(
+        "name_taken",
+        "This name, or one that looks like it, is taken. If it is yours, your account is waiting: open your personal"
+        " link, or ask an administrator for one.",
+        cause="account_waiting",
+    )

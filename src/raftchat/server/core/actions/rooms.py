@@ -76,8 +76,8 @@ def _people(services: Services, session: Session, names: list[str]) -> dict[int,
             raise Problem("account_not_found", f"There is no account {name[:80]!r}.")
         people[account.id] = account
     if len(people) > direct.PEOPLE_MAX:
-        detail = f"Users must list at most {direct.PEOPLE_MAX - 1} other people."
-        raise Problem("users_invalid", detail, kind="invalid_body")
+        detail = "Users must list at most {max} other people."
+        raise Problem("users_invalid", detail, kind="invalid_body", max=direct.PEOPLE_MAX - 1)
     return people
 
 

@@ -33,8 +33,12 @@ _DAY_MS = 86_400_000
 
 declare("scheduled_not_found", Kind(404, False, "It is not scheduled: it was sent or deleted, or is not yours."))
 declare("scheduled_due", Kind(409, False, "Its time has come, and it is being sent."))
-declare("too_many_scheduled", Kind(409, False, f"This account has {OWN_MAX:,} scheduled messages and reminders."))
-declare("too_many_reminders", Kind(409, False, f"This room has {FOR_ROOM_MAX} reminders. Stop one of them first."))
+declare(
+    "too_many_scheduled", Kind(409, False, "This account has {max:,} scheduled messages and reminders.", max=OWN_MAX)
+)
+declare(
+    "too_many_reminders", Kind(409, False, "This room has {max} reminders. Stop one of them first.", max=FOR_ROOM_MAX)
+)
 
 
 class When(NamedTuple):
@@ -82,7 +86,11 @@ async def schedule_post(
         services.replica.state.schedule.file_bytes(session.account.id) + waiting_bytes
         > max(services.config.unposted_max_bytes, waiting_bytes)
     ):
-        raise Problem("too_many_uploads", "Your scheduled messages hold too many files. Send or delete some first.")
+        raise Problem(
+            "too_many_uploads",
+            "Your scheduled messages hold too many files. Send or delete some first.",
+            cause="scheduled_files",
+        )
     return await commit_keyed(services, session, Add(session.account.id, at_ms, content).command(room), key)
 
 
@@ -138,7 +146,9 @@ async def change(
     session, item = logged_in(writer), await _own_item(services, writer, id)
     content = services.replica.state.schedule.rows.content(id)
     if when and when.repeat and item.key and not item.for_room:
-        raise Problem("repeat_invalid", "Only the reminder of a note, or one for a room, can repeat.")
+        raise Problem(
+            "repeat_invalid", "Only the reminder of a note, or one for a room, can repeat.", cause="not_repeatable"
+        )
     if item.failure and content.repeat and not (when or once):
         when = first_time(services, content.repeat, item.at_ms)
     if item.is_reminder and room is not None:

@@ -152,5 +152,11 @@ def holder_of(services: Services, bot: Bot) -> int:
 
 def offline(services: Services, bot: Bot) -> Problem:
     if bot.id in services.replica.state.bot_endpoints.by_bot:
-        return Problem("bot_offline", f"{bot.account.name} is not connected. Administrators see why in its status.")
-    return Problem("bot_offline", f"{bot.account.name} is not connected. Try again when its program runs.")
+        return Problem(
+            "bot_offline",
+            f"{bot.account.name} is not connected. Administrators see why in its status.",
+            cause="bot_unreachable",
+        )
+    return Problem(
+        "bot_offline", f"{bot.account.name} is not connected. Try again when its program runs.", cause="bot_unreachable"
+    )

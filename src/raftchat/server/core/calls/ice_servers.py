@@ -33,12 +33,13 @@ class IceServer(Shape, omit_defaults=True):
 def checked_servers(given: Sequence[str]) -> tuple[str, ...]:
     """Normalize the URLs. Raises Problem `call_servers_invalid` for one that browsers reject, which breaks calls."""
     if len(given) > SERVERS_MAX:
-        raise Problem("call_servers_invalid", f"Name at most {SERVERS_MAX} servers.")
+        raise Problem("call_servers_invalid", "Name at most {max} servers.", max=SERVERS_MAX)
     urls = tuple(dict.fromkeys(url.strip().lower() for url in given))
     if not all(map(is_server_url, urls)):
         raise Problem(
             "call_servers_invalid",
-            "Write each server like turn:turn.example.org:3478 or stun:stun.example.org:3478, without //.",
+            "Write each server like {example} or stun:stun.example.org:3478, without //.",
+            example="turn:turn.example.org:3478",
         )
     return urls
 

@@ -120,7 +120,11 @@ def verify_login(services: Services, site: Site, answer: Json) -> Assertion:
     state, id = services.replica.state, answer.get("id")
     signed, challenge = _challenge_in(services, answer, _LOGIN)
     if type(id) is not str or (owner := state.factors.owners.get(id)) is None:
-        raise Problem("passkey_invalid", "This passkey belongs to no account here. Perhaps it was removed.")
+        raise Problem(
+            "passkey_invalid",
+            "This passkey belongs to no account here. Perhaps it was removed.",
+            cause="foreign_passkey",
+        )
     passkey = next(each for each in state.factors.of(owner).passkeys if each.credential.id == id)
     if passkey.credential.site != site.name:
         raise Problem("passkey_invalid", f"This passkey is not for {site.name}.")

@@ -86,7 +86,11 @@ async def read_form(upload: IncomingFiles, boundary: bytes, files_max: int, text
             await form.add(data)
             size_bytes += len(data)
             if size_bytes - sum(file.size_bytes for file in upload.files) > text_max_bytes:
-                raise Problem("body_too_large", f"Without its files, a form has at most {text_max_bytes} bytes.")
+                raise Problem(
+                    "body_too_large",
+                    "Without its files, a form has at most {max_bytes} bytes.",
+                    max_bytes=text_max_bytes,
+                )
         await form.finish()
         return {name: _field_text(name, value) for name, value in form.fields.items()}
     except Refused:
@@ -165,7 +169,7 @@ class _Form:
 
     def _begin_file(self, name: str, content_type: bytes) -> IncomingFile:
         if len(self._upload.files) >= self._files_max:
-            raise Refused("files_too_many", f"The form has too many files; the limit is {self._files_max}.")
+            raise Refused("files_too_many", "The form has too many files; the limit is {max}.", max=self._files_max)
         return self._upload.begin_file(name, content_type.decode("latin-1"))
 
 

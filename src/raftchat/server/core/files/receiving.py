@@ -148,7 +148,7 @@ class IncomingFiles:
     def _require_fits(self, size_bytes: int) -> None:
         if size_bytes > self._max_bytes:
             detail = f"This upload may have at most {format_size(self._max_bytes)}."
-            raise Problem("file_too_large", detail, headers=closing_headers(self._scope))
+            raise Problem("file_too_large", detail, headers=closing_headers(self._scope), max_bytes=self._max_bytes)
 
 
 def declared_size(scope: Scope) -> int:

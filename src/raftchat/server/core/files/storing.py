@@ -38,7 +38,7 @@ def names_files(body: dict[str, Any]) -> bool:
 async def named_files(services: Services, session: Session | None, key: bytes, given: list[Any]) -> list[Attachment]:
     """The `Files` of a post to the room `key`, once a majority has promised to keep them. Raises Problem."""
     if len(given) > ATTACHMENTS_MAX:
-        raise Problem("files_too_many", f"A message has at most {ATTACHMENTS_MAX} files.", kind="invalid_body")
+        raise Problem("files_too_many", "A message has at most {max} files.", kind="invalid_body", max=ATTACHMENTS_MAX)
     has_thumbnail = any(type(each) is dict and is_digest(each.get("Thumbnail")) for each in given)
     await services.require_level(THUMBNAIL_LEVEL if has_thumbnail else LEVEL)
     try:
@@ -71,7 +71,11 @@ def require_file_limits(services: Services, key: bytes, files: list[Attachment])
         raise Problem("too_many_files")
     for policy in (state.policies.rooms.get(key), state.policies.cluster):
         if policy is not None and policy.max_file_bytes is not None and sum(sizes.values()) > policy.max_file_bytes:
-            raise Problem("file_too_large", f"Retention keeps only {format_size(policy.max_file_bytes)} of files here.")
+            raise Problem(
+                "file_too_large",
+                f"Retention keeps only {format_size(policy.max_file_bytes)} of files here.",
+                max_bytes=policy.max_file_bytes,
+            )
 
 
 def require_upload_quota(services: Services, uploader: Session | None, size_bytes: int) -> None:

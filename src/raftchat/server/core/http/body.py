@@ -112,7 +112,12 @@ async def read_object(request: Request, config: Config, *, is_optional: bool = F
 
 
 def _too_large(scope: Scope, size_max_bytes: int) -> Problem:
-    return Problem("body_too_large", f"The body is larger than {size_max_bytes} bytes.", headers=closing_headers(scope))
+    return Problem(
+        "body_too_large",
+        "The body is larger than {max_bytes} bytes.",
+        headers=closing_headers(scope),
+        max_bytes=size_max_bytes,
+    )
 
 
 def closing_headers(scope: Scope) -> Headers:

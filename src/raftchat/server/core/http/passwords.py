@@ -35,7 +35,9 @@ def _long_enough(password: str, config: Config) -> str:
     password = _normalized(password, config)
     if len(password) < config.password_size_min_characters:
         raise Refused(
-            "password_too_short", f"A password has at least {config.password_size_min_characters} characters."
+            "password_too_short",
+            "A password has at least {min_characters} characters.",
+            min_characters=config.password_size_min_characters,
         )
     return password
 

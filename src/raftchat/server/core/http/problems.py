@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from http import HTTPStatus
-from typing import NamedTuple
+from typing import Any
 
 import orjson
 
@@ -12,7 +12,7 @@ from raftchat.chat.accounts.accounts import ACCOUNTS_MAX, SESSIONS_MAX
 from raftchat.chat.bots.bots import BOTS_MAX
 from raftchat.chat.conversation._render import EMOJI_PER_MESSAGE_MAX
 from raftchat.chat.conversation.store import EMOJI_MAX
-from raftchat.chat.errors import Refused
+from raftchat.chat.errors import ErrorValue, Refused, filled
 from raftchat.chat.messages.edit_quotas import EDITS_MAX
 from raftchat.config import KIB, Config
 from raftchat.ipc.outcome import Failure
@@ -23,12 +23,15 @@ RETRY_AFTER_S = 1
 """An election takes one to two election timeouts (dissertation 9.3), so the next try may well succeed."""
 
 
-class Kind(NamedTuple):
-    status: int
-    retryable: bool
-    """Sending the same request again, unchanged, is safe and may succeed."""
-    meaning: str
-    """The text in the reference, and the default `detail` of a problem."""
+class Kind:
+    def __init__(self, status: int, retryable: bool, meaning: str, **values: ErrorValue) -> None:
+        self.status = status
+        self.retryable = retryable
+        """Sending the same request again, unchanged, is safe and may succeed."""
+        self.meaning = filled(meaning, values)
+        """The text in the reference, and the default `detail` of a problem."""
+        self.values = values
+        """They go with that `detail`."""
 
 
 _LIMITS = Config()
@@ -166,7 +169,7 @@ KINDS = {
     "name_taken": Kind(409, False, "This name, or one that looks like it, is taken."),
     "password_changed": Kind(409, False, "The password was changed meanwhile. Log in with the new one."),
     "token_in_use": Kind(409, False, "This token is in use already."),
-    "too_many_accounts": Kind(409, False, f"The limit of {ACCOUNTS_MAX:,} accounts is reached."),
+    "too_many_accounts": Kind(409, False, "The limit of {max:,} accounts is reached.", max=ACCOUNTS_MAX),
     "too_many_changes": Kind(
         409, False, f"The cluster is at its limit of edits and deletions. Administrators can still delete.{_OLD_LIMIT}"
     ),
@@ -174,7 +177,7 @@ KINDS = {
         409, False, f"This message was edited {EDITS_MAX} times. It can still be deleted.{_OLD_LIMIT}"
     ),
     "command_taken": Kind(409, False, "Another bot has one of these slash commands."),
-    "too_many_bots": Kind(409, False, f"The team has {BOTS_MAX:,} bots."),
+    "too_many_bots": Kind(409, False, "The team has {max:,} bots.", max=BOTS_MAX),
     "too_many_invites": Kind(409, False, "The cluster has reached its limit of valid invites: revoke one first."),
     "too_many_hooks": Kind(409, False, "The room, this account or the cluster has reached its limit of hooks."),
     "too_many_members": Kind(409, False, f"The cluster has reached its limit of private room members.{_OLD_LIMIT}"),
@@ -202,7 +205,7 @@ KINDS = {
     "too_many_rooms": Kind(409, False, "The cluster has reached its limit of created rooms, or its `MaxRooms`."),
     "too_many_topics": Kind(409, False, f"The cluster has reached its limit of rooms with a topic.{_OLD_LIMIT}"),
     "too_many_tokens": Kind(
-        409, False, f"This account has {SESSIONS_MAX} API tokens, which is the limit: revoke one first."
+        409, False, "This account has {max} API tokens, which is the limit: revoke one first.", max=SESSIONS_MAX
     ),
     "too_many_uploads": Kind(409, False, "The account or the cluster has too many uploads that are not posted yet."),
     "too_many_files": Kind(
@@ -358,13 +361,20 @@ def declare(code: str, kind: Kind) -> None:
 
 class Problem(Exception):
     def __init__(
-        self, code: str, detail: str = "", *, kind: str | None = None, headers: Iterable[tuple[bytes, bytes]] = ()
+        self,
+        code: str,
+        detail: str = "",
+        *,
+        kind: str | None = None,
+        headers: Iterable[tuple[bytes, bytes]] = (),
+        **values: ErrorValue,
     ) -> None:
         """`detail`: by default the kind's meaning. `kind`: the key in KINDS, if it differs from `code`. `headers`:
-        additional response headers."""
-        self.status, self.retryable, meaning = KINDS[kind or code]
-        self.code = code
-        self.detail = detail or meaning
+        additional response headers. `values` fill the detail and are served beside it, like those of `Refused`."""
+        declared = KINDS[kind or code]
+        self.status, self.retryable, self.code = declared.status, declared.retryable, code
+        self.detail = filled(detail, values) or declared.meaning
+        self.values = values if detail else declared.values | values
         super().__init__(self.detail)
         self._headers = list(headers)
 
@@ -377,9 +387,10 @@ class Problem(Exception):
             headers.append((b"retry-after", b"%d" % RETRY_AFTER_S))
         return headers
 
-    def in_frame(self) -> dict[str, str | int | bool]:
+    def in_frame(self) -> dict[str, Any]:
         """The problem as the `Error` member of a WebSocket frame."""
-        return {"status": self.status, "code": self.code, "detail": self.detail, "retryable": self.retryable}
+        members = {"status": self.status, "code": self.code, "detail": self.detail, "retryable": self.retryable}
+        return members | {"values": self.values} if self.values else members
 
     def body(self) -> bytes:
         return orjson.dumps(
@@ -391,15 +402,22 @@ class Problem(Exception):
                 "code": self.code,
                 "retryable": self.retryable,
             }
+            | ({"values": self.values} if self.values else {})
         )
 
 
+def as_problem(error: Refused, kind: str | None = None) -> Problem:
+    problem = Problem(error.code, error.detail, kind=kind)
+    problem.values = error.values  # The detail is filled already.
+    return problem
+
+
 def refused_name(error: Refused) -> Problem:
-    return Problem(error.code, error.detail, kind="invalid_name")
+    return as_problem(error, "invalid_name")
 
 
 def refused_body(error: Refused) -> Problem:
-    return Problem(error.code, error.detail, kind="invalid_body")
+    return as_problem(error, "invalid_body")
 
 
 _FAILURES = {

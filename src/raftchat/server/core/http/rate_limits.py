@@ -126,8 +126,9 @@ class PostLimit:
         seconds = math.ceil(wait_s)
         raise Problem(
             "too_many_posts",
-            f"Too many posts, or new accounts, from this {whose}; try again in {seconds} s.",
+            f"Too many posts, or new accounts, from this {whose}; try again in {{wait_seconds}} s.",
             headers=[(b"retry-after", b"%d" % seconds)],
+            wait_seconds=seconds,
         )
 
 
@@ -156,6 +157,7 @@ class RegistrationLimit:
                 "too_many_registrations",
                 f"Too many new accounts from this address; the next one may be made in {seconds} s.",
                 headers=[(b"retry-after", b"%d" % seconds)],
+                wait_seconds=seconds,
             )
         try:
             yield

@@ -32,6 +32,8 @@ SUFFIX = "Shape"
 """Ends the name of a class whose plain name is taken, such as `InviteShape`. The document leaves it out."""
 _ACRONYMS = ("id", "qr", "url")
 _JSON_TYPES = {str: "string", int: "integer", float: "number", bool: "boolean", list: "array", dict: "object"}
+_LIMITS = {"minimum": "min", "maximum": "max", "maxItems": "max", "maxLength": "max_characters"}
+"""By a keyword of JSON Schema, the name of that limit among the values of a refusal."""
 
 
 def _json_name(attribute: str) -> str:
@@ -155,7 +157,8 @@ class _Member:
 
     def _refusal(self, why: str, detail: str) -> Problem:
         code = (self.rule.code or f"{self.attribute}_{{}}").format(why)
-        return Problem(code, detail, kind="invalid_body")
+        limits = {name: self._type_schema[keyword] for keyword, name in _LIMITS.items() if keyword in self._type_schema}
+        return Problem(code, detail, kind="invalid_body", **(limits if why != "missing" else {}))
 
 
 def _parts_of(annotation: Any) -> Iterator[Any]:

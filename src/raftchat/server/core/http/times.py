@@ -34,5 +34,5 @@ def time_ms_of(member: str, text: str, time_zone: str, now_ms: int) -> int:
         raise Problem("time_invalid", f"{member} needs an offset such as Z or +01:00: your account has no time zone.")
     time_ms = round(time.replace(tzinfo=time.tzinfo or zone_named(time_zone)).timestamp() * 1000)
     if time_ms > now_ms + _AHEAD_MAX_MS:
-        raise Problem("time_invalid", f"{member} is more than {YEARS_MAX} years ahead.")
+        raise Problem("time_invalid", f"{member} is more than {{max_years}} years ahead.", max_years=YEARS_MAX)
     return max(1, time_ms)

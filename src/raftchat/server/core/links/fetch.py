@@ -98,16 +98,16 @@ class Fetch:
             raise NoPreview(str(failure)) from None
         if isinstance(page, bytes):
             if not _can_be_shown(page):
-                raise NoPreview("The picture is too large, or is no PNG, JPEG, GIF or WebP.")
+                raise NoPreview("The picture is too large, or is no PNG, JPEG, GIF or WebP.", cause="nothing_to_show")
             name = shown_text(unquote(target.path.partition("?")[0].rpartition("/")[2]), TITLE_MAX_CHARACTERS)
             return Fetched(target.authority, name or "Picture", "", page)
         if is_wall(link, target, page):
-            raise NoPreview("The site shows the page only after a login or a check.")
+            raise NoPreview("The site shows the page only after a login or a check.", cause="login_wall")
         base, until_s = _base_of(target, page), time.monotonic() + PICTURE_TIMEOUT_S
         if page.oembed and not page.has_own_title:
             page = oembed.merged(page, await self._oembed(page.oembed, base))
         if not page.title:
-            raise NoPreview("The page has no title.")
+            raise NoPreview("The page has no title.", cause="nothing_to_show")
         return Fetched(target.authority, page.title, page.description, await self._picture(page, base, until_s))
 
     async def _follow(self, target: Target) -> tuple[Target, Page | bytes]:
@@ -126,7 +126,7 @@ class Fetch:
             if refresh is None or (following := link_target(refresh[2], _base_of(target, page))) == target:
                 return target, page
             target = following
-        raise NoPreview(f"The site redirects more than {REDIRECTS_MAX} times.")
+        raise NoPreview("The site redirects more than {max} times.", cause="too_many_redirects", max=REDIRECTS_MAX)
 
     async def _oembed(self, url: str, base: str = "") -> Page:
         return oembed.read_oembed(await self._optional(url, base, _ACCEPT_OEMBED, _OEMBED_TIMEOUT_S))
@@ -162,27 +162,29 @@ class Fetch:
             if response.status_code in (301, 302, 303, 307, 308) and headers.get(b"location"):
                 return _Answer(headers[b"location"])
             if response.status_code != 200:
-                raise NoPreview(f"The site answered with status {response.status_code}.")
+                raise NoPreview(
+                    "The site answered with status {status}.", cause="site_refused", status=response.status_code
+                )
             content_type = headers.get(b"content-type", "text/html").lower()
             if accept == _ACCEPT_PAGE and content_type.startswith("image/"):
                 accept = _ACCEPT_PICTURE
             if accept == _ACCEPT_PAGE and not content_type.startswith(_HTML_TYPES):
-                raise NoPreview("The link leads to neither a page nor a picture.")
+                raise NoPreview("The link leads to neither a page nor a picture.", cause="nothing_to_show")
             body = await _body(connection, headers.get(b"content-encoding", "").lower(), accept)
             return _Answer("", content_type, body, headers.get(b"refresh", "")[:VALUE_MAX_CHARACTERS])
 
     async def _connect(self, target: Target) -> Connection:
         if target.authority in self._own_hosts:
-            raise NoPreview("Links to this chat are not fetched.")
+            raise NoPreview("Links to this chat are not fetched.", cause="own_chat")
         if not is_allowed(self._allowed, target):
             self._allowed = ()  # A public site must not choose what is requested from the intranet.
             if target.port not in _WEB_PORTS:
-                raise NoPreview(_NOT_PUBLIC)
+                raise NoPreview(_NOT_PUBLIC, cause="not_public")
         may_use = partial(may_connect, self._allowed, target) if self._allowed else is_public
         try:
             connection = await connect(self._config, target, may_use, self._resolve)
         except InternalAddress, socket.gaierror:
-            raise NoPreview(_NOT_PUBLIC) from None
+            raise NoPreview(_NOT_PUBLIC, cause="not_public") from None
         connection.answer_max_bytes = 2 * PAGE_MAX_BYTES
         return connection
 

@@ -15,7 +15,7 @@ from raftchat.chat.time_zones import zone_named
 from raftchat.search import query as language
 from raftchat.search.find import Found, Search
 from raftchat.search.oldest_first import OldestFirst
-from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.http.problems import as_problem
 from raftchat.server.core.http.query import INDEX_MAX
 from raftchat.server.core.services.read_queue import Requester
 from raftchat.server.core.services.search import reading
@@ -34,7 +34,7 @@ def parse_search(
         account, people = session.account if session else None, services.visibility.people(session)
         return language.parse(text, services.replica.state, account, zone, people, match)
     except language.BadQuery as error:
-        raise Problem("invalid_search", str(error)) from None
+        raise as_problem(error) from None
 
 
 async def search_page(

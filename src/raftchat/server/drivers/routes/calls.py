@@ -30,7 +30,7 @@ from raftchat.server.core.calls.view import RoomCall, shown_call
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_object
 from raftchat.server.core.http.idempotency import idempotency_key, key_parameter
-from raftchat.server.core.http.problems import Kind, Problem, declare
+from raftchat.server.core.http.problems import Kind, Problem, as_problem, declare
 from raftchat.server.core.http.shape import Rule, Shape, given, missing, parse
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.request import destination_of, own_session, query_of, room_of
@@ -124,7 +124,7 @@ async def _put_service(services: Services, request: Request) -> Response:
     try:
         link_calls = None if change.url is UNSET else set_calls(change.url.strip())
     except Refused as refused:
-        raise Problem(refused.code, refused.detail) from None
+        raise as_problem(refused) from None
     await services.require_level(LEVEL)
     if change != CallServiceChange(change.url):
         await _set_built_in(services, manager, change)
@@ -150,7 +150,11 @@ async def _set_built_in(services: Services, manager: Manager, change: CallServic
     if after.relays and not (after.secret or secret) and (servers or command.is_relay_only):
         raise Problem("call_secret_missing")
     if secret and not after.relays:
-        raise Problem("call_servers_invalid", "The secret needs a server whose URL begins with turn: or turns:.")
+        raise Problem(
+            "call_servers_invalid",
+            "The secret needs a server whose URL begins with turn: or turns:.",
+            cause="secret_without_turn",
+        )
     shown: Values = {"BuiltIn": after.is_on, "Servers": " ".join(after.servers), "RelayOnly": after.is_relay_only}
     await manager.audit(services, "set built-in calls", "", shown | {"NewSecret": bool(secret)})
     command.secret = secret and await SigningSecrets.of(services).store(secret)

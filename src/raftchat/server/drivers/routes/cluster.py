@@ -199,8 +199,8 @@ async def _add_member(services: Services, request: Request) -> Response:
     body = without_bom(body)
     if not body.strip() or len(body) > URL_SIZE_MAX_BYTES or not body.isascii() or b"\0" in body:
         foreign = why_not_utf8(body)
-        hint = "The body is the new member's peer URL, as http://10.0.0.4:12379"
-        raise Problem("url_invalid", f"{hint}. {foreign}." if foreign else f"{hint}.")
+        hint = "The body is the new member's peer URL, as {example}"
+        raise Problem("url_invalid", f"{hint}. {foreign}." if foreign else f"{hint}.", example="http://10.0.0.4:12379")
     try:
         url = parse_peer_url(body.decode("ascii"))
     except ValueError as error:

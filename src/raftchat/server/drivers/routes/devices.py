@@ -139,7 +139,9 @@ def _named(services: Services, session: Session, request: Request) -> Device | N
 
 def _require_allowed(services: Services, url: str) -> None:
     if not is_allowed(services.replica.state.push.allowed, target := target_of(url)):
-        raise Problem("push_not_allowed", f"An administrator has to allow the push service {target.origin}.")
+        raise Problem(
+            "push_not_allowed", "An administrator has to allow the push service {origin}.", origin=target.origin
+        )
 
 
 @api.Route(

@@ -175,7 +175,9 @@ async def _confirm_totp(services: Services, request: Request) -> Response:
     if (totp := own.unconfirmed) is None:
         raise Problem("totp_not_begun")
     if not (step := codes.step_of(totp.secret, given.code, services.time_ms())):
-        raise Problem("code_wrong", "This code is wrong. If that repeats, check the clock of your phone.")
+        raise Problem(
+            "code_wrong", "This code is wrong. If that repeats, check the clock of your phone.", cause="wrong_app_code"
+        )
     recovery, digests = ([], []) if keeps else codes.new_recovery_codes(services.random_bytes)
     ended = 0 if keeps else len(own.recovery)
     confirmation = acts.ConfirmTotp(*subject(request, session), totp.id, step, digests)

@@ -72,7 +72,9 @@ class ForgottenPasswords:
         key, digest = new_link(services)
         now_s = services.clock_s()
         if wait_s := math.ceil(self._limit.take(address_key(host), now_s) or self._limit_of_all.take(None, now_s)):
-            raise too_many("too_many_resets", f"Too many requests for a reset link. Try again in {wait_s} s.", wait_s)
+            raise too_many(
+                "too_many_resets", "Too many requests for a reset link. Try again in {wait_seconds} s.", wait_s
+            )
         replica, account = services.replica, self._account(name)
         command = QueueReset(account.id if account else 0, key, host, digest if self._gets_link(account) else None)
         # Any name is committed, or else the answer's time and index would tell which ones exist.

@@ -157,7 +157,11 @@ async def _revocation(services: Services, caller: Caller, by: By | None, kind: G
         case GrantKind.SIGN_ON if id in state.sign_on.identities:
             if by is None and not (account := state.accounts.by_id[id]).is_admin:
                 if not may_use_password(services, account):
-                    raise Problem("passwords_off", "Sign-on is your only way in. Ask an administrator for a link.")
+                    raise Problem(
+                        "passwords_off",
+                        "Sign-on is your only way in. Ask an administrator for a link.",
+                        cause="only_sign_on",
+                    )
                 if services.config.oidc_disable_leavers:  # Or a leaver could keep the account, with its password.
                     raise Problem("admin_only", "With --oidc-disable-leavers, only administrators unlink a sign-on.")
                 if id in state.lapses.lapsed:

@@ -164,7 +164,8 @@ async def _create_hook(services: Services, request: Request) -> Response:
     if target and (origin := target_of(target).origin) not in services.replica.state.hooks.allowed:
         raise Problem(
             "address_not_allowed",
-            f"An administrator has to allow {origin} first: `raft-chat hook outgoing --allow {origin}`.",
+            "An administrator has to allow {origin} first: `raft-chat hook outgoing --allow {origin}`.",
+            origin=origin,
         )
     random = services.random_bytes(TOKEN_SIZE_BYTES)
     secret = SECRET_PREFIX + base64.b64encode(random).decode() if target else random.hex()
@@ -307,7 +308,12 @@ def _new_hook_members(body: dict[str, Any], config: Config) -> tuple[str, str, s
         elif word:
             raise Refused("target_missing", "An outgoing hook needs its receiver's URL as Target.")
         if len(word) > _WORD_MAX or " " in word or not word.isprintable():
-            raise Refused("word_invalid", f"Give one word of at most {_WORD_MAX} characters.")
+            raise Refused(
+                "word_invalid",
+                "Give one word of at most {max_characters} characters.",
+                cause="not_one_word",
+                max_characters=_WORD_MAX,
+            )
     except Refused as refused:
         raise refused_body(refused) from None
     return label, target, word

@@ -27,7 +27,7 @@ from raftchat.server.core.files.shapes import HASH
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.body import read_shape
-from raftchat.server.core.http.problems import Kind, Problem, declare
+from raftchat.server.core.http.problems import Kind, Problem, as_problem, declare
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.links.fetch import PAGE_MAX_BYTES, PAGE_TIMEOUT_S, REDIRECTS_MAX
 from raftchat.server.core.links.fetches import OWN_AT_ONCE_MAX, PER_MINUTE_MAX, Fetches
@@ -74,7 +74,7 @@ async def _fetch_preview(services: Services, request: Request) -> Response:
         found = await fetches.fetch(url, session.account.id, may_read_intranet=may_read_intranet(session), host=host)
         picture = await _stored(services, request, writer, found.picture) if found.picture else None
     except NoPreview as why:
-        raise Problem("no_link_preview", str(why)) from None
+        raise as_problem(why) from None
     finally:
         fetches.release_slot(session.account.id)
     require_current(services, session)

@@ -40,7 +40,7 @@ from raftchat.server.drivers.routes.second_factor import PasskeyAnswer
 
 declare("passkey_not_found", Kind(404, False, "The account has no such passkey."))
 declare("passkey_exists", Kind(409, False, "This passkey is registered already."))
-declare("too_many_passkeys", Kind(409, False, f"This account has {PASSKEYS_MAX} passkeys: remove one first."))
+declare("too_many_passkeys", Kind(409, False, "This account has {max} passkeys: remove one first.", max=PASSKEYS_MAX))
 
 _ANY_NODE = f"Any node takes the answer, once, within {passkeys.CHALLENGE_AGE_MS // 60_000} minutes."
 

@@ -193,7 +193,11 @@ async def _held_back(services: Services, key: bytes, policy: Policy | None) -> d
 def _check_owner_age(services: Services, policy: Policy) -> None:
     """Raises Problem `admin_only` if an owner's MaxAge exceeds the cluster's, instead of ignoring it silently."""
     if policy.own_age_ms(_stored(services, _CLUSTER) or Policy()) != policy.max_age_ms:
-        raise Problem("admin_only", "Only an administrator may have messages kept longer than the cluster does.")
+        raise Problem(
+            "admin_only",
+            "Only an administrator may have messages kept longer than the cluster does.",
+            cause="longer_than_cluster",
+        )
 
 
 @api.Route(

@@ -18,7 +18,7 @@ from raftchat.server.core.access.rights import require_all_rooms
 from raftchat.server.core.actions.read_marks import room_not_found
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
-from raftchat.server.core.http.problems import Kind, Problem, declare
+from raftchat.server.core.http.problems import Kind, Problem, as_problem, declare
 from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.http.shape import Rule, Shape, given
 from raftchat.server.core.services.services import Services
@@ -28,7 +28,10 @@ from raftchat.server.drivers.routes.request import own_session, settle_read
 declare("section_invalid", Kind(422, False, "The section's name is empty, too long, or has an invisible character."))
 declare("section_not_found", Kind(404, False, "You have no such section. Perhaps it was removed on another device."))
 declare("section_exists", Kind(409, False, "You already have a section with this name."))
-declare("too_many_sections", Kind(409, False, f"You already have {sections.SECTIONS_MAX} sections. Remove one first."))
+declare(
+    "too_many_sections",
+    Kind(409, False, "You already have {max} sections. Remove one first.", max=sections.SECTIONS_MAX),
+)
 
 _ID = api.path("id", api.ID, "The section's ID.")
 
@@ -143,4 +146,4 @@ def _checked_name(text: str) -> str:
     try:
         return sections.checked_name(text)
     except Refused as refused:
-        raise Problem("section_invalid", refused.detail) from None
+        raise as_problem(refused) from None

@@ -68,13 +68,17 @@ def _checked_lifetime_ms(given: int | str, config: Config) -> int:
     except ValueError as error:
         raise Refused("expires_in_invalid", f"ExpiresIn: {error}.") from None
     if not 0 < lifetime_ms <= config.token_age_max_ms:
-        raise Refused("expires_in_invalid", f"ExpiresIn: it lasts at most {config.token_age_max_ms // _DAY_MS} days.")
+        raise Refused(
+            "expires_in_invalid",
+            "ExpiresIn: it lasts at most {max_days} days.",
+            max_days=config.token_age_max_ms // _DAY_MS,
+        )
     return lifetime_ms
 
 
 def _checked_rooms(rooms: list[str], config: Config) -> list[str]:
     if len(rooms) > config.socket_rooms_max:
-        raise Refused("rooms_too_many", f"Rooms has at most {config.socket_rooms_max} names.")
+        raise Refused("rooms_too_many", "Rooms has at most {max} names.", max=config.socket_rooms_max)
     try:
         for room in rooms:
             room_key(room, config)

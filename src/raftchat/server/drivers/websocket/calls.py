@@ -34,7 +34,10 @@ _JOINS_PER_S, _JOINS_BURST = 0.2, 10
 """Each join may ring, and post a line."""
 _FAILURES_PER_S, _FAILURES_BURST = 1 / 60, 7
 
-declare("signal_too_long", Kind(413, False, f"A call's signal has at most {call_frames.SIGNAL_MAX_BYTES:,} bytes."))
+declare(
+    "signal_too_long",
+    Kind(413, False, "A call's signal has at most {max_bytes:,} bytes.", max_bytes=call_frames.SIGNAL_MAX_BYTES),
+)
 declare("too_many_signals", Kind(429, True, "This account sends too many frames about calls."))
 
 

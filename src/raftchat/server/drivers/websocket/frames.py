@@ -5,7 +5,7 @@ Most of these are written as bytes, for speed. `tests/unit/server/test_recorded_
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import Annotated, Literal
 
 from msgspec import UNSET, UnsetType, field
 
@@ -14,7 +14,7 @@ from raftchat.config import MIB, Config
 from raftchat.server.core.feeds.feed import declare
 from raftchat.server.core.feeds.frame import Frame, Message
 from raftchat.server.core.http import api
-from raftchat.server.core.http.shape import Shape
+from raftchat.server.core.http.shape import Json, Rule, Shape
 from raftchat.server.drivers.websocket.marks import WAITING_MAX
 
 
@@ -116,6 +116,7 @@ class FrameProblem(Shape):
     code: str = field(name="code")
     detail: str = field(name="detail")
     retryable: bool = field(name="retryable")
+    values: Annotated[Json | UnsetType, Rule("As in problem details.")] = field(name="values", default=UNSET)
 
 
 class ReadMark(Shape):

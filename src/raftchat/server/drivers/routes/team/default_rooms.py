@@ -21,7 +21,7 @@ from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.request import query_of
 
-declare("too_many_default_rooms", Kind(422, False, f"A team can have at most {ROOMS_MAX} default rooms."))
+declare("too_many_default_rooms", Kind(422, False, "A team can have at most {max} default rooms.", max=ROOMS_MAX))
 
 
 def _checked_rooms(rooms: list[str] | None, config: Config) -> list[str] | None:

@@ -36,7 +36,7 @@ from raftchat.server.drivers.routes.pictures import formats, stored_picture
 from raftchat.server.drivers.routes.request import settle_read
 from raftchat.slack_text.emoji_names import emoji_of
 
-declare("too_many_emoji", Kind(409, False, f"The team has {EMOJI_MAX:,} emoji of its own."))
+declare("too_many_emoji", Kind(409, False, "The team has {max:,} emoji of its own.", max=EMOJI_MAX))
 declare(
     "emoji_name_invalid",
     Kind(
@@ -47,7 +47,7 @@ declare(
     ),
 )
 declare("emoji_not_yours", Kind(403, False, "Somebody else added this emoji. Only administrators can change it."))
-declare("too_many_own_emoji", Kind(409, False, f"You have added {OWN_EMOJI_MAX} emoji: remove one first."))
+declare("too_many_own_emoji", Kind(409, False, "You have added {max} emoji: remove one first.", max=OWN_EMOJI_MAX))
 
 _WHO = f"{api.ADMINISTRATORS} With `Emoji` of `/team/member-rights`, also for members and their own emoji."
 _NAME = api.path(
@@ -89,7 +89,13 @@ async def _put_emoji(services: Services, request: Request) -> Response:
     by, is_member = administrator_or_member(services, caller := caller_of(request.scope), "emoji")
     manager, name = None if is_member else cluster_manager(services, caller), _name_of(services, request)
     if (standard := emoji_of(name)) is not None:
-        raise Problem("name_taken", f":{name}: is the standard emoji {standard}. Choose another name.")
+        raise Problem(
+            "name_taken",
+            ":{name}: is the standard emoji {emoji}. Choose another name.",
+            cause="standard_emoji",
+            name=name,
+            emoji=standard,
+        )
     await services.require_level(LEVEL if name.isascii() else ANY_SCRIPT_LEVEL)
     if is_member:
         _admit_member(services, caller, by.account, name)

@@ -28,7 +28,7 @@ from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.request import own_session, settle_read
 
-declare("too_many_groups", Kind(409, False, f"The team has {GROUPS_MAX:,} groups."))
+declare("too_many_groups", Kind(409, False, "The team has {max:,} groups.", max=GROUPS_MAX))
 
 _NAME_PATTERN = "^(?!.*[@/])" + api.NAME_PATTERN.removeprefix("^")
 
@@ -126,11 +126,18 @@ def _free_name(services: Services, name: str) -> str:
     if "@" in name or "/" in name:
         raise Problem("user_slash", "A group's name cannot contain @ or /.", kind="invalid_name")
     if means_everybody(name):
-        raise Problem("name_taken", f"@{name} mentions everybody in a room. Choose another name.")
+        raise Problem(
+            "name_taken", "@{name} mentions everybody in a room. Choose another name.", cause="room_mention", name=name
+        )
     if (account := accounts.guards(name)) is not None:
-        raise Problem("name_taken", f"The account {account.name} has this name, or one like it. Choose another.")
+        raise Problem(
+            "name_taken",
+            "The account {name} has this name, or one like it. Choose another.",
+            cause="account_name",
+            name=account.name,
+        )
     if accounts.is_taken(name):
-        raise Problem("name_taken", "Another group has a name like this one. Choose another.")
+        raise Problem("name_taken", "Another group has a name like this one. Choose another.", cause="group_name")
     return name
 
 

@@ -39,7 +39,7 @@ from raftchat.server.core.http.host_and_tls import request_origin
 from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.http.qr import QrRows, qr_rows
 from raftchat.server.core.http.query import whole_number
-from raftchat.server.core.http.shape import Rule, Shape, given, parse
+from raftchat.server.core.http.shape import Json, Rule, Shape, given, parse
 from raftchat.server.core.mail.secret import new_link
 from raftchat.server.core.services.link.pending import rfc3339
 from raftchat.server.core.services.room_addresses import refuse_new_room
@@ -63,13 +63,15 @@ _MEMBER_BOUNDS = (
     f" {format_duration(MEMBER_LIFETIME_MS)}, and is not for external people."
 )
 
-declare("too_many_own_invites", Kind(409, False, f"You have {MEMBER_INVITES_MAX} valid invites: revoke one first."))
+declare(
+    "too_many_own_invites", Kind(409, False, "You have {max} valid invites: revoke one first.", max=MEMBER_INVITES_MAX)
+)
 
 
 def _checked_address(address: str, config: Config) -> str:
     if not re.fullmatch(WEB_ADDRESS, address):
-        detail = f"Address must be like https://chat.example.org, in at most {WEB_ADDRESS_MAX} characters of ASCII."
-        raise Refused("address_invalid", detail)
+        detail = "Address must be like {example}, in at most {max_characters} characters of ASCII."
+        raise Refused("address_invalid", detail, example="https://chat.example.org", max_characters=WEB_ADDRESS_MAX)
     return address.rstrip("/")
 
 
@@ -162,6 +164,7 @@ class UnsentInvite(Shape):
     mail: str
     code: Annotated[str, Rule("As a problem's, such as `too_many_mails`.")]
     detail: str
+    values: Annotated[Json | UnsetType, Rule("As a problem's.")] = UNSET
 
 
 class MailedInvites(Shape):
@@ -261,7 +264,7 @@ async def _mail_invites(services: Services, request: Request, wish: InviteWish, 
         raise next(iter(refusals.values()))
     present = filter(None, map(state.team.invites.get, invites))
     shown = [InviteShape.of(services, invite, mail_waits=True) for invite in present]
-    unsent = [UnsentInvite(address, each.code, each.detail) for address, each in refusals.items()]
+    unsent = [UnsentInvite(address, each.code, each.detail, each.values or UNSET) for address, each in refusals.items()]
     return json_response(
         services, MailedInvites(shown, unsent, is_delayed(state, services.config, services.replica.log_time_ms)), 202
     )

@@ -191,7 +191,9 @@ def _server_and_password(services: Services, change: MailChange, *, is_needed: b
     server, password = parse_url(present if change.url is UNSET else change.url)
     if password := given(change.password) or password:
         if not server.user:
-            raise Refused("url_invalid", "A password needs a user, as in smtp://user@mail.example.org:587.")
+            raise Refused(
+                "url_invalid", "A password needs a user, as in {example}.", example="smtp://user@mail.example.org:587"
+            )
         return server.url, password
     # Otherwise any administrator could learn the password, by naming a server of their own.
     if server.url == present and (secret_of(services) is not None or not is_needed):

@@ -33,7 +33,11 @@ _CONTACT = r"^(mailto:[!-?A-~]{1,64}@|https://)[A-Za-z0-9.-]{1,200}\.[A-Za-z]{2,
 
 def _checked_contact(contact: str, config: Config) -> None:
     if not re.fullmatch(_CONTACT, contact):
-        raise Refused("contact_invalid", "Contact must be like mailto:it@example.org or https://example.org, or empty.")
+        raise Refused(
+            "contact_invalid",
+            "Contact must be like {example} or https://example.org, or empty.",
+            example="mailto:it@example.org",
+        )
 
 
 _On = Annotated[bool, Rule("False after a restore. Turning it on skips unsent messages.")]
