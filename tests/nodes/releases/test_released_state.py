@@ -17,7 +17,7 @@ from tests.support.chat.memory_log import MemoryLog
 from tests.support.chat.random_story import stories
 from tests.support.released import LATEST, ROOT
 
-RENAMED = {}
+RENAMED = {"raftchat.chat.cluster.feature_level": "raftchat.chat.feature_level"}
 """What the stories import by another name than in the release."""
 
 
