@@ -14,8 +14,7 @@ import orjson
 
 from raftchat.chat.apply import apply_command
 from raftchat.chat.commands import KIND_POST
-from raftchat.chat.conversation import polls
-from raftchat.chat.conversation.commands import LEVEL, React, pin
+from raftchat.chat.conversation.commands import React, pin
 from raftchat.chat.conversation.store import Changed
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.messages.rendering import name_json
@@ -54,7 +53,7 @@ class ConversationClient(Fault):
     def strike(self) -> None:
         self.start()
         simulation = self.simulation
-        nodes = [node for node in simulation.up() if node.maintenance.state.level >= LEVEL]
+        nodes = [node for node in simulation.up() if node.maintenance.state.level >= 2]
         messages = [post for post in simulation.clients.posts if post.outcome == "ok"][-6:]
         if nodes and messages and simulation.account_client.accounts:
             level = max(node.maintenance.state.level for node in nodes)
@@ -66,8 +65,8 @@ class ConversationClient(Fault):
         by, on, chance = random.choice(self.simulation.account_client.accounts), random.random() < 0.7, random.random()
         if chance < 0.6:
             emoji, other = random.choice(("👍🎉", "🎉👍"))
-            replaces = (other,) if level >= polls.LEVEL and on and chance < 0.3 else ()
-            open_at = message.index if level >= polls.CLOSING_LEVEL and chance < 0.2 else 0
+            replaces = (other,) if level >= 5 and on and chance < 0.3 else ()
+            open_at = message.index if level >= 6 and chance < 0.2 else 0
             return Post(0, record=pack(*React(message.index, by, on, emoji, replaces, open_at).command(message.room)))
         if chance < 0.8:
             return Post(0, record=pack(*pin(message.room, message.index, by, on)))

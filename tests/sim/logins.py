@@ -13,7 +13,7 @@ from raftchat.chat.state import ChatState
 
 def about_logins(random: Random, state: ChatState, session: tuple[int, int]) -> list[Command]:
     """`state`: of some node, so a revision may be stale, as a former leader's is."""
-    if state.level < renewals.LEVEL:
+    if state.level < 4:
         return []
     token = renewals.Token(random.randbytes(8).hex(), state.applied_time_ms)
     if state.renewals and random.random() < 0.6:

@@ -13,7 +13,7 @@ from raftchat.chat.accounts.profiles import set_profile
 from raftchat.chat.accounts.writing import SetWriting
 from raftchat.chat.attention import preferences
 from raftchat.chat.attention.done_marks import MarkDone
-from raftchat.chat.attention.push import WARNING_LEVEL, AddDevice, WarnDevices
+from raftchat.chat.attention.push import AddDevice, WarnDevices
 from raftchat.chat.audit.downloads import RecordDownload
 from raftchat.chat.audit.limit import ExpireRecords, SetAuditLimit
 from raftchat.chat.bots.bot_endpoints import Called, EventsSent, Sent, Tried
@@ -23,11 +23,10 @@ from raftchat.chat.bots.request_urls import Http, RequestUrls
 from raftchat.chat.cluster import dismissals, domain, domain_names, health, join_tokens
 from raftchat.chat.cluster.offsite import NoteOffsite
 from raftchat.chat.commands import KIND_POST, Command
-from raftchat.chat.mail.settings import LEVEL as MAIL_LEVEL
 from raftchat.chat.messages.saved import save
 from raftchat.chat.rooms import sections, settings
 from raftchat.chat.rooms.direct import open_direct
-from raftchat.chat.rooms.my_rooms import LEVEL, Mark, create_room, set_marks
+from raftchat.chat.rooms.my_rooms import Mark, create_room, set_marks
 from raftchat.chat.rooms.record_rows import NOTIFY
 from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.rooms.trash import ExpireRoom, RestoreRoom, TrashRoom
@@ -66,9 +65,7 @@ class RoomClient(Client):
         simulation, random = self._simulation, self._random
         if not simulation.clients.open:
             return
-        if not simulation.account_client.accounts or all(
-            node.maintenance.state.level < LEVEL for node in simulation.up()
-        ):
+        if not simulation.account_client.accounts or all(node.maintenance.state.level < 2 for node in simulation.up()):
             self._later(self._act)
             return
         asked = Post(len(self.tries) + 1)
@@ -89,23 +86,23 @@ class RoomClient(Client):
             for each in about_logins(random, random.choice(simulation.up()).maintenance.state, random.choice(sessions)):
                 batch.append(Post(len(self.tries) + 1, record=pack(*each)))
                 self.tries.append(batch[-1])
-        if all(node.maintenance.state.level >= settings.LEVEL for node in simulation.up()):
+        if all(node.maintenance.state.level >= 3 for node in simulation.up()):
             batch.append(Post(len(self.tries) + 1, record=pack(*self._setting())))
             self.tries.append(batch[-1])
             if messages := [post for post in simulation.clients.posts[-6:] if post.outcome == "ok"]:
                 message, account = random.choice(messages), random.choice(simulation.account_client.accounts)
                 batch.append(Post(len(self.tries) + 1, record=pack(*save(message.room, message.index, account))))
                 self.tries.append(batch[-1])
-        if sessions and all(node.maintenance.state.level >= WARNING_LEVEL for node in simulation.up()):
+        if sessions and all(node.maintenance.state.level >= 4 for node in simulation.up()):
             batch.append(Post(len(self.tries) + 1, record=pack(*self._device(random.choice(sessions)))))
             self.tries.append(batch[-1])
             if random.random() < 0.3:
                 batch.append(Post(len(self.tries) + 1, record=pack(*self._of_level_4())))
                 self.tries.append(batch[-1])
-        if sessions and all(node.maintenance.state.level >= sections.LEVEL for node in simulation.up()):
+        if sessions and all(node.maintenance.state.level >= 5 for node in simulation.up()):
             batch.append(Post(len(self.tries) + 1, record=pack(*self._section(random.choice(sessions)[0]))))
             self.tries.append(batch[-1])
-        if all(node.maintenance.state.level >= preferences.LEVEL for node in simulation.up()):
+        if all(node.maintenance.state.level >= 5 for node in simulation.up()):
             uses_rights = sessions and random.random() < 0.5
             for each in self._member_rights(random.choice(sessions)) if uses_rights else [self._notifications()]:
                 batch.append(Post(len(self.tries) + 1, record=pack(*each)))
@@ -121,7 +118,7 @@ class RoomClient(Client):
                 commands = about_assistants(random, state, sessions[-1], LOCAL_ADMIN)
                 batch.append(Post(len(self.tries) + 1, record=pack(*random.choice(commands))))
                 self.tries.append(batch[-1])
-        if sessions and all(node.maintenance.state.level >= MAIL_LEVEL for node in simulation.up()):
+        if sessions and all(node.maintenance.state.level >= 6 for node in simulation.up()):
             state = random.choice(simulation.up()).maintenance.state
             of_mail = about_mail(random, state, random.choice(sessions)[0], By(LOCAL_ADMIN, "::1"))
             for commands in (of_mail, about_bucket(random, state)):
@@ -168,7 +165,7 @@ class RoomClient(Client):
             domain.RecordRemoved("a"),
             domain.SetChallenge(uses_dns=False),
         )
-        has_dns = all(node.maintenance.state.level >= domain.DNS_LEVEL for node in self._simulation.up())
+        has_dns = all(node.maintenance.state.level >= 6 for node in self._simulation.up())
         return self._random.choice(of_dns if has_dns and len(self.tries) % 2 else acts).command()
 
     def _of_level_4(self) -> Command:
@@ -253,7 +250,7 @@ class RoomClient(Client):
             return sections.MoveRoom(account, random.choice(("", "a", "b"))).command(self._room().encode())
         id = random.choice(known)
         levels = [node.maintenance.state.level for node in self._simulation.up()]
-        if id % 3 == 0 and min(levels) >= sections.ORDER_LEVEL:
+        if id % 3 == 0 and min(levels) >= 6:
             return sections.OrderSections(account, known[::-1]).command()
         return random.choice(
             (sections.ChangeSection(account, id, "b", True), sections.RemoveSection(account, id))

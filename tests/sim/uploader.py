@@ -16,10 +16,9 @@ from random import Random
 from raftchat.chat import principals
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message, set_retention
-from raftchat.chat.files.attachments import THUMBNAIL_LEVEL, attachment
-from raftchat.chat.files.commands import LEVEL, note_upload
+from raftchat.chat.files.attachments import attachment
+from raftchat.chat.files.commands import note_upload
 from raftchat.chat.links import requests
-from raftchat.chat.links.state import LEVEL as LINKS_LEVEL
 from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.chat.long_json import dumps
 from raftchat.chat.messages.message import encode_post
@@ -170,7 +169,7 @@ class Uploader(Fault):
 
     def strike(self) -> None:
         self.again(TICK_US)
-        random, nodes = self.random, [node for node in self._running() if node.maintenance.state.level >= LEVEL]
+        random, nodes = self.random, [node for node in self._running() if node.maintenance.state.level >= 2]
         if not nodes:
             return
         node, chance = random.choice(nodes), random.random()
@@ -183,15 +182,15 @@ class Uploader(Fault):
             self._submit(node, delete_message(*random.choice(self._posted)[:2], 0))
         elif chance < 0.38 and self._links:
             self._submit(node, random.choice([*self._links.values()])[1])
-        elif chance < 0.5 and node.maintenance.state.level >= requests.LEVEL:
+        elif chance < 0.5 and node.maintenance.state.level >= 6:
             self._late_preview(node)
-        elif chance > 0.97 and node.maintenance.state.level >= LINKS_LEVEL:
+        elif chance > 0.97 and node.maintenance.state.level >= 5:
             on, allowed = random.choice((None, True, False)), random.choice((None, [], [LINK["URL"]]))
             self._submit(node, SetLinkPreviews(LOCAL_ADMIN, random.randbytes(32).hex(), on, allowed).command())
         elif not self._disks[node.id].is_full:
             # Old bytes come again, so that clean-up races their posts.
             self._uploads += 1
-            count = random.randint(1, 2) if node.maintenance.state.level >= max(THUMBNAIL_LEVEL, LINKS_LEVEL) else 1
+            count = random.randint(1, 2) if node.maintenance.state.level >= max(5, 5) else 1
             numbers = random.sample(range(self._uploads // 2, self._uploads + 1), count)
             digests = [sha256(b"%d" % number).hexdigest() for number in numbers]
             for digest in digests:

@@ -1,4 +1,4 @@
-"""Makes a bot, as an administrator would. The cluster must be at feature level 3."""
+"""Makes a bot, as an administrator would."""
 
 from __future__ import annotations
 

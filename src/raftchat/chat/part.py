@@ -4,7 +4,7 @@
         member = "Topics"                      # in a snapshot, and so in the state's hash
         unaffected_by = (AccountDeleted, …)    # the events of `events.py` that it has no handler for
 
-        @command(KIND_TOPIC, since_level=2)
+        @command(KIND_TOPIC, since_level=7)
         def _set(self, state, entry): …        # returns why the command had no effect, or None
 
         @on(RoomRemoved)
@@ -28,7 +28,7 @@ from raftchat.chat.entries import Entry
 from raftchat.chat.events import IN_STEPS, OF_EVERY_PART, Exported, MessageDeleted
 from raftchat.chat.journal import Journal
 from raftchat.chat.salvage import SalvageSource
-from raftchat.config import FEATURE_LEVEL_FIRST
+from raftchat.config import FEATURE_LEVEL_OLDEST
 from raftchat.table.table import Table
 
 if TYPE_CHECKING:
@@ -58,7 +58,7 @@ class CommandKind(NamedTuple):
 def command[P: Part](
     kind: int,
     *,
-    since_level: int = FEATURE_LEVEL_FIRST,
+    since_level: int = FEATURE_LEVEL_OLDEST,
     posts_matter: bool = False,
     may_change_rights: bool = True,
     needs_space: bool = False,

@@ -86,7 +86,7 @@ class Vacuum(Part):
         """For the entry that causes the work."""
         return Budget(FIRST_STEP_ROWS if state.level >= LEVEL else sys.maxsize)
 
-    @command(KIND_VACUUM, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_VACUUM, may_change_rights=False)
     def _apply(self, state: ChatState, entry: Entry) -> None:
         self.step(state, Budget(VacuumStep.parse(entry).rows))
 

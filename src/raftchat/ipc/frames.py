@@ -76,8 +76,6 @@ WHO_SIZE_BYTES = 16
 
 KEY_SIZE_BYTES = 16
 """Size of one digest in PROPOSE_KEYED."""
-SIGNAL_LEVEL = 2
-"""The feature level that signals need."""
 
 TIME_LIMIT_MS = TIME_MAX_MS + 1
 """The year 10000 in milliseconds since 1970. Timestamps stay below it, because RFC 3339 cannot express it."""

@@ -6,8 +6,6 @@ import re
 from typing import NamedTuple
 
 PATH = "/.well-known/raft-chat"
-EPOCH_LEVEL = 6
-"""From this feature level on, every member's probe answer names its epoch."""
 _TEXT = re.compile(rb"raft-chat ([0-9a-f]*) ([0-9]{1,18})\n(?:epoch ([0-9]{1,18})\n)?")
 
 

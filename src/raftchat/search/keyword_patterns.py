@@ -14,8 +14,6 @@ from raftchat.search.inflection import forms_of, singulars_of
 from raftchat.search.variants import SPELL_UMLAUTS, kana_spellings
 from raftchat.slack_text.emoji_names import with_emoji
 
-FORMS_LEVEL = 6
-"""Below this feature level a keyword matches only as it is written, as it does on older nodes."""
 _INFLECTED_WORDS_MAX = 4
 _UMLAUTS_MAX = 2
 _SIGNED = lazy_pattern(r"\A[-#$.@]|[#+]\Z")
@@ -48,12 +46,12 @@ class Pattern(NamedTuple):
         return found
 
 
-def patterns_for(keyword: str, *, with_forms: bool = True) -> list[Pattern]:
+def patterns_for(keyword: str) -> list[Pattern]:
     """Return the patterns of which a text must match one. An import may have stored a keyword that has none."""
     exact = Pattern.exact(keyword)
     if not exact.words.strip():
         return []
-    if not with_forms or exact.literal:
+    if exact.literal:
         return [exact]
     if _QUOTED.fullmatch(keyword):
         return [Pattern.exact(keyword[1:-1].strip())]

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Sequence, Set
+from collections.abc import Iterable, Iterator, Sequence, Set
 
 from raftchat.chat.attention.preferences import KEYWORD_MAX_CHARACTERS, KEYWORDS_MAX, Choices, Preferences
 from raftchat.chat.entries import Entry
 from raftchat.chat.errors import Refused
 from raftchat.search._phrases import Phrases
 from raftchat.search._terms import words_of
-from raftchat.search.keyword_patterns import FORMS_LEVEL, Pattern, patterns_for
+from raftchat.search.keyword_patterns import Pattern, patterns_for
 
 _REMEMBERED_MAX = 50_000
 
@@ -47,11 +47,11 @@ def checked_keywords(keywords: Sequence[str]) -> list[str]:
 class KeywordIndex:
     """Everybody's keywords as patterns. It follows `preferences` only when it is asked, so posts pay nothing for it."""
 
-    def __init__(self, preferences: Preferences, level: Callable[[], int] = lambda: FORMS_LEVEL) -> None:
-        self.preferences, self._level = preferences, level
-        self._revision = 0, self.has_forms
-        self._own: dict[int, tuple[Choices, bool, dict[Pattern, int]]] = {}
-        """Each account's choices and `has_forms` when its patterns were made, and those patterns."""
+    def __init__(self, preferences: Preferences) -> None:
+        self.preferences = preferences
+        self._revision = 0
+        self._own: dict[int, tuple[Choices, dict[Pattern, int]]] = {}
+        """Each account's choices when its patterns were made, and those patterns."""
         self._owners: dict[Pattern, list[int]] = {}
         """The accounts that have a pattern, by the pattern without its `literal`."""
         self._signed: dict[bytes, Counter[Pattern]] = {}
@@ -65,27 +65,22 @@ class KeywordIndex:
         self._remembered: set[int] = set()
         """The `candidates` among the entries in `_searched`."""
 
-    @property
-    def has_forms(self) -> bool:
-        """Whether keywords match in their other forms too. When this changes, what was found before is incomplete."""
-        return self._level() >= FORMS_LEVEL
-
     def patterns_of(self, account: int) -> dict[Pattern, int]:
         """Return an account's patterns, each with the ID above which it counts."""
         choices = self.preferences.of(account)
-        known, had_forms, old = self._own.get(account) or (None, False, {})
-        if not (known or choices.keywords) or (known is choices and had_forms == self.has_forms):
+        known, old = self._own.get(account) or (None, {})
+        if not (known or choices.keywords) or known is choices:
             return old
         self._changes += 1
         patterns: dict[Pattern, int] = {}
         for text, after in choices.keywords:
-            for each in patterns_for(text, with_forms=self.has_forms):
+            for each in patterns_for(text):
                 patterns[each] = min(after, patterns.get(each, after))
         for pattern in old.keys() - patterns.keys():
             self._remove(account, pattern)
         for pattern in patterns.keys() - old.keys():
             self._add(account, pattern)
-        self._own[account] = choices, self.has_forms, patterns
+        self._own[account] = choices, patterns
         return patterns
 
     def _add(self, account: int, pattern: Pattern) -> None:
@@ -117,12 +112,10 @@ class KeywordIndex:
 
     def catch_up(self) -> Iterator[None]:
         """Take in everybody's changes, one account at each step. Exhaust it before calling the methods below."""
-        while self._revision != (revision := (self.preferences.revision, self.has_forms)):
+        while self._revision != (revision := self.preferences.revision):
             for account in self._own.keys() | self.preferences.by_account.keys():
                 self.patterns_of(account)
                 yield
-            if self._revision[1] != revision[1]:
-                self._searched = range(0)
             self._revision = revision
 
     def candidates(self, entries: Iterable[Entry]) -> list[int]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from random import Random
 
-from raftchat.chat.cluster.restart_turns import LEVEL, Claim, TakeTurn
+from raftchat.chat.cluster.restart_turns import Claim, TakeTurn
 from raftchat.chat.commands import Command
 from raftchat.server.jobs.health.members import ClusterStatus, Files, Member
 from raftchat.server.jobs.restart_turns import rules
@@ -52,7 +52,7 @@ class Turns(Fault):
         simulation = self.simulation
         if simulation.clients.open:
             simulation.scheduler.after(self.random.randrange(200, 500) * MS, self._tick, node)
-        if not (node.up and not node.paused and node.driver.caught_up and node.maintenance.state.level >= LEVEL):
+        if not (node.up and not node.paused and node.driver.caught_up and node.maintenance.state.level >= 5):
             return
         turns, start_id = node.maintenance.state.restart_turns, f"{node.id}/{node.life}"
         timer = self._timers.setdefault(start_id, rules.TurnTimer(TURN_MS, start_id, lambda claim: False))

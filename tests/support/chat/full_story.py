@@ -22,7 +22,7 @@ from raftchat.chat.attention.done_marks import MarkDone
 from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.audit.downloads import RecordDownload
 from raftchat.chat.audit.limit import ExpireRecords, SetAuditLimit
-from raftchat.chat.bots import answers, bot_endpoints, bot_passes, bot_places, bots, request_urls, subscriptions
+from raftchat.chat.bots import answers, bot_endpoints, bot_passes, bot_places, bots, request_urls
 from raftchat.chat.bots.options import Options
 from raftchat.chat.cluster import dismissals, domain, domain_names, health, join_tokens, restart_turns
 from raftchat.chat.cluster.due_notices import Told, Topic
@@ -34,13 +34,12 @@ from raftchat.chat.commands import KIND_MEMBERSHIP, KIND_NOOP, KIND_POST, Comman
 from raftchat.chat.conversation import polls
 from raftchat.chat.conversation.commands import React, pin, react
 from raftchat.chat.files import commands as files
-from raftchat.chat.files.attachments import THUMBNAIL_LEVEL, attachment
-from raftchat.chat.files.sound import SOUND_LEVEL
+from raftchat.chat.files.attachments import attachment
 from raftchat.chat.hooks import commands as hooks
 from raftchat.chat.links import requests as preview_requests
 from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.chat.messages import orphans, saved
-from raftchat.chat.messages.message import AUTHOR_MARKS_LEVEL, GUEST_LEVEL, MEMBERS_LEVEL, encode_post
+from raftchat.chat.messages.message import encode_post
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms import direct, sections, trash
@@ -49,7 +48,7 @@ from raftchat.chat.rooms.record_rows import NOTIFY, ONLY_MENTIONS
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.schedule import commands as schedule
 from raftchat.chat.schedule.clock import Tick
-from raftchat.chat.schedule.repeat import RICH_LEVEL, Repeat
+from raftchat.chat.schedule.repeat import Repeat
 from raftchat.chat.schedule.rows import Item
 from raftchat.chat.state import COMMANDS
 from raftchat.chat.team import commands as team
@@ -140,12 +139,12 @@ class FullStory(Story):
         if level >= 4:
             groups += [self._health, self._trash, self._join_tokens, self._domain, self._habits, self._vacuum]
             groups += [self._schedule, self._externals, self._factors, self._answers] * 2
-        groups += [self._domain_names] * (level >= domain_names.LEVEL)
-        groups += [self._bot_endpoints] * (level >= request_urls.LEVEL)
-        groups += [self._late_previews] * 2 * (level >= preview_requests.LEVEL)
-        groups += [self._votes] * (level >= polls.LEVEL)
+        groups += [self._domain_names] * (level >= 5)
+        groups += [self._bot_endpoints] * (level >= 5)
+        groups += [self._late_previews] * 2 * (level >= 6)
+        groups += [self._votes] * (level >= 5)
         groups += [self._audit, self._assistants, self._assistants] * (level >= 5)
-        groups += [self._sections] * (level >= sections.LEVEL)
+        groups += [self._sections] * (level >= 5)
         groups += [lambda: about_suspensions(random, self.state, self.account, self.by)] * 2 * (level >= 7)
         groups += [self._mail] * 4 * (level >= 6)
         groups += [lambda: about_calls(random, self.state, self.account, self.key)] * (level >= 6)
@@ -206,16 +205,16 @@ class FullStory(Story):
     def _members(self):
         pick, level, message = self.random.choice, self.state.level, self._message()
         file = attachment(pick("123") * 64, TEXT, 10) | pick(({}, {"Preview": "4" * 64, "PreviewSize": 3}))
-        if "Preview" in file and level >= THUMBNAIL_LEVEL:
+        if "Preview" in file and level >= 5:
             file |= {"Thumbnail": "5" * 64, "ThumbnailSize": 2}
-        elif level >= SOUND_LEVEL:
+        elif level >= 6:
             file |= {"DurationMs": 1500, "Waveform": [0, 100]}
         reply = {"ReplyTo": message, "Thread": self.state.conversation.root_of(self.key, message)}
         hook = {"Hook": {"ID": self._one_of(self.state.hooks.by_id)}}
-        options = [reply, {"Mentions": [self._name(self.other)]}, {"Files": [file]}, hook] * (level >= MEMBERS_LEVEL)
-        options += [reply | {"ThreadOnly": bool(message)}, {"Guest": True}] * (level >= GUEST_LEVEL)
+        options = [reply, {"Mentions": [self._name(self.other)]}, {"Files": [file]}, hook] * (level >= 2)
+        options += [reply | {"ThreadOnly": bool(message)}, {"Guest": True}] * (level >= 3)
         options += [{"LinkPreview": self._link_preview()}] * (level >= 5)
-        options += [{"Bot": True}, {"ByAssistant": True}] * (level >= AUTHOR_MARKS_LEVEL)
+        options += [{"Bot": True}, {"ByAssistant": True}] * (level >= 6)
         return {name: value for each in options if self.random.random() < 0.25 for name, value in each.items()}
 
     def _votes(self):
@@ -224,8 +223,7 @@ class FullStory(Story):
         return [
             Command(KIND_POST, self.key, encode_post(self._name(self.account), TEXT, {"Poll": poll.to_member()})),
             react(self.key, message, self.account, emoji, replaces=polls.replaced_by(poll, emoji)),
-            *[React(message, self.account, True, emoji, open_at=message).command(self.key)]
-            * (self.state.level >= polls.CLOSING_LEVEL),
+            *[React(message, self.account, True, emoji, open_at=message).command(self.key)] * (self.state.level >= 6),
         ]
 
     def _link_preview(self):
@@ -256,7 +254,7 @@ class FullStory(Story):
 
     def _more_accounts(self):
         pick, account, by, digest = self.random.choice, self.account, self.by, self.random.randbytes(32)
-        read_only = self.state.level >= accounts.READ_ONLY_LEVEL and pick((True, False))
+        read_only = self.state.level >= 3 and pick((True, False))
         lasting = {"lifetime_ms": pick((DAY_MS, 30 * DAY_MS))}
         return [
             *[accounts.begin_session(account, digest, SessionKind.LOGIN, **lasting)] * 4,
@@ -283,7 +281,7 @@ class FullStory(Story):
             orphans.forget_orphans(self.state.applied_time_ms + DAY_MS),
             ChangeSettings(pick((None, "", "ü")), pick((None, False)), pick(MAYBE)).command(key),
         ]
-        if len(people) > 1 or level >= direct.NOTES_LEVEL:
+        if len(people) > 1 or level >= 3:
             found.append(direct.open_direct(direct.new_key(self.random.randbytes), people))
         if not message:
             return found
@@ -346,7 +344,7 @@ class FullStory(Story):
             profiles.set_profile(self.account, title="", display_name=pick(("", "Name")), email=""),
             quiet.SetQuiet(self.account, *pick((("19:00", "07:00"), ("", ""))), 0).command(),
         ]
-        if state.level >= team.CLOSED_LEVEL:
+        if state.level >= 3:
             found += [team.set_closed(by, closed=closed, name=name) for name in (None, pick(("", TEXT)))]
             found.append(team.set_up(pick(NAMES), "hash", by, closed=closed))
         return found
@@ -361,7 +359,7 @@ class FullStory(Story):
             hooks.remove_hook(key, id),
             hooks.retry_hook(key, id),
             hooks.report_progress([hooks.Progress(id, started_at, self.log.last_index, True, [])]),
-            *[hooks.take_hook(key, id, by)] * (state.level >= hooks.TAKE_LEVEL),
+            *[hooks.take_hook(key, id, by)] * (state.level >= 3),
         ]
 
     def _reset_links(self):
@@ -455,7 +453,7 @@ class FullStory(Story):
             health.NoteBackup(pick((1, 2)), health.GoodBackup(now_ms, self.log.last_index)).command(),
             *[dismissals.Dismiss(self.by.account, pick(codes)).command()] * (state.level >= 5),
             *[NoteOffsite(pick(([], [1, 2])), pick(([], [3]))).command()] * (state.level >= 5),
-            *(self._restart_turns() if state.level >= restart_turns.LEVEL else ()),
+            *(self._restart_turns() if state.level >= 5 else ()),
         ]
 
     def _restart_turns(self):
@@ -480,7 +478,7 @@ class FullStory(Story):
         if state.level >= 5:
             content.link_preview = pick(({}, self._link_preview()))
         rule = Repeat("week", "09:00", "Europe/Berlin", ("monday",))
-        if self.state.level >= RICH_LEVEL and self.random.random() < 0.5:
+        if self.state.level >= 6 and self.random.random() < 0.5:
             rule = Repeat("months", "09:00", "Europe/Berlin", ("monday",), week=-1, interval=2, start="2027-04-01")
         note = schedule.Content(TEXT, repeat=pick((rule, rule, None)))
         repeating = [
@@ -584,7 +582,7 @@ class FullStory(Story):
     def _join_tokens(self):
         pick = self.random.choice
         token = pick([self._digest(), *self.state.join_tokens.tokens])
-        replaced = pick(((), (3, URL))) if self.state.level >= join_tokens.REPLACE_LEVEL else ()
+        replaced = pick(((), (3, URL))) if self.state.level >= 5 else ()
         return [
             join_tokens.CreateToken(self._digest(), self.by.account, *replaced).command(),
             join_tokens.ClaimToken(token, pick("ab") * 64).command(),
@@ -665,7 +663,7 @@ class FullStory(Story):
         tried = pick((None, bot_endpoints.Tried(pick((0, last)), state.applied_time_ms, 1, 500, error)))
         given_up = bot_endpoints.GivenUp(bot, self.log.last_index, state.applied_time_ms, error)
         events = pick((None, (), ("reaction_added",), ("app_mention", "message.channels")))
-        options = Options(subscriptions=events if state.level >= subscriptions.LEVEL else None)
+        options = Options(subscriptions=events if state.level >= 6 else None)
         return [
             bots.ChangeBot(
                 bot, options=options, changed_options=pick((None, ("home",) if state.level >= 7 else None)), **by
@@ -676,7 +674,7 @@ class FullStory(Story):
             ).command(),
             bot_endpoints.EventsSent(
                 [bot_endpoints.Sent(bot, started_at, pick((0, last)), not error, tried)],
-                (given_up,) if error and state.level >= bot_endpoints.GIVEN_UP_LEVEL else (),
+                (given_up,) if error and state.level >= 6 else (),
             ).command(),
             bot_endpoints.Called(bot, started_at, URL, error).command(),
         ]
@@ -694,7 +692,17 @@ class FullStory(Story):
         ]
 
 
+_OLD_KINDS = {
+    **dict.fromkeys(range(17, 24), 1),
+    **dict.fromkeys((24, 25, 26, 27, 28, 30, 31, 32, 33, 36, 39, 40), 2),
+    **dict.fromkeys((29, 34, 35, 37, 38, 41, 42, 44, 45, 46, 47, 48, 50, 51, 53), 3),
+    **dict.fromkeys(range(54, 71), 4),
+    **dict.fromkeys(range(71, 86), 5),
+}
+"""The level from which old releases wrote each kind. Their logs have none earlier."""
+
+
 def _level_for(command):
     if command.kind == KIND_POST:
-        return FIRST if command.value.startswith(b'"User"') else MEMBERS_LEVEL
-    return COMMANDS[command.kind].since_level
+        return FIRST if command.value.startswith(b'"User"') else 2
+    return _OLD_KINDS.get(command.kind, COMMANDS[command.kind].since_level)

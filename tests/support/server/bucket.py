@@ -9,11 +9,9 @@ from hashlib import sha256
 import msgspec
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import Command
 from raftchat.chat.files.bucket import Claim, NoteMarked, NoteObjects
 from raftchat.chat.files.marker import ABSENT, Marker
-from raftchat.config import FEATURE_LEVEL
 from raftchat.datadir.file_store import FileStore
 from raftchat.ipc.file_requests import Holding
 from raftchat.server.core.services.link.raft_link import RaftLink
@@ -27,9 +25,8 @@ URL, TEAM = "https://s3.example.org/chat/team", "team1"
 
 
 class WithBucket(Watched):
-    def __init__(self, worker, level=FEATURE_LEVEL):
+    def __init__(self, worker):
         super().__init__(worker)
-        self.commit(raise_level(level))
         self.marker: Marker | None = ABSENT
         """None: the store is down."""
         self.epoch = worker.server._replica.epoch
@@ -83,14 +80,14 @@ class WithBucket(Watched):
 
 
 @contextmanager
-def team_with_bucket(directory, url=URL, level=FEATURE_LEVEL):
+def team_with_bucket(directory, url=URL):
     async def idle(_):
         pass
 
     with pytest.MonkeyPatch.context() as monkeypatch:
         monkeypatch.setattr(BucketWork, "run", idle)
         with running(directory, config=replace(FAST, files_bucket=url)) as worker:
-            team = WithBucket(worker, level)
+            team = WithBucket(worker)
             monkeypatch.setattr(RaftLink, "files", team.answer)
             yield team
 

@@ -9,9 +9,7 @@ from contextlib import ExitStack, contextmanager
 import pytest
 
 from raftchat.chat.accounts import account_commands
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.team.built_in_calls import SetBuiltInCalls
-from raftchat.config import FEATURE_LEVEL
 from raftchat.server.core.calls.rosters import EXPIRY_S, Rosters
 from raftchat.server.drivers.websocket.calls import BuiltInCallsFeed
 from raftchat.server.jobs import call_lines
@@ -175,9 +173,7 @@ def office(team):
 @contextmanager
 def calling(team):
     """Turn built-in calls on. zoe administers."""
-    team.commit(
-        raise_level(FEATURE_LEVEL), account_commands.set_role(team.account("zoe"), account_commands.Role.ADMIN, ADMIN)
-    )
+    team.commit(account_commands.set_role(team.account("zoe"), account_commands.Role.ADMIN, ADMIN))
     with ExitStack() as sockets:
         office = Office(team, sockets)
         assert office.set(BuiltIn=True).json() == {"URL": "", "BuiltIn": True}

@@ -4,8 +4,6 @@ import contextlib
 import re
 from datetime import UTC, datetime
 
-from raftchat.chat.cluster.feature_level import raise_level
-from raftchat.config import FEATURE_LEVEL
 from tests.support.rest import bearer
 from tests.support.server.operator import Operator
 from tests.support.server.people import FAST, login, register
@@ -19,7 +17,6 @@ class Team:
 
     def __init__(self, worker, directory):
         self.worker = worker
-        self.commit(raise_level(FEATURE_LEVEL))
         register(worker, "ada", Role="admin").raise_for_status()
         self.ada = login(worker, "ada")
         self.must("PUT /team/profile", {"Closed": True})

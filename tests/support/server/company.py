@@ -77,7 +77,7 @@ class Company:
 @pytest.fixture
 def new_company(tmp_path):
     with contextlib.ExitStack() as stack:
-        yield lambda level=4, **settings: Company(stack.enter_context(opened(tmp_path, level=level, **settings)))
+        yield lambda **settings: Company(stack.enter_context(opened(tmp_path, **settings)))
 
 
 @pytest.fixture

@@ -10,8 +10,9 @@ from pathlib import Path
 from typing import Any, cast
 
 from raftchat import _log
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.messages.keys import Keys
-from raftchat.config import Config
+from raftchat.config import FEATURE_LEVEL, Config
 from raftchat.ipc import frames
 from raftchat.ipc.frames import Accepted, FrameType, Hello, Leader, Refusal, decode_propose_keyed
 from raftchat.ipc.membership_requests import DONE, Change, ChangeResult
@@ -23,7 +24,8 @@ TIME_MS = 1_700_000_000_123
 class FakeRaft(asyncio.Protocol):
     """Its switches may be set from any thread; everything else is called in the loop (`Worker.call`)."""
 
-    def __init__(self, directory: Path, segment_size_bytes: int = 1 << 20) -> None:
+    def __init__(self, directory: Path, segment_size_bytes: int = 1 << 20, first: bytes = b"") -> None:
+        """`first`: the record that the log begins with, in place of a raise to the current feature level."""
         directory.mkdir(exist_ok=True)
         self.log = _log.Log(
             str(directory),
@@ -34,8 +36,8 @@ class FakeRaft(asyncio.Protocol):
         self.term = 1
         self.time_ms = TIME_MS
         """What proposals are stamped with."""
-        # What every leader's term begins with; so a message's ID is at least 2.
-        self.log.append(_log.pack(_log.KIND_NOOP, b"", b""), self.term, TIME_MS)
+        # So a message's ID is at least 2.
+        self.log.append(first or _log.pack(*raise_level(FEATURE_LEVEL)), self.term, TIME_MS)
         self.committed = 0
         self.refuse: Refusal | None = None
         self.known: Accepted | None = None

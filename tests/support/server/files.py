@@ -12,7 +12,6 @@ from typing import Any
 import httpx2
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.datadir.file_store import FileStore
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES, Holding
 from raftchat.server.core.services.link.raft_link import RaftLink
@@ -66,7 +65,6 @@ def running_archive(directory: Path, **settings) -> Iterator[Archive]:
     with running(directory, config=config) as worker, pytest.MonkeyPatch.context() as monkeypatch:
         archive = Archive(worker)
         monkeypatch.setattr(RaftLink, "files", archive.answer)
-        archive.commit(raise_level(2))
         yield archive
 
 

@@ -4,7 +4,6 @@ import asyncio
 import time
 
 from raftchat import __version__
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.server.jobs.health.watch import HealthWatch
 from tests.support.server.clock import time_passes
 from tests.support.server.replay import administrator
@@ -24,7 +23,6 @@ class Watched(Office):
     def __init__(self, worker):
         self.ada = administrator(worker, "ada")
         super().__init__(worker)
-        self.commit(raise_level(4))
         self.reports = {1: {}, 2: {}, 3: {}}
         self.leader = 1
         usual = worker.raft.status

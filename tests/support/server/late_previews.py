@@ -6,9 +6,7 @@ from contextlib import contextmanager
 from unittest.mock import patch
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.links.state import SetLinkPreviews
-from raftchat.config import FEATURE_LEVEL
 from raftchat.server.core.links.fetch import Fetched
 from raftchat.server.core.links.fetches import Fetches
 from tests.support.server.team import Team
@@ -26,7 +24,7 @@ def previews_after(team: Team) -> Iterator[None]:
         await released.wait()
         return Fetched("news.test", "Night trains", "", b"")
 
-    team.commit(raise_level(FEATURE_LEVEL), SetLinkPreviews(LOCAL_ADMIN, "a" * 64, on=True).command())
+    team.commit(SetLinkPreviews(LOCAL_ADMIN, "a" * 64, on=True).command())
     with patch.object(Fetches, "fetch", fetch):
         yield
         assert team.worker.call(lambda: bool(team.state.preview_requests)), "no message has asked for a preview"

@@ -12,9 +12,8 @@ import httpx2
 import pytest
 
 from raftchat.chat.accounts.account_commands import Role, set_role
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.mail.mailboxes import ImportMailbox
-from raftchat.config import FEATURE_LEVEL, Config
+from raftchat.config import Config
 from raftchat.server.jobs.mail import mails, schedule
 from raftchat.server.jobs.outgoing import sender
 from raftchat.server.jobs.timer import accounts
@@ -111,7 +110,7 @@ def mailing(tmp_path: Path, patch: pytest.MonkeyPatch, server: MailServer, confi
     with server, running(tmp_path, config=config) as worker:
         team.__init__(worker)
         team.server = server
-        team.commit(raise_level(FEATURE_LEVEL), set_role(team.account("zoe"), Role.ADMIN, ADMIN))
+        team.commit(set_role(team.account("zoe"), Role.ADMIN, ADMIN))
         team.confirm("yan", YAN)
         yield team
         assert not worker.server._services.counters.internal_errors

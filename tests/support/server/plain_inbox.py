@@ -125,7 +125,7 @@ def act_at_random(
 
 
 def go_back_at_random(office: Office, choose: random.Random, people: list[Person], talk: list[Said]) -> None:
-    """Somebody marks a reply as unread, or leaves or joins the public room `a`. This needs feature level 4."""
+    """Somebody marks a reply as unread, or leaves or joins the public room `a`."""
     one = choose.choice(people)
     replies = [said for said in talk if said.is_quiet and said.room not in one.lost]
     if replies and choose.random() < 0.7:

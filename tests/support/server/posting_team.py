@@ -12,7 +12,6 @@ from typing import Any
 
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, SessionKind
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST
 from tests.support.server.socketless_worker import Connection, Worker
 
@@ -41,7 +40,6 @@ class Team:
 
     async def set_up(self) -> None:
         commit = self.worker.commit
-        await commit(raise_level(3))
         self.ann = await commit(accounts.register("ann", "hash", Role.ADMIN, ROOT))
         digest = sha256(b"ann").digest()
         self.session = await commit(accounts.begin_session(self.ann, digest, SessionKind.API, lifetime_ms=60_000))

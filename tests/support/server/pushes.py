@@ -13,7 +13,6 @@ import pytest
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
 from raftchat.chat.attention.push import SetPolicy
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.server.jobs.outgoing import sender
 from raftchat.server.jobs.push import backlog, devices, logins
@@ -84,7 +83,7 @@ def away(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Away]:
     monkeypatch.setattr(devices, "Backlog", WatchedBacklog)
     with PushService() as service, PushService() as other, running(tmp_path, config=FAST) as worker:
         away = Away(worker)
-        away.commit(raise_level(3), SetPolicy(LOCAL_ADMIN, allowed=[service.url, other.url]).command())
+        away.commit(SetPolicy(LOCAL_ADMIN, allowed=[service.url, other.url]).command())
         away.service, away.other, away.phone = service, other, away.subscribe(away.yan, service)
         yield away
         assert ChatState.decode(encoded := worker.call(away.state.encode)).encode() == encoded

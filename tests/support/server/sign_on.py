@@ -15,6 +15,7 @@ import httpx2
 from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import Command
 from raftchat.chat.state import ChatState
+from raftchat.config import FEATURE_LEVEL, FEATURE_LEVEL_OLDEST
 from tests.support.server.client import Client
 from tests.support.server.fake_raft import TIME_MS
 from tests.support.server.people import FAST
@@ -29,7 +30,7 @@ class Office:
         directory: Path,
         *,
         tls: ssl.SSLContext | None = None,
-        level: int = 3,
+        level: int = FEATURE_LEVEL,
         is_lenient: bool = True,
         **settings: Any,
     ) -> None:
@@ -40,7 +41,7 @@ class Office:
         own = {"oidc_client_id": CLIENT_ID, "oidc_client_secret_file": str(self.secret_file)}
         config = replace(FAST, oidc_issuer=self.provider.issuer, **own, **settings)
         self.worker = stack.enter_context(
-            running(directory, config=config, clock_s=self._clock_s, is_lenient=is_lenient)
+            running(directory, config=config, clock_s=self._clock_s, is_lenient=is_lenient, level=level)
         )
         self.url = f"http://127.0.0.1:{self.worker.port}"
         self.commit(raise_level(level, "setup"))
@@ -61,7 +62,7 @@ class Office:
         """Move the worker's clock and the log's."""
         self._ahead_s += seconds
         self.worker.raft.time_ms += int(seconds * 1000)
-        self.commit(raise_level(3), self.worker.raft.time_ms)
+        self.commit(raise_level(FEATURE_LEVEL_OLDEST), self.worker.raft.time_ms)  # It changes nothing else.
 
     def browser(self) -> httpx2.Client:
         browser = self._stack.enter_context(contextlib.closing(Client(self.worker.port)))

@@ -12,7 +12,6 @@ import pytest
 from slack_sdk import WebClient
 from slack_sdk.errors import SlackApiError
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.server.core.services.link.raft_link import RaftLink
 from raftchat.server.drivers.slack import ids
 from tests.support.bots import make_bot
@@ -36,9 +35,8 @@ def error_of(call: Callable[..., Any], **arguments: Any) -> str:
 
 
 class Workspace(Archive):
-    def __init__(self, worker: Worker, level: int) -> None:
+    def __init__(self, worker: Worker) -> None:
         super().__init__(worker)
-        self.commit(raise_level(level))
         self.url = f"http://127.0.0.1:{worker.port}"
         self.made = self.as_operator(lambda: make_bot(worker.client, "robot"))
         self.bot = self.client(self.made.token)
@@ -79,9 +77,9 @@ class Workspace(Archive):
 
 
 @contextmanager
-def running_workspace(directory: Path, level: int = 4, **settings: Any) -> Iterator[Workspace]:
+def running_workspace(directory: Path, **settings: Any) -> Iterator[Workspace]:
     with running(directory, config=replace(FAST, **settings)) as worker, pytest.MonkeyPatch.context() as monkeypatch:
-        workspace = Workspace(worker, level)
+        workspace = Workspace(worker)
         monkeypatch.setattr(RaftLink, "files", workspace.answer)
         yield workspace
         workspace.worker.check_snapshot()

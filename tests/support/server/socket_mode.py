@@ -8,7 +8,6 @@ from typing import Any
 from websockets.sync.client import connect
 
 from raftchat.chat.bots.bot_places import Place
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.server.drivers.slack import ids
 from tests.support.bots import make_bot
 from tests.support.rest import bearer
@@ -64,10 +63,9 @@ def gists(envelopes: list[Json]) -> list[str]:
 class Office(Team):
     """The bot has `/deploy`, and is in `hall`, but not in zoe's and yan's private room."""
 
-    def __init__(self, worker: Worker, level: int = 3) -> None:
+    def __init__(self, worker: Worker) -> None:
         self.admin = administrator(worker, "ada")
         super().__init__(worker)
-        self.commit(raise_level(level))
         self.bot = make_bot(worker.client, "robot", "/deploy", token=self.admin)
         self.create("hall", self.zoe)
         assert self.ask("PUT", "/me/rooms/hall", self.bot.token, {"Joined": True}).is_success

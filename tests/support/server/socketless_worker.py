@@ -8,8 +8,9 @@ from pathlib import Path
 from typing import Any, Literal
 
 from raftchat import _log
+from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import Command
-from raftchat.config import Config
+from raftchat.config import FEATURE_LEVEL, Config
 from raftchat.server.__main__ import load_state
 from raftchat.server.drivers.routes.static import web_directory
 from raftchat.server.server import WorkerServer
@@ -96,7 +97,7 @@ class Connection:
 class Worker:
     """Create it in the loop. Its Raft process knows idempotency keys, and commits each proposal at once."""
 
-    def __init__(self, directory: Path, way: Way = "C", **settings: Any) -> None:
+    def __init__(self, directory: Path, way: Way = "C", level: int = FEATURE_LEVEL, **settings: Any) -> None:
         waits = {"post_gather_max_ms": 0, "post_return_max_ms": 0, "read_return_max_ms": 0}
         config = Config(auth_is_given=True, **waits | settings | ({} if way == "C" else {"known_heads_max": 0}))
         self.is_busy = False
@@ -112,7 +113,7 @@ class Worker:
         self.server._server.config.load()
         if way == "ASGI":
             self.server._server.config.http_protocol_class.select_cycle = lambda protocol: None  # type: ignore[attr-defined]
-        self.raft = FakeRaft(directory)
+        self.raft = FakeRaft(directory, first=self.services.pack(*raise_level(level)))
         self.raft.know_keys()
         self.raft.connection_made(self._pipe(self.services.link))
         self.services.link.connection_made(self._pipe(self.raft))

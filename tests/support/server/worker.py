@@ -21,10 +21,10 @@ import orjson
 import uvloop
 
 from raftchat import _log
-from raftchat.chat.cluster.feature_level import CLOSING_LEVEL, KIND_LEVEL
+from raftchat.chat.cluster.feature_level import CLOSING_LEVEL, KIND_LEVEL, raise_level
 from raftchat.chat.rooms.my_rooms import create_room
 from raftchat.chat.state import ChatState
-from raftchat.config import Config
+from raftchat.config import FEATURE_LEVEL, Config
 from raftchat.server.__main__ import load_state
 from raftchat.server.drivers.routes.static import web_directory
 from raftchat.server.server import WorkerServer
@@ -60,17 +60,19 @@ class Worker:
         tls: tuple[str, str] | None = None,
         *,
         is_lenient: bool = True,
+        level: int = FEATURE_LEVEL,
     ) -> None:
         """`prepare` is given the Raft process before it says hello; it may replace `raft.hello`.
 
         `is_lenient`: as with `--local-setup` and an explicit `--auth`, for tests that are not about who gets in.
+        `level`: the feature level that the log begins at.
         """
         self.config = config or Config()
-        self._is_lenient = is_lenient
         if is_lenient:
             self.config = replace(self.config, auth_is_given=True, local_setup=True)
         self.directory = directory
-        self.raft = FakeRaft(directory / "log", segment_size_bytes)
+        self._pack = lenient_pack(self.config) if is_lenient else _log.pack
+        self.raft = FakeRaft(directory / "log", segment_size_bytes, self._pack(*raise_level(level)))
         if prepare is not None:
             prepare(self.raft)
         self.error: Exception | None = None
@@ -122,7 +124,7 @@ class Worker:
             self.config,
             open_reader=_log.LogReader,
             load_state=load_state,
-            pack=lenient_pack(self.config) if self._is_lenient else _log.pack,
+            pack=self._pack,
             web=web_directory(),
             clock_s=self._clock_s,
             tls=self._tls,
@@ -141,7 +143,7 @@ class Worker:
         return self.client.post(f"/rooms/{room}", json={"Message": text, "User": user})
 
     def create_rooms(self, *rooms: str) -> None:
-        """As if through another node, at any feature level. In a closed team, a post creates no room."""
+        """As if through another node. In a closed team, a post creates no room."""
 
         def create() -> None:
             for room in rooms:

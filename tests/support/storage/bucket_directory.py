@@ -13,7 +13,7 @@ from raftchat.chat.accounts.account_commands import register
 from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.files.attachments import attachment
-from raftchat.chat.files.bucket import LEVEL, Claim, NoteObjects
+from raftchat.chat.files.bucket import Claim, NoteObjects
 from raftchat.chat.files.marker import Marker
 from raftchat.chat.messages.message import encode_post
 from raftchat.datadir import saved_options
@@ -40,7 +40,7 @@ class BucketTeam(DataDir):
         if self._objects:
             self._objects.mark(Marker("team", "claim", 1, 0))
         saved_options.store(str(path), {"port": 1, "files-bucket": store.url if store else URL})
-        self.say(raise_level(LEVEL))
+        self.say(raise_level(6))
         self.say(register("ann", "x"))
         self.say(register("bob", "x"))
         self.seal()

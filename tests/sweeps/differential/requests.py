@@ -17,13 +17,12 @@ import orjson
 
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, SessionKind
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, Command, RoomTrim, delete_message, remove_room, trim_json, trim_rooms
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.team.commands import set_closed
-from raftchat.config import FEATURE_LEVEL
+from raftchat.config import FEATURE_LEVEL, FEATURE_LEVEL_OLDEST
 from raftchat.ipc.frames import Refusal
 from raftchat.server.drivers.fast_path.commands import CommandCycle
 from tests.support.fuzz import Mutator
@@ -60,9 +59,8 @@ class _Story:
         self._breaks_http = other == "parser"
         self._auth = random.choice(("optional", "optional", "optional", "open", "required"))
         settings = {"auth": self._auth, "message_size_max_bytes": 60, "allow_origins": (_OTHER_ORIGIN,)}
-        self.workers = [Worker(directory / way, way, **settings) for way in ("C", other)]
-        for worker in self.workers:
-            worker.services.replica.level_overdue = True  # At level 1, the first mention would wait in real time.
+        level = random.choice((FEATURE_LEVEL_OLDEST, *[FEATURE_LEVEL] * 3))
+        self.workers = [Worker(directory / way, way, level, **settings) for way in ("C", other)]
         self._connections = [Connection(worker) for worker in self.workers]
         self._accounts: list[int] = []
         self._tokens: list[bytes] = [b"unknown"]
@@ -77,8 +75,6 @@ class _Story:
 
     async def run(self) -> None:
         random = self._random
-        if (level := random.choice((*range(1, FEATURE_LEVEL), *[FEATURE_LEVEL] * 3))) > 1:
-            await self._commit(raise_level(level))
         for name in _NAMES if random.random() < 0.9 else ():
             role = Role.ADMIN if name == "ann" and random.random() < 0.7 else Role.MEMBER
             self._accounts.append(await self._commit(accounts.register(name, "hash", role, _ROOT)))
@@ -90,7 +86,7 @@ class _Story:
             if random.random() < 0.1:
                 await self._change()
             await self._exchange()
-            if level > 1 and random.random() < 0.5:  # They would wait for their level, on a clock that stands still.
+            if random.random() < 0.5:
                 await self._exchange(self._command())
             if self._replies and random.random() < 0.3:
                 await self._exchange(self._reply_again())
@@ -127,13 +123,12 @@ class _Story:
                 access.remove_member(b"secret", account, owner),
             ]
             await self._log_in(account)
-            if state.level >= 2 and account in state.accounts.by_id:
+            if account in state.accounts.by_id:
                 session = max(state.accounts.by_id[account].sessions, default=0)
                 commands.append(set_marks([Mark(account, session, "a", joined=False)]))
-        if state.level >= 3:
-            commands.append(set_closed(_ROOT, closed=random.random() < 0.3))
-            settings = ChangeSettings(archived=random.random() < 0.2, announcements=random.random() < 0.6)
-            commands.append(settings.command(random.choice((b"a", b"b"))))
+        commands.append(set_closed(_ROOT, closed=random.random() < 0.3))
+        settings = ChangeSettings(archived=random.random() < 0.2, announcements=random.random() < 0.6)
+        commands.append(settings.command(random.choice((b"a", b"b"))))
         command = random.choice(commands)
         if self._replies and random.random() < 0.3:
             await self._exchange_behind(command)

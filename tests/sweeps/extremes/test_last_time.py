@@ -5,7 +5,6 @@ import json
 import pytest
 
 from raftchat.chat.attention.quiet import SetQuiet
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.common.units import TIME_MAX_MS, rfc3339
 from raftchat.import_export.mattermost_people import read_ms
 from tests.support.server.fixtures import worker
@@ -19,7 +18,6 @@ LAST = "9999-12-31T23:59:59.999Z"
 @pytest.fixture
 def team(worker):
     team = Office(worker)
-    team.commit(raise_level(4))
     return team
 
 

@@ -14,7 +14,6 @@ from urllib.parse import quote, urlencode
 import pytest
 from websockets.sync.client import connect
 
-from raftchat.config import FEATURE_LEVEL
 from raftchat.datadir.file_store import FileStore
 from raftchat.server.core.feeds.feed import declared_feeds
 from raftchat.server.core.services.link.raft_link import RaftLink
@@ -41,7 +40,7 @@ MARKED = re.compile("|".join((*ROOMS, *PEOPLE, r"\bsecret[a-z]+\d?")), re.IGNORE
 @pytest.fixture
 def company(new_company, monkeypatch):
     """eve is external. She shares a public and a private room with ada and bob."""
-    company = new_company(level=FEATURE_LEVEL)
+    company = new_company()
     archive = Archive.__new__(Archive)
     archive.store, archive.not_kept = FileStore(company.worker.directory), {}
     monkeypatch.setattr(RaftLink, "files", archive.answer)

@@ -77,7 +77,7 @@ def test_these_modules_begin_sessions():
 
 
 def test_a_login_that_lacks_a_required_factor_connects_no_assistant(new_company):
-    company = new_company(level=5)
+    company = new_company()
     company.add_app(company.ada)
     company.must("PUT", "/team/assistants", company.ada, {"OAuth": True})
     company.must("PUT", "/team/factors", company.ada, {"Required": "everybody"})
@@ -117,7 +117,7 @@ def test_a_reset_link_works_with_the_factor_and_keeps_it(company, kind):
     assert company.refusal("bob") == "code_required"
 
 
-@pytest.mark.parametrize("level", [4, 7])
+@pytest.mark.parametrize("level", [6, 7])
 def test_a_password_that_an_administrator_sets_keeps_the_factor(new_company, level):
     company = new_company(level=level)
     company.add_app(company.bob)
@@ -162,7 +162,7 @@ def test_sign_on_goes_on_working_with_a_factor_and_under_the_rule(new_company):
 
 def test_bots_tokens_and_hooks_go_on_working_under_the_rule(new_company):
     """mattermost#10527"""
-    company = new_company(level=5)
+    company = new_company()
     bot = company.must("POST", "/team/bots", company.ada, {"Name": "robot"})["Token"]
     token = company.must("POST", "/me/tokens", company.bob, {})["Token"]
     company.worker.create_rooms("a")

@@ -11,9 +11,8 @@ import httpx2
 import pytest
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.team.commands import invite
-from raftchat.config import FEATURE_LEVEL, Config
+from raftchat.config import Config
 from raftchat.ipc.membership_requests import Action, Change
 from raftchat.server.drivers.openapi import document
 from tests.support.rest import bearer
@@ -153,7 +152,6 @@ class House:
 
     def __init__(self, worker: Worker) -> None:
         self.worker = worker
-        worker.call(lambda: worker.raft.append(worker.server._services.pack(*raise_level(FEATURE_LEVEL))))
         link = invite("code", 86_400_000, 0, [], By(LOCAL_ADMIN, ""))
         worker.call(lambda: worker.raft.append(worker.server._services.pack(*link)))
         worker.call(worker.raft.commit)

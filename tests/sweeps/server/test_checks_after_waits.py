@@ -18,7 +18,6 @@ import pytest
 from websockets.exceptions import ConnectionClosed
 
 from raftchat.chat.accounts import account_commands
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, Command, delete_message
 from raftchat.chat.files.commands import note_upload
 from raftchat.chat.hooks.commands import remove_hook
@@ -54,7 +53,7 @@ class Scene(Archive):
         assert register(worker, "ada", token=self.root, Role="admin").status_code == 201
         self.ada, self.guest = login(worker, "ada"), ""
         super().__init__(worker)
-        self.commit(raise_level(4), set_member(NAME.encode(), self.account("yan"), RoomRole.OWNER, ADMIN))
+        self.commit(set_member(NAME.encode(), self.account("yan"), RoomRole.OWNER, ADMIN))
         self.own = self.post(self.yan).json()["ID"]
         self.say("hall", TEXT)
 

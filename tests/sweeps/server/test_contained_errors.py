@@ -9,10 +9,8 @@ import pytest
 
 from raftchat._log import CorruptLog
 from raftchat.chat.attention.quiet import SetQuiet
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.schedule.commands import Add, Content
-from raftchat.config import FEATURE_LEVEL
 from raftchat.server import app, server
 from raftchat.server.core.feeds import own_settings as settings_feed
 from raftchat.server.core.feeds.feed import Feed, declared_feeds
@@ -52,7 +50,6 @@ class Planting(Office):
     def __init__(self, worker):
         self.ada = administrator(worker, "ada")
         super().__init__(worker)
-        self.commit(raise_level(FEATURE_LEVEL))
         self.services = worker.server._services
         self.first = self.write(self.bob, "hello", "hall")
         self.marks = 0

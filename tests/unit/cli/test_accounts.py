@@ -15,7 +15,6 @@ import pytest
 from click.testing import CliRunner
 
 from raftchat.chat.cluster.feature_level import raise_level
-from raftchat.chat.team.commands import CLOSED_LEVEL
 from raftchat.cli import main
 from raftchat.cli.secrets import check_out, write_token
 from raftchat.cli.token import token
@@ -320,7 +319,7 @@ def test_new_administrator_is_told_if_strangers_get_in(operator: Operator, is_cl
     if is_closed:
         operator.with_password("user", "add", "ada", "--admin")
         operator.login("ada")
-        worker.call(lambda: worker.raft.append(worker.server._services.pack(*raise_level(CLOSED_LEVEL))))
+        worker.call(lambda: worker.raft.append(worker.server._services.pack(*raise_level(3))))
         worker.client.put(
             "/team/profile", json={"Closed": True}, headers=bearer(login(worker, "ada"))
         ).raise_for_status()

@@ -7,8 +7,6 @@ from typing import Any
 
 import pytest
 
-from raftchat.chat.attention.threads import KEEP_UNREAD_LEVEL
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.client import AllRead, Arrival, PushAnswer, Settings, SyncClient, SyncStream, ThreadChanged
 from tests.support.server.pushes import Away, away
 from tests.support.stand_ins.push_service import Phone
@@ -22,7 +20,6 @@ def next_of(stream: SyncStream, kind: type) -> Any:
 
 @pytest.mark.slow
 def test_the_inbox_threads_and_quiet_hours_with_their_events(away: Away) -> None:
-    away.commit(raise_level(KEEP_UNREAD_LEVEL))
     url = str(away.worker.client.base_url)
     with (
         SyncClient(url, token=away.yan) as yan,
@@ -52,7 +49,6 @@ def test_the_inbox_threads_and_quiet_hours_with_their_events(away: Away) -> None
 
 
 def test_client_sets_keywords_and_marks_their_messages_as_done(away: Away) -> None:
-    away.commit(raise_level(5))
     with SyncClient(str(away.worker.client.base_url), token=away.bob) as bob:
         chosen = bob.set_settings(keywords=["outage"], notify="all", name_in_muted=True, sound="none")
         assert chosen == Settings("", "", "", None, (), ("outage",), "all", True, "none")

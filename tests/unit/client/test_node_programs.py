@@ -9,7 +9,6 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from raftchat.client import Refused, SyncClient
 from tests.support.clients.linking import copy_npm_package
 from tests.support.nodejs import NODEJS
@@ -66,7 +65,7 @@ def test_a_download_whose_bytes_do_not_match_the_hash_fails(program: Program) ->
 
 
 def test_each_unknown_option_is_named_once_and_known_ones_are_not(program: Program, worker: Worker) -> None:
-    Office(worker).commit(raise_level(KNOWN))
+    Office(worker)
     code = """const { ID: id } = await chat.post({ room: "r", user: "u", text: "t", colour: 1 });
         await chat.send({ room: "r", user: "u", text: "t", replyTo: id });
         for (const room of ["r", "#r"]) await chat.message({ room, id, thread: 1 });
@@ -194,7 +193,7 @@ def test_both_clients_warn_of_a_layout_unless_a_bot_gives_it(
         [{"Type": "controls", "Controls": [{"Type": "button", "Name": "go", "Label": "Go"}]}],
     )
     root = member(worker, "root", Role="admin")
-    Office(worker).commit(raise_level(KNOWN))
+    Office(worker)
     code = f"""const message = {{ room: "r", text: "t", layout: {json.dumps(layout)} }};
         await chat.edit({{ ...message, id: (await chat.post(message)).ID }});"""
     with SyncClient(url, token=root) as chat:
@@ -210,7 +209,7 @@ def test_both_clients_warn_of_a_layout_unless_a_bot_gives_it(
 @pytest.mark.slow
 def test_both_clients_refuse_a_reply_without_its_parent(program: Program, worker: Worker) -> None:
     root = member(worker, "root", Role="admin")
-    Office(worker).commit(raise_level(KNOWN))
+    Office(worker)
     with SyncClient(f"http://127.0.0.1:{worker.port}", token=root) as chat:
         chat.post("r", "first")
         with pytest.raises(Refused, match="no message 999"):

@@ -2,16 +2,13 @@
 
 from datetime import UTC, datetime, timedelta
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.client import Repeat, SyncClient
-from raftchat.config import FEATURE_LEVEL
 from tests.support.server.pushes import away
 
 __all__ = ["away"]
 
 
 def test_repeating_reminder_is_first_due_on_its_not_before_day(away):
-    away.commit(raise_level(FEATURE_LEVEL))
     start = (datetime.now(UTC) + timedelta(days=30)).replace(hour=0, minute=0, second=0, microsecond=0)
     with SyncClient(str(away.worker.client.base_url), token=away.yan) as yan:
         yan.remind("water the plants", Repeat("day", "09:00", "UTC", not_before=start))

@@ -18,7 +18,6 @@ from pathlib import Path
 import httpx2
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.client import Arrival, Client, Deleted, Edited, Refused, SyncClient, Unknown, Unreachable
 from tests.support.nodes.cluster import free_port
 from tests.support.repository import ROOT
@@ -32,7 +31,6 @@ from tests.unit.client.support import Ceiling, Clock, Rest, problem
 @pytest.fixture
 def url(tmp_path: Path) -> Iterator[str]:
     with running(tmp_path, config=FAST) as worker:
-        worker.call(lambda: worker.raft.append(worker.server._services.pack(*raise_level(4))))
         member(worker, "root", Role="admin")
         yield f"http://127.0.0.1:{worker.port}"
 

@@ -2,7 +2,6 @@
 
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import RoomTrim, trim_json, trim_rooms
 from tests.support.server.people import FAST
 from tests.support.server.team import Office
@@ -40,5 +39,4 @@ class Forum(Office):
 def forum(tmp_path):
     with running(tmp_path, config=FAST) as worker:
         forum = Forum(worker)
-        forum.commit(raise_level(4))
         yield forum

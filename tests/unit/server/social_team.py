@@ -12,7 +12,6 @@ import httpx2
 import pytest
 from websockets.sync.client import ClientConnection
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.ipc.frames import encode_signal
 from raftchat.server.core.feeds.presence import PresenceFeed
@@ -70,7 +69,6 @@ def team(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[People]:
     with running(tmp_path, config=FAST, clock_s=clock) as worker:
         team = People(worker)
         team.clock = clock
-        team.commit(raise_level(2))
         team.say("hall", "hello")
         yield team
         assert ChatState.decode(encoded := team.worker.call(team.state.encode)).encode() == encoded

@@ -21,7 +21,6 @@ from raftchat.chat.attention.read_before import ReadAll
 from raftchat.chat.attention.threads import mark_thread
 from raftchat.chat.bots.bots import Tokens, create_bot
 from raftchat.chat.bots.options import Options
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import Command, remove_room
 from raftchat.chat.files.commands import set_picture
 from raftchat.chat.messages.saved import save
@@ -30,7 +29,7 @@ from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.schedule.commands import Add, Content
 from raftchat.chat.team.built_in_calls import SetBuiltInCalls
 from raftchat.chat.team.emoji import SetEmoji
-from raftchat.config import FEATURE_LEVEL, Config
+from raftchat.config import Config
 from raftchat.ipc.frames import encode_signal
 from raftchat.server import server
 from raftchat.server.core.access.identity import digest_of, new_token
@@ -119,7 +118,7 @@ def day(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Day]:
 
 def live(day: Day) -> None:
     ada = accounts.register("ada", "hash", Role.ADMIN, By(LOCAL_ADMIN, "::1"))
-    day.commit(raise_level(4), ada, accounts.register("bob", "hash"))
+    day.commit(ada, accounts.register("bob", "hash"))
     day.log_in("ada", "ada", SessionKind.LOGIN)
     day.log_in("bob", "bob", SessionKind.LOGIN)
     day.log_in("script", "bob", SessionKind.API, ["hall"])
@@ -199,7 +198,6 @@ def live(day: Day) -> None:
     last = day.ask("ada", "POST /rooms/attic", Message="dust")["ID"]
     day.ask("ada", "PUT /rooms/attic/retention", MaxMessages=1)
     day.commit(remove_room(b"attic", last))
-    day.commit(raise_level(5))
     day.open("sections", "ada", "room=lab&sections=true")
     day.ask("ada", "PUT /me/rooms/lab", Section="Projects")
     day.open("members", "bob", "rights=true&writing=true")
@@ -215,7 +213,7 @@ def live(day: Day) -> None:
 
 def take_part_in_a_call(day: Day) -> None:
     """Without the call's line, which the leader writes in its own time."""
-    day.commit(raise_level(FEATURE_LEVEL), SetBuiltInCalls("a" * 64, is_on=True).command())
+    day.commit(SetBuiltInCalls("a" * 64, is_on=True).command())
     ids = {}
     with (
         patch.object(CallLines, "look"),

@@ -112,9 +112,9 @@ def waiting_read(opening: Worker) -> Callable[[], httpx2.Response]:
     return answer
 
 
-def test_the_wait_ends_where_there_is_nothing_to_apply(opening: Worker) -> None:
+def test_the_wait_ends_where_the_log_has_only_the_feature_level(opening: Worker) -> None:
     answer = waiting_read(opening)
-    opening.call(lambda: opening.raft.tell(0))  # type: ignore[attr-defined]
+    opening.call(lambda: opening.raft.tell(1))  # type: ignore[attr-defined]
     assert answer.result(20).json() == []
 
 
@@ -172,7 +172,7 @@ def test_what_a_socket_posts_after_a_crash_waits_for_what_the_leader_knows(crash
     assert not crashed.raft.proposals
 
 
-def test_from_then_on_posts_and_reads_take_the_short_way_and_posts_ask_nobody(crashed: Worker) -> None:
+def test_from_then_on_posts_and_reads_take_the_short_way(crashed: Worker) -> None:
     def way() -> str:
         (connection,) = crashed.call(lambda: list(crashed.server._server.server_state.connections))
         return type(connection.cycle).__name__  # type: ignore[union-attr]
@@ -184,6 +184,6 @@ def test_from_then_on_posts_and_reads_take_the_short_way_and_posts_ask_nobody(cr
     crashed.raft.reads = 0
     assert crashed.post("a", "second").status_code == 201
     assert way() == "PostCycle"
-    assert crashed.raft.reads == 0
+    assert crashed.raft.reads == 1, "a guest's post checks that the team is still open"
     assert crashed.texts("a") == ["first", "second"]
     assert way() == "PageCycle"

@@ -25,8 +25,6 @@ LOCAL_ADMIN = -1
 IMPORT_ADDRESS = "import"
 """Stands for the client's address in the commands and audit records that an import writes."""
 DIGEST_SIZE_BYTES = 32
-READ_ONLY_LEVEL = 3
-"""The feature level that a read-only session needs."""
 REGISTER_UNTIL_LEVEL = 7
 GRANTORS_LEVEL = 4
 """From this feature level on, grantors are recorded (`grantors.py`), and a reset ends what its account made for

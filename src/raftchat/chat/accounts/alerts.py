@@ -86,7 +86,7 @@ class Alerts(Part):
     def __len__(self) -> int:
         return len(self.pending)
 
-    @command(KIND_ALERT, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_ALERT, may_change_rights=False)
     def _apply(self, state: ChatState, entry: Entry) -> None:
         self.pending.pop(AlertPosted.parse(entry).id, None)
 

@@ -35,7 +35,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_ASSISTANT = 83
-LEVEL = 5
 CHAINS_LEVEL = 6
 """From this level on, a refresh adds to `LiveTokens`. Below it, a refresh replaces the only pair of tokens."""
 CODE_AGE_MS = 5 * 60_000
@@ -161,7 +160,7 @@ class Assistants(Part):
             own = state.accounts.by_id[account].sessions.values()
             yield from (session for session in own if self.of(session) and session.expires_ms > time_ms)
 
-    @command(KIND_ASSISTANT, since_level=LEVEL)
+    @command(KIND_ASSISTANT)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given = AssistantAct.parse(entry)
         if state.accounts.session_ended(given.session, entry.time_ms):

@@ -35,7 +35,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_EXTERNAL = 67
-LEVEL = 4
 
 
 class ExternalAct(Requested, tag_field="Act"):
@@ -97,7 +96,7 @@ class Externals(Part):
         self._journal.note(ExternalChanged(account))
         state.my_rooms.apply(entry.index, Mark(account, 0, key.decode(), joined=True), 0)
 
-    @command(KIND_EXTERNAL, since_level=LEVEL)
+    @command(KIND_EXTERNAL)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given, accounts = ExternalAct.parse(entry), state.accounts
         if accounts.session_ended(given.session, entry.time_ms):

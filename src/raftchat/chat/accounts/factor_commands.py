@@ -14,7 +14,6 @@ from raftchat.chat.accounts.account_commands import Requester
 from raftchat.chat.values import Digest, Filled, Natural, Omittable, Positive, Requested, Value
 
 KIND_FACTOR = 68
-LEVEL = 4
 KEEPING_LEVEL = 5
 
 

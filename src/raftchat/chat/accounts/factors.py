@@ -18,7 +18,7 @@ from raftchat.chat.accounts import factor_commands as acts
 from raftchat.chat.accounts.account_commands import BeginSession, Revoke, SessionKind, requester
 from raftchat.chat.accounts.accounts import Account, AccountReset, Requesting
 from raftchat.chat.accounts.alerts import Alert, Alerting
-from raftchat.chat.accounts.factor_commands import KIND_FACTOR, LEVEL, Challenge, Credential, FactorAct, Required
+from raftchat.chat.accounts.factor_commands import KIND_FACTOR, Challenge, Credential, FactorAct, Required
 from raftchat.chat.audit.record import AuditRecord
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
@@ -120,7 +120,7 @@ class Factors(Part):
         applies = rule is Required.EVERYBODY or (rule is Required.ADMINISTRATORS and account.is_admin)
         return applies and bool(account.password_hash)
 
-    @command(KIND_FACTOR, since_level=LEVEL)
+    @command(KIND_FACTOR)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given, accounts = FactorAct.parse(entry), state.accounts
         if accounts.session_ended(given.session, entry.time_ms):

@@ -32,7 +32,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_PROFILE = 35
-LEVEL = 3
 _KEEPS_END_LEVEL = 7
 """From this feature level on, a status that is sent again keeps its end."""
 
@@ -156,9 +155,7 @@ class Profiles(Part):
     def items(self) -> Iterable[tuple[int, Profile]]:
         return self._of.items()
 
-    @command(
-        KIND_PROFILE, since_level=LEVEL, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_profile
-    )
+    @command(KIND_PROFILE, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_profile)
     def _set(self, state: ChatState, entry: Entry) -> str | None:
         given = SetProfile.parse(entry)
         if state.accounts.session_ended(given.session, entry.time_ms):

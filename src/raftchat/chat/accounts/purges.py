@@ -24,7 +24,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_PURGE = 42
-LEVEL = 3
 
 
 class PurgeAct(Requested, tag_field="Act"):
@@ -88,7 +87,7 @@ class Purges(Part):
     def is_purging(self, account: int) -> bool:
         return any(purge.account == account for purge in self.by_id.values())
 
-    @command(KIND_PURGE, since_level=LEVEL)
+    @command(KIND_PURGE)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given = PurgeAct.parse(entry)
         if isinstance(given, EndPurge):

@@ -32,7 +32,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_RENEWAL = 56
-LEVEL = 4
 LEAVERS_LEVEL = 6
 """From here on, a token can outlast its logins, and `Suspend` exists."""
 
@@ -136,7 +135,7 @@ class Renewals(Part):
         renewal = self.by_account.get(login.account.id)
         return None if renewal is None else renewal.logins.get(login.id)
 
-    @command(KIND_RENEWAL, since_level=LEVEL)
+    @command(KIND_RENEWAL)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given = RenewalAct.parse(entry)
         if isinstance(given, Use):

@@ -57,7 +57,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_RESET_LINK = 37
-LEVEL = 3
 IMPORT_LIFETIME_DAYS = 30
 _DAY_MS = 86_400_000
 _IMPORT_CODE = re.compile("([0-9]{5})[a-z2-7]{32}")
@@ -242,7 +241,7 @@ class ResetLinks(Part):
         ) and link.mailed_to.casefold() == address.casefold():
             self._end(link.slot)
 
-    @command(KIND_RESET_LINK, since_level=LEVEL)
+    @command(KIND_RESET_LINK)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given = LinkAct.parse(entry)
         if state.accounts.session_ended(given.session, entry.time_ms):

@@ -54,7 +54,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_SIGN_ON = 38
-LEVEL = 3
 EXTERNALS_LEVEL = 5
 """From here on, identities are barred, an invite can overrule that, and administrators can hear of a new account."""
 SUBJECT_MAX_CHARACTERS = 255
@@ -217,7 +216,7 @@ class SignOn(Part):
         state.profiles.change(SetProfile(account, display_name=new_name))
         state.profiles.set_email(state, entry, account, new_email)
 
-    @command(KIND_SIGN_ON, since_level=LEVEL)
+    @command(KIND_SIGN_ON)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given = SignOnAct.parse(entry)
         if state.accounts.session_ended(given.session, entry.time_ms):

@@ -26,8 +26,6 @@ from raftchat.common.units import rfc3339
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
-LEVEL = 4
-
 
 class StatusEnds(Part):
     member = "StatusEnds"

@@ -16,7 +16,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_WRITING = 78
-LEVEL = 5
 
 Marks = Literal["markdown", "slack"]
 
@@ -47,7 +46,7 @@ class Writing(Part):
     def marks_of(self, account: int) -> Marks:
         return "slack" if account in self._with_slack_marks else "markdown"
 
-    @command(KIND_WRITING, since_level=LEVEL, may_change_rights=False, needs_space=True)
+    @command(KIND_WRITING, may_change_rights=False, needs_space=True)
     def _set(self, state: ChatState, entry: Entry) -> str | None:
         given = SetWriting.parse(entry)
         if given.by not in state.accounts.by_id or state.accounts.session_ended(given.session, entry.time_ms):

@@ -30,7 +30,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_DONE = 72
-LEVEL = 5
 OWN_MARKS_MAX = 1_000
 """The most done marks that an account keeps in unread rooms. A further one replaces the oldest."""
 
@@ -72,7 +71,7 @@ class DoneMarks(Part):
         """Return the keys of the rooms whose marks were set after an entry."""
         return [key for key, mark in self._of.get(account, {}).items() if mark.changed_at > index]
 
-    @command(KIND_DONE, since_level=LEVEL, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_done)
+    @command(KIND_DONE, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_done)
     def _mark(self, state: ChatState, entry: Entry) -> str | None:
         given, key = MarkDone.parse(entry), entry.key
         if given.by not in state.accounts.by_id or state.accounts.session_ended(given.session, entry.time_ms):

@@ -30,7 +30,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_PREFERENCES = 71
-LEVEL = 5
 KEYWORDS_MAX = 50
 KEYWORD_MAX_CHARACTERS = 50
 MEMBERS = ("Keywords", "Notify", "NameInMuted", "Sound", "Language", "BrowserLanguage")
@@ -109,7 +108,6 @@ class Preferences(Part):
 
     @command(
         KIND_PREFERENCES,
-        since_level=LEVEL,
         may_change_rights=False,
         needs_space=True,
         dispensable_if=_looks_like_preferences,

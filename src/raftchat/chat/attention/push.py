@@ -32,9 +32,7 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_PUSH = 47
-LEVEL = 3
 KIND_PUSH_WARNING = 54
-WARNING_LEVEL = 4
 OWN_DEVICES_MAX = 20
 """A further one replaces the oldest."""
 SERVICES = (
@@ -191,7 +189,7 @@ class Push(Part):
     def is_warned(self, device: int, expires_ms: int) -> bool:
         return device in self.warnings and self.warnings[device].expires_ms == expires_ms
 
-    @command(KIND_PUSH, since_level=LEVEL, may_change_rights=False, dispensable_if=_looks_like_progress)
+    @command(KIND_PUSH, may_change_rights=False, dispensable_if=_looks_like_progress)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given = PushAct.parse(entry)
         if state.accounts.session_ended(given.session, entry.time_ms):
@@ -216,7 +214,7 @@ class Push(Part):
         self._drop_unstored_cursor()
         return None
 
-    @command(KIND_PUSH_WARNING, since_level=WARNING_LEVEL, may_change_rights=False)
+    @command(KIND_PUSH_WARNING, may_change_rights=False)
     def _warn(self, state: ChatState, entry: Entry) -> None:
         for device, expires_ms in WarnDevices.parse(entry).devices:
             if device in self.devices and not self.is_warned(device, expires_ms):

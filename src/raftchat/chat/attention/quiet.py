@@ -29,8 +29,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_QUIET = 45
-LEVEL = 3
-DAYS_LEVEL = 4
 DAYS = ("monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday")
 TIME_OF_DAY = "([01][0-9]|2[0-3]):[0-5][0-9]"
 _TimeOfDay = Annotated[str, msgspec.Meta(pattern=rf"\A({TIME_OF_DAY})?\Z")]
@@ -108,7 +106,7 @@ class QuietTimes(Part):
     def of(self, account: int) -> Quiet:
         return self._of.get(account, NEVER)
 
-    @command(KIND_QUIET, since_level=LEVEL, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_quiet)
+    @command(KIND_QUIET, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_quiet)
     def _set(self, state: ChatState, entry: Entry) -> str | None:
         given = SetQuiet.parse(entry)
         if given.by not in state.accounts.by_id or state.accounts.session_ended(given.session, entry.time_ms):

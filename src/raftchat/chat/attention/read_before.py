@@ -87,9 +87,7 @@ class ReadBefore(Part):
         """No thread's `in_thread` is lower."""
         return 0 if account in self._threads_back else self.of(account)
 
-    @command(
-        KIND_READ_ALL, since_level=LEVEL, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_read_all
-    )
+    @command(KIND_READ_ALL, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_read_all)
     def _read_all(self, state: ChatState, entry: Entry) -> str | None:
         given = ReadAll.parse(entry)
         if given.by not in state.accounts.by_id or state.accounts.session_ended(given.session, entry.time_ms):

@@ -163,9 +163,7 @@ class Threads(TablePart, ThreadRows):
                 blame_entry(KIND_POST, reply, error)
         self._journal.note_all(PlacesChanged, ((key, root, None, False) for key, root, _, _ in replied.replies))
 
-    @command(
-        KIND_THREAD, since_level=LEVEL, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_thread_act
-    )
+    @command(KIND_THREAD, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_thread_act)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         key, given = entry.key, ThreadAct.parse(entry)
         if state.accounts.session_ended(given.session, entry.time_ms):

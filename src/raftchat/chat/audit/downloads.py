@@ -20,7 +20,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_DOWNLOAD = 113
-LEVEL = 6
 _WHAT = "download own data"
 
 
@@ -40,7 +39,7 @@ class Downloads(Part):
         found = state.audit.records(id - 1, id + 1) if account.id < id <= state.applied_index else ()
         return next((each.time_ms for each in found if (each.what, each.by) == (_WHAT, account.name)), None)
 
-    @command(KIND_DOWNLOAD, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_DOWNLOAD, may_change_rights=False)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given = RecordDownload.parse(entry)
         if given.session is None or state.accounts.session_ended(given.session, entry.time_ms):

@@ -34,7 +34,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_AUDIT_LIMIT = 112
-LEVEL = 6
 DAYS_MIN = 7
 """So that whoever steals an administrator's login cannot erase the traces at once."""
 DAYS_MAX = 36_500
@@ -90,7 +89,7 @@ class AuditLimit(Part):
         *_, last = takewhile(has_expired, state.audit.records(limit=STEP_RECORDS_MAX))
         return ExpireRecords(last.id, self.days)
 
-    @command(KIND_AUDIT_LIMIT, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_AUDIT_LIMIT, may_change_rights=False)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given = LimitAct.parse(entry)
         if isinstance(given, ExpireRecords):

@@ -34,7 +34,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_ANSWER_TEXT = 70
-LEVEL = 4
 OPEN, ENDED, INTERRUPTED = "open", "ended", "interrupted"
 """The values of a message's `Streaming`."""
 
@@ -80,7 +79,7 @@ class Answers(Part):
             author = state.accounts.named(str(orjson.loads(b"{%b}" % post.entry.value).get("User")))
             self.open[post.entry.index] = Answer(post.entry.key, author.id if author else 0, post.entry.time_ms)
 
-    @command(KIND_ANSWER_TEXT, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_ANSWER_TEXT, may_change_rights=False)
     def _add_text(self, state: ChatState, entry: Entry) -> None:
         given = AddText.parse(entry)
         answer = self.open.get(given.id)

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from msgspec import convert, to_builtins
 
 from raftchat.chat.bots.bot_places import Delivered, Subscribed
-from raftchat.chat.bots.request_urls import ADDRESS_LEVEL, LEVEL, HttpSet, RequestUrls
+from raftchat.chat.bots.request_urls import ADDRESS_LEVEL, HttpSet, RequestUrls
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -31,7 +31,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_BOT_REQUESTS = 85
-GIVEN_UP_LEVEL = 6
 
 
 class Tried(NamedTuple):
@@ -143,7 +142,7 @@ class BotEndpoints(Part):
         if urls.events and secret:
             state.tell(Subscribed(bot, given.entry_index))
 
-    @command(KIND_BOT_REQUESTS, since_level=LEVEL, may_change_rights=False, dispensable_if=_looks_like_report)
+    @command(KIND_BOT_REQUESTS, may_change_rights=False, dispensable_if=_looks_like_report)
     def _apply(self, state: ChatState, entry: Entry) -> None:
         match given := RequestsAct.parse(entry):
             case Called():

@@ -16,7 +16,6 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from msgspec import convert
 
 from raftchat.chat.accounts.accounts import Session
-from raftchat.chat.bots.bots import LEVEL
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -102,7 +101,7 @@ class BotPasses(Part):
         session = state.bots.by_id[found.bot].session
         return (found, session) if session is not None and session.id == found.login else None
 
-    @command(KIND_BOT_PASS, since_level=LEVEL, may_change_rights=False, dispensable_if=_looks_like_pass)
+    @command(KIND_BOT_PASS, may_change_rights=False, dispensable_if=_looks_like_pass)
     def _issue(self, state: ChatState, entry: Entry) -> str | None:
         given, room, passes = IssuePass.parse(entry), entry.key.decode(), self._by_digest
         if state.accounts.session_ended(given.session, entry.time_ms):

@@ -21,7 +21,6 @@ from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 from msgspec import convert
 
 from raftchat.chat.bots.bot_passes import TicketUsed
-from raftchat.chat.bots.bots import LEVEL
 from raftchat.chat.bots.subscriptions import MESSAGES, SubscriptionsAdded
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
@@ -183,7 +182,7 @@ class BotPlaces(Part):
     def messages(self) -> Iterable[tuple[int, bytes]]:
         return ((message, room.encode()) for room, messages in self._about.items() for message in messages)
 
-    @command(KIND_BOT_PLACE, since_level=LEVEL, may_change_rights=False, dispensable_if=_looks_like_progress)
+    @command(KIND_BOT_PLACE, may_change_rights=False, dispensable_if=_looks_like_progress)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given = PlaceAct.parse(entry)
         if isinstance(given, Connect):

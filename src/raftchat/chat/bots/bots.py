@@ -59,7 +59,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_BOT = 48
-LEVEL = 3
 CHANGED_OPTIONS_LEVEL = 7
 BOTS_MAX = 1000
 COMMANDS_MAX = 50
@@ -185,7 +184,7 @@ class Bots(Part):
         bot = self._by_command.get(name)
         return None if bot is None or bot.account.disabled else bot
 
-    @command(KIND_BOT, since_level=LEVEL)
+    @command(KIND_BOT)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given, accounts = BotAct.parse(entry), state.accounts
         assert isinstance(given, CreateBot | ChangeBot)

@@ -18,7 +18,6 @@ from raftchat.chat.errors import Refused
 from raftchat.chat.values import Natural, Value, encode
 from raftchat.config import KIB
 
-LEVEL = 4
 SIZE_MAX_BYTES = 96 * KIB
 """Of a layout as JSON."""
 BLOCKS_MAX = 300

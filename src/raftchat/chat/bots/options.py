@@ -10,7 +10,6 @@ from raftchat.chat.audit.record import Values
 from raftchat.chat.bots.subscriptions import EventName
 from raftchat.chat.values import Omittable, Value
 
-LEVEL = 4
 SHORTCUTS_MAX = 20
 
 

@@ -11,7 +11,6 @@ from raftchat.chat.bots.command_names import checked_commands
 from raftchat.chat.errors import Refused
 from raftchat.chat.values import Digest, Omittable, Value
 
-LEVEL = 5
 ADDRESS_LEVEL = 6
 """From this level on, a bot without request URLs keeps its address too."""
 _SIZE_MAX = 16_000

@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any, Literal, NamedTuple, get_args
 
-LEVEL = 6
-
 EventName = Literal[
     "app_mention",
     "message.channels",

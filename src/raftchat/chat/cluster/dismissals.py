@@ -72,7 +72,7 @@ class Dismissals(Part):
     def __bool__(self) -> bool:
         return bool(self.hints or self.features_off or self.bots_off)
 
-    @command(KIND_DISMISSAL, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_DISMISSAL, may_change_rights=False)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given = Dismiss.parse(entry)
         if state.accounts.session_ended(given.session, entry.time_ms):

@@ -30,11 +30,9 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_DOMAIN = 60
-LEVEL = 4
 KIND_RENEWAL = 76
 RENEWAL_LEVEL = 5
 KIND_DNS_CHALLENGE = 107
-DNS_LEVEL = 6
 _ACCOUNT_RISK_MS = 30 * 86_400_000
 """How long Let's Encrypt at most issues certificates to an account without a new challenge."""
 RETIRED_MAX = 100
@@ -297,7 +295,7 @@ class Domain(Part):
         nodes = sorted(node_of(domain, name) for name, row in self.names.items() if row.certificate)
         return [f"https://{node_name(domain, node)}" for node in nodes if node]
 
-    @command(KIND_DOMAIN, since_level=LEVEL)
+    @command(KIND_DOMAIN)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         match given := DomainAct.parse(entry):
             case SetAccount():
@@ -317,7 +315,7 @@ class Domain(Part):
                 self.names[given.name] = _after(self.names.get(given.name, Name()), given)
         return None
 
-    @command(KIND_RENEWAL, since_level=RENEWAL_LEVEL)
+    @command(KIND_RENEWAL)
     def _apply_renewal(self, state: ChatState, entry: Entry) -> str | None:
         match given := RenewalAct.parse(entry):
             case Postponed():
@@ -344,7 +342,7 @@ class Domain(Part):
                 self.revocations.pop(given.id, None)
         return None
 
-    @command(KIND_DNS_CHALLENGE, since_level=DNS_LEVEL)
+    @command(KIND_DNS_CHALLENGE)
     def _apply_challenge(self, state: ChatState, entry: Entry) -> str | None:
         match given := ChallengeAct.parse(entry):
             case SetChallenge():

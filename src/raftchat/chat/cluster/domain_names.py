@@ -32,7 +32,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_NAMES = 79
-LEVEL = 5
 USES_MAX = 1000
 """The most users of former domains that are remembered. Browsers are forgotten first, the oldest first."""
 
@@ -132,7 +131,7 @@ class DomainNames(Part):
     def __bool__(self) -> bool:
         return bool(self.present or self.uses or any(self.dns))
 
-    @command(KIND_NAMES, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_NAMES, may_change_rights=False)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         match given := NamesAct.parse(entry):
             case NoteDns():

@@ -74,7 +74,7 @@ class FeatureLevel(Part):
     def __bool__(self) -> bool:
         return self.value > FIRST
 
-    @command(KIND_LEVEL, since_level=FIRST + 1)
+    @command(KIND_LEVEL)
     def _raise(self, state: ChatState, entry: Entry) -> None:
         given = RaiseLevel.parse(entry)
         before, self.value = self.value, max(self.value, given.level)

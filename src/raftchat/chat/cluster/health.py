@@ -33,7 +33,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_HEALTH = 57
-LEVEL = 4
 PARAGRAPHS_LEVEL = 7
 """From this feature level on, a notice is stored as paragraphs. Below it, it is English Markdown."""
 
@@ -160,7 +159,7 @@ class Health(Part):
     def __bool__(self) -> bool:
         return bool(self.sender or self.notice.id or self.backups)
 
-    @command(KIND_HEALTH, since_level=LEVEL)
+    @command(KIND_HEALTH)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         match given := HealthAct.parse(entry):
             case CreateSender() if self.sender is None:

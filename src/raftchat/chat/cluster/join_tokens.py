@@ -34,9 +34,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_JOIN_TOKEN = 59
-LEVEL = 4
-REPLACE_LEVEL = 5
-"""The feature level from which a token can name a member that its newcomer replaces."""
 VALID_MS = 3_600_000
 """A token can be claimed for this long, by log time."""
 KEPT_MS = 86_400_000
@@ -104,7 +101,7 @@ class JoinTokens(Part):
         # Somebody on a node's machine stays its operator, although a team is set up meanwhile.
         return "join_token_revoked" if token.by > 0 and not state.accounts.may_administer(token.by) else None
 
-    @command(KIND_JOIN_TOKEN, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_JOIN_TOKEN, may_change_rights=False)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given = TokenAct.parse(entry)
         token = self.tokens.get(given.token)

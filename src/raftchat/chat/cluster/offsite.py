@@ -20,7 +20,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_OFFSITE = 82
-LEVEL = 5
 
 
 class NoteOffsite(Value):
@@ -43,7 +42,7 @@ class OffsiteCopies(Part):
     def __bool__(self) -> bool:
         return bool(self.noted.copying or self.noted.lost)
 
-    @command(KIND_OFFSITE, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_OFFSITE, may_change_rights=False)
     def _apply(self, state: ChatState, entry: Entry) -> None:
         self.noted = NoteOffsite.parse(entry)
 

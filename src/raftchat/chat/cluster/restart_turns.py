@@ -20,7 +20,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_TURN = 80
-LEVEL = 5
 FAILURES_MAX = 10
 """The most failed versions that are remembered. A further one displaces the oldest."""
 
@@ -98,7 +97,7 @@ class RestartTurns(Part):
         failure = self.failures.get(claim.version)
         return failure if failure is not None and failure.claim.node != claim.node else None
 
-    @command(KIND_TURN, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_TURN, may_change_rights=False)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         match TurnAct.parse(entry):
             case TakeTurn(claim=claim, changed_at=changed_at):

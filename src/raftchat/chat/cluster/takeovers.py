@@ -53,7 +53,7 @@ class Takeovers(Part):
         """Return the epoch in which an entry was written, so that a repeated delivery of it keeps its ID."""
         return next((epoch for epoch, kept_index in self.kept.items() if index <= kept_index), present_epoch)
 
-    @command(KIND_TAKEOVER, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_TAKEOVER, may_change_rights=False)
     def _apply(self, state: ChatState, entry: Entry) -> None:
         given = TakeOver.parse(entry)
         self.kept[given.ended_epoch] = given.kept_index

@@ -22,7 +22,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_SET_TIME_BACK = 90
-LEVEL = 6
 CORRECTIONS_MAX = 100
 """How many corrections the state remembers."""
 
@@ -109,7 +108,7 @@ class TimeCorrections(Part):
                     before_ms = each.to_ms
         return before_ms, below
 
-    @command(KIND_SET_TIME_BACK, since_level=LEVEL)
+    @command(KIND_SET_TIME_BACK)
     def _apply(self, state: ChatState, entry: Entry) -> None:
         given, from_ms = SetTimeBack.parse(entry), state.applied_time_ms
         if entry.time_ms >= from_ms:

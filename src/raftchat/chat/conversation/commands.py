@@ -11,8 +11,6 @@ from raftchat.chat.values import Filled, Natural, Positive, Requested
 
 KIND_REACTION = 27
 KIND_PIN = 28
-LEVEL = 2
-"""The feature level of both kinds."""
 EMOJI_SIZE_MAX_BYTES = 64
 
 # The grammar of UTS 51, section 1.4.9, over whole blocks, so that the emoji of later Unicode versions pass too.

@@ -17,10 +17,6 @@ from raftchat.chat.errors import Refused
 from raftchat.chat.messages.message import Members
 from raftchat.chat.values import Value
 
-LEVEL = 5
-"""The feature level of a post's `Poll` and of a reaction's `Replaces`."""
-CLOSING_LEVEL = 6
-"""The feature level of a poll's `Closed` and of a reaction's `OpenAt`."""
 OPTION_EMOJI = (*(f"{digit}\ufe0f\u20e3" for digit in range(1, 10)), "🔟")
 OPTIONS_MIN, OPTIONS_MAX = 2, len(OPTION_EMOJI)
 QUESTION_MAX_CHARACTERS = 300

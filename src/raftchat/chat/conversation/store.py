@@ -18,7 +18,7 @@ from raftchat.chat.commands import KIND_POST
 from raftchat.chat.compact_json import compact_json
 from raftchat.chat.conversation._render import EMOJI_PER_MESSAGE_MAX, decorated
 from raftchat.chat.conversation._rows import FIRST_EMOJI, PINNED, REMOVAL, REPLY, THREAD, Rows
-from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION, LEVEL, React, Toggle, parse_toggle
+from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION, React, Toggle, parse_toggle
 from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.entries import Entry
 from raftchat.chat.errors import blame_entry
@@ -103,9 +103,7 @@ def _looks_like_toggle(key_size: int, body: bytes) -> bool:
     return b',"On":' in body or b',"Emoji":"' in body
 
 
-_toggles = partial(
-    command, since_level=LEVEL, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_toggle
-)
+_toggles = partial(command, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_toggle)
 
 
 class Conversation(TablePart):

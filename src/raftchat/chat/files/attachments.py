@@ -14,7 +14,6 @@ ATTACHMENTS_MAX = 10
 """Files of one message, without their previews and thumbnails."""
 RENDITIONS = ("Preview", "Thumbnail")
 """The members that name a smaller picture of a file. Its size is in `PreviewSize` or `ThumbnailSize`."""
-THUMBNAIL_LEVEL = 5
 DIGESTS_MAX = ATTACHMENTS_MAX * (1 + len(RENDITIONS))
 """The most files of one message, counting their previews and thumbnails."""
 EXPORTED_PATHS = {"Hash": "Path"} | {name: f"{name}Path" for name in RENDITIONS}

@@ -24,7 +24,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_BUCKET = 115
-LEVEL = 6
 PERIODS_PER_KEEP = 16
 _DOUBT_AFTER_LOSS_LEVEL = 7
 
@@ -157,7 +156,7 @@ class Bucket(Part):
             return []
         return [each for each in copies if each != stored and each.generation <= use.expired]
 
-    @command(KIND_BUCKET, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_BUCKET, may_change_rights=False)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given, use, objects = BucketAct.parse(entry), self.use, state.files.objects
         if isinstance(given, Claim):

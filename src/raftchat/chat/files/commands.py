@@ -12,7 +12,6 @@ from raftchat.chat.values import Digest, Omittable, Requested
 
 KIND_UPLOAD = 32
 KIND_PICTURE = 33
-LEVEL = 2
 LOGO = 0
 """Stands for the team where an account's ID names the owner of a picture."""
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, TypedDict
 
-SOUND_LEVEL = 6
 DURATION_MAX_MS = 7 * 24 * 3600 * 1000
 WAVEFORM_BARS_MAX = 100
 LOUDNESS_MAX = 100

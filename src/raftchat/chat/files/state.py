@@ -28,7 +28,7 @@ from raftchat.chat.events import (
     VacuumMessages,
 )
 from raftchat.chat.files.attachments import EXPORTED_PATHS, sizes_of
-from raftchat.chat.files.commands import KIND_PICTURE, KIND_UPLOAD, LEVEL, LOGO, NoteUpload, SetPicture
+from raftchat.chat.files.commands import KIND_PICTURE, KIND_UPLOAD, LOGO, NoteUpload, SetPicture
 from raftchat.chat.files.objects import BucketObject, Objects
 from raftchat.chat.files.references import LINK_POSITION, References
 from raftchat.chat.files.uploads import GUESTS, WAITING_MAX, Upload, Uploads
@@ -199,7 +199,7 @@ class Files(TablePart):
         if not budget:
             dead.over_file_limit.add(key)
 
-    @command(KIND_UPLOAD, since_level=LEVEL, may_change_rights=False, dispensable_if=_looks_like_upload)
+    @command(KIND_UPLOAD, may_change_rights=False, dispensable_if=_looks_like_upload)
     def _apply_upload(self, state: ChatState, entry: Entry) -> str | None:
         given = NoteUpload.parse(entry)
         self.uploads.expire(entry.time_ms)
@@ -211,7 +211,7 @@ class Files(TablePart):
         self.uploads.add(Upload(given.hash, *owner, given.name, given.type, given.size, expires_ms))
         return None
 
-    @command(KIND_PICTURE, since_level=LEVEL)
+    @command(KIND_PICTURE)
     def _apply_picture(self, state: ChatState, entry: Entry) -> str | None:
         given = SetPicture.parse(entry)
         owner, picture = given.of, given.file

@@ -31,7 +31,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_TICKET = 53
-LEVEL = 3
 TICKETS_MAX = 5_000
 """In the cluster. A further one ends the oldest: a ticket is usually posted within a second."""
 
@@ -72,7 +71,7 @@ class Tickets(Part):
     def find(self, account: int, ticket: str) -> Ticket | None:
         return self._tickets.get((account, ticket))
 
-    @command(KIND_TICKET, since_level=LEVEL, may_change_rights=False, dispensable_if=_looks_like_ticket)
+    @command(KIND_TICKET, may_change_rights=False, dispensable_if=_looks_like_ticket)
     def _note(self, state: ChatState, entry: Entry) -> str | None:
         given = NoteTicket.parse(entry)
         if given.session is None or state.accounts.session_ended(given.session, entry.time_ms):

@@ -14,10 +14,6 @@ from raftchat.chat.values import Requested, decode, encode
 
 KIND_HOOK = 39
 KIND_DELIVERIES = 40
-LEVEL = 2
-"""The feature level of both kinds."""
-TAKE_LEVEL = 3
-"""Of the act `take`."""
 AUDIT_LEVEL = 7
 """From this level on, the act itself records that an account has created, retried or removed its own hook."""
 

@@ -35,7 +35,6 @@ from raftchat.chat.hooks.commands import (
     AUDIT_LEVEL,
     KIND_DELIVERIES,
     KIND_HOOK,
-    LEVEL,
     OFF,
     AllowTargets,
     CreateHook,
@@ -130,7 +129,7 @@ class Hooks(Part):
     def of_account(self, account: int) -> list[Hook]:
         return [hook for hook in self.by_id.values() if hook.by == account]
 
-    @command(KIND_HOOK, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_HOOK, may_change_rights=False)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         accounts, given = state.accounts, HookAct.parse(entry)
         if accounts.session_ended(given.session, entry.time_ms):
@@ -224,7 +223,7 @@ class Hooks(Part):
             hook.stopped, hook.started_at = False, entry.index
         return None
 
-    @command(KIND_DELIVERIES, since_level=LEVEL, may_change_rights=False, dispensable_if=_looks_like_progress)
+    @command(KIND_DELIVERIES, may_change_rights=False, dispensable_if=_looks_like_progress)
     def _apply_progress(self, state: ChatState, entry: Entry) -> None:
         for report in parse_progress(entry.key, entry.value):
             hook = self.outgoing.get(report.hook)

@@ -36,7 +36,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_END_PREVIEW_REQUEST = 100
-LEVEL = 6
 REQUESTS_MAX = 1_000
 """The most messages that wait for their link's preview. Further ones get none."""
 OWN_REQUESTS_MAX = 50
@@ -105,7 +104,7 @@ class PreviewRequests(Part):
         elif edited.id not in self.waiting:
             self._add(state, edited.id, edited.entry)
 
-    @command(KIND_END_PREVIEW_REQUEST, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_END_PREVIEW_REQUEST, may_change_rights=False)
     def _end(self, state: ChatState, entry: Entry) -> None:
         self.waiting.pop(EndPreviewRequest.parse(entry).id, None)
 

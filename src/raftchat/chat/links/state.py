@@ -30,7 +30,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_LINK_PREVIEWS = 75
-LEVEL = 5
 
 
 class SetLinkPreviews(Requested):
@@ -73,7 +72,7 @@ class LinkPreviews(Part):
     def is_on(self) -> bool:
         return bool(self.key)
 
-    @command(KIND_LINK_PREVIEWS, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_LINK_PREVIEWS, may_change_rights=False)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given = SetLinkPreviews.parse(entry)
         if state.accounts.session_ended(given.session, entry.time_ms):

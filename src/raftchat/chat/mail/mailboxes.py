@@ -28,7 +28,6 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
-from raftchat.chat.mail.settings import LEVEL
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Digest, Filled, Positive, Requested
 
@@ -142,7 +141,7 @@ class Mailboxes(Part):
         if self.by_account[account] == NO_MAILBOX:
             del self.by_account[account]
 
-    @command(KIND_MAILBOX, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_MAILBOX, may_change_rights=False)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given = MailboxAct.parse(entry)
         if state.accounts.session_ended(given.session, entry.time_ms):

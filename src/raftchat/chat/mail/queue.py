@@ -34,7 +34,7 @@ from raftchat.chat.mail.commands import (
 )
 from raftchat.chat.mail.mailboxes import AddressLeft, Unconfirmed
 from raftchat.chat.mail.quotas import DAY_MS, Quotas, address_quota
-from raftchat.chat.mail.settings import LEVEL, MailSettingsChanged
+from raftchat.chat.mail.settings import MailSettingsChanged
 from raftchat.chat.part import Part, command, on
 
 if TYPE_CHECKING:
@@ -145,7 +145,7 @@ class MailQueue(Part):
     def __bool__(self) -> bool:
         return bool(self.last_id or self.sent_ms)
 
-    @command(KIND_MAIL_QUEUE, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_MAIL_QUEUE, may_change_rights=False)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given = QueueAct.parse(entry)
         if state.accounts.session_ended(given.session, entry.time_ms):

@@ -19,7 +19,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_MAIL_SETTINGS = 108
-LEVEL = 6
 DEFAULT_PER_MINUTE = 60
 PER_MINUTE_MAX = 6000
 
@@ -98,7 +97,7 @@ class MailSettings(Part):
     def is_on(self) -> bool:
         return self.current.is_on
 
-    @command(KIND_MAIL_SETTINGS, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_MAIL_SETTINGS, may_change_rights=False)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given = SettingsAct.parse(entry)
         if state.accounts.session_ended(given.session, entry.time_ms):

@@ -43,10 +43,6 @@ MEMBERS: dict[str, type] = {
 }
 """In encoding order. Workers resolve them; they are never copied from a client. A node halts at an edit with a member
 that it does not know, so a new one needs a feature level. Imported posts and amendments store `EditedAt`."""
-MEMBERS_LEVEL = 2
-GUEST_LEVEL = 3
-AUTHOR_MARKS_LEVEL = 6
-"""For `ByAssistant` and `Bot`."""
 _FROM_STATE = (
     *("ReplyTo", "Thread", "ThreadOnly", "KeepUnread", "Mentions", "LinkPreview", "PreviewRequested"),
     *("ByAssistant", "Bot", "Guest", "NewBots"),

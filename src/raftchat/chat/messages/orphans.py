@@ -44,6 +44,6 @@ class Orphans(Part):
 
     unaffected_by = OF_EVERY_PART
 
-    @command(KIND_FORGET, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_FORGET, may_change_rights=False)
     def _forget(self, state: ChatState, entry: Entry) -> None:
         state.tell(Forgetting(entry.time_ms, Forget.parse(entry).expires_by))

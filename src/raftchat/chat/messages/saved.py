@@ -32,7 +32,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_SAVE = 29
-LEVEL = 3
 
 
 class Save(Requested):
@@ -100,7 +99,7 @@ class Saved(TablePart):
         has_lost = source.has_lost(Space.SAVED_BY_MESSAGE, Space.SAVED_BY_MESSAGE)
         return "perhaps some saved messages" if has_lost else ""
 
-    @command(KIND_SAVE, since_level=LEVEL, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_save)
+    @command(KIND_SAVE, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_save)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         key, given = entry.key, Save.parse(entry)
         if given.by not in state.accounts.by_id or state.accounts.session_ended(given.session, entry.time_ms):

@@ -34,9 +34,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_DIRECT = 30
-LEVEL = 2
-NOTES_LEVEL = 3
-"""From this level on, a direct room may have one person, and holds their notes."""
 NOTICES_LEVEL = 6
 """From this level on, the direct room of an account's reminders and alerts is removed with the account."""
 PEOPLE_MIN, PEOPLE_MAX = 1, 9
@@ -100,7 +97,7 @@ class Directs(Part):
         people = self.people.get(key)
         return None if people is None else sorted(accounts.by_id[id].name for id in people if id in accounts.by_id)
 
-    @command(KIND_DIRECT, since_level=LEVEL, needs_space=True)
+    @command(KIND_DIRECT, needs_space=True)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         key = entry.key
         was_private = key in state.access.rooms

@@ -46,9 +46,6 @@ if TYPE_CHECKING:
 
 KIND_MARKS = 25
 KIND_CREATE_ROOM = 26
-LEVEL = 2
-"""The feature level of both kinds."""
-ADDING_LEVEL = 4
 
 RECORDS_MAX = 250_000
 """Of all accounts together. Like `OWN_RECORDS_MAX`, it holds only below feature level 3."""
@@ -204,7 +201,7 @@ class MyRooms(TablePart, RecordRows):
         has_lost = source.has_lost(Space.ROOM_RECORD, Space.ROOM_RECORD)
         return "perhaps some joined rooms, stars and read marks" if has_lost else ""
 
-    @command(KIND_MARKS, since_level=LEVEL, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_marks)
+    @command(KIND_MARKS, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_marks)
     def _apply_marks(self, state: ChatState, entry: Entry) -> None:
         for mark in parse_marks(entry.key, entry.value):
             key = mark.room.encode()
@@ -224,7 +221,7 @@ class MyRooms(TablePart, RecordRows):
                 if mark.back and mark.read_id is not None and room is not None:
                     state.tell(MarkedBack(key, mark.account, mark.read_id))
 
-    @command(KIND_CREATE_ROOM, since_level=LEVEL, needs_space=True)
+    @command(KIND_CREATE_ROOM, needs_space=True)
     def _apply_creation(self, state: ChatState, entry: Entry) -> str | None:
         session, key = CreateRoom.parse(entry).session, entry.key
         if state.accounts.session_ended(session, entry.time_ms):

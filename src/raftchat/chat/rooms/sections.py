@@ -36,9 +36,7 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_SECTION = 73
-LEVEL = 5
 KIND_SECTION_ORDER = 106
-ORDER_LEVEL = 6
 SECTIONS_MAX = 50
 """The most sections that one account can have."""
 NAME_MAX_CHARACTERS = 60
@@ -150,7 +148,7 @@ class Sections(TablePart):
     def _named(self, account: int, name: str) -> int | None:
         return next((id for id, section in self.of(account).items() if section.name == name), None)
 
-    @command(KIND_SECTION, since_level=LEVEL, may_change_rights=False, needs_space=True)
+    @command(KIND_SECTION, may_change_rights=False, needs_space=True)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given, refusal = SectionAct.parse(entry), None
         if given.by not in state.accounts.by_id or state.accounts.session_ended(given.session, entry.time_ms):
@@ -168,7 +166,7 @@ class Sections(TablePart):
             self._journal.note(SectionsChanged(given.by))
         return refusal
 
-    @command(KIND_SECTION_ORDER, since_level=ORDER_LEVEL, may_change_rights=False, needs_space=True)
+    @command(KIND_SECTION_ORDER, may_change_rights=False, needs_space=True)
     def _order(self, state: ChatState, entry: Entry) -> str | None:
         given = OrderSections.parse(entry)
         if given.by not in state.accounts.by_id or state.accounts.session_ended(given.session, entry.time_ms):

@@ -40,7 +40,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_SETTINGS = 41
-LEVEL = 3
 _CURATING_LEVEL = 7
 TITLE_MAX_CHARACTERS = 80
 _CONTROL = re.compile("[\x00-\x1f\x7f-\x9f]")
@@ -197,7 +196,7 @@ class RoomSettings(Part):
         self._journal.note(PostRefused(post.index))
         return False
 
-    @command(KIND_SETTINGS, since_level=LEVEL, needs_space=True)
+    @command(KIND_SETTINGS, needs_space=True)
     def _change(self, state: ChatState, entry: Entry) -> str | None:
         key, given = entry.key, ChangeSettings.parse(entry)
         if state.accounts.session_ended(given.session, entry.time_ms):

@@ -30,7 +30,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_TOPIC = 31
-LEVEL = 2
 TOPIC_MAX_BYTES = 1_000
 TOPICS_MAX = 20_000
 """Rooms that have a topic, or had one, below feature level 3."""
@@ -96,7 +95,7 @@ class Topics(Part):
     def changed_after(self, index: int) -> list[bytes]:
         return [key for key, topic in self._of.items() if topic.changed_at > index]
 
-    @command(KIND_TOPIC, since_level=LEVEL, may_change_rights=False, needs_space=True)
+    @command(KIND_TOPIC, may_change_rights=False, needs_space=True)
     def _set(self, state: ChatState, entry: Entry) -> str | None:
         given = SetTopic.parse(entry)
         key, session, text = entry.key, given.session, given.topic

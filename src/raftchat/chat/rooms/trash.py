@@ -42,7 +42,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_TRASH = 58
-LEVEL = 4
 CHANGES_LEVEL = 5
 """From this feature level on, a room in the trash can gain and lose people, and get a new date."""
 KEPT_MS = 7 * 86_400_000
@@ -138,7 +137,7 @@ class Trash(Part):
         """The private rooms whose only member is this account."""
         return [key for key, trashed in self.rooms.items() if trashed.members and trashed.members.keys() == {account}]
 
-    @command(KIND_TRASH, since_level=LEVEL)
+    @command(KIND_TRASH)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         key, given, trashed = entry.key, TrashAct.parse(entry), self.rooms.get(entry.key)
         latest_ms = state.time_corrections.latest_ms(entry.time_ms)

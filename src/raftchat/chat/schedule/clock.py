@@ -20,7 +20,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_TICK = 62
-LEVEL = 4
 LIMIT_LEVEL = 5
 
 
@@ -52,7 +51,7 @@ class Clock(Part):
         """The time up to which scheduled messages, reminders and ends of statuses are due at that log time."""
         return min(log_time_ms, self.limit_ms or log_time_ms)
 
-    @command(KIND_TICK, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_TICK, may_change_rights=False)
     def _tick(self, state: ChatState, entry: Entry) -> None:
         given = Tick.parse(entry)
         if state.level >= LIMIT_LEVEL:

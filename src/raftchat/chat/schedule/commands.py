@@ -12,9 +12,7 @@ from raftchat.chat.schedule.repeat import Repeat
 from raftchat.chat.values import Natural, Omittable, Positive, Requested, Value
 
 KIND_SCHEDULE = 61
-LEVEL = 4
 TOLD_LEVEL = 5
-DROPS_PREVIEW_LEVEL = 6
 FAILURE_PATTERN = "[a-z0-9_]{1,64}"
 NOW = 0
 """As the time of a change: the time of its entry."""

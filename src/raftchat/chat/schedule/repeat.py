@@ -18,11 +18,6 @@ from raftchat.chat.attention.quiet import DAYS, TIME_OF_DAY
 from raftchat.chat.time_zones import zone_named
 from raftchat.chat.values import Omittable, Value
 
-LEVEL = 5
-"""From this feature level on, reminders can repeat, and can be for a room."""
-
-RICH_LEVEL = 6
-"""From this feature level on, a rule can have an interval, be yearly, or name a weekday of the month."""
 INTERVAL_MAX = 52
 LAST_WEEK = -1
 
@@ -77,11 +72,6 @@ class Repeat(Value):
     @property
     def _unit(self) -> str:
         return self.every.removesuffix("s")
-
-    @property
-    def level(self) -> int:
-        """The feature level that the rule needs."""
-        return RICH_LEVEL if self.interval or self.week or self.month else LEVEL
 
     def starting_after(self, after_ms: int) -> Repeat:
         """Return the rule with its interval counted from the first fitting time after `after_ms`."""

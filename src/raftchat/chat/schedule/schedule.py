@@ -44,7 +44,6 @@ from raftchat.chat.salvage import SalvageSource
 from raftchat.chat.schedule.clock import TimePassed
 from raftchat.chat.schedule.commands import (
     KIND_SCHEDULE,
-    LEVEL,
     NOW,
     TOLD_LEVEL,
     Add,
@@ -106,7 +105,7 @@ class Schedule(TablePart):
     def file_bytes(self, account: int) -> int:
         return sum(sum(sizes.values()) for owner, sizes in self._files.values() if owner == account)
 
-    @command(KIND_SCHEDULE, since_level=LEVEL, may_change_rights=False, needs_space=True)
+    @command(KIND_SCHEDULE, may_change_rights=False, needs_space=True)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         entry.key.decode()
         given = ScheduleAct.parse(entry)

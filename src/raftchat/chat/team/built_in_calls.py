@@ -36,7 +36,6 @@ if TYPE_CHECKING:
 
 KIND_CALL_SETTINGS = 111
 KIND_CALL_LINE = 114
-LEVEL = 6
 LISTED_MAX = 50
 """The most people whom the line of a call names."""
 SERVERS_MAX = 4
@@ -164,7 +163,7 @@ class BuiltInCalls(Part):
     def __bool__(self) -> bool:
         return bool(self.key or self.lines or any(self.settings))
 
-    @command(KIND_CALL_SETTINGS, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_CALL_SETTINGS, may_change_rights=False)
     def _set(self, state: ChatState, entry: Entry) -> str | None:
         given = SetBuiltInCalls.parse(entry)
         if state.accounts.session_ended(given.session, entry.time_ms):
@@ -182,7 +181,7 @@ class BuiltInCalls(Part):
         if call_state(post.members) == "open":
             self.lines[post.entry.index] = OpenLine(post.entry.key, [])
 
-    @command(KIND_CALL_LINE, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_CALL_LINE, may_change_rights=False)
     def _change_line(self, state: ChatState, entry: Entry) -> None:
         given = LineAct.parse(entry)
         if not isinstance(given, AddParticipants):

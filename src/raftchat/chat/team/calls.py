@@ -26,7 +26,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_CALLS = 65
-LEVEL = 4
 PLACEHOLDER = "{id}"
 TEMPLATE_MAX_CHARACTERS = 500
 
@@ -82,7 +81,7 @@ class Calls(Part):
     def __bool__(self) -> bool:
         return bool(self.template)
 
-    @command(KIND_CALLS, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_CALLS, may_change_rights=False)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given = SetCalls.parse(entry)
         if state.accounts.session_ended(given.session, entry.time_ms):

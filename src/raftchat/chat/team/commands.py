@@ -16,9 +16,6 @@ from raftchat.chat.entries import Entry
 from raftchat.chat.values import Natural, Positive, Requested
 
 KIND_TEAM = 36
-LEVEL = 2
-CLOSED_LEVEL = 3
-"""Of the acts that have `Closed`. An older node halts at them."""
 _CODE_SIZE_BYTES = 20
 
 

@@ -33,7 +33,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_DEFAULT_ROOMS = 99
-LEVEL = 6
 ROOMS_MAX = 100
 
 
@@ -78,7 +77,7 @@ class DefaultRooms(Part):
     def may_choose(self, state: ChatState, name: str) -> bool:
         return name in self.names or _is_public(state, name.encode())
 
-    @command(KIND_DEFAULT_ROOMS, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_DEFAULT_ROOMS, may_change_rights=False)
     def _choose(self, state: ChatState, entry: Entry) -> str | None:
         given, accounts = SetDefaultRooms.parse(entry), state.accounts
         if accounts.session_ended(given.session, entry.time_ms):

@@ -58,7 +58,7 @@ class Devices(Part):
         """Whether devices may keep messages. Below `LEVEL` they may not, because nobody could turn it off."""
         return not self._is_off and state.level >= LEVEL
 
-    @command(KIND_DEVICES, since_level=LEVEL, may_change_rights=False)
+    @command(KIND_DEVICES, may_change_rights=False)
     def _set(self, state: ChatState, entry: Entry) -> str | None:
         given = SetKeepOnDevices.parse(entry)
         if state.accounts.session_ended(given.session, entry.time_ms):

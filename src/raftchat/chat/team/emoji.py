@@ -31,9 +31,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_EMOJI = 64
-LEVEL = 4
-ANY_SCRIPT_LEVEL = 5
-"""Older versions cannot read a name that is not ASCII."""
 EMOJI_MAX = 10_000
 NAME_MAX_BYTES = 60
 """With its colons, a name must fit into a reaction."""
@@ -101,7 +98,7 @@ class TeamEmoji(Part):
     def __bool__(self) -> bool:
         return bool(self.by_name)
 
-    @command(KIND_EMOJI, since_level=LEVEL, may_change_rights=False, needs_space=True)
+    @command(KIND_EMOJI, may_change_rights=False, needs_space=True)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given = SetEmoji.parse(entry)
         if state.accounts.session_ended(given.session, entry.time_ms):

@@ -31,7 +31,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_GROUP = 63
-LEVEL = 4
 GROUPS_MAX = 1_000
 USERS_MAX = 500
 """In one group. A message stores the names of all whom it mentions."""
@@ -101,7 +100,7 @@ class Groups(Part):
         at = bisect_left(self._guards, beginning)
         return at < len(self._guards) and self._guards[at].startswith(beginning)
 
-    @command(KIND_GROUP, since_level=LEVEL, may_change_rights=False, needs_space=True)
+    @command(KIND_GROUP, may_change_rights=False, needs_space=True)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given = SetGroup.parse(entry)
         if state.accounts.session_ended(given.session, entry.time_ms):

@@ -159,7 +159,7 @@ class MemberRights(Part):
         return "too_many_emoji" if len(state.emoji.by_name) >= EMOJI_MAX else None
 
     # Without `needs_space`, because a full disk must not keep a switch on.
-    @command(KIND_MEMBER_RIGHTS, since_level=LEVEL)
+    @command(KIND_MEMBER_RIGHTS)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given, key = RightsAct.parse(entry), entry.key
         if state.accounts.session_ended(given.session, entry.time_ms):

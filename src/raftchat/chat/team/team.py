@@ -46,7 +46,6 @@ from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.my_rooms import Mark
 from raftchat.chat.team.commands import (
     KIND_TEAM,
-    LEVEL,
     AcceptInvite,
     ByAdmin,
     CreateInvite,
@@ -102,7 +101,7 @@ class Team(Part):
         """Whether there is anything to put into a snapshot."""
         return any(self.to_json().values())
 
-    @command(KIND_TEAM, since_level=LEVEL)
+    @command(KIND_TEAM)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given = TeamAct.parse(entry)
         if state.accounts.session_ended(given.session, entry.time_ms):

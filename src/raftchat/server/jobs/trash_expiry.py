@@ -6,7 +6,7 @@ from __future__ import annotations
 import asyncio
 import logging
 
-from raftchat.chat.rooms.trash import CHANGES_LEVEL, UNDATED, ExpireRoom
+from raftchat.chat.rooms.trash import UNDATED, ExpireRoom
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.faults import Postponed
@@ -33,8 +33,7 @@ class TrashExpiry:
     async def serve(self) -> None:
         """As the leader, remove the trash's expired rooms, and give restored ones an expiry date. Raises Problem."""
         services, state = self._services, self._services.replica.state
-        # Below that level, the state cannot tell whether it was just restored.
-        if not (services.replica.replayed and services.is_ready and services.link.leads) or state.level < CHANGES_LEVEL:
+        if not (services.replica.replayed and services.is_ready and services.link.leads):
             return
         for key in list(state.trash.rooms):
             if key not in self._postponed:

@@ -9,7 +9,7 @@ from raftchat._log import Entry
 from raftchat.chat.apply import apply_command
 from raftchat.chat.cluster.feature_level import FIRST, KIND_LEVEL, KNOWN, raise_level
 from raftchat.chat.errors import BadCommand, NewerState
-from raftchat.chat.state import COMMANDS, VERSION, ChatState
+from raftchat.chat.state import VERSION, ChatState
 
 
 def command(state: ChatState, key: bytes, value: bytes) -> None:
@@ -55,7 +55,3 @@ def test_a_level_that_is_not_understood_halts_the_node(key: bytes, value: bytes)
     with pytest.raises(BadCommand, match="Install that version"):
         command(state, key, value)
     assert state.applied_index == 0
-
-
-def test_only_what_the_first_release_knows_needs_no_level() -> None:
-    assert {kind for kind, row in COMMANDS.items() if row.since_level == FIRST} == {17, 18, 19, 20, 21, 22, 23}

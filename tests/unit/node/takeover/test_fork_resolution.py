@@ -175,16 +175,15 @@ def test_recover_probes_exactly_the_clusters_own_addresses() -> None:
 
 
 @pytest.mark.parametrize(
-    ("text", "level", "who"),
+    ("text", "who"),
     [
-        (b"raft-chat c 2\nepoch 9\n", 6, 2),
-        (b"raft-chat c 2\nepoch 0\n", 6, 2),
-        (b"raft-chat c 2\nepoch 7\n", 6, OTHER_CLUSTER),
-        (b"raft-chat c 2\n", 5, 2),
-        (b"raft-chat c 2\n", 6, OTHER_CLUSTER),
-        (b"raft-chat d 2\nepoch 9\n", 6, OTHER_CLUSTER),
-        (b"raft-chat  0\nepoch 0\n", 6, SILENT),
+        (b"raft-chat c 2\nepoch 9\n", 2),
+        (b"raft-chat c 2\nepoch 0\n", 2),
+        (b"raft-chat c 2\nepoch 7\n", OTHER_CLUSTER),
+        (b"raft-chat c 2\n", OTHER_CLUSTER),
+        (b"raft-chat d 2\nepoch 9\n", OTHER_CLUSTER),
+        (b"raft-chat  0\nepoch 0\n", SILENT),
     ],
 )
-def test_probe_reports_another_history_as_another_cluster(text: bytes, level: int, who: int) -> None:
-    assert who_answers(probe_answer.parse(text), "c", 9, level) == who
+def test_probe_reports_another_history_as_another_cluster(text: bytes, who: int) -> None:
+    assert who_answers(probe_answer.parse(text), "c", 9) == who

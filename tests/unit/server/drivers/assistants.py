@@ -11,7 +11,6 @@ from typing import Any
 import httpx2
 import jsonschema_rs
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.config import Config
 from raftchat.server.drivers.mcp.methods import TOOLS
 from tests.support.rest import bearer
@@ -28,7 +27,6 @@ class Office(Team):
     def __init__(self, worker: Worker) -> None:
         self.root = administrator(worker, "root")
         super().__init__(worker)
-        self.commit(raise_level(3))
 
     def token(self, login: str, **wish: Any) -> str:
         return self.ask("POST", "/me/tokens", login, wish).json()["Token"]

@@ -4,10 +4,8 @@ import json
 
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.messages.message import encode_post, repeatable
 from raftchat.client.types import Message
-from raftchat.config import FEATURE_LEVEL
 from raftchat.server.drivers.fast_path import permits
 from tests.support.bots import make_bot
 from tests.unit.server.drivers.assistants import office_in
@@ -18,7 +16,6 @@ MARKS = ("ByAssistant", "Bot")
 @pytest.fixture
 def office(tmp_path):
     with office_in(tmp_path) as office:
-        office.commit(raise_level(5))
         office.bot = make_bot(office.worker.client, token=office.root).token
         office.say("hall", "welcome")
         yield office
@@ -30,7 +27,6 @@ def marks(office):
 
 
 def test_posts_through_mcp_and_by_bots_are_marked_and_no_body_or_edit_changes_that(office):
-    office.commit(raise_level(FEATURE_LEVEL))
     ids = [
         (office.zoe, office.call(office.token(office.zoe), "post", RoomName="hall", Message="by token")["ID"]),
         (office.bot, office.post(office.bot, room="hall").json()["ID"]),
@@ -50,7 +46,6 @@ def test_posts_through_mcp_and_by_bots_are_marked_and_no_body_or_edit_changes_th
 
 
 def test_a_bots_post_is_marked_in_frames_and_on_the_fast_path(office, monkeypatch):
-    office.commit(raise_level(FEATURE_LEVEL))
     given, permit = [], permits.Permit
     monkeypatch.setattr(permits, "Permit", lambda *args, **more: given.append(more) or permit(*args, **more))
     with office.socket(office.yan) as socket:
@@ -60,13 +55,6 @@ def test_a_bots_post_is_marked_in_frames_and_on_the_fast_path(office, monkeypatc
         assert json.loads(next(frame for frame in socket if '"one"' in frame))["Post"]["Bot"] is True
     assert marks(office) == [["Bot"]] * 4
     assert {each["takes_mentions"] for each in given} == {True}
-
-
-def test_during_an_upgrade_nothing_is_marked_and_no_tool_promises_it(office):
-    office.call(office.zoe, "post", RoomName="hall", Message="hi")
-    office.post(office.bot, room="hall").raise_for_status()
-    assert marks(office) == [[], []]
-    assert "marked as" not in office.rpc(office.zoe, "tools/list").text
 
 
 def test_a_post_that_is_repeated_after_the_upgrade_is_the_same_request():

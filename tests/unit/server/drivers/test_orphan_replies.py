@@ -5,7 +5,6 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from tests.support.bots import make_bot
 from tests.support.rest import bearer
 from tests.support.server.people import FAST, member
@@ -52,7 +51,6 @@ def forum(tmp_path):
     with running(tmp_path, config=FAST) as worker:
         root = member(worker, "root", Role="admin")
         forum = Forum(worker)
-        forum.commit(raise_level(KNOWN))
         forum.bot = make_bot(worker.client, token=root).token
         yield forum
 

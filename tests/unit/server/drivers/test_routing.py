@@ -43,7 +43,7 @@ def _schemas(config):
 """
 
 CHANGES = """
-from raftchat.chat.rooms.topics import set_topic
+from raftchat.chat.cluster.due_notices import Told, Topic
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.access.respond import no_content
 from raftchat.server.core.files.shapes import RAW_BODY
@@ -57,7 +57,7 @@ async def _take(services, request):
 
 @api.Route("PUT /zoo/topic")
 async def _set_topic(services, request):
-    await commit_change(services, set_topic(b"zoo", "Animals"))
+    await commit_change(services, Told([Topic.UPGRADE]).command())
     return no_content(services)
 """
 
@@ -128,7 +128,7 @@ def test_a_cookie_may_send_the_upload_that_a_route_declares(
 def test_a_command_waits_for_the_level_of_its_kind(add_module: Callable[[str], object], tmp_path: Path) -> None:
     """An old member would halt at its entry. The handler does not ask for the level."""
     add_module(CHANGES)
-    with running(tmp_path, config=replace(FAST, leader_wait_max_ms=50)) as worker:
+    with running(tmp_path, config=replace(FAST, leader_wait_max_ms=50), level=6) as worker:
         assert worker.client.put("/zoo/topic").json()["code"] == "upgrade_pending"
         assert not worker.raft.proposals
 

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from raftchat.chat import principals
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, By, record
 from raftchat.chat.accounts.accounts import Session
-from raftchat.chat.audit.record import LEVEL, Values
+from raftchat.chat.audit.record import Values
 from raftchat.chat.rooms.access_commands import RoomRole, note
 from raftchat.chat.team import member_rights
 from raftchat.server.core.access.caller import Caller, Place
@@ -152,8 +152,6 @@ class Manager(NamedTuple):
         `values`: what the action sets. They are kept for good: `chat/audit/record.py` says what they must not hold.
         Raises Problem as `commit_account_change` does, also if the right was lost meanwhile. Then do not act.
         """
-        if values and services.replica.state.level < LEVEL:
-            values = None  # An older node would halt at them, and an upgrade must not stop administration.
         by, room = self.by, self.owner_of
         command = record(what, of, by, values) if room is None else note(room, what, of, by, values)
         await commit_account_change(services, self.session, command)

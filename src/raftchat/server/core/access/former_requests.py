@@ -11,7 +11,7 @@ from collections.abc import Iterable
 
 from starlette.types import ASGIApp, Receive, Scope, Send
 
-from raftchat.chat.cluster.domain_names import LEVEL, NoteUses, Use, former_domain_of
+from raftchat.chat.cluster.domain_names import NoteUses, Use, former_domain_of
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.access.identity import SESSION, credential_in, live_session, session_of
 from raftchat.server.core.access.origins import header_of
@@ -81,7 +81,7 @@ class FormerRequests(Feature):
     def _note(self, domain: str, scope: Scope) -> None:
         services, session = self._services, session_of(scope)
         # Until the change is complete, everybody uses the old name, and rightly so.
-        if services.replica.state.level < LEVEL or domain == services.replica.state.domain_names.present:
+        if domain == services.replica.state.domain_names.present:
             return
         is_guest = (
             SESSION in scope and services.auth != "required" and scope["raw_path"].startswith((b"/rooms", b"/ws"))

@@ -50,7 +50,7 @@ class Choice(NamedTuple):
 async def click(services: Services, writer: Writer, room: bytes, message_id: int, choice: Choice) -> None:
     """Use a control of a message. On return the bot has acknowledged it. Raises Problem."""
     session = logged_in(writer)
-    found = await reach_message(services, writer, room, message_id, level=layout.LEVEL)
+    found = await reach_message(services, writer, room, message_id)
     posting.require_may_post(services, session, room, thread := found.members.get("Thread", 0))
     offer = Offer(
         "message", found.members.get("Layout", []), found.members.get("Source", ""), "", room.decode(), thread

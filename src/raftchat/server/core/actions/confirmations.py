@@ -6,7 +6,6 @@ import asyncio
 from contextlib import suppress
 from uuid import uuid4
 
-from raftchat.chat import principals
 from raftchat.chat.state import ChatState
 from raftchat.server.core.services.feature import Feature
 from raftchat.server.core.services.services import Services
@@ -29,8 +28,6 @@ class Confirmations(Feature):
 
     async def confirms(self, room: bytes, id: int) -> bool:
         """Return whether a worker that has applied the post says within a second that it was accepted."""
-        if self._services.replica.state.level < principals.LEVEL:
-            return True  # Older nodes do not answer, and no post is refused for its principal yet.
         confirmed = self._waiting[question := uuid4().hex] = asyncio.Event()
         try:
             self._services.signals.send(_ASK, question, room.decode(), id)

@@ -40,7 +40,6 @@ from raftchat.server.core.services.services import Services
 
 _OF_CONTENT = ("Mentions", "EditedAt", "Call", "Layout", "Fallback", "Source", "Streaming")
 """The members that an edit does not keep."""
-_NEW_BOTS_LEVEL = 4
 
 declare("answer_open", Kind(409, False, "This answer is still being streamed. End it before you edit it."))
 declare("call_not_editable", Kind(409, False, "The line of a call cannot be edited."))
@@ -86,7 +85,7 @@ async def remove_link_preview(services: Services, writer: Writer, room: bytes, m
 async def close_poll(services: Services, writer: Writer, room: bytes, message_id: int, *, closed: bool) -> None:
     """Close or reopen a poll as its author, an owner of its room, or an administrator. Raises Problem."""
     session = logged_in(writer)
-    found = await find_message(services, writer, room, message_id, level=polls.CLOSING_LEVEL)
+    found = await find_message(services, writer, room, message_id)
     if found is None or (poll := polls.poll_in(found.members)) is None:
         raise Problem("message_not_found", "This room has no poll with this ID.")
     require_unarchived(services, room)
@@ -143,9 +142,7 @@ def edit_command(
     requested = members.get("PreviewRequested", "") if found.id in state.preview_requests.waiting else ""
     members["PreviewRequested"] = requested_link(services, requested, text)
     added = set(members.get("Mentions", ())).difference(found.members.get("Mentions", ()))
-    new_bots = [
-        id for id, bot in state.bots.by_id.items() if bot.account.name in added and state.level >= _NEW_BOTS_LEVEL
-    ]
+    new_bots = [id for id, bot in state.bots.by_id.items() if bot.account.name in added]
     try:
         return edit_message(room, found.id, by, found.user, text, services.config, members, sorted(new_bots))
     except Refused as refused:

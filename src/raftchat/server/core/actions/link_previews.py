@@ -14,7 +14,6 @@ import msgspec
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.chat.files.attachments import Attachment, sizes_of
-from raftchat.chat.links import requests
 from raftchat.chat.links.preview import Preview, if_linked, pictures_of, without_picture
 from raftchat.server.core.files.storing import require_file_limits, store_on_majority
 from raftchat.server.core.http.problems import Problem
@@ -50,10 +49,7 @@ async def preview_members(
     if not named.startswith(("http://", "https://")):
         return {"LinkPreview": await _sealed_preview(services, session, room, body, files)}
     can_wait = (
-        session is not None
-        and state.level >= requests.LEVEL
-        and state.link_previews.is_on
-        and state.preview_requests.has_space_for(session.account.id)
+        session is not None and state.link_previews.is_on and state.preview_requests.has_space_for(session.account.id)
     )
     return {"PreviewRequested": requested_link(services, named, body.get("Message")) if can_wait else ""}
 

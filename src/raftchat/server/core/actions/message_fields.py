@@ -12,13 +12,10 @@ from typing import Any, NamedTuple
 
 from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.accounts.accounts import Session
-from raftchat.chat.attention.threads import KEEP_UNREAD_LEVEL
-from raftchat.chat.attention.threads import LEVEL as THREADS_LEVEL
 from raftchat.chat.bots import layout
 from raftchat.chat.conversation.mentions import EVERYBODY, fitting, may_mention, mentions_in
-from raftchat.chat.conversation.store import LATE_REPLIES_LEVEL
 from raftchat.chat.errors import Refused
-from raftchat.chat.messages.message import MEMBERS_LEVEL, Members
+from raftchat.chat.messages.message import Members
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.groups import Group
 from raftchat.chat.text import check_text
@@ -26,13 +23,11 @@ from raftchat.server.core.actions.link_previews import names_preview, preview_me
 from raftchat.server.core.actions.read_access import message_not_found, thread_of
 from raftchat.server.core.actions.thread_followers import Following
 from raftchat.server.core.files.storing import named_files, names_files
-from raftchat.server.core.http.problems import Problem, refused_body, upgrade_pending
+from raftchat.server.core.http.problems import Problem, refused_body
 from raftchat.server.core.http.unknown_names import RESTRICTIONS, dropped_restriction, is_set, unknown_member
 from raftchat.server.core.services.search import reading
 from raftchat.server.core.services.services import Services
 
-_LEVEL_WAIT_MS = 300
-"""A new cluster reaches its level within this time. During an upgrade the post goes without members, as it used to."""
 _WITHOUT_PARENT = "To post in the room instead, leave out what names the thread."
 
 RESTRICTING = ("ReplyTo", "ThreadOnly", "RequireThread", "KeepUnread")
@@ -99,7 +94,6 @@ async def layout_members(services: Services, session: Session | None, body: dict
         checked = layout.checked_layout(body["Layout"])
     except Refused as refused:
         raise refused_body(refused) from None
-    await services.require_level(layout.LEVEL)
     return {"Layout": checked, "Fallback": body.get("Fallback") is True}
 
 
@@ -123,12 +117,7 @@ def needs_preparing(body: Any) -> bool:
 async def prepare_members(
     services: Services, session: Session | None, room: bytes, body: dict[str, Any]
 ) -> dict[str, Any]:
-    """Wait for the feature level and for the files. Returns the members that result from it. Raises Problem."""
-    if not services.replica.level_overdue:
-        try:
-            await services.require_level(MEMBERS_LEVEL, _LEVEL_WAIT_MS)
-        except Problem:
-            services.replica.level_overdue = True
+    """Wait for the files. Returns the members that result from it. Raises Problem."""
     members = await layout_members(services, session, body)
     if names_files(body):
         members["Files"] = await named_files(services, session, room, body["Files"])
@@ -146,20 +135,13 @@ def conversation_members(
     """
     state = services.replica.state
     members: dict[str, Any] = {}
-    if state.level < MEMBERS_LEVEL:
-        return members
     if type(parent := body.get("ReplyTo")) is int and (root := thread_of(services, room, parent)):
-        if root < state.rooms[room].floor and (
-            state.level < LATE_REPLIES_LEVEL or state.conversation.replies(room, parent)
-        ):
-            root = parent  # Below that level, a reply to an expired thread begins a new one. That one goes on.
+        if root < state.rooms[room].floor and state.conversation.replies(room, parent):
+            root = parent  # Before feature level 3, a reply to an expired thread began a new one. That one goes on.
         members = {"ReplyTo": parent, "Thread": root}
         if is_set(body.get("ThreadOnly")):
-            if state.level < THREADS_LEVEL:
-                raise upgrade_pending()
             members["ThreadOnly"] = True
-        # During an upgrade the reply matters more than its author's read mark.
-        if _keeps_unread(state, session, room, body) and state.level >= KEEP_UNREAD_LEVEL:
+        if _keeps_unread(state, session, room, body):
             members["KeepUnread"] = True
         with reading():
             Following.of(services).begin_to_reply(room, root)

@@ -25,7 +25,7 @@ from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.errors import Refused
 from raftchat.chat.messages.keys import digest_of, forms_of, key_after, meta_of
-from raftchat.chat.messages.message import AUTHOR_MARKS_LEVEL, MEMBERS_LEVEL, Members, post_value, repeatable
+from raftchat.chat.messages.message import Members, post_value, repeatable
 from raftchat.ipc.outcome import Failure, Outcome, Posted
 from raftchat.server.core.access.commits import outcome_of
 from raftchat.server.core.access.identity import require_current
@@ -147,7 +147,7 @@ def _checked_value(
     if session is None:
         if services.watches_guests:
             members = {**(members or {}), "Guest": True}
-    elif session.account.is_bot and services.replica.state.level >= AUTHOR_MARKS_LEVEL:
+    elif session.account.is_bot:
         members = {**(members or {}), "Bot": True}
     try:
         value = post_value(body, services.config, members)
@@ -240,10 +240,10 @@ async def prepare_caught_up(services: Services, writer: Writer, room: bytes, bod
 
 
 def check_caught_up(services: Services, writer: Writer, room: bytes, body: Any) -> bytes | None:
-    """`prepare_caught_up` without a task. None: the post must also wait for its files or for a feature level."""
+    """`prepare_caught_up` without a task. None: the post must also wait for its files."""
     members: Members | None = None
     if needs_preparing(body):
-        if has_awaited_members(body) or services.replica.state.level < MEMBERS_LEVEL:
+        if has_awaited_members(body):
             return None
         _require_right(services, writer.session, room)
         members = {}

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from raftchat.chat import principals
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.conversation import commands, polls
 from raftchat.chat.conversation.commands import Toggle
@@ -34,7 +33,7 @@ async def react(
     reaction = commands.React(message_id, session.account.id, on, emoji := usual_form(emoji))
     if not is_exact and _has_just_committed(services) and _passes_now(services, session, room, reaction):
         return await _switch(services, session, room, reaction)
-    found = await find_message(services, writer, room, message_id, level=commands.LEVEL)
+    found = await find_message(services, writer, room, message_id)
     poll = polls.poll_in(found.members) if found else None
     options, conversation = polls.option_emoji(poll), services.replica.state.conversation
     if on and options and emoji not in options and not conversation.has_room_for(room, message_id, [*options, emoji]):
@@ -43,8 +42,7 @@ async def react(
     if poll and emoji in options:
         if poll.closed and not conversation.is_done(room, reaction):
             raise refused_command("poll_closed")
-        if services.replica.state.level >= polls.CLOSING_LEVEL:
-            reaction.open_at = services.replica.applied_index
+        reaction.open_at = services.replica.applied_index
     return await _toggle(services, session, room, found, reaction)
 
 
@@ -65,7 +63,7 @@ def _passes_now(services: Services, session: Session, room: bytes, reaction: com
     state, and so does every answer that is given without an entry: a refusal, or that it was so already.
     """
     state = services.replica.state
-    if state.level < principals.LEVEL or not services.replica.caught_up or not services.visibility.sees(session, room):
+    if not services.replica.caught_up or not services.visibility.sees(session, room):
         return False
     found = stored_message(services, room, reaction.id)
     if found is None or "Poll" in found.members or state.room_settings.is_archived(room):
@@ -84,7 +82,7 @@ async def _is_teams(services: Services, code: str, *, may_be_removed: bool) -> b
 async def pin(services: Services, writer: Writer, room: bytes, message_id: int, *, on: bool) -> bool:
     """Pin a message, or unpin it. False: it was so already. Raises Problem."""
     session = logged_in(writer)
-    found = await find_message(services, writer, room, message_id, level=commands.LEVEL)
+    found = await find_message(services, writer, room, message_id)
     state, toggle = services.replica.state, commands.Pin(message_id, session.account.id, on)
     if found and not state.room_settings.is_archived(room) and not state.conversation.is_done(room, toggle):
         what = "pin message" if on else "unpin message"

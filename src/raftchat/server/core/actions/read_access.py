@@ -36,20 +36,18 @@ class Message(NamedTuple):
 
 
 async def find_room(
-    services: Services, caller: Caller, room: bytes, consistency: Consistency | None = None, *, level: int = 0
+    services: Services, caller: Caller, room: bytes, consistency: Consistency | None = None
 ) -> Room | None:
     """The room, or None if the caller sees none of this name.
 
-    Without a `consistency`, this catches up with the leader, as every write must. `level`: the feature level that the
-    caller's next step needs. Raises Problem `room_forbidden`, those of `wait_readable`, `upgrade_pending` and
-    `token_invalid`, in this order.
+    Without a `consistency`, this catches up with the leader, as every write must. Raises Problem `room_forbidden`,
+    those of `wait_readable`, and `token_invalid`, in this order.
     """
     require_room(caller.session, room)
     if consistency is None:
         await (services.catch_up_to_post() if isinstance(caller, Writer) else services.wait_current())
     else:
         await services.wait_readable(consistency.local(), consistency.min_index())
-    await services.require_level(level)
     require_current(services, caller.session)
     return services.replica.state.listed_room(room) if services.visibility.sees(caller.session, room) else None
 
@@ -60,11 +58,10 @@ async def reach_room(
     room: bytes,
     consistency: Consistency | None = None,
     *,
-    level: int = 0,
     to_post: bool = False,
 ) -> Room:
     """Like `find_room`, but raises Problem `room_not_found`. `to_post`: the refusal says how to create the room."""
-    found = await find_room(services, caller, room, consistency, level=level)
+    found = await find_room(services, caller, room, consistency)
     if found is None:
         if to_post and not is_external(caller.session):
             raise Problem("room_not_found", f"You see no room of this name. {how_to_create('NAME')}")
@@ -73,31 +70,19 @@ async def reach_room(
 
 
 async def find_message(
-    services: Services,
-    caller: Caller,
-    room: bytes,
-    message_id: int,
-    consistency: Consistency | None = None,
-    *,
-    level: int = 0,
+    services: Services, caller: Caller, room: bytes, message_id: int, consistency: Consistency | None = None
 ) -> Message | None:
     """The message, or None if the caller sees none with this ID. Raises Problem as `find_room`, and `unreadable`."""
-    if await find_room(services, caller, room, consistency, level=level) is None:
+    if await find_room(services, caller, room, consistency) is None:
         return None
     return stored_message(services, room, message_id)
 
 
 async def reach_message(
-    services: Services,
-    caller: Caller,
-    room: bytes,
-    message_id: int,
-    consistency: Consistency | None = None,
-    *,
-    level: int = 0,
+    services: Services, caller: Caller, room: bytes, message_id: int, consistency: Consistency | None = None
 ) -> Message:
     """Like `find_message`, but raises Problem `message_not_found`."""
-    found = await find_message(services, caller, room, message_id, consistency, level=level)
+    found = await find_message(services, caller, room, message_id, consistency)
     if found is None:
         raise message_not_found(room, message_id)
     return found

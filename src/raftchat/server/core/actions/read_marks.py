@@ -6,7 +6,7 @@ from itertools import batched
 
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.attention.rule import notify_to_store, room_read_id
-from raftchat.chat.rooms.my_rooms import LEVEL, Mark, set_marks
+from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.config import Config
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.access.identity import require_current
@@ -23,7 +23,6 @@ _MARK_EXTRA_BYTES = 200
 async def change_record(services: Services, session: Session, key: bytes, mark: Mark) -> None:
     """Commit one mark, such as joining or leaving a public room. Raises Problem."""
     await services.wait_current()
-    await services.require_level(LEVEL)
     require_current(services, session)
     if (prepared := await prepare_mark(services, session, key, mark)) is not None:
         await commit_change(services, set_marks([prepared]))

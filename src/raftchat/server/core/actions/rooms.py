@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from raftchat.chat.accounts.accounts import Account, Session
-from raftchat.chat.bots import options
 from raftchat.chat.errors import Refused
 from raftchat.chat.rooms import direct, my_rooms, topics
 from raftchat.chat.rooms.access_commands import KEEP_LEVEL, make_private, remove_member
@@ -37,10 +36,7 @@ async def open_direct(services: Services, writer: Writer, read_names: Callable[[
     session = logged_in(writer)
     require_direct_rooms(services, session)
     await services.wait_current()
-    await services.require_level(direct.LEVEL)
     state, people = services.replica.state, _people(services, session, read_names())
-    if len(people) == 1:
-        await services.require_level(direct.NOTES_LEVEL)
     room = state.directs.key_of(people)
     if room is None or state.access.is_vacant(room):
         for account in people.values():
@@ -129,7 +125,6 @@ async def add_colleague(services: Services, session: Session, room: bytes, accou
 
 async def remove_bot(services: Services, session: Session, room: bytes, bot: Account) -> None:
     """From a public room, for an administrator. Raises Problem."""
-    await services.require_level(options.LEVEL)
     if services.replica.state.my_rooms.record(bot.id, room).joined:
         await _set_joined(services, session, room, bot, joined=False)
 
@@ -156,7 +151,7 @@ async def set_topic(services: Services, writer: Writer, room: bytes, text: str) 
         command = topics.set_topic(room, text)
     except Refused as refused:
         raise refused_body(refused) from None
-    await reach_room(services, writer, room, level=topics.LEVEL, to_post=True)
+    await reach_room(services, writer, room, to_post=True)
     require_unarchived(services, room)
     if text != services.replica.state.topics.text(room):
         await admit_curating(services, writer, room, "set topic", room.decode())

@@ -11,8 +11,7 @@ from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import sizes_of
 from raftchat.chat.links.preview import if_linked
 from raftchat.chat.messages.message import checked_text
-from raftchat.chat.schedule.commands import DROPS_PREVIEW_LEVEL, LEVEL, Add, Cancel, Change, Content
-from raftchat.chat.schedule.repeat import LEVEL as REPEAT_LEVEL
+from raftchat.chat.schedule.commands import Add, Cancel, Change, Content
 from raftchat.chat.schedule.repeat import Repeat
 from raftchat.chat.schedule.rows import Item
 from raftchat.chat.schedule.schedule import FOR_ROOM_MAX, OWN_MAX, ROOM_GONE
@@ -68,7 +67,6 @@ async def schedule_message(
 ) -> int:
     """Check a `NewMessage` as if it were posted now, and keep it. Returns its ID. Raises Problem."""
     logged_in(writer)
-    await services.require_level(LEVEL)
     return await schedule_post(services, writer, room, await posting.prepare(services, writer, room, body), at_ms, key)
 
 
@@ -109,7 +107,6 @@ async def remind_room(services: Services, writer: Writer, room: bytes, text: str
     It is posted in its writer's name. The cluster's own account must not lend its trust to anybody's links.
     """
     session, content = logged_in(writer), Content(_checked_note(services, text), repeat=when.repeat)
-    await services.require_level(REPEAT_LEVEL)
     words = await load_catalog_for(services.replica.state, session.account.id)
     await posting.prepare(services, writer, room, {"Message": _room_reminder(words, content.message)})
     add = Add(session.account.id, when.at_ms, content, for_room=True, counted_ms=when.counted_ms)
@@ -175,9 +172,9 @@ async def change(
 
 
 def _loses_preview(services: Services, content: Content) -> bool:
-    """Whether to drop an edited scheduled message's preview because its link is gone, if the feature level allows."""
+    """Whether to drop an edited scheduled message's preview because its link is gone."""
     is_linked = if_linked(content.link_preview, content.message, services.config.message_size_max_bytes)
-    return bool(content.link_preview) and not is_linked and services.replica.state.level >= DROPS_PREVIEW_LEVEL
+    return bool(content.link_preview) and not is_linked
 
 
 async def cancel(services: Services, writer: Writer, id: int) -> None:

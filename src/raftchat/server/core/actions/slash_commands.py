@@ -15,8 +15,8 @@ from raftchat.server.core.actions.read_access import reach_room, thread_of
 from raftchat.server.core.actions.writers import Writer
 from raftchat.server.core.bot_endpoints.status import is_called
 from raftchat.server.core.feeds.ephemeral import EphemeralFeed, EphemeralMessage
-from raftchat.server.core.feeds.slash_commands import LEVEL, CommandsFeed, UsedCommand
-from raftchat.server.core.http.problems import Kind, Problem, declare, upgrade_pending
+from raftchat.server.core.feeds.slash_commands import CommandsFeed, UsedCommand
+from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.services.bot_calls import BotCalls
 from raftchat.server.core.services.interaction import Offer, sealed_offer
 from raftchat.server.core.services.services import Services
@@ -99,8 +99,6 @@ async def run_command(
 
 
 async def _send_to_own_socket(services: Services, writer: Writer, holder: int, command: UsedCommand) -> None:
-    if services.replica.state.level < LEVEL:
-        raise upgrade_pending()
     await reach_room(services, writer, room := command.room_name.encode())  # The right may have ended meanwhile.
     require_unarchived(services, room)
     if not await BotCalls.of(services).call(holder, to_builtins(command)):

@@ -10,7 +10,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from raftchat.chat.accounts.accounts import Session
-from raftchat.chat.bots.answers import ENDED, INTERRUPTED, LEVEL, OPEN, AddText, Answer
+from raftchat.chat.bots.answers import ENDED, INTERRUPTED, OPEN, AddText, Answer
 from raftchat.ipc.outcome import Posted
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.actions import posting
@@ -50,7 +50,7 @@ async def start_answer(
 ) -> Posted:
     """`body`: the members of a reply. `text`: the first piece, which may be empty. Raises Problem."""
     bot = logged_in_bot(writer).account.id
-    await reach_room(services, writer, room, level=LEVEL)
+    await reach_room(services, writer, room)
     if sum(answer.bot == bot for answer in services.replica.state.answers.open.values()) >= OPEN_MAX:
         raise Problem("too_many_answers")
     _require_fit(services, text)
@@ -124,7 +124,7 @@ async def abandon_answer(services: Services, id: int) -> None:
 async def give_hint(services: Services, writer: Writer, room: bytes, hint: Hint) -> None:
     """Show it to those who have the room open. `hint.thread` may be any message of a thread. Raises Problem."""
     session = logged_in_bot(writer)
-    await reach_room(services, writer, room, level=LEVEL)
+    await reach_room(services, writer, room)
     thread = thread_of(services, room, hint.thread)
     if hint.thread and not thread:
         raise message_not_found(room, hint.thread)

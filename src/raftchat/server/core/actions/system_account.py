@@ -9,7 +9,7 @@ from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.accounts.names import guards
 from raftchat.chat.cluster.health import CreateSender
 from raftchat.chat.commands import KIND_POST, Command
-from raftchat.chat.messages.message import AUTHOR_MARKS_LEVEL, Members, encode_post
+from raftchat.chat.messages.message import Members, encode_post
 from raftchat.chat.rooms import direct
 from raftchat.ipc.outcome import Failure
 from raftchat.server.core.access.commits import commit_account_change, outcome_of
@@ -32,9 +32,7 @@ async def sender_account(services: Services) -> Account:
 
 def encode_notice(services: Services, sender: Account, text: str, members: Members | None = None) -> bytes:
     """The value of a post by the cluster's own account, which is a bot."""
-    return encode_post(
-        sender.name, text, {**(members or {}), "Bot": services.replica.state.level >= AUTHOR_MARKS_LEVEL}
-    )
+    return encode_post(sender.name, text, {**(members or {}), "Bot": True})
 
 
 async def direct_room(services: Services, people: set[int]) -> bytes:

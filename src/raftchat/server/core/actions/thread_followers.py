@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from raftchat.chat.attention.threads import LEVEL, BeginThread, accounts_in
+from raftchat.chat.attention.threads import BeginThread, accounts_in
 from raftchat.server.core.services.feature import Feature
 from raftchat.server.core.services.services import Services
 
@@ -24,10 +24,10 @@ class Following(Feature):
         """
         replica, state = self._replica, self._replica.state
         thread = state.threads.get(key, root)
-        if state.level < LEVEL or (thread is not None and thread.is_begun) or (key, root) in self._beginning:
+        if (thread is not None and thread.is_begun) or (key, root) in self._beginning:
             return
         accounts: set[int | None] = set()
-        # Replies from before the feature level made nobody follow.
+        # Replies from before feature level 3 made nobody follow.
         for number in (root, *state.conversation.replies(key, root)[-_EARLIER_REPLIES_MAX:]):
             if (fields := replica.stored_fields(key, number)) is not None:
                 author, mentioned = accounts_in(state, number, fields)

@@ -7,7 +7,6 @@ from typing import Annotated, NamedTuple
 
 from msgspec import UNSET, UnsetType, convert, to_builtins
 
-from raftchat.chat.bots.layout import LEVEL
 from raftchat.server.core.feeds.feed import AccountFeed
 from raftchat.server.core.feeds.frame import Frame
 from raftchat.server.core.feeds.interactions import Sealed, ShownLayout
@@ -51,19 +50,12 @@ class EphemeralFeed(AccountFeed):
         replica.subscribe(
             lambda _: self._send_waiting() if self._waiting else None, posts_too=self._waiting, recover=self.recover
         )
-        signals.on("ephemeral", self._on_plain, int, int, str, str, str, int)
         signals.on("ephemeral message", self._on_signal, int, int, dict)
 
     def show(self, account: int, message: EphemeralMessage) -> None:
         """The caller checks the text, and the right of its author to the room."""
-        head = self._replica.applied_index, account
-        if self._replica.state.level >= LEVEL:
-            self._signals.send("ephemeral message", *head, to_builtins(message), ordered=True)
-        else:
-            self._signals.send("ephemeral", *head, message.room_name, message.user, message.text, message.thread or 0)
-
-    def _on_plain(self, applied_index: int, account: int, room: str, user: str, text: str, thread: int) -> None:
-        self._on_signal(applied_index, account, to_builtins(EphemeralMessage(room, user, text, thread or UNSET)))
+        values = self._replica.applied_index, account, to_builtins(message)
+        self._signals.send("ephemeral message", *values, ordered=True)
 
     def _on_signal(self, applied_index: int, account: int, message: object) -> None:
         self._waiting.append(_Message(applied_index, account, convert(message, EphemeralMessage)))

@@ -7,14 +7,11 @@ from typing import Annotated, Any
 from msgspec import UNSET, UnsetType
 
 from raftchat.chat.accounts.accounts import Session
-from raftchat.chat.attention.preferences import LEVEL, Notify, PreferencesChanged, Sound
-from raftchat.chat.cluster.feature_level import LevelRaised
-from raftchat.search.keyword_patterns import FORMS_LEVEL, patterns_for
+from raftchat.chat.attention.preferences import Notify, PreferencesChanged, Sound
+from raftchat.search.keyword_patterns import patterns_for
 from raftchat.server.core.feeds.feed import AccountEventFeed, Subscription
 from raftchat.server.core.feeds.frame import Frame
 from raftchat.server.core.http.shape import Rule, Shape
-from raftchat.server.core.services.applying.applied import Slice
-from raftchat.server.core.services.services import Services
 
 
 class KeywordPattern(Shape):
@@ -54,17 +51,6 @@ class NotificationsFeed(AccountEventFeed):
     flag, frames, events = "notifications", (NotificationsFrame,), (PreferencesChanged,)
     note = "It needs a login that is not limited to rooms."
 
-    def __init__(self, services: Services) -> None:
-        super().__init__(services)
-        self._told_without_forms: set[int] = set()
-        """The accounts whose last frame lacks `Patterns`. They get a new one when the level reaches `FORMS_LEVEL`."""
-        services.replica.subscribe(self._send_forms, self.stage, only=(LevelRaised,))
-
-    def _send_forms(self, applied: Slice) -> None:
-        while self._told_without_forms and self._services.replica.state.level >= FORMS_LEVEL:
-            with self.serving_account(account := self._told_without_forms.pop()):
-                self.tell(account, [])
-
     def logged_in(self, subscription: Subscription, session: Session) -> None:
         super().logged_in(subscription, session)
         if session.rooms is None:
@@ -76,13 +62,8 @@ class NotificationsFeed(AccountEventFeed):
     def _frame_of(self, account: int) -> NotificationsFrame:
         own = self._services.replica.state.preferences.of(account)
         choices = NotificationChoices([Keyword(*each) for each in own.keywords], *own[1:])
-        if self._services.replica.state.level >= FORMS_LEVEL:
-            for keyword in choices.keywords:
-                keyword.patterns = patterns_sent(keyword.text)
-        elif own.keywords:
-            self._told_without_forms.add(account)
-        if self._services.replica.state.level < LEVEL:
-            choices.language = choices.browser_language = UNSET
+        for keyword in choices.keywords:
+            keyword.patterns = patterns_sent(keyword.text)
         return NotificationsFrame(choices)
 
 

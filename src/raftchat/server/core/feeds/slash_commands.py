@@ -23,7 +23,6 @@ from raftchat.server.core.services.bot_calls import BotCalls, Call
 from raftchat.server.core.services.bot_sockets import BotSockets
 from raftchat.server.core.services.services import Services
 
-LEVEL = 5
 _HOLDERS = -(1 << 50)
 """A bot's sockets are asked at this number less its ID, far below the holders of clicks."""
 

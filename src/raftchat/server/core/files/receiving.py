@@ -12,7 +12,6 @@ from starlette.types import Receive, Scope
 
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import Attachment, checked_name, media_type
-from raftchat.chat.files.commands import LEVEL
 from raftchat.chat.files.dimensions import HEADER_BYTES, dimensions
 from raftchat.common.units import format_size
 from raftchat.datadir.errors import DISK_FULL
@@ -30,8 +29,6 @@ from raftchat.server.core.services.services import Services
 log = logging.getLogger(__name__)
 
 
-_DIMENSIONS_LEVEL = 3
-"""Older nodes add no dimensions, so a post that is repeated at one of them would not match its idempotency key."""
 _JOINED_BELOW_BYTES = 16 * 1024
 """Smaller pieces are joined, so that a body that dribbles in takes no more memory."""
 
@@ -59,7 +56,7 @@ class IncomingFile:
     def attachment(self) -> Attachment:
         kind = media_type(self.name, self._declared_type, self.head)
         file = {"Hash": self.digest, "Name": self.name, "Type": kind, "Size": self.size_bytes}
-        return file | dimensions(self.head) if self._services.replica.state.level >= _DIMENSIONS_LEVEL else file
+        return file | dimensions(self.head)
 
     async def add(self, data: bytes) -> None:
         self._head += data[: HEADER_BYTES - len(self._head)]
@@ -120,7 +117,6 @@ class IncomingFiles:
         for name, value in scope["headers"]:
             require_unencoded(scope, name, value)
         self._require_fits(declared_bytes - extra_bytes)
-        await self._services.require_level(LEVEL)
         WorkerFiles.of(self._services).store.require_space(declared_bytes)
         scope[IS_UPLOAD] = more = True
         size_bytes = 0

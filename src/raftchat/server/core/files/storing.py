@@ -5,21 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from raftchat.chat import keyspaces
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import (
     ATTACHMENTS_MAX,
     RENDITIONS,
-    THUMBNAIL_LEVEL,
     Attachment,
     chosen_by_client,
     is_digest,
     sizes_of,
 )
-from raftchat.chat.files.commands import LEVEL
-from raftchat.chat.files.references import REFERENCES_MAX
-from raftchat.chat.files.sound import SOUND_LEVEL, sound_of
+from raftchat.chat.files.sound import sound_of
 from raftchat.chat.files.uploads import GUESTS
 from raftchat.common.units import format_size
 from raftchat.ipc.file_requests import Holding
@@ -39,15 +35,12 @@ async def named_files(services: Services, session: Session | None, key: bytes, g
     """The `Files` of a post to the room `key`, once a majority has promised to keep them. Raises Problem."""
     if len(given) > ATTACHMENTS_MAX:
         raise Problem("files_too_many", "A message has at most {max} files.", kind="invalid_body", max=ATTACHMENTS_MAX)
-    has_thumbnail = any(type(each) is dict and is_digest(each.get("Thumbnail")) for each in given)
-    await services.require_level(THUMBNAIL_LEVEL if has_thumbnail else LEVEL)
     try:
         files = [_resolved(services, session, chosen_by_client(each)) for each in given]
     except Refused as refused:
         raise refused_body(refused) from None
-    if services.replica.state.level >= SOUND_LEVEL:
-        for file, each in zip(files, given, strict=True):
-            file.update(sound_of(each) if type(each) is dict else {})
+    for file, each in zip(files, given, strict=True):
+        file.update(sound_of(each) if type(each) is dict else {})
     require_file_limits(services, key, files)
     await store_on_majority(services, named=sizes_of(files))
     return files
@@ -65,10 +58,8 @@ def _resolved(services: Services, session: Session | None, chosen: Attachment) -
 
 
 def require_file_limits(services: Services, key: bytes, files: list[Attachment]) -> None:
-    """Raises Problem `too_many_files`, or `file_too_large` if retention would remove these files at once."""
+    """Raises Problem `file_too_large` if retention would remove these files at once."""
     state, sizes = services.replica.state, sizes_of(files)
-    if sizes and state.level < keyspaces.LEVEL and len(state.files.references) + len(sizes) > REFERENCES_MAX:
-        raise Problem("too_many_files")
     for policy in (state.policies.rooms.get(key), state.policies.cluster):
         if policy is not None and policy.max_file_bytes is not None and sum(sizes.values()) > policy.max_file_bytes:
             raise Problem(

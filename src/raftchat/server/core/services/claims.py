@@ -21,8 +21,6 @@ from raftchat.server.core.services.services import Services
 REMEMBERED_MAX = 20_000
 REPEAT_S = 1.0
 _BATCH_MAX = 1_000
-_BATCH_LEVEL = 4
-"""Older nodes would ignore a batch, and grant its claims again."""
 
 Claim = tuple[int, int]
 """The IDs of an account and of a message."""
@@ -37,15 +35,13 @@ class Claims(Feature):
         self._claimed: OrderedDict[Claim, str] = OrderedDict()
         """The ticket that won."""
         self._waiting: dict[str, asyncio.Future[list[bool]]] = {}
-        self._replica = services.replica
         services.signals.on("claim", lambda *claim: self._on_signal([claim[:2]], claim[2]), int, int, str)
         services.signals.on("claims", self._on_signal, list, str)
 
     async def claim(self, claims: Sequence[Claim]) -> list[bool]:
         """For each, whether it is the account's first claim of the message. Raises TimeoutError."""
         new = [claim for claim in dict.fromkeys(claims) if claim not in self._claimed]
-        size = _BATCH_MAX if self._replica.state.level >= _BATCH_LEVEL else 1
-        batches = [new[start : start + size] for start in range(0, len(new), size)]
+        batches = [new[start : start + _BATCH_MAX] for start in range(0, len(new), _BATCH_MAX)]
         answers = await asyncio.gather(*map(self._ask, batches))
         won = dict(zip(new, chain.from_iterable(answers), strict=True))
         return [won.pop(claim, False) for claim in claims]

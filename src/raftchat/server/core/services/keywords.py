@@ -14,5 +14,5 @@ class _Keywords(Feature):
 def keywords_of(services: Services) -> KeywordIndex:
     kept, preferences = _Keywords.of(services), services.replica.state.preferences
     if kept.index is None or kept.index.preferences is not preferences:
-        kept.index = KeywordIndex(preferences, lambda: services.replica.state.level)
+        kept.index = KeywordIndex(preferences)
     return kept.index

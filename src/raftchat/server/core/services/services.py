@@ -7,7 +7,6 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field
 
-from raftchat.chat.messages.message import GUEST_LEVEL
 from raftchat.config import Config
 from raftchat.server.core.http.passwords import Passwords
 from raftchat.server.core.http.problems import Problem, no_leader, unreadable, upgrade_pending
@@ -26,6 +25,7 @@ from raftchat.server.core.services.visibility import Visibility, auth_mode
 _LEVEL_PAUSE_S = 0.05
 
 BEHIND = "It is behind its leader: its disk is full, or it is too slow."
+AWAITS_LEADER = "This node waits for a leader to set up or upgrade its data. Start the other nodes."
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,8 +74,7 @@ class Services:
 
         Then a guest's write first catches up with the leader, and a guest's message is marked as such.
         """
-        state = self.replica.state
-        return state.accounts.admins > 0 and state.level >= GUEST_LEVEL
+        return self.replica.state.accounts.admins > 0
 
     def counted(self) -> dict[str, int | float]:
         """All counters of this worker by name."""
@@ -103,7 +102,7 @@ class Services:
         if replica.failed:
             raise unreadable()
         if not replica.replayed:
-            raise Problem("not_ready", "This node is still reading its log.")
+            raise Problem("not_ready", AWAITS_LEADER if replica.awaits_level else "This node is still reading its log.")
         why = f"{BEHIND} Ask another one." if replica.behind else ""
         raise Problem(
             "not_applied", f"This node has applied entry {replica.applied_index}, not {index} yet. {why}".rstrip()
@@ -154,9 +153,9 @@ class Services:
         # A failed slice may be partly applied, and that part was not sent to any socket.
         return not self.replica.failed
 
-    async def require_level(self, level: int, wait_ms: int | None = None) -> None:
+    async def require_level(self, level: int) -> None:
         """Wait until all members support that feature level. Raises Problem `upgrade_pending`."""
-        until_s = self.clock_s() + (wait_ms or self.config.leader_wait_max_ms) / 1000
+        until_s = self.clock_s() + self.config.leader_wait_max_ms / 1000
         while self.replica.state.level < level:
             if self.clock_s() >= until_s:
                 raise upgrade_pending()

@@ -8,7 +8,6 @@ from uuid import uuid4
 
 import orjson
 
-from raftchat.ipc.frames import SIGNAL_LEVEL
 from raftchat.server.core.services.applying.replica import Replica
 from raftchat.server.core.services.link.raft_link import RaftLink
 
@@ -28,9 +27,8 @@ class Signals:
         self._handlers[name] = (handler, types)
 
     def send(self, name: str, *values: object, ordered: bool = False) -> None:
-        """It may be lost. Does nothing while the cluster has older nodes."""
-        if self._replica.state.level >= SIGNAL_LEVEL:
-            self._link.send_signal(orjson.dumps([name, *values]), ordered=ordered)
+        """It may be lost."""
+        self._link.send_signal(orjson.dumps([name, *values]), ordered=ordered)
 
     def received(self, payload: bytes) -> None:
         try:

@@ -10,7 +10,7 @@ from enum import StrEnum
 from typing import Annotated
 
 from raftchat.chat.accounts import suspensions
-from raftchat.chat.accounts.account_commands import GRANTORS_LEVEL, LOCAL_ADMIN, LOOPBACK, Role, SessionKind
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, Role, SessionKind
 from raftchat.chat.accounts.accounts import Account, Means
 from raftchat.chat.accounts.grant_kinds import MAIL_SERVER_ID, GrantKind
 from raftchat.chat.accounts.grantors import Made, token_of
@@ -136,11 +136,6 @@ def _own(catalog: Catalog, state: ChatState, account: Account, now_ms: float) ->
         yield _grant(GrantKind.HOOK, hook.id, text, hook.created_ms, _LEAVING)
 
 
-def _ends_of_admin_links(state: ChatState) -> Sequence[AccountChange]:
-    """Return the changes of an administrator's account that end their invites and reset links."""
-    return tuple(AccountChange) if state.level >= GRANTORS_LEVEL else (AccountChange.DEMOTE, *_LEAVING)
-
-
 def _invites(catalog: Catalog, state: ChatState, account: Account, now_ms: float, only_own: bool) -> Iterator[Grant]:
     for invite in state.team.invites.values():
         if (
@@ -149,7 +144,7 @@ def _invites(catalog: Catalog, state: ChatState, account: Account, now_ms: float
             and not invite.refusal(state.accounts, now_ms)
         ):
             text = described.invite(catalog, ", ".join(invite.open_rooms(state)))
-            stopped_by = (AccountChange.RESET, *_LEAVING) if invite.by_member else _ends_of_admin_links(state)
+            stopped_by = (AccountChange.RESET, *_LEAVING) if invite.by_member else tuple(AccountChange)
             yield _grant(GrantKind.INVITE, invite.id, text, invite.created_ms, stopped_by)
 
 
@@ -158,7 +153,7 @@ def _links(catalog: Catalog, state: ChatState, account: Account, now_ms: float) 
     for digest, link in state.reset_links.links.items():
         if link.by == account.id and not link.is_own and not state.reset_links.refusal(accounts, digest, now_ms):
             text = catalog.t("Reset link for {name}", name=accounts.by_id[link.account].name)
-            yield _grant(GrantKind.RESET_LINK, link.account, text, None, _ends_of_admin_links(state))
+            yield _grant(GrantKind.RESET_LINK, link.account, text, None, tuple(AccountChange))
 
 
 def _for_others(catalog: Catalog, state: ChatState, account: Account, now_ms: float) -> Iterator[Grant]:

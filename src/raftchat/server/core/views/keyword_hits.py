@@ -26,11 +26,9 @@ _PATTERN_ROWS = 30
 
 
 class KeywordHits:
-    __slots__ = ("_floor", "_ids", "_last_id", "changed", "has_forms", "size")
+    __slots__ = ("_floor", "_ids", "_last_id", "changed", "size")
 
-    def __init__(self, last_id: int, has_forms: bool) -> None:
-        self.has_forms = has_forms
-        """Whether the search included the keywords' other forms. If that changes, it must be repeated."""
+    def __init__(self, last_id: int) -> None:
         self._floor, self._last_id = last_id + 1, last_id
         """The first and the last ID of the range that was searched."""
         self._ids: dict[Pattern, array[int]] = {}
@@ -47,9 +45,8 @@ class KeywordHits:
             found.update(ids[bisect_right(ids, max(floor - 1, patterns[pattern])) : bisect_right(ids, last_id)])
         return found
 
-    def covers(self, index: KeywordIndex, floor: int, last_id: int) -> bool:
-        is_current = self.has_forms == index.has_forms and not self.changed
-        return is_current and self._floor <= floor and last_id <= self._last_id
+    def covers(self, floor: int, last_id: int) -> bool:
+        return not self.changed and self._floor <= floor and last_id <= self._last_id
 
     def extend(self, replica: Replica, index: KeywordIndex, key: bytes, floor: int, last_id: int) -> None:
         """Search some more messages, towards covering a range."""

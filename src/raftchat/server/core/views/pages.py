@@ -165,7 +165,7 @@ class Pages(Feature):
         conversation = replica.state.conversation
         root = conversation.root_of(key, message_id) if message_id >= room.floor else message_id
         if root < room.floor <= message_id and conversation.replies(key, message_id):
-            root = message_id  # It began a thread of its own, before `LATE_REPLIES_LEVEL`.
+            root = message_id  # It began a thread of its own, before feature level 3.
         return root, replica.replies(key, root)
 
     def _render(self, request: PageRequest, page: Page) -> tuple[bytes, bytes]:

@@ -9,7 +9,6 @@ from typing import Any
 from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.attention.rule import notify_in
 from raftchat.chat.compact_json import compact_json
-from raftchat.chat.rooms.my_rooms import LEVEL
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.rooms.visibility import is_in_room
 from raftchat.server.core.services.link.pending import rfc3339
@@ -27,8 +26,6 @@ def _time_text(time_ms: int) -> str:
 
 
 NEW_DAYS = 14
-_LIST_LEVEL_WAIT_MS = 300
-"""Short, because the web client shows nothing until it has the list or the refusal."""
 
 
 def room_json(services: Services, session: Session | None, room: Room) -> dict[str, Any]:
@@ -163,9 +160,8 @@ async def my_rooms_page(
 ) -> tuple[bytes, str | None, int]:
     """The account's records as JSON, the `after` of the next page if there is one, and the index that they cover.
 
-    Raises Problem `upgrade_pending`, and as `ReadQueue.run`.
+    Raises Problem as `ReadQueue.run`.
     """
-    await services.require_level(LEVEL, _LIST_LEVEL_WAIT_MS)
     state, records = services.replica.state, dict[bytes, bytes]()
 
     async def read(slices: TimeSlices) -> tuple[int, int, str | None]:

@@ -168,8 +168,8 @@ class Tails:
     def search(self, key: bytes, tail: Tail, index: KeywordIndex, floor: int, last_id: int) -> None:
         """Search some more messages of a range for keywords."""
         size = tail.size
-        if tail.hits is None or tail.hits.has_forms != index.has_forms:
-            tail.hits = KeywordHits(last_id, index.has_forms)
+        if tail.hits is None:
+            tail.hits = KeywordHits(last_id)
         tail.hits.extend(self._replica, index, key, floor, last_id)
         self._resized(key, tail, size)
 

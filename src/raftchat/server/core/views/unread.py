@@ -109,7 +109,7 @@ class UnreadCounts(Feature):
         floor = max(floor, min(index.patterns_of(account.id).values(), default=last_id) + 1)
         if floor > last_id:
             return set()
-        while not (tail.hits and tail.hits.covers(index, max(floor, tail.floor), last_id)):
+        while not (tail.hits and tail.hits.covers(max(floor, tail.floor), last_id)):
             for _ in index.catch_up():
                 await slices.pause_if_due()
             self.tails.search(key, tail, index, max(floor, tail.floor), last_id)

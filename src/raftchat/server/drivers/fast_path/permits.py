@@ -8,7 +8,7 @@ from math import inf
 import orjson
 
 from raftchat.chat.messages.keys import content_of
-from raftchat.chat.messages.message import MEMBERS_LEVEL, repeatable
+from raftchat.chat.messages.message import repeatable
 from raftchat.chat.rooms.my_rooms import RecordChanged
 from raftchat.chat.state import ChatState
 from raftchat.server.core.access.caller import Caller
@@ -80,9 +80,7 @@ def permit(
         until_ms=inf if session is None else end_of(session),
         must_catch_up=parent > 0 or (session is None and services.watches_guests),
         # `mentions` does not know the author, so it cannot tell which accounts an external author may see.
-        takes_mentions=services.replica.state.level >= MEMBERS_LEVEL
-        and value_start.startswith(_AFTER_MENTIONS)
-        and not is_external(session),
+        takes_mentions=value_start.startswith(_AFTER_MENTIONS) and not is_external(session),
     )
 
 

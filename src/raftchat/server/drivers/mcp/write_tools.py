@@ -7,7 +7,6 @@ from typing import Annotated
 
 from msgspec import UNSET, Meta, UnsetType, field
 
-from raftchat.chat.messages.message import AUTHOR_MARKS_LEVEL
 from raftchat.server.core.actions.message_fields import Draft
 from raftchat.server.core.actions.posting import post_draft
 from raftchat.server.core.actions.reacting import react
@@ -60,7 +59,7 @@ async def _post(context: Context, wish: _Post, writer: Writer) -> Json:
         await reach_room(services, writer, room := await room_named(context, wish.room))
         body = {"ReplyTo": wish.reply_to, "ThreadOnly": wish.thread_only, "KeepUnread": wish.keep_unread}
     key = None if wish.key is UNSET else _own_key(context.session.account.id, wish.key)
-    draft = Draft(wish.message, members={"ByAssistant": services.replica.state.level >= AUTHOR_MARKS_LEVEL})
+    draft = Draft(wish.message, members={"ByAssistant": True})
     posted = await post_draft(services, writer, room, draft, body, key)
     return {
         "ID": posted.id,

@@ -19,7 +19,7 @@ import orjson
 
 from raftchat.chat.accounts.account_commands import revoke
 from raftchat.chat.accounts.accounts import Session
-from raftchat.chat.accounts.assistants import CHAINS_LEVEL, Consent, EndReplayed, GiveConsent, IssueTokens, Tokens
+from raftchat.chat.accounts.assistants import Consent, EndReplayed, GiveConsent, IssueTokens, Tokens
 from raftchat.chat.accounts.live_tokens import ACCESS_AGE_MS
 from raftchat.chat.commands import Command
 from raftchat.server.core.access.commits import commit_account_change, commit_change
@@ -108,7 +108,7 @@ async def _issue(
     """Commit new tokens, and return the answer. None: the log did not accept `spent`, or the session has ended."""
     access, refresh = _secret(services), _secret(services)
     tokens = Tokens(_digest(access), _digest(refresh, client_id), _digest(family, client_id))
-    network = _network_of(address) if services.replica.state.level >= CHAINS_LEVEL else ""
+    network = _network_of(address)
     await _commit(services, IssueTokens(spent, tokens, network, session=(session.account.id, session.id)).command())
     ids = f"{session.account.id}.{session.id}"
     issued = _find(services, f"rca.{ids}.{access}")

@@ -10,7 +10,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from raftchat.chat.accounts.accounts import Account
-from raftchat.chat.accounts.sign_on import EXTERNALS_LEVEL
 from raftchat.chat.state import ChatState
 from raftchat.server.drivers.oidc.claims import Person
 from raftchat.server.drivers.oidc.failures import Failed, quoted
@@ -33,7 +32,7 @@ def refusal_for_likeness(state: ChatState, person: Person) -> Failed | None:
 
 def may_be_external(state: ChatState, person: Person) -> bool:
     """Whether administrators are to be told of the person's new account. A group at the provider vouches for it."""
-    return state.level >= EXTERNALS_LEVEL and not person.is_in_allowed_group and any(_unlinked(state))
+    return not person.is_in_allowed_group and any(_unlinked(state))
 
 
 def _unlinked(state: ChatState) -> Iterator[Account]:

@@ -94,11 +94,8 @@ async def _continue(services: Services, attempt: Attempt, arrival: sign_on.Arriv
     session: Session | None = services.replica.state.accounts.sessions.get(bytes.fromhex(attempt.login))
     if session is None:
         raise Failed("sign_on_expired", "the login that began the attempt has ended")
-    # Extending keeps other tabs and the login's devices. But below that feature level, no page renews the cookie.
-    ends_ms = services.replica.log_time_ms + arrival.login.lifetime_ms
-    fits_cookie = ends_ms <= session.created_ms + services.config.session_age_ms
-    extend = fits_cookie or services.replica.state.level >= renewals.LEVEL
-    command = sign_on.Continue(arrival, may_link=attempt.purpose is Purpose.LINK, extend=extend).command()
+    # Extending keeps other tabs and the login's devices.
+    command = sign_on.Continue(arrival, may_link=attempt.purpose is Purpose.LINK, extend=True).command()
     await commit_account_change(services, session, command)
 
 
@@ -111,8 +108,7 @@ async def _register(services: Services, arrival: sign_on.Arrival, person: Person
     if refusal is not None and (not invite or (known is not None and known.by_member)):
         raise refusal
     seems_external = refusal is not None or state.sign_on.is_barred(arrival)
-    if overrules := bool(invite) and seems_external:
-        await services.require_level(sign_on.EXTERNALS_LEVEL)
+    overrules = bool(invite) and seems_external
     uses_invite = overrules if seems_external else await _uses_invite(services, person, invite)
     tells_admins = overrules or may_be_external(state, person)
     for tried, name in enumerate(person.account_names()):
@@ -147,7 +143,8 @@ async def _uses_invite(services: Services, person: Person, digest: str) -> bool:
             f"{quoted(person.email or person.name)} (sub {quoted(person.subject)}) has no account and no valid invite."
             " Invite them, or set --oidc-allowed-groups, --oidc-allowed-domains or --oidc-allow-everybody",
         )
-    await services.require_level(INVITES_LEVEL if invite and invite.by_member else sign_on.EXTERNALS_LEVEL)
+    if invite and invite.by_member:
+        await services.require_level(INVITES_LEVEL)
     return True
 
 

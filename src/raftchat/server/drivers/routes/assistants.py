@@ -8,7 +8,7 @@ from msgspec import field
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.accounts.assistants import LEVEL, SetOAuth
+from raftchat.chat.accounts.assistants import SetOAuth
 from raftchat.server.core.access.administration import cluster_manager, settled_administrator
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of
@@ -95,7 +95,6 @@ async def _get_settings(services: Services, request: Request) -> Response:
 async def _put_settings(services: Services, request: Request) -> Response:
     manager = cluster_manager(services, caller_of(request.scope))
     is_on = (await read_shape(request, services.config, AssistantSwitch)).is_on
-    await services.require_level(LEVEL)
     await manager.audit(services, "turn oauth", "on" if is_on else "off", {"OAuth": is_on})
     await commit_account_change(services, manager.session, SetOAuth(manager.by.account, is_on).command())
     return _settings(services, request)

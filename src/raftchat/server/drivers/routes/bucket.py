@@ -8,7 +8,7 @@ import msgspec
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.files.bucket import LEVEL, BucketAct, MoveOut
+from raftchat.chat.files.bucket import BucketAct, MoveOut
 from raftchat.chat.files.marker import ABSENT, OUTDATED_HEARTBEATS, Marker
 from raftchat.common.units import format_duration, format_size
 from raftchat.server.core.access.administration import Manager, cluster_manager, settled_administrator
@@ -128,7 +128,6 @@ async def _get(services: Services, request: Request) -> Response:
 )
 async def _claim(services: Services, request: Request) -> Response:
     manager, is_forced = await _read_change(services, request)
-    await services.require_level(LEVEL)
     was_used = bool(services.replica.state.bucket)
     found = await _marker(services)
     await services.wait_current()

@@ -13,9 +13,8 @@ from starlette.responses import Response
 from raftchat.chat.accounts.logins import login_of
 from raftchat.chat.audit.record import Values
 from raftchat.chat.errors import Refused
-from raftchat.chat.team import built_in_calls
 from raftchat.chat.team.built_in_calls import SERVERS_MAX, SetBuiltInCalls
-from raftchat.chat.team.calls import LEVEL, PLACEHOLDER, TEMPLATE_MAX_CHARACTERS, set_calls
+from raftchat.chat.team.calls import PLACEHOLDER, TEMPLATE_MAX_CHARACTERS, set_calls
 from raftchat.server.core.access.administration import Manager, cluster_manager, settled_administrator
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, require_current
@@ -125,7 +124,6 @@ async def _put_service(services: Services, request: Request) -> Response:
         link_calls = None if change.url is UNSET else set_calls(change.url.strip())
     except Refused as refused:
         raise as_problem(refused) from None
-    await services.require_level(LEVEL)
     if change != CallServiceChange(change.url):
         await _set_built_in(services, manager, change)
     if link_calls is not None:
@@ -139,7 +137,6 @@ async def _set_built_in(services: Services, manager: Manager, change: CallServic
     servers, secret = None if change.servers is UNSET else checked_servers(change.servers), given(change.secret)
     if secret is not None and not _SECRET.fullmatch(secret := secret.strip().removeprefix("static-auth-secret=")):
         raise Problem("call_secret_invalid")
-    await services.require_level(built_in_calls.LEVEL)
     await services.wait_current()
     command = SetBuiltInCalls(services.random_bytes(32).hex(), given(change.built_in), servers)
     command.is_relay_only = given(change.relay_only)

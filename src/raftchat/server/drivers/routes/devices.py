@@ -12,7 +12,7 @@ from starlette.responses import Response
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.accounts.logins import login_of
 from raftchat.chat.addresses import is_allowed, target_of
-from raftchat.chat.attention.push import LEVEL, OWN_DEVICES_MAX, AddDevice, Device, NoteProgress, Outcome, RemoveDevice
+from raftchat.chat.attention.push import OWN_DEVICES_MAX, AddDevice, Device, NoteProgress, Outcome, RemoveDevice
 from raftchat.chat.errors import Refused
 from raftchat.config import Config
 from raftchat.server.core.access.commits import commit_account_change, commit_change
@@ -176,7 +176,6 @@ async def _get_devices(services: Services, request: Request) -> Response:
 async def _add_device(services: Services, request: Request) -> Response:
     session, given = _session(request), await read_shape(request, services.config, Subscription)
     await services.wait_current()
-    await services.require_level(LEVEL)
     _require_allowed(services, given.url)
     await ensure_key(services)
     page = f"{own_address(request, services.config)}/" if given.page is UNSET else given.page

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from raftchat.chat.accounts import externals
 from raftchat.chat.accounts.account_commands import Role
 from raftchat.chat.accounts.accounts import Session
 from raftchat.server.core.http.problems import Problem
@@ -17,9 +16,7 @@ Until = Annotated[str | None, Rule(ABOUT_UNTIL)]
 
 
 async def checked_end_ms(services: Services, session: Session | None, role: Role, until: str | None = None) -> int:
-    """Return when the access ends, or 0 for never. Waits until all nodes know the role. Raises Problem."""
-    if role is Role.EXTERNAL:
-        await services.require_level(externals.LEVEL)
+    """Return when the access ends, or 0 for never. Raises Problem."""
     if until is None:
         return 0
     if role is not Role.EXTERNAL:

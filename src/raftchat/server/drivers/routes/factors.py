@@ -96,7 +96,6 @@ async def confirmed_login(services: Services, request: Request) -> Session:
     """The client's login, after a fresh proof of its password. Raises Problem."""
     session = own_session(request, login=True)
     password = (await read_shape(request, services.config, Confirmation)).password
-    await services.require_level(acts.LEVEL)
     if not session.account.password_hash:
         raise Problem("no_password")
     await confirm_password(services, caller_of(request.scope), session.account, password)
@@ -170,8 +169,7 @@ async def _confirm_totp(services: Services, request: Request) -> Response:
     session, given = own_session(request, login=True), await read_shape(request, services.config, TotpCode)
     await services.wait_current()
     own = services.replica.state.factors.of(session.account.id)
-    if keeps := given.keep_recovery_codes and bool(own.recovery):
-        await services.require_level(acts.KEEPING_LEVEL)
+    keeps = given.keep_recovery_codes and bool(own.recovery)
     if (totp := own.unconfirmed) is None:
         raise Problem("totp_not_begun")
     if not (step := codes.step_of(totp.secret, given.code, services.time_ms())):

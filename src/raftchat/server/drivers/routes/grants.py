@@ -6,7 +6,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.accounts import account_commands as commands
-from raftchat.chat.accounts.account_commands import GRANTORS_LEVEL, By, SessionKind
+from raftchat.chat.accounts.account_commands import By, SessionKind
 from raftchat.chat.accounts.factor_commands import RemovePasskey
 from raftchat.chat.accounts.grant_kinds import MAIL_SERVER_ID, GrantKind
 from raftchat.chat.accounts.reset_links import RevokeLink
@@ -166,12 +166,10 @@ async def _revocation(services: Services, caller: Caller, by: By | None, kind: G
                     raise Problem("admin_only", "With --oidc-disable-leavers, only administrators unlink a sign-on.")
                 if id in state.lapses.lapsed:
                     raise Problem("admin_only", "Single sign-on no longer admits you. Ask an administrator.")
-                await services.require_level(GRANTORS_LEVEL)
             return unlink(id, by or caller.acting_as(id))
         case GrantKind.INVITE if invite := next((each for each in state.team.invites.values() if each.id == id), None):
             return team.revoke(id, by or caller.acting_as(invite.by))
         case GrantKind.RESET_LINK if by and any(link.account == id for link in state.reset_links.links.values()):
-            await services.require_level(GRANTORS_LEVEL)
             return RevokeLink(id, *by).command()
         case GrantKind.MAIL if state.mailboxes.of(id).address:
             return RemoveAddress(id, *(by or caller.acting_as(id))).command()

@@ -18,7 +18,7 @@ from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.monitoring.counters import Sums
 from raftchat.server.core.monitoring.resource_gauges import HealthGauges
-from raftchat.server.core.services.services import BEHIND, Services
+from raftchat.server.core.services.services import AWAITS_LEADER, BEHIND, Services
 from raftchat.server.drivers.routes.cluster import raft_status
 from raftchat.server.jobs.health.checks import CODES
 from raftchat.server.jobs.health.report import assess
@@ -69,6 +69,8 @@ class Probes:
             raise Problem("not_ready", "The Raft process is not connected.")
         if replica.failed:
             raise Problem("not_ready", "The log cannot be read.")
+        if replica.awaits_level:
+            raise Problem("not_ready", AWAITS_LEADER)
         if not replica.replayed:
             raise Problem(
                 "not_ready", f"Replaying: {replica.applied_index} of {replica.committed_index} entries are applied."

@@ -9,7 +9,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.addresses import ALLOWED_MAX
-from raftchat.chat.hooks.commands import LEVEL, OFF, allow_targets, switch_outgoing
+from raftchat.chat.hooks.commands import OFF, allow_targets, switch_outgoing
 from raftchat.server.core.access.administration import cluster_manager, settled_administrator
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, require_current
@@ -78,7 +78,6 @@ async def _put_hook_policy(services: Services, request: Request) -> Response:
     change = await read_shape(request, services.config, HookPolicyChange)
     allowed, enabled = change.allowed, change.enabled is not False
     await services.wait_current()
-    await services.require_level(LEVEL)
     # If nothing changes, no entry checks the right again.
     require_current(services, manager.session)
     cluster_manager(services, caller_of(request.scope))

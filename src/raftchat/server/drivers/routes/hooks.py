@@ -12,7 +12,7 @@ from starlette.responses import Response
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.addresses import URL_SIZE_MAX, target_of
 from raftchat.chat.errors import Refused
-from raftchat.chat.hooks.commands import AUDIT_LEVEL, LEVEL, audited_values, create_hook, remove_hook, retry_hook
+from raftchat.chat.hooks.commands import AUDIT_LEVEL, audited_values, create_hook, remove_hook, retry_hook
 from raftchat.chat.hooks.registry import DELIVERIES_MAX, HOOKS_MAX, OUTGOING_MAX, OWN_HOOKS_MAX, ROOM_HOOKS_MAX, Hook
 from raftchat.chat.text import check_label
 from raftchat.config import Config
@@ -158,7 +158,6 @@ async def _create_hook(services: Services, request: Request) -> Response:
     services.post_limit.check(request.scope.get("client"), session)
     label, target, word = _new_hook_members(await read_object(request, services.config), services.config)
     await services.wait_current()
-    await services.require_level(LEVEL)
     require_visible(services, session, key := addressed_room_of(services, request))
     refuse_new_room(services, session, key)
     if target and (origin := target_of(target).origin) not in services.replica.state.hooks.allowed:

@@ -11,7 +11,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.attention.done_marks import MarkDone
-from raftchat.chat.attention.read_before import LEVEL, ReadAll
+from raftchat.chat.attention.read_before import ReadAll
 from raftchat.chat.attention.rule import Reason
 from raftchat.config import Config
 from raftchat.server.core.access.commits import commit_account_change
@@ -143,7 +143,6 @@ async def _read_all(services: Services, request: Request) -> Response:
     require_all_rooms(session)
     admit(services, caller_of(request.scope))
     await services.wait_current()
-    await services.require_level(LEVEL)
     # Messages that arrive while this waits are not read.
     up_to = min(services.replica.applied_index, INDEX_MAX if up_to is None else up_to)
     await keep_invitations(services, session)

@@ -12,7 +12,7 @@ import msgspec
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.cluster.join_tokens import LEVEL, REPLACE_LEVEL, VALID_MS, CreateToken
+from raftchat.chat.cluster.join_tokens import VALID_MS, CreateToken
 from raftchat.common.units import rfc3339
 from raftchat.net import dns_steps
 from raftchat.net.join_token import SECRET_SIZE_BYTES, JoinToken
@@ -65,7 +65,6 @@ async def _create_join_token(services: Services, request: Request) -> Response:
     caller, timeout_ms = caller_of(request.scope), services.config.status_timeout_ms
     manager = cluster_manager(services, caller)
     require_password_login(manager.by, caller)
-    await services.require_level(LEVEL)
     members = await current_members(services)
     replaces = query_of(services, request).position("replace")
     if replaces is not None:
@@ -127,12 +126,6 @@ def _require_replaceable(services: Services, members: dict[int, Member], node: i
     if node not in members:
         raise Problem("member_not_found", f"There is no member {node}.")
     require_down(services, members[node])
-    # Waiting would not help: the level does not rise while a member is down.
-    if services.replica.state.level < REPLACE_LEVEL:
-        raise Problem(
-            "upgrade_pending",
-            f"Not all members have been upgraded. Run `raft-chat member remove {node}`, and then add the new server.",
-        )
 
 
 def _is_loopback(url: str) -> bool:

@@ -8,9 +8,9 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.accounts.account_commands import Role
-from raftchat.chat.accounts.purges import LEVEL, begin_purge
+from raftchat.chat.accounts.purges import begin_purge
 from raftchat.chat.addresses import target_of
-from raftchat.chat.hooks.commands import TAKE_LEVEL, take_hook
+from raftchat.chat.hooks.commands import take_hook
 from raftchat.chat.hooks.registry import Hook
 from raftchat.server.core.access.administration import cluster_manager, require_password_login
 from raftchat.server.core.access.commits import commit_account_change
@@ -99,7 +99,6 @@ async def _take_hook(services: Services, request: Request) -> Response:
         raise Problem("hook_not_found")
     if services.visibility.is_hidden(caller.session, hook.key):
         raise Problem("room_private", "Only a member of its private room can take this hook over.")
-    await services.require_level(TAKE_LEVEL)
     await cluster_manager(services, caller).audit(services, "take over hook", f"{hook.room} {hook.id}")
     await commit_account_change(services, caller.session, take_hook(hook.key, hook.id, by.account))
     return no_content(services)
@@ -123,7 +122,6 @@ async def _delete_messages(services: Services, request: Request) -> Response:
     by, account = await admin_and_account(services, request)
     if account.role is Role.ADMIN:
         require_password_login(by, caller)
-    await services.require_level(LEVEL)
     if not (account.disabled and services.replica.state.purges.is_purging(account.id)):
         await cluster_manager(services, caller).audit(services, "delete messages", account.name)
         await commit_account_change(services, caller.session, begin_purge(account.id, by))

@@ -13,7 +13,7 @@ from starlette.responses import Response
 
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.attention import rule
-from raftchat.chat.attention.threads import LEVEL, UNREAD_LEVEL, MarkThreadUnread, mark_thread
+from raftchat.chat.attention.threads import MarkThreadUnread, mark_thread
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.respond import json_response
@@ -129,7 +129,7 @@ async def _put_my_thread(services: Services, request: Request) -> Response:
         raise Problem("read_id_invalid", "back=true needs ReadID, and follows the thread.", kind="invalid_body")
     if following is not None or back:
         admit(services, caller)
-    await reach_room(services, caller, key, level=UNREAD_LEVEL if back else LEVEL)
+    await reach_room(services, caller, key)
     found, state = stored_message(services, key, message_id), services.replica.state
     # A thread outlives its first message.
     replies = services.replica.replies(

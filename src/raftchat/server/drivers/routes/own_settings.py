@@ -20,7 +20,7 @@ from raftchat.chat.attention.preferences import (
     SetPreferences,
     Sound,
 )
-from raftchat.chat.attention.quiet import DAYS, DAYS_LEVEL, TIME_OF_DAY, SetQuiet, day_bits
+from raftchat.chat.attention.quiet import DAYS, TIME_OF_DAY, SetQuiet, day_bits
 from raftchat.chat.commands import Command
 from raftchat.chat.errors import Refused
 from raftchat.common.units import TIME_MAX_MS
@@ -149,7 +149,6 @@ def _commands(account: int, new: OwnSettings) -> list[Command]:
         raise refused_body(refused) from None
     chosen = SetPreferences(account, given(new.keywords), given(new.notify), given(new.name_in_muted), given(new.sound))
     chosen.language, chosen.browser_language = given(new.language), given(new.browser_language)
-    # First, because it needs the highest feature level: a refused request changes nothing.
     return commands if chosen == SetPreferences(account) else [chosen.command(), *commands]
 
 
@@ -181,8 +180,6 @@ async def _put_settings(services: Services, request: Request) -> Response:
     require_all_rooms(session := own_session(request))
     admit(services, caller_of(request.scope))
     new = await read_shape(request, services.config, OwnSettings)
-    if new.quiet_days is not UNSET:
-        await services.require_level(DAYS_LEVEL)
     for command in _commands(session.account.id, new):
         await commit_account_change(services, session, command)
     return json_response(services, settings_json(services, session.account.id))

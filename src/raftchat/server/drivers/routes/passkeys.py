@@ -130,7 +130,6 @@ async def _remove_passkey(services: Services, request: Request) -> Response:
 )
 async def _begin_login(services: Services, request: Request) -> Response:
     site = site_of(services, request.scope)
-    await services.require_level(acts.LEVEL)
     await passkeys.wait_for_key(services)
     return json_response(services, PasskeyOptions(passkeys.login_options(services, site)))
 

@@ -8,7 +8,7 @@ from contextlib import asynccontextmanager
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.files.attachments import THUMBNAIL_LEVEL, UNNAMED, picture_type
+from raftchat.chat.files.attachments import UNNAMED, picture_type
 from raftchat.chat.files.commands import LOGO, remove_picture, set_picture
 from raftchat.common.units import format_size
 from raftchat.config import Config
@@ -53,7 +53,7 @@ async def _get_pictures(services: Services, request: Request) -> Response:
     await settle_read(services, request)
     if query_of(services, request).flag("limits"):
         state = services.replica.state
-        limits = {"MaxUpload": services.config.upload_max_bytes, "Thumbnails": state.level >= THUMBNAIL_LEVEL}
+        limits = {"MaxUpload": services.config.upload_max_bytes, "Thumbnails": True}
         return json_response(services, {"Logo": state.files.logo, "Avatars": {}, **limits})
     return json_response(services, PictureFeed.of(services).body(services.visibility.people(session_of(request.scope))))
 

@@ -78,7 +78,6 @@ async def _post_poll(services: Services, request: Request) -> Response:
     except Refused as refused:
         raise refused_body(refused) from None
     await services.wait_current()
-    await services.require_level(polls.LEVEL)
     draft = Draft(polls.poll_text(poll), mentioning="", members={"Poll": poll.to_member()})
     reply = {"ReplyTo": new.reply_to, "ThreadOnly": new.thread_only}
     reply["KeepUnread"] = new.thread_only  # Its writer cannot say whether they have seen the thread.

@@ -7,7 +7,6 @@ from typing import Annotated
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.ipc.frames import SIGNAL_LEVEL
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.access.rights import require_all_rooms, require_room, settle_if_refused
@@ -50,7 +49,6 @@ class Notification(Shape):
 )
 async def _get_presence(services: Services, request: Request) -> Response:
     require_all_rooms(session := own_session(request))
-    await services.require_level(SIGNAL_LEVEL)
     names = PresenceFeed.of(services).online_among(services.visibility.people(session))
     return json_response(services, [{"User": name} for name in sorted(names)])
 
@@ -70,7 +68,6 @@ async def _post_typing(services: Services, request: Request) -> Response:
     session = own_session(request)
     key = addressed_room_of(services, request)
     require_room(session, key)
-    await services.require_level(SIGNAL_LEVEL)
     await settle_if_refused(services, session, key)
     TypingFeed.of(services).types(session, key)
     return no_content(services)
@@ -92,7 +89,7 @@ async def _post_typing(services: Services, request: Request) -> Response:
 async def _claim_notification(services: Services, request: Request) -> Response:
     session, claim = own_session(request), await read_shape(request, services.config, NotificationClaim)
     key, message_id = claim.room_name.encode(), claim.id
-    room = await find_room(services, caller_of(request.scope), key, level=SIGNAL_LEVEL)
+    room = await find_room(services, caller_of(request.scope), key)
     fields = None if room is None else fields_of(services, key, message_id)
     show = is_due(services, session, key, message_id, fields, services.time_ms() if claim.if_meant else None)
     try:

@@ -21,7 +21,6 @@ from raftchat.chat.rooms import access_commands as commands
 from raftchat.chat.rooms import my_rooms
 from raftchat.chat.rooms.access import MADE_MAX, Member
 from raftchat.chat.rooms.access_commands import RoomRole
-from raftchat.chat.rooms.trash import CHANGES_LEVEL
 from raftchat.server.core.access.administration import administers_by_socket, administrator, owner_only
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, session_of
@@ -146,7 +145,6 @@ async def _put_room(services: Services, scope: Scope, receive: Receive, send: Se
 
 
 async def _create(services: Services, key: bytes, session: Session | None) -> Response:
-    await services.require_level(my_rooms.LEVEL)
     require_visible(services, session, key)
     if (role := services.visibility.role(session, key)) is not None:
         return _room_response(services, key, role, private=True)
@@ -301,8 +299,6 @@ async def _require_changeable(services: Services, key: bytes) -> None:
     trash = services.replica.state.trash
     if trash.holds_public(key):
         raise Problem("room_not_found", "This room in the trash is public, so it has no members.")
-    if key in trash.rooms:
-        await services.require_level(CHANGES_LEVEL)
 
 
 def _account(services: Services, request: Request) -> Account:

@@ -8,10 +8,9 @@ from msgspec import UNSET, UnsetType, structs, to_builtins
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.accounts import status_ends
 from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.accounts.profile_texts import DISPLAY_NAME_MAX, EMAIL_MAX, EMAIL_PATTERN, STATUS_MAX, TITLE_MAX
-from raftchat.chat.accounts.profiles import LEVEL, set_profile
+from raftchat.chat.accounts.profiles import set_profile
 from raftchat.chat.audit.record import Values
 from raftchat.chat.commands import Command
 from raftchat.chat.errors import Refused
@@ -111,11 +110,10 @@ async def _until_ms(services: Services, session: Session, end: StatusEnd) -> int
     if end.status_until is UNSET:
         return None
     if end.status_until is None:
-        return 0 if services.replica.state.level >= status_ends.LEVEL else None
+        return 0
     until_ms = await own_time_ms(services, session, "StatusUntil", end.status_until)
     if until_ms <= services.replica.due_time_ms:
         raise Problem("time_in_past")
-    await services.require_level(status_ends.LEVEL)
     return until_ms
 
 
@@ -133,7 +131,6 @@ async def _put_other(services: Services, request: Request) -> Response:
     new = await read_shape(request, services.config, NewProfileWithEmail)
     _, account = await admin_and_account(services, request)
     command = profile_command(account, new)
-    await services.require_level(LEVEL)
     # Not the texts themselves, which are erased when they are replaced.
     values: Values = {"Fields": list(to_builtins(new))}
     manager = cluster_manager(services, caller_of(request.scope))

@@ -11,7 +11,7 @@ from starlette.requests import Request
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.accounts.profile_texts import fitted_time_zone
 from raftchat.chat.attention.quiet import DAYS, TIME_OF_DAY
-from raftchat.chat.schedule.repeat import INTERVAL_MAX, LEVEL, START_PATTERN, Every, Repeat, Week, Weekday
+from raftchat.chat.schedule.repeat import INTERVAL_MAX, START_PATTERN, Every, Repeat, Week, Weekday
 from raftchat.server.core.actions.scheduling import NOTE_MAX_CHARACTERS, When, first_time
 from raftchat.server.core.http.body import read_object
 from raftchat.server.core.http.problems import Kind, Problem, declare
@@ -101,9 +101,7 @@ async def read_when(
     except Problem as problem:
         raise Problem("repeat_invalid", f"In Repeat: {problem.detail}") from None
     await services.wait_current()
-    await services.require_level(LEVEL)
     rule = _checked(new, new.time_zone or services.replica.state.profiles.of(session.account.id).time_zone)
-    await services.require_level(rule.level)
     from_ms = 0 if new.from_ is UNSET else time_ms_of("From", new.from_, rule.time_zone, services.time_ms())
     return first_time(services, rule, from_ms, is_start=bool(new.interval and not new.start))
 

@@ -8,7 +8,7 @@ from msgspec import Meta
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.cluster.restart_turns import LEVEL, Claim, EndTurn, ForgetFailures
+from raftchat.chat.cluster.restart_turns import Claim, EndTurn, ForgetFailures
 from raftchat.server.core.access.administration import cluster_manager
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of
@@ -16,7 +16,6 @@ from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.access.rights import require_writable
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
-from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
 from raftchat.server.jobs.restart_turns.keeper import TurnKeeper
@@ -58,10 +57,6 @@ async def _take_turn(services: Services, request: Request) -> Response:
     status = await keeper.status()
     await services.wait_current()
     manager = cluster_manager(services, caller_of(request.scope))
-    if services.replica.state.level < LEVEL:
-        older = [each.id for each in status.members if (each.feature_level or 0) < LEVEL]
-        whom = "".join(f" Node {node} is older, or down." for node in older)
-        raise Problem("upgrade_pending", f"Turns need version 0.5.0 on all members.{whom}")
     await keeper.take(Claim(status.id, keeper.start_id, given.ticket, given.version, given.folder))
     # Only now, because a command that waits asks again and again.
     await manager.audit(services, "restart member", str(status.id), {"Version": given.version} if given.version else {})
@@ -96,7 +91,6 @@ async def _release_turn(services: Services, request: Request) -> Response:
 )
 async def _retry_versions(services: Services, request: Request) -> Response:
     manager = cluster_manager(services, caller_of(request.scope))
-    await services.require_level(LEVEL)
     await manager.audit(services, "retry upgrade", "")
     await commit_account_change(services, None, ForgetFailures().command(), principal=manager.principal(services))
     return no_content(services)

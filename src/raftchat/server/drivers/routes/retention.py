@@ -16,7 +16,6 @@ from starlette.responses import Response
 from raftchat import _log
 from raftchat.chat.commands import set_retention
 from raftchat.chat.errors import Refused
-from raftchat.chat.files.commands import LEVEL as FILES_LEVEL
 from raftchat.chat.retention import retention
 from raftchat.chat.retention.policy import KEEP_LEVEL, POLICY_MAX, Policy, limit_names
 from raftchat.chat.retention.retention import Plan
@@ -148,8 +147,6 @@ async def _put(services: Services, request: Request) -> Response:
     policy = policy.keeping(stored, keep)
     if dry_run:
         return await _dry_run(services, request, key, policy)
-    if policy.max_file_bytes is not None:
-        await services.require_level(FILES_LEVEL)
     await manager.audit(services, "set retention", key.decode(), dict(policy.shown(cluster=not key)))
     # The log merges again, since another change may come first.
     command = set_retention(key, policy, keep=keep if services.replica.state.level >= KEEP_LEVEL else ())

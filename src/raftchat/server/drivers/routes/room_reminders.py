@@ -10,7 +10,6 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.schedule.commands import Stop
-from raftchat.chat.schedule.repeat import LEVEL
 from raftchat.chat.schedule.rows import Item
 from raftchat.chat.state import ChatState
 from raftchat.common.units import rfc3339
@@ -103,7 +102,7 @@ async def _list(services: Services, request: Request) -> Response:
 async def _stop(services: Services, request: Request) -> Response:
     session, writer = own_session(request), admit(services, caller_of(request.scope))
     room, id = addressed_room_of(services, request), id_in(request)
-    await reach_room(services, writer, room, level=LEVEL)
+    await reach_room(services, writer, room)
     refuse_external(session)
     item = next((each for each in services.replica.state.schedule.rows.reminders_for(room) if each.id == id), None)
     if item is None:

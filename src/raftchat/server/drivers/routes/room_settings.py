@@ -11,9 +11,7 @@ from starlette.responses import Response
 
 from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.accounts.externals import AddToRoom, RemoveFromRoom
-from raftchat.chat.rooms.my_rooms import ADDING_LEVEL
-from raftchat.chat.rooms.settings import LEVEL, TITLE_MAX_CHARACTERS, ChangeSettings, audited_change, checked_title
-from raftchat.chat.rooms.trash import CHANGES_LEVEL
+from raftchat.chat.rooms.settings import TITLE_MAX_CHARACTERS, ChangeSettings, audited_change, checked_title
 from raftchat.chat.team.member_rights import ChangeOwnRoom
 from raftchat.server.core.access.administration import administers_by_socket, administrator, room_manager
 from raftchat.server.core.access.commits import commit_account_change
@@ -98,7 +96,6 @@ async def _put_settings(services: Services, request: Request) -> Response:
     body = await read_shape(request, services.config, RoomSettingsChange)
     change = ChangeSettings(given(body.title), given(body.archived), given(body.announcements))
     await services.wait_current()
-    await services.require_level(LEVEL)
     state = services.replica.state
     if key in state.directs.people and services.visibility.sees(writer.session, key):
         raise Problem("room_direct")
@@ -216,10 +213,8 @@ async def _person_and_public_room(
     key = room_of(services, request)
     admit(services, caller)
     state = services.replica.state
-    if await find_room(services, caller, key, level=ADDING_LEVEL) is None:
-        if not (in_trash_too and key in state.trash.rooms):
-            raise Problem("room_not_found")
-        await services.require_level(CHANGES_LEVEL)
+    if await find_room(services, caller, key) is None and not (in_trash_too and key in state.trash.rooms):
+        raise Problem("room_not_found")
     refuse_external(session)
     if key in state.access.rooms and not state.trash.holds_public(key):
         raise Problem("room_private", "This room is private. Its owners add members.")

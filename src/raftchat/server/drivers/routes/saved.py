@@ -12,8 +12,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.accounts.accounts import Session
-from raftchat.chat.messages.saved import LEVEL, save
-from raftchat.chat.schedule.commands import LEVEL as REMINDERS_LEVEL
+from raftchat.chat.messages.saved import save
 from raftchat.common.units import rfc3339
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, require_current
@@ -69,8 +68,7 @@ async def _save(services: Services, request: Request) -> Response:
     room, message_id = message_in_path(services, request)
     remind_ms = await _remind_ms(services, request, session) if on else UNSET
     if on:
-        level = LEVEL if remind_ms in (UNSET, None) else REMINDERS_LEVEL
-        await reach_message(services, writer, room, message_id, level=level)
+        await reach_message(services, writer, room, message_id)
     else:
         await find_room(services, writer, room)
     if on != services.replica.state.saved.has(session.account.id, room, message_id):

@@ -247,8 +247,6 @@ async def _end_session(services: Services, request: Request) -> Response:
 async def _make_token(services: Services, request: Request) -> Response:
     account, by = await _account(services, request, login=True, always=True)
     wish = await read_shape(request, services.config, TokenWish)
-    if wish.read_only:
-        await services.require_level(commands.READ_ONLY_LEVEL)
     token = new_token(services.random_bytes(TOKEN_SIZE_BYTES))
     command = commands.begin_session(
         account.id,
@@ -291,7 +289,6 @@ def page_login(services: Services, request: Request) -> tuple[Session, bytes]:
 )
 async def _renew(services: Services, request: Request) -> Response:
     login, token = page_login(services, request)
-    await services.require_level(renewals.LEVEL)
     state, idle_ms = services.replica.state, services.config.session_age_ms
     if state.sign_on.has_login(login):
         idle_ms = cookie_age_ms(services)

@@ -8,7 +8,7 @@ from __future__ import annotations
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.cluster.time_corrections import LEVEL, SetTimeBack
+from raftchat.chat.cluster.time_corrections import SetTimeBack
 from raftchat.server.core.access.administration import cluster_manager
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of
@@ -34,7 +34,6 @@ declare("log_time_not_ahead", Kind(409, False, "The chat's time is not far ahead
 )
 async def _set_back(services: Services, request: Request) -> Response:
     manager = cluster_manager(services, caller_of(request.scope))
-    await services.require_level(LEVEL)
     report = await raft_status(services, services.config.status_timeout_ms, "raft_process_silent", view=True)
     await services.wait_current()
     if not is_log_ahead(assess(services, report).facts):

@@ -160,7 +160,6 @@ class SignOnRoutes:
     async def _begin(self, request: Request, wish: NewSignOn, extend: bool = False) -> tuple[str, Headers]:
         services, provider = self._services, self._provider
         address, fragment = _place_of(services, request, wish.return_)
-        await services.require_level(sign_on.LEVEL)
         login, reset_link, proved = "", "", False
         if wish.purpose is Purpose.LINK and wish.code:
             account = await account_of_link(services, wish.code)
@@ -174,7 +173,8 @@ class SignOnRoutes:
                 await _require_fresh_proof(services, request, session, wish.password)
         elif (session := await _external_login(services, request)) is not None:
             login = session.digest.hex()  # So this attempt can create no account.
-        is_wanted = _keeps_token(services, wish.purpose) and not services.config.oidc_no_offline_access
+        # A silent renewal cannot ask for consent, so its refresh token would replace a better one.
+        is_wanted = wish.purpose is not Purpose.RENEW and not services.config.oidc_no_offline_access
         offline = is_wanted and await provider.offers_offline_access()
         attempt = Attempt("", "", "", 0, wish.purpose, address, fragment, login, reset_link, offline, proved)
         return await self._start(request, replace(attempt, invite=wish.invite and code_digest(wish.invite)))
@@ -234,7 +234,7 @@ class SignOnRoutes:
         tokens = await self._provider.redeem(attempt, code, query.text("iss"))
         claims = await self._provider.claims(tokens, attempt.nonce)
         JobFailures.of(self._services).succeeded(Work.SIGN_ON)
-        refresh = await self._sealed(tokens, claims) if _keeps_token(services, attempt.purpose) else None
+        refresh = await self._sealed(tokens, claims) if attempt.purpose is not Purpose.RENEW else None
         person, label = Person(claims, services.config), request.headers.get("user-agent", "")
         return await enter(services, caller_of(request.scope), attempt, person, label, refresh)
 
@@ -282,11 +282,6 @@ def _web_client(attempt: Attempt | None) -> str:
     """The page's URL from the callback. It is relative, so it fits any prefix, and leads to no other host."""
     is_for_assistant = attempt is not None and attempt.fragment.startswith("#//connect/")
     return f"../../{POPUP_QUERY if is_for_assistant else ''}"
-
-
-def _keeps_token(services: Services, purpose: Purpose) -> bool:
-    """A silent renewal cannot ask for consent, so its refresh token would replace a better one."""
-    return purpose is not Purpose.RENEW and services.replica.state.level >= renewals.LEVEL
 
 
 def _place_of(services: Services, request: Request, wanted: str) -> tuple[str, str]:

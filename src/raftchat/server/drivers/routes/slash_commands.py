@@ -13,7 +13,6 @@ from raftchat.server.core.actions.message_fields import Draft
 from raftchat.server.core.actions.read_access import find_room, reach_room
 from raftchat.server.core.actions.slash_commands import bots_in, run_command, show_to
 from raftchat.server.core.actions.writers import admit, logged_in_bot
-from raftchat.server.core.feeds.slash_commands import LEVEL
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.problems import Problem
@@ -92,7 +91,7 @@ async def _post_ephemeral(services: Services, request: Request) -> Response:
     writer, room = admit(services, caller_of(request.scope)), addressed_room_of(services, request)
     logged_in_bot(writer)
     given = await read_shape(request, services.config, EphemeralPost)
-    await reach_room(services, writer, room, level=LEVEL)
+    await reach_room(services, writer, room)
     if (person := services.replica.state.accounts.named(given.user)) is None:
         raise Problem("account_not_found", "That account cannot read this room.")
     await show_to(services, writer, room, person, Draft(given.text), given.thread or 0)

@@ -11,9 +11,7 @@ from starlette.responses import Response
 
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.rooms.trash import (
-    CHANGES_LEVEL,
     KEPT_MS,
-    LEVEL,
     UNDATED,
     RestoreRoom,
     Trashed,
@@ -76,7 +74,6 @@ async def _trash_room(services: Services, request: Request) -> Response:
     if (trashed := state.trash.rooms.get(key)) and caller.session and trashed.by == caller.session.account.id:
         return no_content(services)  # A repeated request of an owner, who has no role any more.
     manager = await room_manager(services, caller, key)
-    await services.require_level(LEVEL)
     if (refusal := state.trash.refusal(state, key)) is not None:
         raise Problem(refusal)
     if key not in state.trash.rooms:
@@ -142,8 +139,7 @@ def _shown(services: Services, key: bytes, trashed: Trashed) -> TrashedRoom:
 def _end_ms(services: Services, trashed: Trashed) -> int:
     """Return when a room leaves the trash. If that is not fixed yet, the time that it would get now."""
     now_ms = max(services.time_ms(), services.replica.state.applied_time_ms)
-    waits_for_upgrade = services.replica.state.level < CHANGES_LEVEL and trashed.expires_ms <= now_ms
-    return now_ms + KEPT_MS if trashed.until_ms == UNDATED or waits_for_upgrade else trashed.expires_ms
+    return now_ms + KEPT_MS if trashed.until_ms == UNDATED else trashed.expires_ms
 
 
 def _people(state: ChatState, key: bytes, trashed: Trashed) -> Iterator[TrashedRoomPerson]:

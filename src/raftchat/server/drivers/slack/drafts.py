@@ -61,9 +61,7 @@ async def draft_of(
     has_parts = bool(payload["blocks"] or payload["attachments"])
     names = ("text", "markdown_text", "blocks", "attachments", "metadata") if has_parts else ("metadata",)
     source, members = {name: payload[name] for name in names if payload[name]}, Json()
-    if source and services.replica.state.level < layout.LEVEL:
-        call.warn("upgrade_pending", "Until all nodes are upgraded, blocks, attachments and metadata are kept as text.")
-    elif source and not _fits(source):
+    if source and not _fits(source):
         _refuse(
             call,
             "msg_blocks_too_long",

@@ -6,7 +6,6 @@ from typing import Literal, NamedTuple
 
 import orjson
 
-from raftchat.chat.bots.layout import LEVEL
 from raftchat.server.core.actions.writers import logged_in_bot
 from raftchat.server.core.feeds.interactions import InteractionsFeed, View
 from raftchat.server.core.http.problems import Problem
@@ -85,7 +84,6 @@ async def _show(
     call: Call, operation: Literal["open", "push", "update", "home"], trigger: str, old: ShownView, given: Json
 ) -> Json:
     services, bot, person = call.services, logged_in_bot(call.writer), person_of(old.id)[0]
-    await services.require_level(LEVEL)
     _check(given, "home" if operation == "home" else "modal")
     add_ids(given)
     view = {name: default if given.get(name) is None else given[name] for name, default in _DEFAULTS.items()}

@@ -13,7 +13,6 @@ from typing import Annotated
 from msgspec import Meta
 
 from raftchat.chat.accounts.accounts import Session
-from raftchat.ipc.frames import SIGNAL_LEVEL
 from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.rights import require_writable
 from raftchat.server.core.actions.notification_claims import fields_of, is_due
@@ -96,7 +95,6 @@ class ClaimFeed(Feed):
     async def _decide(self, waiting: _Waiting) -> list[bool | None]:
         services, slices = self._services, TimeSlices(self._services.clock_s)
         await services.wait_current()
-        await services.require_level(SIGNAL_LEVEL)
         message, now_ms = cache(partial(fields_of, services)), services.time_ms()
         answers: list[bool | None] = []
         for _, session, claim in waiting:

@@ -15,7 +15,7 @@ import orjson
 
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.errors import Refused
-from raftchat.chat.rooms.my_rooms import LEVEL, Mark, set_marks
+from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.chat.text import room_key
 from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.server.core.access.rights import login_required, require_room
@@ -123,7 +123,6 @@ class MarkBatches:
         services = self.services
         try:
             await services.wait_current()
-            await services.require_level(LEVEL)
         except Problem as problem:
             for socket, own in waiting.items():
                 for key, (_, read_id) in own.items():

@@ -7,7 +7,7 @@ import logging
 
 import msgspec
 
-from raftchat.chat.files.bucket import LEVEL, NoteMarked
+from raftchat.chat.files.bucket import NoteMarked
 from raftchat.chat.files.marker import ABSENT, Marker
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.files.bucket import ask_bucket, bucket_path, claim_of, member_reports
@@ -36,7 +36,7 @@ class Ownership:
     @property
     def leads(self) -> bool:
         services, replica = self._services, self._services.replica
-        return replica.replayed and services.is_ready and services.link.leads and replica.state.level >= LEVEL
+        return replica.replayed and services.is_ready and services.link.leads
 
     async def confirm(self) -> bool:
         """Whether this node leads the cluster that owns the bucket. Raises Problem."""

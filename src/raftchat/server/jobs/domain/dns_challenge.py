@@ -13,7 +13,7 @@ from contextlib import suppress
 from functools import partial
 from importlib import import_module
 
-from raftchat.chat.cluster.domain import DNS_LEVEL, Name, Presenting, RecordKept, RecordRemoved, SetChallenge
+from raftchat.chat.cluster.domain import Name, Presenting, RecordKept, RecordRemoved, SetChallenge
 from raftchat.net import dns_command
 from raftchat.net.dns_command import Action, CommandFailed
 from raftchat.server.core.access.commits import commit_change
@@ -45,7 +45,7 @@ class DnsChallenge:
         """
         services, state = self._services, self._services.replica.state
         if services.config.acme_dns_command:
-            if state.level >= DNS_LEVEL and not state.domain.uses_dns:
+            if not state.domain.uses_dns:
                 await commit_change(services, SetChallenge(uses_dns=True).command())
             return state.domain.uses_dns
         if state.domain.uses_dns:

@@ -7,7 +7,6 @@ from typing import Any
 
 from raftchat.chat.cluster.domain import Forget, node_name, node_of
 from raftchat.chat.cluster.domain_names import (
-    LEVEL,
     DnsFault,
     DnsVerdict,
     NoteDns,
@@ -17,7 +16,6 @@ from raftchat.chat.cluster.domain_names import (
 )
 from raftchat.chat.state import ChatState
 from raftchat.server.core.access.commits import commit_change
-from raftchat.server.core.services.feature import Feature
 from raftchat.server.core.services.services import Services
 from raftchat.server.jobs.domain import schedule
 from raftchat.server.jobs.domain.probes import OTHER_CLUSTER, Probes
@@ -28,34 +26,19 @@ _SURVEY_MIN_S, _SURVEY_MAX_S = 1.0, 30.0
 """The pause between surveys begins short, for an administrator who is setting things up, and then grows."""
 _SURVEY_WAITING_S = 5.0
 """The longest pause while a connected member does not listen yet. Its records can be judged only once it does."""
-_SIGNAL = "dns"
 
 
-class DnsFaults(Feature):
-    """What the leader's last survey has found. It comes from the log, or by a signal while a node of 0.4.0 runs."""
-
-    def __init__(self, services: Services) -> None:
-        super().__init__(services)
-        self._signalled: list[DnsFault] | None = None
-        services.signals.on(_SIGNAL, self._heard, list)
-
-    @property
-    def found(self) -> list[DnsFault]:
-        state = self._services.replica.state
-        if state.domain_names.dns.domain:
-            return list(state.domain_names.dns.faults)
-        if self._signalled is not None:
-            return self._signalled
-        # Until the first survey, what the administrators were told still holds.
-        return [DnsFault(each.node, each.detail) for each in state.health.open.values() if each.code == "dns_wrong"]
-
-    def _heard(self, found: list[Any]) -> None:
-        self._signalled = [DnsFault(*each) for each in found]
+def dns_faults(state: ChatState) -> list[DnsFault]:
+    """What the leader's last survey has found."""
+    if state.domain_names.dns.domain:
+        return list(state.domain_names.dns.faults)
+    # Until the first survey, what the administrators were told still holds.
+    return [DnsFault(each.node, each.detail) for each in state.health.open.values() if each.code == "dns_wrong"]
 
 
 def members_of(state: ChatState, domain: str, rows: list[dict[str, Any]]) -> Members:
     """Convert the members of the Raft process's status. The certificate of a replaced server does not count."""
-    urls = {row["ID"]: row["URL"] for row in rows} if state.level >= LEVEL and len(rows) > 1 else {}
+    urls = {row["ID"]: row["URL"] for row in rows} if len(rows) > 1 else {}
     nodes, moved = [row["ID"] for row in rows], state.domain_names.dns.moved(urls)
     certified = [node for node in nodes if node not in moved and state.domain.certificate(node_name(domain, node))]
     voters = [row["ID"] for row in rows if row["Role"] == "voter"]
@@ -89,7 +72,7 @@ class Names:
         self._surveyed_for: object = None
         """The members and names at the last survey. When they change, the next one is due at once."""
         self._probing: list[int] = []
-        """The connected members that are new enough to take part in a survey."""
+        """The connected members, which take part in a survey."""
         self._changed_ms: dict[str, int] = {}
         """For each name, the time of day at which a survey last found new addresses for it."""
         self._former: set[str] = set()
@@ -109,14 +92,13 @@ class Names:
         moved = {node_name(self._domain, node) for node in state.domain_names.dns.moved(members.urls)}
         for name in sorted(moved & state.domain.names.keys()):
             await commit_change(services, Forget(name).command())
-        connected = [row["ID"] for row in rows if row.get("Connected", True)]
-        self._probing = [node for node in connected if state.level >= LEVEL or node == services.link.node_id]
+        self._probing = [row["ID"] for row in rows if row.get("Connected", True)]
         own = {self._domain: 0} | {node_name(self._domain, node): node for node in members.named}
         former = self._former_names(members)
         wanted = own | former
         for name in sorted(state.domain.names.keys() - wanted.keys()):
             await commit_change(services, Forget(name).command())
-        if self._surveyed_for != (situation := (members, connected, self._probing, wanted, _checksum(services))):
+        if self._surveyed_for != (situation := (members, self._probing, wanted, _checksum(services))):
             self._surveyed_for, self._survey_s, self._survey_pause_s = situation, 0.0, _SURVEY_MIN_S
         if services.clock_s() >= self._survey_s:
             await self._take_survey(list(wanted), members)
@@ -124,7 +106,7 @@ class Names:
         if not self._survey.views:
             return []  # No node serves port 80 yet, so nobody knows whose these names are.
         # A node that has just joined is connected long before it serves port 80.
-        listening = [0, *(node for node in connected if node in self._survey.views or node not in self._probing)]
+        listening = [0, *(node for node in self._probing if node in self._survey.views)]
         return [
             name
             for name, node in wanted.items()
@@ -188,9 +170,6 @@ class Names:
         services, state = self._services, self._services.replica.state
         if not services.link.leads:
             raise TimeoutError("another node was elected during the survey")
-        if state.level < LEVEL:
-            services.signals.send(_SIGNAL, [list(each) for each in self._verdict.faults])
-            return
         if self._verdict != state.domain_names.dns:
             await commit_change(services, NoteDns(self._verdict).command())
         agreeing = {node for node, view in self._survey.views.items() if view.domain == self._domain}

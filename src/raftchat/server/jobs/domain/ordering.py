@@ -9,11 +9,8 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from raftchat.chat.cluster.domain import (
-    LEVEL,
-    RENEWAL_LEVEL,
     Attempt,
     Certificate,
-    Failed,
     Issued,
     Name,
     Ordered,
@@ -66,7 +63,7 @@ class Ordering:
             while self._domain:
                 await asyncio.sleep(_TICK_S)
                 try:
-                    if services.link.leads and services.replica.replayed and services.replica.state.level >= LEVEL:
+                    if services.link.leads and services.replica.replayed:
                         await self._step()
                     else:
                         self._stop()
@@ -93,9 +90,8 @@ class Ordering:
             self._start(f"ordering a certificate for {name}", partial(attempt, name))
         if self._uses_dns and self._dns.unneeded():
             self._start("removing TXT records", self._dns.remove_left_over)
-        if services.replica.state.level >= RENEWAL_LEVEL:
-            self._start("asking when to renew certificates", partial(self._advising.ask_due, names))
-            self._start("revoking certificates", partial(revoke_due, services))
+        self._start("asking when to renew certificates", partial(self._advising.ask_due, names))
+        self._start("revoking certificates", partial(revoke_due, services))
 
     def _start(self, doing: str, work: Callable[[], Awaitable[None]]) -> None:
         """Begin the work, unless it is under way."""
@@ -224,10 +220,4 @@ class Ordering:
         services, name = self._services, failed.name
         if self._is_news(failed):
             log.warning("Cannot get a certificate for %s: %s", name, failed.error)
-        if services.replica.state.level >= RENEWAL_LEVEL:
-            await commit_change(services, failed.command())
-            return
-        # For nodes of version 0.4, only an attempt can set the time of the next one.
-        if (row := self._row(name)).is_under_way and failed.next_ms != row.next_ms:
-            await commit_change(services, Attempt(name, row.attempt_ms, row.attempt_ms, failed.next_ms, True).command())
-        await commit_change(services, Failed(name, failed.error, failed.keeps_order).command())
+        await commit_change(services, failed.command())

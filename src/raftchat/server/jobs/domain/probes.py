@@ -85,15 +85,15 @@ async def probe(address: str, host: str, services: Services) -> int:
         return SILENT
     if (found := probe_answer.parse(answer.partition(b"\r\n\r\n")[2])) is None:
         return STRANGER if answer else SILENT
-    return who_answers(found, services.replica.cluster_id, services.replica.epoch, services.replica.state.level)
+    return who_answers(found, services.replica.cluster_id, services.replica.epoch)
 
 
-def who_answers(found: probe_answer.ProbeAnswer, cluster_id: str, epoch: int, level: int) -> int:
+def who_answers(found: probe_answer.ProbeAnswer, cluster_id: str, epoch: int) -> int:
     """Return the id of the member that sent `found`, or SILENT or OTHER_CLUSTER.
 
-    `cluster_id`, `epoch` and `level` are those of the node that has asked.
+    `cluster_id` and `epoch` are those of the node that has asked.
     """
     if not found.cluster_id:
         return SILENT
-    has_other_epoch = level >= probe_answer.EPOCH_LEVEL if found.epoch is None else found.epoch not in (0, epoch)
+    has_other_epoch = found.epoch not in (0, epoch)
     return OTHER_CLUSTER if found.cluster_id != cluster_id or has_other_epoch else found.node

@@ -6,9 +6,8 @@ from collections.abc import Callable, Sequence
 
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.cluster.health import PARAGRAPHS_LEVEL, NoticeText, OpenProblem, Paragraph
-from raftchat.chat.messages.message import encode_post
 from raftchat.languages.catalog import ENGLISH
-from raftchat.server.core.actions.system_account import SENDER, encode_notice, post_once, sender_account
+from raftchat.server.core.actions.system_account import encode_notice, post_once, sender_account
 from raftchat.server.core.mail.queueing import mail_notice
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.translation import Markdown, load_catalog_for
@@ -57,12 +56,6 @@ async def deliver(services: Services, write: Callable[[Markdown], str], label: s
     sender = await sender_account(services)
     for admin_id, translated in texts.items():
         await post_once(services, {sender.id, admin_id}, encode_notice(services, sender, translated), label)
-
-
-async def deliver_without_sender(services: Services, text: str, label: str) -> None:
-    """`deliver` below the feature level that has a sender. It posts like a hook into each administrator's own notes."""
-    for admin in _administrators(services):
-        await post_once(services, {admin.id}, encode_post(f"{SENDER} (health)", text, {"Hook": {"ID": 0}}), label)
 
 
 def _administrators(services: Services) -> list[Account]:

@@ -16,7 +16,7 @@ from raftchat.server.core.calls.rosters import Rosters
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.job_failures import JobFailures
 from raftchat.server.core.services.services import Services
-from raftchat.server.jobs.domain.names import DnsFaults
+from raftchat.server.jobs.domain.names import dns_faults
 from raftchat.server.jobs.health.checks import CODES, findings
 from raftchat.server.jobs.health.checks.histories import HISTORY_ENDED
 from raftchat.server.jobs.health.facts import Facts, Finding
@@ -80,7 +80,7 @@ def assess(services: Services, report: dict[str, Any]) -> Assessment:
         services.time_ms(),
         lag_ms,
         hooks,
-        DnsFaults.of(services).found,
+        dns_faults(services.replica.state),
         job_failures=JobFailures.of(services).current(),
         failing_bots=failing_bots(services),
         routes=Reachability.of(services).routes,

@@ -14,9 +14,7 @@ from itertools import chain, repeat
 
 import msgspec
 
-from raftchat.chat.cluster import offsite
-from raftchat.chat.cluster.health import LEVEL, Announce, Delivered, NoteBackup, OpenProblem, ProblemID
-from raftchat.chat.rooms.direct import NOTES_LEVEL
+from raftchat.chat.cluster.health import Announce, Delivered, NoteBackup, OpenProblem, ProblemID
 from raftchat.config import CRASH_LOOP_MIN
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.http.problems import Problem
@@ -105,16 +103,13 @@ class HealthWatch:
     async def check(self) -> None:
         """Raises Problem, TimeoutError, ConnectionError."""
         services, state = self._services, self._services.replica.state
-        # During an upgrade the leader may be too old for this, so every node looks.
-        is_responsible = services.link.leads if state.level >= LEVEL else state.level >= NOTES_LEVEL
-        if not (is_responsible and state.accounts.admins and services.replica.replayed and await services.keeps_up()):
+        if not (
+            services.link.leads and state.accounts.admins and services.replica.replayed and await services.keeps_up()
+        ):
             self._missed.clear()
             self._told_remedies.clear()
             return
         assessment = assess(services, await services.link.status(services.config.status_timeout_ms, view=True))
-        if state.level < LEVEL:
-            await self._tell_during_upgrade(assessment)
-            return
         FirstSeen.of(services).share(assessment.first_seen)
         await self._deliver()  # What a former leader has left, or what failed last time.
         await self._announce(assessment)
@@ -123,7 +118,7 @@ class HealthWatch:
         for node, backup in assessment.facts.backups.items():
             if backup != state.health.backups.get(node):
                 await commit_change(services, NoteBackup(node, backup).command())
-        if state.level >= offsite.LEVEL and (copies := assessment.facts.offsite) != state.offsite_copies.noted:
+        if (copies := assessment.facts.offsite) != state.offsite_copies.noted:
             await commit_change(services, copies.command())
 
     def _lasting(self, assessment: Assessment) -> list[Finding]:
@@ -220,11 +215,3 @@ class HealthWatch:
                 raise
             await commit_change(self._services, Delivered(notice.id).command())
         JobFailures.of(self._services).succeeded(Work.NOTICES)
-
-    async def _tell_during_upgrade(self, assessment: Assessment) -> None:
-        """The log cannot hold what was told. Idempotency keys last a day, so they limit each problem to one notice a
-        day, whichever nodes send it. No notice tells of its end."""
-        for finding in self._lasting(assessment):
-            _require_disk_space(assessment.facts)
-            text = notices.notice_text(assessment, [finding], [], [])
-            await notices.deliver_without_sender(self._services, str(text), f"{finding.code}/{finding.node}")

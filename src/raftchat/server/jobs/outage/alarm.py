@@ -15,7 +15,6 @@ import msgspec
 
 from raftchat.chat.addresses import target_of
 from raftchat.chat.attention.push import Device
-from raftchat.chat.cluster.health import LEVEL
 from raftchat.datadir import outage_note
 from raftchat.datadir.outage_note import Outage
 from raftchat.languages.catalog import ENGLISH, Catalog, Phrase, sentences
@@ -142,7 +141,7 @@ class Alarm:
         """Tell the administrators that posts work again. Raises Problem, TimeoutError."""
         services = self._services
         time, detail = format_time(outage.since_ms), outage.summary
-        if services.auth == "open" or services.replica.state.level < LEVEL:
+        if services.auth == "open":
             # Such a cluster has no notices. On the device, the pushes of several nodes replace each other.
             await self._tell(
                 outage,

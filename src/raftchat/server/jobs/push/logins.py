@@ -7,7 +7,7 @@ from contextlib import suppress
 
 from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.accounts.accounts import Session
-from raftchat.chat.attention.push import WARNING_LEVEL, NoteProgress, Outcome, WarnDevices
+from raftchat.chat.attention.push import NoteProgress, Outcome, WarnDevices
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.access.login_methods import may_use_password
 from raftchat.server.core.http.problems import Problem
@@ -53,7 +53,7 @@ async def _remove_ended(services: Services) -> None:
 
 async def _warn_expiring(services: Services, led_ms: float) -> None:
     state, now_ms = services.replica.state, services.replica.log_time_ms
-    if not state.push.is_on or state.level < WARNING_LEVEL:
+    if not state.push.is_on:
         return
     due = []
     for device in state.push.devices.values():

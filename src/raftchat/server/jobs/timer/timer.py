@@ -15,7 +15,7 @@ from itertools import islice
 from raftchat._log import LogError
 from raftchat.chat import principals
 from raftchat.chat.commands import KIND_POST, Command
-from raftchat.chat.schedule.clock import LIMIT_LEVEL, Tick
+from raftchat.chat.schedule.clock import Tick
 from raftchat.chat.schedule.commands import Fail, Plan
 from raftchat.chat.schedule.rows import Item
 from raftchat.ipc.outcome import Failure
@@ -103,7 +103,7 @@ class Timer:
             if time.doubts(first_ms + services.config.clock_leap_max_ms):
                 return
             now_ms = time.now_ms if time.is_log_ahead else int(self._now_ms())
-            limit_ms = now_ms if time.is_log_ahead and state.level >= LIMIT_LEVEL else 0
+            limit_ms = now_ms if time.is_log_ahead else 0
             if self._needs_tick(now_ms, limit_ms):
                 await commit_change(services, Tick(limit_ms).command())
             for item in self._miscounted(now_ms):

@@ -12,7 +12,6 @@ from websockets.exceptions import ConnectionClosed
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
 from raftchat.chat.attention.push import SetPolicy
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import delete_message
 from raftchat.server.jobs.outgoing import sender
 from tests.support.server import changes, hooks, sign_on, socket_mode
@@ -35,7 +34,6 @@ def hooked(worker: Worker, monkeypatch: pytest.MonkeyPatch) -> Iterator[hooks.Of
     with Receiver() as receiver:
         office = hooks.Office(worker)
         office.root, office.receiver = root, receiver
-        office.commit(raise_level(2))
         assert office.outgoing(room=NAME)["ID"]
         assert office.outgoing()["ID"]
         yield office

@@ -72,7 +72,9 @@ def new_chat(tmp_path):
 
         def start(level=KNOWN, closed=None, **options):
             (folder := tmp_path / str(next(numbers))).mkdir()
-            chat = Chat(stack.enter_context(running(folder, config=replace(FAST, **options), is_lenient=False)))
+            chat = Chat(
+                stack.enter_context(running(folder, config=replace(FAST, **options), is_lenient=False, level=6))
+            )
             chat.commit(raise_level(level, CODE, closed=closed))
             return chat
 

@@ -15,10 +15,10 @@ import httpx2
 import pytest
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
-from raftchat.chat.cluster.feature_level import raise_level
+from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.commands import set_closed
-from raftchat.client import Client, Refused
+from raftchat.client import Client
 from tests.support.server.fake_raft import record
 from tests.support.server.people import FAST, PASSWORD, login
 from tests.support.server.sockets import frames_until_closed
@@ -31,13 +31,13 @@ FRAME = json.dumps({"RoomName": "a", **POST})
 
 
 class Team(Door):
-    """A cluster at that feature level, before its setup."""
+    """A cluster before its setup."""
 
-    def __init__(self, worker: Worker, level: int = 3) -> None:
+    def __init__(self, worker: Worker) -> None:
         self.worker = worker
         self.state = worker.server._replica.state
         worker.client.headers.update(PROXY)
-        worker.call(lambda: self.entries(raise_level(level, "code")))
+        worker.call(lambda: self.entries(raise_level(KNOWN, "code")))
         assert self.ask("GET", "/team/profile").is_success
 
     def set_up(self, **members: Any) -> Team:
@@ -108,10 +108,10 @@ def test_setup_without_the_member_leaves_the_team_open(team: Team) -> None:
         "Name": "",
         "Logo": None,
         "Closed": False,
-        "KeepOnDevices": False,
+        "KeepOnDevices": True,
     }
     assert team.register("eve") == "member"
-    assert "Closed" not in team.state.team.to_json(), "older nodes have the same state"
+    assert "Closed" not in team.state.team.to_json()
 
 
 def test_a_refused_setup_closes_nothing(team: Team) -> None:
@@ -128,32 +128,17 @@ def test_a_refused_setup_closes_nothing(team: Team) -> None:
 
 def test_missing_members_of_the_profile_stay(team: Team) -> None:
     team.set_up(Closed=True)
-    assert team.change(Name="Acme") == {"Name": "Acme", "Logo": None, "Closed": True, "KeepOnDevices": False}
+    assert team.change(Name="Acme") == {"Name": "Acme", "Logo": None, "Closed": True, "KeepOnDevices": True}
     assert ChatState.decode(team.state.encode()).team.closed
     assert team.ask("PUT", "/team/profile", team.join("bob"), {"Closed": False}).json()["code"] == "admin_only"
     for wrong in (None, 0, "false"):
         assert team.change(Name="Other", Closed=wrong)["code"] == "closed_wrong_type"
     assert team.change(Name=7, Closed=False)["code"] == "name_wrong_type"
-    assert team.change(Closed=False) == {"Name": "Acme", "Logo": None, "Closed": False, "KeepOnDevices": False}
+    assert team.change(Closed=False) == {"Name": "Acme", "Logo": None, "Closed": False, "KeepOnDevices": True}
     assert team.post(room="a").status_code == 201
-    assert team.change(Name="New", Closed=True) == {"Name": "New", "Logo": None, "Closed": True, "KeepOnDevices": False}
-    audit = [each.what for each in team.state.audit.of_admins if "team" in each.what]
+    assert team.change(Name="New", Closed=True) == {"Name": "New", "Logo": None, "Closed": True, "KeepOnDevices": True}
+    audit = [each.what for each in team.worker.call(team.state.audit.records) if "team" in each.what]
     assert audit == ["close team and register admin", "name team", "open team", "name and close team"]
-
-
-def test_below_the_feature_level_nothing_is_done_in_part(tmp_path: Path) -> None:
-    with running(tmp_path, config=replace(FAST, leader_wait_max_ms=50)) as worker:
-        team = Team(worker, level=2)
-        assert team.ask("POST", "/team/check", body={"Setup": "code"}).json()["MayClose"] is False
-        assert team.register("ada", Setup="code", Closed=True) == "upgrade_pending"
-        assert not team.state.accounts
-        team.set_up(Closed=False)
-        assert team.change(Name="Acme", Closed=True)["code"] == "upgrade_pending"
-        assert team.change(Closed=False)["Name"] == ""
-        assert team.change(Name="Acme", Closed=False)["Name"] == "Acme"
-        assert team.post(room="a").status_code == 201
-        entries = worker.call(lambda: worker.server._replica.reader.entries(1, team.state.applied_index))
-        assert not [each for each in entries if b"Closed" in each.value or b"Guest" in each.value]
 
 
 def raw(method: str, path: str, body: Any = None, *headers: str) -> bytes:
@@ -244,7 +229,7 @@ def test_open_sockets_stay_only_if_their_token_covers_their_rooms(team: Team) ->
     team.set_up()
     limited = team.ask("POST", "/me/tokens", team.ada, {"Label": "bot", "Rooms": ["b"]}).json()["Token"]
     with team.socket() as guest, team.socket() as bot, team.socket(query="?team=true") as member:
-        assert json.loads(member.recv(30)) == {"Team": {"Name": ""}}
+        assert json.loads(member.recv(30)) == {"Team": {"Name": "", "KeepOnDevices": True}}
         for stream, token in ((bot, limited), (member, team.ada)):
             stream.send(json.dumps({"Token": token}))
             assert "Login" in json.loads(stream.recv(30))
@@ -252,7 +237,7 @@ def test_open_sockets_stay_only_if_their_token_covers_their_rooms(team: Team) ->
         team.close_elsewhere()
         team.worker.call(team.worker.raft.commit)
         assert frames_until_closed(guest) == frames_until_closed(bot) == ([], "1008 login_required")
-        assert json.loads(member.recv(30)) == {"Team": {"Name": "", "Closed": True}}
+        assert json.loads(member.recv(30)) == {"Team": {"Name": "", "Closed": True, "KeepOnDevices": True}}
         assert json.loads(member.recv(30))["Post"]["Message"] == "secret"
     with team.socket(query="?since=0") as late:
         late.send(FRAME)
@@ -319,9 +304,6 @@ def test_a_post_from_before_setup_is_unmarked_and_can_be_repeated(team: Team) ->
 def test_the_python_client_closes_and_opens(tmp_path: Path) -> None:
     async def use(team: Team) -> None:
         async with Client([f"http://127.0.0.1:{team.worker.port}"]) as chat:
-            with pytest.raises(Refused, match="upgrade_pending"):
-                await chat.register("ada", PASSWORD, setup="code", closed=True)
-            team.worker.call(lambda: team.entries(raise_level(3)))
             await chat.register("ada", PASSWORD, setup="code", closed=True)
             assert (await chat.team_profile()).closed
             await chat.login("ada", PASSWORD)
@@ -332,4 +314,4 @@ def test_the_python_client_closes_and_opens(tmp_path: Path) -> None:
             assert [each.guest async for each in chat.history("a")] == [True, False]
 
     with running(tmp_path, config=FAST) as worker:
-        asyncio.run(use(Team(worker, level=2)))
+        asyncio.run(use(Team(worker)))

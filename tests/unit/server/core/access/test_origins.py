@@ -11,7 +11,6 @@ import pytest
 from websockets.exceptions import InvalidStatus
 from websockets.sync.client import connect
 
-from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from raftchat.config import Config
 from tests.support.rest import bearer, problem
 from tests.support.server import changes
@@ -95,8 +94,7 @@ def test_with_auth_open_any_page_may_post_under_a_key_and_nothing_else(tmp_path:
             assert refused.status_code == 405, path
             assert "access-control-allow-methods" not in refused.headers
         assert worker.exchange(b"OPTIONS * HTTP/1.1\r\nHost: x\r\nOrigin: http://x\r\n\r\n").startswith(b"HTTP/1.1 404")
-        for command in (raise_level(KNOWN), changes.closing()):
-            worker.call(lambda command=command: worker.raft.append(worker.server._services.pack(*command)))
+        worker.call(lambda: worker.raft.append(worker.server._services.pack(*changes.closing())))
         worker.create_rooms("a")
         assert preflight(worker, "/rooms/a").status_code == 405
         # A browser may remember for ten minutes what it was allowed.
@@ -183,7 +181,6 @@ def test_pages_that_are_allowed_post_and_read(worker: Worker, token: str) -> Non
 
 @pytest.mark.parametrize("worker", ["required"], indirect=True)
 def test_the_answer_to_an_edit_is_shared_only_with_the_allowed_page_that_sent_it(worker: Worker, token: str) -> None:
-    worker.call(lambda: worker.raft.append(worker.server._services.pack(*raise_level(KNOWN))))
     posted = worker.client.post("/rooms/a", json={"Message": "m"}, headers=bearer(token)).json()
     for origin, shared_with in ((FRIEND, FRIEND), (own(worker), None)):
         headers = {"Origin": origin, **bearer(token)}

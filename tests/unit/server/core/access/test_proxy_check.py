@@ -8,8 +8,6 @@ import httpx2
 import pytest
 from websockets.sync.client import connect
 
-from raftchat.chat.cluster.feature_level import raise_level
-from raftchat.config import FEATURE_LEVEL
 from raftchat.server.core.access.proxy_check import ProxyCheck
 from raftchat.server.core.http.trusted_proxies import ForwardedClient
 from raftchat.server.core.services.job_failures import JobFailures, Work
@@ -90,7 +88,6 @@ def test_only_an_administrators_request_raises_the_hint_and_it_is_logged_once(tr
     assert caplog.text.count(f"Add {LOCAL} to `--trusted-proxies`") == 1
     assert team.health()["Verdict"] == "ok"
 
-    team.commit(raise_level(FEATURE_LEVEL))
     assert team.ask("POST", "/team/health/dismiss", team.ada, {"Code": "proxy_misconfigured"}).status_code == 200
     assert hint(team) == ""
 

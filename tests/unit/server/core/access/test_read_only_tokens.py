@@ -7,7 +7,6 @@ import json
 import re
 from collections.abc import Iterator
 from contextlib import ExitStack
-from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -15,7 +14,6 @@ import pytest
 from click.testing import CliRunner
 
 from raftchat.chat.accounts import account_commands
-from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from raftchat.chat.state import ChatState
 from raftchat.cli.token import token as token_command
 from raftchat.client import Client
@@ -54,7 +52,6 @@ def team(tmp_path: Path) -> Iterator[Team]:
         root = member(worker, "root", Role="admin")
         team = Team(worker)
         team.root = root
-        team.commit(raise_level(KNOWN))
         yield team
 
 
@@ -147,14 +144,6 @@ def test_the_flag_is_listed_and_survives_a_snapshot_and_other_sessions_keep_thei
 )
 def test_a_mistaken_wish_makes_no_token_that_may_write(team: Team, wish: dict[str, Any], code: str) -> None:
     problem(team.ask("POST", "/me/tokens", team.yan, wish), 422, code, retryable=False)
-
-
-def test_a_read_only_token_needs_feature_level_3(tmp_path: Path) -> None:
-    with running(tmp_path, config=replace(FAST, leader_wait_max_ms=200)) as worker:
-        team = Team(worker)
-        team.commit(raise_level(2))
-        assert team.ask("POST", "/me/tokens", team.yan, {"ReadOnly": True}).json()["code"] == "upgrade_pending"
-        assert team.ask("POST", "/me/tokens", team.yan, {"ReadOnly": False}).status_code == 201
 
 
 def test_client_and_command_make_read_only_tokens(team: Team) -> None:

@@ -215,13 +215,17 @@ def test_whoever_is_logged_out_an_entry_earlier_has_done_nothing(
     alice, path = prepared(worker, path)
     proposals = len(worker.raft.proposals)
     state = worker.server._replica.state
-    accounts, acts = len(state.accounts), len(state.audit.of_admins)
+    accounts, acts = len(state.accounts), len(worker.call(state.audit.records))
     with during(worker, Wait.COMMIT, revocation(worker, alice)):
         answer = worker.client.request(method, path, json=body, headers=bearer(alice))
     problem(answer, 401, "token_invalid", retryable=False)
     assert len(worker.raft.proposals) == proposals + 1, "what was written down in vain is not done"
     assert not worker.raft.changes
-    assert (len(state.accounts), len(state.audit.of_admins), len(state.accounts.sessions)) == (accounts, acts, 0)
+    assert (len(state.accounts), len(worker.call(state.audit.records)), len(state.accounts.sessions)) == (
+        accounts,
+        acts,
+        0,
+    )
 
 
 def test_what_a_socket_had_sent_before_its_token_ended_is_not_posted_after_that(tmp_path: Path) -> None:

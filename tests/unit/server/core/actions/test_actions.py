@@ -12,7 +12,6 @@ from typing import Any
 
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.rooms.my_rooms import CreateRoom
 from raftchat.server.core.access.caller import Caller, Place
 from raftchat.server.core.access.commits import commit_change
@@ -37,7 +36,6 @@ from tests.unit.server.core.all_drivers import POSTED, code_of, drivers
 def team(tmp_path: Path) -> Iterator[Team]:
     with running(tmp_path, config=FAST) as worker:
         team = Team(worker)
-        team.commit(raise_level(2))
         yield team
 
 

@@ -11,7 +11,6 @@ import pytest
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.factor_commands import Required, RequireFactor
 from raftchat.chat.accounts.logins import label_of
-from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.rooms import access_commands as access
@@ -36,11 +35,10 @@ HOUR_MS = 3_600_000
 class Lagging(Office):
     """`Office` with the administrator root, and the public room `hall`."""
 
-    def __init__(self, worker, level=KNOWN):
+    def __init__(self, worker):
         assert register(worker, "root", Role="admin").status_code == 201
         self.root, self.raft = login(worker, "root"), worker.raft
         super().__init__(worker)
-        self.commit(raise_level(level))
         worker.call(worker.raft.know_keys)
         self.write(self.yan, "first", "hall")
 
@@ -370,10 +368,3 @@ def test_an_administrator_who_is_demoted_after_the_audit_record_changes_nothing(
     problem(team.ask(method, path, team.bob, body), 403, "admin_only", retryable=False)
     team.write(team.yan, "third", "hall")
     assert team.texts(team.zoe, "hall") == ["first", "second", "third"]
-
-
-def test_no_record_has_a_principal_while_an_older_node_is_a_member(tmp_path):
-    with running(tmp_path, config=FAST) as worker:
-        team = Lagging(worker, level=5)
-        ids = team.post(team.yan).json()["ID"], team.post(team.yan, **KEY).json()["ID"]
-        assert [len(worker.call(lambda id=id: worker.server._replica.post(id)).meta) for id in ids] == [0, 24]

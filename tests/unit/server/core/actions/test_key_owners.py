@@ -4,6 +4,8 @@ import pytest
 
 from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from tests.support.server.hooks import Office
+from tests.support.server.people import FAST
+from tests.support.server.worker import running
 from tests.unit.server.core.all_drivers import LATER
 
 KEY = {"Idempotency-Key": "deploy-7"}
@@ -13,11 +15,11 @@ SLOW = {"X-Forwarded-Prefix": "/chat"}
 
 
 @pytest.fixture
-def office(worker):
-    office = Office(worker)
-    office.commit(raise_level(6))
-    worker.call(worker.raft.know_keys)
-    return office
+def office(tmp_path):
+    with running(tmp_path, config=FAST, level=6) as worker:
+        office = Office(worker)
+        worker.call(worker.raft.know_keys)
+        yield office
 
 
 def post(office, writer, text, **headers):

@@ -9,11 +9,10 @@ import pytest
 
 from raftchat._log import pack
 from raftchat.chat import principals
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST
 from raftchat.chat.messages.keys import meta_of
 from raftchat.chat.messages.message import encode_post
-from raftchat.config import FEATURE_LEVEL, Config
+from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Refusal
 from raftchat.ipc.outcome import Outcome, Posted
 from tests.support.rest import problem
@@ -34,8 +33,8 @@ def test_a_key_travels_with_its_post_and_a_post_without_one_has_none(tmp_path: P
         assert keyed(worker, "one").status_code == 201
         assert worker.post("keyed", "m").status_code == 201
         first, second = worker.call(lambda: worker.raft.log.entries(2, 3))
-        assert first.meta == meta_of(b"one", b"keyed", first.value)
-        assert second.meta == b""
+        assert first.meta == meta_of(b"guest u\none", b"keyed", first.value) + b"\t"
+        assert second.meta == b"\t", "only the principal of a guest"
 
 
 def test_what_was_posted_before_under_a_key_is_answered_as_it_was(tmp_path: Path) -> None:
@@ -68,20 +67,11 @@ def test_what_was_posted_before_can_be_read_where_it_was_answered_again(worker: 
     assert int(response.headers["x-raft-index"]) >= number
 
 
-def test_what_was_posted_before_is_so_also_by_the_word_of_a_node_that_is_behind(worker: Worker) -> None:
-    number = posted_elsewhere(worker)
-    worker.call(lambda: worker.raft.lead(2, behind=True))
-    response = keyed(worker, "one")
-    assert (response.status_code, response.json()["ID"]) == (201, number)
-
-
 @pytest.mark.parametrize("is_refused", [False, True])
 def test_lagging_node_answers_a_retry_with_201_only_if_another_node_confirms_the_post(
     tmp_path_factory: pytest.TempPathFactory, is_refused: bool
 ) -> None:
     with running(tmp_path_factory.mktemp("behind")) as behind, running(tmp_path_factory.mktemp("current")) as current:
-        for worker in (behind, current):
-            worker.call(lambda raft=worker.raft: (raft.append(pack(*raise_level(FEATURE_LEVEL))), raft.commit()))
         ended_session = principals.encode(current.server._replica.state, principals.Kind.SESSION, 999)
         post = pack(KIND_POST, b"keyed", encode_post("ada", "m"), ended_session if is_refused else b"")
         number, _ = behind.call(lambda: behind.raft.append(post))

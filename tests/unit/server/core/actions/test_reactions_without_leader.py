@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from raftchat.chat.cluster.feature_level import raise_level
-from raftchat.config import FEATURE_LEVEL
 from raftchat.ipc.frames import Refusal
 from tests.support.server.posting_team import TOKEN, Team, answer, request, with_team
 from tests.support.server.socketless_worker import Connection
@@ -11,7 +9,6 @@ from tests.support.server.socketless_worker import Connection
 
 async def react_after_silence(team: Team) -> Connection:
     """Send a reaction two heartbeats after the last commit. The leader confirms no read, and loses each proposal."""
-    await team.worker.commit(raise_level(FEATURE_LEVEL))
     (posted,) = await team.answers(request())
     services = team.worker.services
     services.replica._clock_s = lambda: 2 * services.config.heartbeat_interval_ms / 1000

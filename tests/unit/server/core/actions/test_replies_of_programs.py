@@ -12,7 +12,7 @@ __all__ = ["new_company"]
     [("token", {}, 2), ("bot", {}, 2), ("token", {"KeepUnread": False}, 0), ("login", {}, 0)],
 )
 def test_only_a_login_marks_the_thread_as_read_unasked(new_company, sender, more, unread):
-    company = new_company(6)
+    company = new_company()
     name, token = "bob", company.bob
     if sender == "token":
         token = company.must("POST", "/me/tokens", token, {"Label": "script"})["Token"]

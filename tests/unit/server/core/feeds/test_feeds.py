@@ -9,7 +9,6 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.rooms.my_rooms import RecordChanged
 from raftchat.chat.rooms.topics import TopicChanged
 from raftchat.server.core.feeds import feed
@@ -70,7 +69,6 @@ def team(tmp_path: Path, declarations: None) -> Iterator[People]:
 
     with running(tmp_path, config=FAST) as worker:
         team = People(worker)
-        team.commit(raise_level(2))
         team.say("hall", "hello")
         yield team
 

@@ -7,7 +7,6 @@ from contextlib import ExitStack
 
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.messages.message import encode_post
 from raftchat.server.drivers.websocket import claims
@@ -22,7 +21,6 @@ FLAGS = "?focus=true&compact=true&conversation=true&presence=true&me=true"
 @pytest.fixture
 def yan(team):
     """Has joined `hall` from the start, left `left`, and never joined `later`."""
-    team.commit(raise_level(4))
     team.say("left", "hello")
     team.set("left", Joined=False)
     team.say("later", "hello")
@@ -181,9 +179,7 @@ def test_a_guest_gets_everything_until_it_logs_in_and_a_closed_socket_leaves_not
     assert not any(each for each in kept if isinstance(each, list | dict))
 
 
-@pytest.mark.parametrize("level", [3, 4])
-def test_of_an_accounts_sockets_one_wins_each_claim(team, level):
-    team.commit(raise_level(level))
+def test_of_an_accounts_sockets_one_wins_each_claim(team):
     ids = [write(team, NAME, "@all") for _ in range(3)]
     team.signal("claim", team.account("yan"), ids[0], "of an older node")
     with ExitStack() as stack:
@@ -205,7 +201,6 @@ def test_of_an_accounts_sockets_one_wins_each_claim(team, level):
 def test_one_socket_cannot_take_the_places_of_other_claims(team, monkeypatch):
     monkeypatch.setattr(claims, "_WAITING_MAX", 20)
     monkeypatch.setattr(claims, "_GATHER_S", 1)
-    team.commit(raise_level(4))
     claim = json.dumps({"Claim": {"RoomName": NAME, "ID": write(team, NAME, "@all")}})
     with team.socket(team.zoe, "?claims=true") as flood, team.socket(team.yan, "?claims=true") as other:
         for socket, count in ((flood, 100), (other, 1)):

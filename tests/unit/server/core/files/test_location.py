@@ -7,7 +7,6 @@ from pathlib import Path
 import pytest
 
 from raftchat.chat.accounts.account_commands import Role, set_role
-from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from raftchat.server.core.files.location import without_location
 from tests.support.rest import bearer
 from tests.support.server.files import archive
@@ -28,7 +27,7 @@ def png(*chunks):
 
 @pytest.mark.parametrize("path", ["/me/avatar", "/team/logo", "/team/emoji/home"])
 def test_picture_is_served_without_its_location(archive, path):
-    archive.commit(raise_level(KNOWN), set_role(archive.account("zoe"), Role.ADMIN, ADMIN))
+    archive.commit(set_role(archive.account("zoe"), Role.ADMIN, ADMIN))
     client, headers = archive.worker.client, bearer(archive.zoe)
     digest = client.put(path, content=JPEG, headers=headers).raise_for_status().json()["Hash"]
     assert client.get(f"/files/{digest}/a", headers=headers).content == CLEAN

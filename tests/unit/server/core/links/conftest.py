@@ -3,7 +3,6 @@ import socket
 import pytest
 
 from raftchat.chat.accounts import account_commands as accounts
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.net import dialling
 from raftchat.server.core import http_client
 from tests.support.server.files import running_archive
@@ -38,7 +37,7 @@ def site(monkeypatch):
 
 @pytest.fixture
 def old_team(tmp_path, site):
-    """A team at feature level 4, whose administrator is bob."""
+    """A team without link previews, whose administrator is bob."""
     with running_archive(tmp_path) as team:
-        team.commit(raise_level(4), accounts.set_role(team.account("bob"), accounts.Role.ADMIN, ADMIN))
+        team.commit(accounts.set_role(team.account("bob"), accounts.Role.ADMIN, ADMIN))
         yield team

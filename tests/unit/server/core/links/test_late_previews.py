@@ -4,11 +4,10 @@ import json
 
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import edit_message
 from raftchat.chat.links import requests
 from raftchat.chat.links.state import SetLinkPreviews
-from raftchat.config import FEATURE_LEVEL, Config
+from raftchat.config import Config
 from raftchat.ipc.file_requests import Holding
 from raftchat.server.core.links.fetches import OWN_AT_ONCE_MAX, Fetches
 from raftchat.server.jobs import link_previews
@@ -34,7 +33,6 @@ SLOW_PREVIEW = PREVIEW | {"URL": SLOW}
 
 @pytest.fixture
 def team(old_team):
-    old_team.commit(raise_level(FEATURE_LEVEL))
     put_settings(old_team, On=True)
     return old_team
 
@@ -188,12 +186,6 @@ def test_link_is_not_fetched_unasked_for_a_guest_in_code_or_while_previews_are_o
     put_settings(team, On=False)
     assert is_dropped(team.yan, LinkPreview=NEWS)
     assert (waiting(team), site.dialled) == ([], [])
-
-
-def test_link_is_not_fetched_while_an_older_node_is_a_member(old_team, site):
-    old_team.commit(raise_level(5))
-    put_settings(old_team, On=True)
-    assert post(old_team, NEWS).keys().isdisjoint(("PreviewRequested", "LinkPreview"))
 
 
 def test_late_card_of_the_intranet_is_only_for_those_who_may_fetch_it_themselves(team, site):

@@ -5,10 +5,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.client import SyncClient
-from raftchat.config import FEATURE_LEVEL
 from raftchat.ipc.file_requests import Holding
 from raftchat.server.core.links.fetches import OWN_AT_ONCE_MAX, PER_MINUTE_MAX
 from raftchat.server.core.services.sealing import seal
@@ -33,7 +31,6 @@ from tests.unit.server.core.links.support import NEWS, WIKI
 
 @pytest.fixture
 def team(old_team):
-    old_team.commit(raise_level(5))
     assert put_settings(old_team, On=True) == {"On": True, "Allowed": []}
     return old_team
 
@@ -41,7 +38,6 @@ def team(old_team):
 def test_nothing_is_fetched_until_an_administrator_says_so_and_never_for_guests(old_team, site):
     team = old_team
     assert "LinkPreview" not in post(team, "a program's own field")
-    team.commit(raise_level(5))
     assert team.ask("PUT", "/team/link-previews", team.yan, {"On": True}).status_code == 403
     assert put_settings(team, Allowed=WIKI) == {"On": False, "Allowed": WIKI}
     assert fetch(team)["code"] == "link_previews_off"
@@ -102,16 +98,14 @@ def test_answer_tells_a_program_that_its_preview_was_dropped(team):
             assert ["x-link-preview" in each.headers for each in (scheduled, posted)] == [is_dropped] * 2
 
 
-@pytest.mark.parametrize("level", [5, FEATURE_LEVEL])
-def test_scheduled_message_loses_its_preview_with_the_link(team, level):
-    team.commit(raise_level(level))
+def test_scheduled_message_loses_its_preview_with_the_link(team):
     later = {"RoomName": NAME, "Message": NEWS, "At": "2030-01-01T00:00Z", "LinkPreview": fetch(team)["Token"]}
     id = team.ask("POST", "/me/scheduled", team.yan, later).json()["ID"]
     for change, preview in ({"Message": f"see {NEWS}", "RoomName": NAME}, PREVIEW), ({"Message": "no link"}, None):
         team.ask("PATCH", f"/me/scheduled/{id}", team.yan, change).raise_for_status()
         assert team.ask("GET", "/me/scheduled", team.yan).json()[0].get("LinkPreview") == preview
     stored = team.worker.call(lambda: team.state.schedule.rows.content(id).link_preview)
-    assert (bool(stored), is_kept(team)) == (level < 6, level < 6)
+    assert (bool(stored), is_kept(team)) == (False, False)
 
 
 def test_edits_hooks_and_slacks_api_cannot_write_a_preview(team):

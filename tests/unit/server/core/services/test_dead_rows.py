@@ -9,7 +9,6 @@ import pytest
 
 from raftchat.chat import vacuum
 from raftchat.chat.accounts import account_commands
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, Command, remove_room
 from raftchat.chat.files.attachments import attachment
 from raftchat.chat.messages.message import encode_post
@@ -24,7 +23,6 @@ def office(tmp_path, monkeypatch):
     monkeypatch.setattr(vacuum, "FIRST_STEP_ROWS", 0)
     with running(tmp_path, config=FAST) as worker:
         office = Office(worker)
-        office.commit(raise_level(4))
         yield office
         assert office.state.dead
 

@@ -22,6 +22,7 @@ from tests.support.server.clock import time_passes
 from tests.support.server.fake_raft import TIME_MS
 from tests.support.server.people import FAST, member
 from tests.support.server.team import Office
+from tests.support.server.upgrades import before_upgrade
 from tests.support.server.worker import running
 
 DAY_MS = 86_400_000
@@ -38,10 +39,9 @@ def text_of(number):
 class Desk(Office):
     """On day 0, the room `old` goes into the trash."""
 
-    def __init__(self, worker, level):
+    def __init__(self, worker):
         self.ada, self.raft = member(worker, "ada", Role="admin"), worker.raft
         super().__init__(worker)
-        self.commit(raise_level(level))
         worker.call(self.raft.know_keys)
         for room in ("old", "hall"):
             self.write(self.zoe, "first", room)
@@ -85,9 +85,9 @@ class Desk(Office):
 
 
 @pytest.fixture
-def desk(tmp_path, request):
+def desk(tmp_path):
     with running(tmp_path, config=replace(FAST, retention_interval_ms=3_600_000)) as worker:
-        yield (desk := Desk(worker, getattr(request, "param", 5)))
+        yield (desk := Desk(worker))
         assert ChatState.decode(encoded := worker.call(desk.state.encode)).encode() == encoded
 
 
@@ -123,13 +123,12 @@ def test_trash_of_a_restored_backup_waits_for_an_administrator(desk):
     assert (desk.in_trash(), desk.state.trash.paused()) == (["old"], [b"old"])
 
 
-@pytest.mark.parametrize("desk", [4], indirect=True)
 def test_trash_of_a_restored_backup_of_level_4_is_kept_seven_days_from_when_the_clock_is_trusted(desk):
-    assert desk.restored()[0] == "in the trash: old (1 messages), kept until 7 days after the new cluster starts"
-    desk.on_day(9, NowMs=day(0), DoubtedFromMs=day(9))
+    with before_upgrade(desk.worker, 4):
+        assert desk.restored()[0] == "in the trash: old (1 messages), kept until 7 days after the new cluster starts"
+        desk.on_day(9, NowMs=day(0), DoubtedFromMs=day(9))
     (shown,) = desk.ask("GET", "/team/trash", desk.ada).json()
     assert datetime.fromisoformat(shown["ExpiresAt"]).timestamp() * 1000 >= day(16)
-    desk.commit(raise_level(5))
     desk.on_day(9.5, NowMs=day(0), DoubtedFromMs=day(9))
     desk.on_day(10)
     desk.on_day(16.9)
@@ -138,12 +137,6 @@ def test_trash_of_a_restored_backup_of_level_4_is_kept_seven_days_from_when_the_
     assert desk.ask("GET", "/team/trash", desk.ada).json()[0]["ExpiresAt"][:19] == text_of(17)[:19]
     desk.on_day(17)
     assert desk.in_trash() == []
-
-
-@pytest.mark.parametrize("desk", [4], indirect=True)
-def test_nothing_leaves_the_trash_before_all_nodes_are_upgraded(desk):
-    desk.on_day(9)
-    assert desk.in_trash() == ["old"]
 
 
 def test_restore_without_retention_keeps_the_trash_indefinitely(desk):
@@ -207,7 +200,7 @@ def test_doubted_clock_ends_no_status_that_was_long_overdue(desk):
     assert (status, desk.state.applied_index) == ("away", last_index + 1)
 
 
-@pytest.mark.parametrize("desk", [4], indirect=True)
 def test_time_limit_in_a_tick_entry_is_ignored_below_level_5(desk):
-    desk.commit(Tick(day(0)).command())
+    with before_upgrade(desk.worker, 4):
+        desk.commit(Tick(day(0)).command())
     assert not desk.state.clock

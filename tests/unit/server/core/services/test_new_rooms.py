@@ -12,11 +12,16 @@ from tests.support.server.worker import running
 from tests.unit.server.core.all_drivers import OTHER_WAYS, POSTED, codes
 
 
-def open_team(worker, level=KNOWN):
+@pytest.fixture
+def worker_of_level_6(tmp_path):
+    with running(tmp_path, config=FAST, level=6) as worker:
+        yield worker
+
+
+def open_team(worker):
     ada = member(worker, "ada", Role="admin")
     team = Team(worker)
     team.ada = ada
-    team.commit(raise_level(level))
     return team
 
 
@@ -119,8 +124,8 @@ def test_a_post_brings_back_a_room_that_retention_removed_but_not_a_deleted_one(
     assert closed.post(closed.zoe, room="ops").status_code == 404
 
 
-def test_hooks_reminders_and_tokens_keep_a_room_that_retention_removed_before_the_upgrade(worker):
-    team = open_team(worker, level=6)
+def test_hooks_reminders_and_tokens_keep_a_room_that_retention_removed_before_the_upgrade(worker_of_level_6):
+    team = open_team(worker_of_level_6)
     team.ask("PUT", "/retention", team.ada, {"MaxAge": 86400}).raise_for_status()
     hook = team.ask("POST", "/rooms/alerts/hooks", team.zoe, {}).json()["URL"]
     path, body = OTHER_WAYS["reminder"]("standup")
@@ -128,7 +133,7 @@ def test_hooks_reminders_and_tokens_keep_a_room_that_retention_removed_before_th
     token = team.ask("POST", "/me/tokens", team.zoe, {"Rooms": ["deploys"]}).json()["Token"]
     for room in ("alerts", "standup", "deploys"):
         expire(team, room)
-    assert b"ExpiredRooms" not in worker.call(team.state.encode)
+    assert b"ExpiredRooms" not in team.worker.call(team.state.encode)
     close(team).commit(raise_level(KNOWN))
     assert team.ask("POST", hook, body={"text": "disk full"}).text == "ok"
     assert team.ask("PATCH", f"/me/scheduled/{reminder}", team.zoe, {"Message": "now"}).status_code == 204
@@ -161,7 +166,7 @@ def test_a_post_that_races_retention_brings_its_room_back_in_a_closed_team(team)
     assert post_behind(close(team), "ops", remove_room(b"ops", if_last_id=last_id)).status_code == 201
 
 
-def test_a_post_that_races_the_removal_of_its_room_replays_as_it_did_below_level_7(worker):
-    team = open_team(worker, level=6)
+def test_a_post_that_races_the_removal_of_its_room_replays_as_it_did_below_level_7(worker_of_level_6):
+    team = open_team(worker_of_level_6)
     team.post(team.zoe, room="ops").raise_for_status()
     assert post_behind(close(team), "ops", remove_room(b"ops")).status_code == 201

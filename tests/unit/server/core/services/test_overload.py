@@ -11,7 +11,6 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import remove_room
 from raftchat.config import Config
 from raftchat.search.find import Search
@@ -148,7 +147,6 @@ async def test_a_half_closed_client_is_served_unless_others_wait() -> None:
 def team(tmp_path: Path) -> Iterator[Team]:
     with running(tmp_path, config=replace(FAST, lists_max=4, searches_max=4)) as worker:
         team = Team(worker)
-        team.commit(raise_level(2))
         yield team
 
 

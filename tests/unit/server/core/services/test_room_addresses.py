@@ -5,7 +5,6 @@ from urllib.parse import quote
 
 import pytest
 
-from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from raftchat.chat.hooks.commands import create_hook
 from raftchat.server.core.access.identity import digest_of
 from tests.support.server.people import FAST
@@ -18,7 +17,6 @@ from tests.unit.server.core.all_drivers import OTHER_WAYS, POSTED, codes
 def team(tmp_path):
     with running(tmp_path, config=FAST) as worker:
         team = Team(worker)
-        team.commit(raise_level(KNOWN))
         yield team
 
 

@@ -11,10 +11,11 @@ import pytest
 from raftchat.chat import apply
 from raftchat.chat.accounts.accounts import AccountChanged
 from raftchat.chat.audit.audit import Audited
-from raftchat.chat.cluster.feature_level import LevelRaised, raise_level
+from raftchat.chat.cluster.feature_level import LevelRaised
 from raftchat.chat.rooms.access import AccessChanged
 from raftchat.chat.rooms.topics import TopicChanged, set_topic
 from raftchat.chat.state import ChatState
+from raftchat.chat.team.devices import KeepOnDevicesChanged
 from raftchat.server.core.services.applying.applied import Slice, Stage
 from tests.support.server.people import FAST
 from tests.support.server.worker import running
@@ -25,7 +26,6 @@ from tests.unit.server.social_team import People
 def team(tmp_path: Path) -> Iterator[People]:
     with running(tmp_path, config=FAST) as worker:
         team = People(worker)
-        team.commit(raise_level(2))
         team.say("hall", "hello")
         yield team
 
@@ -81,6 +81,8 @@ def test_a_journal_holds_events_only_if_it_is_on_and_none_for_plain_posts(team: 
         team.worker.call(lambda: apply.advance(state, reader, state.applied_index + 1, team.state.applied_index))
         return set(map(type, state.journal.take()))
 
-    assert events() == ({AccessChanged, AccountChanged, Audited, LevelRaised, TopicChanged} if is_on else set())
+    assert events() == (
+        {AccessChanged, AccountChanged, Audited, KeepOnDevicesChanged, LevelRaised, TopicChanged} if is_on else set()
+    )
     team.say("hall", "plain")
     assert not events()

@@ -6,13 +6,11 @@ from datetime import UTC, datetime
 
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.cluster.takeovers import TakeOver
 from raftchat.chat.commands import set_retention
 from raftchat.chat.events import Restored
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState
-from raftchat.config import FEATURE_LEVEL
 from raftchat.languages.catalog import ENGLISH
 from raftchat.server.core.services.translation import Markdown
 from raftchat.server.jobs.health import templates
@@ -23,6 +21,7 @@ from tests.support.server.fake_raft import TIME_MS
 from tests.support.server.people import FAST
 from tests.support.server.replay import administrator
 from tests.support.server.team import Office
+from tests.support.server.upgrades import before_upgrade
 from tests.support.server.worker import running
 
 PAUSED = "paused_since_recover"
@@ -39,10 +38,9 @@ def text_of(number):
 class Survivor(Office):
     """An `Office` to take over, whose room `old` has been in the trash since day 0."""
 
-    def __init__(self, worker, level):
+    def __init__(self, worker):
         self.ada = administrator(worker, "ada")
         super().__init__(worker)
-        self.commit(raise_level(level))
         worker.call(worker.raft.know_keys)
         for room in ("old", "hall"):
             self.write(self.zoe, "first", room)
@@ -51,7 +49,6 @@ class Survivor(Office):
     def on_day(self, number):
         """Move the log's time to that day, and run the leader's tasks once."""
         self.worker.raft.time_ms = day(number)
-        self.commit(raise_level(3))
         for task in (TrashExpiry, Timer):
             asyncio.run_coroutine_threadsafe(task(self.worker.server._services).serve(), self.worker._loop).result(30)
 
@@ -82,9 +79,9 @@ class Survivor(Office):
 
 
 @pytest.fixture
-def desk(tmp_path, request):
+def desk(tmp_path):
     with running(tmp_path, config=replace(FAST, retention_interval_ms=3_600_000)) as worker:
-        yield (desk := Survivor(worker, getattr(request, "param", FEATURE_LEVEL)))
+        yield (desk := Survivor(worker))
         assert ChatState.decode(encoded := worker.call(desk.state.encode)).encode() == encoded
 
 
@@ -101,14 +98,14 @@ def test_takeover_holds_back_scheduled_messages_until_their_writer_confirms_them
     assert any("water the plants" in text for text in desk.told(desk.yan))
 
 
-@pytest.mark.parametrize("desk", [5, FEATURE_LEVEL], indirect=True)
+@pytest.mark.parametrize("level", [5, 6])
 @pytest.mark.parametrize("is_import", [False, True])
-def test_restore_holds_back_scheduled_messages_even_from_an_older_backup(desk, is_import):
+def test_restore_holds_back_scheduled_messages_even_from_an_older_backup(desk, level, is_import):
     desk.schedule("next week", 7)
-    schedule, level = desk.state.schedule, desk.state.level
-    desk.worker.call(lambda: schedule.handlers[Restored](schedule, desk.state, Restored(True, is_import)))
+    schedule = desk.state.schedule
+    with before_upgrade(desk.worker, level):
+        desk.worker.call(lambda: schedule.handlers[Restored](schedule, desk.state, Restored(True, is_import)))
     desk.on_day(0.001)
-    desk.commit(raise_level(FEATURE_LEVEL))
     assert desk.waiting() == {"next week": None if is_import and level >= 6 else "restored"}
 
 
@@ -163,10 +160,10 @@ def test_takeover_notifies_every_user_once_that_messages_may_be_missing(desk):
         assert f"Messages from after {text_of(0)[:16].replace('T', ' ')} UTC may be missing" in text
 
 
-@pytest.mark.parametrize("desk", [5], indirect=True)
 def test_takeover_at_feature_level_5_pauses_nothing(desk):
     desk.schedule("as before", 1)
-    desk.take_over()
+    with before_upgrade(desk.worker, 5):
+        desk.take_over()
     assert not desk.state.alerts.pending
     desk.on_day(1.1)
     desk.on_day(7)

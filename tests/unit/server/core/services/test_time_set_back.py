@@ -36,7 +36,6 @@ class Chat(Office):
     def __init__(self, worker):
         self.ada, self.services = member(worker, "ada", Role="admin"), worker.server._services
         super().__init__(worker)
-        self.commit(raise_level(FEATURE_LEVEL))
 
     def on_day(self, number, command=None):
         def append():

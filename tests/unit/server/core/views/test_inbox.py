@@ -15,7 +15,6 @@ from raftchat.chat.attention.push import NoteProgress
 from raftchat.chat.attention.quiet import Quiet, SetQuiet
 from raftchat.chat.attention.read_before import ReadAll
 from raftchat.chat.attention.threads import BeginThread, mark_thread
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import Command
 from raftchat.chat.state import COMMANDS, ChatState
 from raftchat.maintenance.sweep import may_erase
@@ -31,7 +30,6 @@ from tests.support.server.worker import running
 def office(tmp_path: Path) -> Iterator[Office]:
     with running(tmp_path, config=FAST) as worker:
         office = Office(worker)
-        office.commit(raise_level(3))
         yield office
         assert ChatState.decode(encoded := office.worker.call(office.state.encode)).encode() == encoded
 
@@ -62,21 +60,6 @@ def test_an_edit_keeps_a_reply_in_its_thread_and_search_finds_it(office: Office)
     assert [each["Post"]["ID"] for each in office.ask("GET", "/me/mentions", office.bob).json()] == [answer]
     office.ask("PATCH", f"/rooms/a/messages/{answer}", office.zoe, {"Message": "nobody"})
     assert office.ask("GET", "/search?q=nobody").json()[0]["Post"]["ThreadOnly"] is True
-
-
-def test_a_quiet_reply_is_refused_while_an_older_node_is_a_member(tmp_path: Path) -> None:
-    with running(tmp_path, config=FAST) as worker:
-        office = Office(worker)
-        office.commit(raise_level(2))
-        body = {"Message": "an answer", "ReplyTo": office.write(office.yan, "who knows?")}
-        assert (
-            office.ask("POST", "/rooms/a", office.zoe, body | {"ThreadOnly": True}).json()["code"] == "upgrade_pending"
-        )
-        assert office.ask("POST", "/rooms/a", office.zoe, body).status_code == 201
-        assert not office.state.threads
-        office.commit(raise_level(3))
-        late = office.reply(office.bob, body["ReplyTo"])
-        assert office.inbox(office.zoe) == [(late, "reply", False)], "who replied before the upgrade follows too"
 
 
 def test_a_newcomer_has_no_unread_history_but_can_mark_it_as_unread(office: Office) -> None:
@@ -110,7 +93,6 @@ def test_groups_reach_only_who_has_joined_and_bring_nobody_back(office: Office) 
 
 
 def test_who_leaves_a_room_leaves_its_threads_until_called_by_name(office: Office) -> None:
-    office.commit(raise_level(4))
     answered, open_question = (office.write(office.yan, "who knows?") for _ in range(2))
     office.reply(office.zoe, answered)
     office.set("a", Joined=False)
@@ -138,8 +120,6 @@ def test_a_reply_is_marked_as_unread_also_after_everything_was_read(office: Offi
     def go_back(body):
         return office.ask("PUT", f"/me/threads/a/{root}?back=true", office.yan, body).json()
 
-    assert go_back({"ReadID": first})["code"] == "upgrade_pending"
-    office.commit(raise_level(4))
     assert go_back({})["code"] == "read_id_invalid"
     assert go_back({"ReadID": first}).items() >= {"Following": True, "ReadID": first, "Unread": 1}.items()
     assert office.inbox(office.yan, "unread=true") == [(second, "reply", False)]
@@ -221,7 +201,6 @@ def test_inbox_and_badges_equal_a_plain_scan(office: Office, seed: int) -> None:
     people = zoe, yan, bob = [Person(name, getattr(office, name)) for name in ("zoe", "yan", "bob")]
     direct = office.ask("POST", "/direct", zoe.token, {"Users": ["yan"]}).json()["Name"]
     talk, bob.lost = [Said(office.message, NAME, "zoe", set())], {NAME, direct}
-    office.commit(raise_level(3 + seed % 2))
     for room in "ab":  # Everybody joins the rooms that are older than their first mark.
         office.create(room)
     for step in range(1, 181):

@@ -14,12 +14,11 @@ import pytest
 
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.assistants import SetOAuth
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import delete_message, remove_room
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.rooms.access_commands import make_private
 from raftchat.chat.rooms.settings import ChangeSettings
-from raftchat.config import FEATURE_LEVEL, Config
+from raftchat.config import Config
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.actions import reacting
 from raftchat.server.core.actions.read_access import find_room
@@ -44,8 +43,7 @@ async def log_in(team: Team, account: int, token: str, **limits: Any) -> str:
     return f"Authorization: Bearer {token}"
 
 
-async def message_at_level_6(team: Team) -> int:
-    await team.worker.commit(raise_level(FEATURE_LEVEL))
+async def a_message(team: Team) -> int:
     (posted,) = await team.answers(request())
     team.raft.reads = 0
     team.raft.proposals.clear()
@@ -72,7 +70,7 @@ async def outcome(team: Team, data: bytes) -> str:
 
 @with_team
 async def test_reactions_share_one_batch_and_need_no_read_round(team: Team) -> None:
-    message = await message_at_level_6(team)
+    message = await a_message(team)
     connections = await team.send(reaction(message), reaction(message, "%E2%9D%A4", COOKIE))
     await team.worker.settle()
     assert all(isinstance(connection.protocol.cycle, CommandCycle) for connection in connections)
@@ -82,7 +80,7 @@ async def test_reactions_share_one_batch_and_need_no_read_round(team: Team) -> N
 
 @with_team
 async def test_a_reaction_with_a_known_head_and_a_new_path_is_not_parsed(team: Team) -> None:
-    message = await message_at_level_6(team)
+    message = await a_message(team)
     assert await outcome(team, reaction(message)) == "204"
     connection = await team.worker.connect()
     connection.protocol.parse = lambda data: pytest.fail("parsed")
@@ -98,7 +96,7 @@ async def test_the_log_refuses_a_reaction_that_a_lagging_worker_lets_through(tea
         (lambda id: remove_room(b"a"), "message_not_found"),
         (lambda id: ChangeSettings(archived=True).command(b"a"), "room_archived"),
     ):
-        message = await message_at_level_6(team)
+        message = await a_message(team)
         team.worker.append(change(message))
         assert await outcome(team, reaction(message)) == code
     await team.worker.commit(ChangeSettings(archived=False).command(b"a"))
@@ -109,7 +107,7 @@ async def test_the_log_refuses_a_reaction_that_a_lagging_worker_lets_through(tea
 
 @with_team
 async def test_a_lagging_worker_removes_a_reaction_that_it_has_not_heard_of_yet(team: Team) -> None:
-    message = await message_at_level_6(team)
+    message = await a_message(team)
     team.worker.append(react(b"a", message, team.ann, "👍"))
     assert await outcome(team, reaction(message, method="DELETE")) == "204"
     assert b"Reactions" not in team.worker.services.replica.message(b"a", message)
@@ -118,7 +116,7 @@ async def test_a_lagging_worker_removes_a_reaction_that_it_has_not_heard_of_yet(
 @with_team
 async def test_an_exact_reaction_on_a_lagging_worker_reports_that_it_changed_nothing(team: Team) -> None:
     """Slack's `reactions.add` needs that, to answer `already_reacted`."""
-    message, services = await message_at_level_6(team), team.worker.services
+    message, services = await a_message(team), team.worker.services
     writer = Writer(services.replica.state.accounts.sessions_by_id[team.session], None)
     team.worker.append(react(b"a", message, team.ann, "👍"))
     assert await once_caught_up(team, reacting.react(services, writer, b"a", message, "👍", on=True)) is False
@@ -132,7 +130,7 @@ async def test_a_lagging_worker_catches_up_before_it_finds_a_room_for_a_reader(t
 
 @with_team
 async def test_a_repeated_or_refused_reaction_adds_no_entry_to_the_log(team: Team) -> None:
-    message, commit = await message_at_level_6(team), team.worker.commit
+    message, commit = await a_message(team), team.worker.commit
     outsider = await log_in(team, await commit(accounts.register("bob", "hash", accounts.Role.MEMBER, ROOT)), "bob")
     for change, data, code in (
         (react(b"a", message, team.ann, "👍"), reaction(message), "204"),
@@ -145,7 +143,7 @@ async def test_a_repeated_or_refused_reaction_adds_no_entry_to_the_log(team: Tea
 
 @with_team
 async def test_an_edit_needs_a_read_round_only_if_nobody_posts_beside_it(team: Team) -> None:
-    message = await message_at_level_6(team)
+    message = await a_message(team)
     (alone,) = await team.answers(edit(message))
     assert (alone["ID"], team.raft.reads) == (message, 1)
     beside_posts, *_ = await team.answers(edit(message), *(request() for _ in range(4)))
@@ -154,7 +152,7 @@ async def test_an_edit_needs_a_read_round_only_if_nobody_posts_beside_it(team: T
 
 @with_team
 async def test_a_reaction_with_a_cookie_is_refused_unless_its_origin_header_names_this_server(team: Team) -> None:
-    message = await message_at_level_6(team)
+    message = await a_message(team)
     for origin, code in (
         ("", "origin_forbidden"),
         ("\r\nOrigin: http://stranger.example", "origin_forbidden"),
@@ -172,13 +170,13 @@ async def test_a_read_only_token_is_refused_before_its_request_is_checked(team: 
 
 @with_team
 async def test_a_token_for_other_rooms_is_refused_before_its_emoji_is_checked(team: Team) -> None:
-    message, login = await message_at_level_6(team), await log_in(team, team.ann, "limited", rooms=["b"])
+    message, login = await a_message(team), await log_in(team, team.ann, "limited", rooms=["b"])
     assert await outcome(team, reaction(message, "x", login)) == "room_forbidden"
 
 
 @with_team
 async def test_a_reaction_with_a_query_or_a_longer_path_is_refused_even_if_its_headers_are_cached(team: Team) -> None:
-    message = await message_at_level_6(team)
+    message = await a_message(team)
     assert await outcome(team, reaction(message)) == "204"
     for ending, code in (("?x=1", "invalid_query"), ("/more", "not_found"), ("\x01", "bad_request")):
         assert await outcome(team, reaction(message, f"%F0%9F%91%8D{ending}")) == code
@@ -186,14 +184,14 @@ async def test_a_reaction_with_a_query_or_a_longer_path_is_refused_even_if_its_h
 
 @with_team
 async def test_a_very_long_path_is_refused_even_if_the_other_headers_are_cached(team: Team) -> None:
-    message = await message_at_level_6(team)
+    message = await a_message(team)
     assert await outcome(team, reaction(message)) == "204"
     assert await outcome(team, reaction(message, "x" * Config().request_head_max_bytes)) == "head_too_large"
 
 
 @with_team
 async def test_an_edit_waits_for_a_late_body_even_if_its_headers_are_cached(team: Team) -> None:
-    message = await message_at_level_6(team)
+    message = await a_message(team)
     head, end, body = edit(message).partition(b"\r\n\r\n")
     for _ in range(2):
         (connection,) = await team.send(head + end)
@@ -206,13 +204,13 @@ async def test_an_edit_waits_for_a_late_body_even_if_its_headers_are_cached(team
 
 @with_team
 async def test_an_edit_with_too_large_a_body_is_refused_before_that_arrives(team: Team) -> None:
-    oversized = edit(await message_at_level_6(team), "x" * Config().body_size_max_bytes)
+    oversized = edit(await a_message(team), "x" * Config().body_size_max_bytes)
     assert await outcome(team, oversized[:1000]) == "body_too_large"
 
 
 @with_team
 async def test_a_reaction_with_connection_close_gets_that_header_and_a_closed_connection(team: Team) -> None:
-    (connection,) = await team.send(reaction(await message_at_level_6(team), login=f"{TOKEN}\r\nConnection: close"))
+    (connection,) = await team.send(reaction(await a_message(team), login=f"{TOKEN}\r\nConnection: close"))
     await team.worker.settle()
     assert connection.take().endswith(b"\r\nconnection: close\r\n\r\n")
     assert connection.transport.closing
@@ -220,7 +218,7 @@ async def test_a_reaction_with_connection_close_gets_that_header_and_a_closed_co
 
 @with_team
 async def test_a_head_with_two_spaces_before_its_path_lets_no_malformed_request_through(team: Team) -> None:
-    message = await message_at_level_6(team)
+    message = await a_message(team)
     assert await outcome(team, reaction(message).replace(b"PUT ", b"PUT  ")) == "204"
     two_paths = reaction(message).replace(b"PUT ", f"PUT /rooms/a/messages/{message}/reactions/%E2%9D%A4 ".encode())
     assert await outcome(team, two_paths) == "bad_request"
@@ -236,7 +234,7 @@ async def test_a_cached_read_is_not_taken_for_the_shape_of_a_command(team: Team)
 
 @with_team
 async def test_an_assistants_token_is_told_that_it_works_only_at_mcp(team: Team) -> None:
-    message, login = await message_at_level_6(team), "Authorization: Bearer rca.1.2.secret"
+    message, login = await a_message(team), "Authorization: Bearer rca.1.2.secret"
     await team.worker.commit(SetOAuth(team.ann, is_on=True).command())
     for refusal in await team.answers(reaction(message, login=login), request(login)):
         assert "only at /mcp" in refusal["detail"]

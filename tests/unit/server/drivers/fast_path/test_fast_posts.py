@@ -14,7 +14,6 @@ from raftchat import _log
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, Role, SessionKind
 from raftchat.chat.accounts.externals import AddToRoom
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, delete_message, remove_room
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.rooms.my_rooms import KIND_MARKS, Mark, set_marks
@@ -78,7 +77,6 @@ async def test_a_worker_that_stops_still_answers_a_post_whose_head_has_come(team
 
 @with_team
 async def test_rights_are_checked_once_until_a_command_is_applied(team: Team) -> None:
-    await team.worker.commit(raise_level(4))
     with pytest.MonkeyPatch.context() as patch:
         checks, check = count(), permits.check
         patch.setattr(permits, "check", lambda *arguments: (next(checks), check(*arguments))[1])
@@ -101,7 +99,8 @@ async def test_replies_to_several_threads_share_one_check_one_round_and_one_batc
     assert all(connection.is_in_c for connection in connections)
     assert (next(checks), team.raft.reads, team.raft.proposals[-1]) == (1, 1, 3)
     assert team.values() == [
-        b'"ReplyTo":%d,"Thread":%d,"ThreadOnly":true,"Mentions":["ann"],"User":"ann","Message":"@ann"' % ids
+        b'"ReplyTo":%d,"Thread":%d,"ThreadOnly":true,"KeepUnread":true,"Mentions":["ann"],"User":"ann","Message":"@ann"'
+        % ids
         for ids in ((first, first), (reply, first), (second, second))
     ]
 
@@ -243,7 +242,6 @@ async def test_a_permit_for_replies_does_not_open_an_announcement_room(team: Tea
 @with_team
 async def test_an_external_person_who_leaves_a_room_loses_the_permits_for_it(team: Team) -> None:
     commit, login, (root, _) = team.worker.commit, "Authorization: Bearer xia", await team.begin_thread()
-    await commit(raise_level(4))
     await commit(set_closed(ROOT, closed=True))
     xia = await commit(accounts.register("xia", "hash", Role.EXTERNAL, ROOT))
     session = await commit(accounts.begin_session(xia, sha256(b"xia").digest(), SessionKind.LOGIN, lifetime_ms=60_000))
@@ -259,8 +257,9 @@ async def test_an_external_person_who_leaves_a_room_loses_the_permits_for_it(tea
 @with_team
 async def test_a_permit_ends_with_its_session(team: Team) -> None:
     team.raft.time_ms += 60_000
-    assert "ID" in (await team.answers(request()))[0]
+    assert "ID" in (await team.answers(request(GUEST)))[0]
     assert (await team.answers(request()))[0]["code"] == "token_invalid"
+    assert team.raft.proposals == [1]
 
 
 @with_team

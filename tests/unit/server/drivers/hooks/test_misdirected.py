@@ -14,6 +14,7 @@ from raftchat.server.drivers.slack import ids
 from tests.support.server.hooks import Office
 from tests.support.server.people import member
 from tests.support.server.team import NAME
+from tests.support.server.upgrades import before_upgrade
 from tests.support.server.worker import Worker
 from tests.support.stand_ins.hook_senders import gitlab
 from tests.support.waiting import wait_for
@@ -24,15 +25,14 @@ def office(worker: Worker) -> Office:
     root = member(worker, "root", Role="admin")
     office = Office(worker)
     office.root = root
-    office.commit(raise_level(5))
     worker.call(worker.raft.know_keys)
     return office
 
 
 def upgraded(office: Office) -> tuple[dict[str, Any], dict[str, Any]]:
     """Raise the level, and return a hook from before and one from after."""
-    old = office.hook()
-    office.commit(raise_level(6))
+    with before_upgrade(office.worker, 5, to=6):
+        old = office.hook()
     return old, office.hook()
 
 

@@ -7,7 +7,6 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.server.jobs.outgoing import sender
 from tests.support.server.hooks import Office
 from tests.support.server.people import FAST, member
@@ -24,7 +23,6 @@ def office(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Office]:
         root = member(worker, "root", Role="admin")
         office = Office(worker)
         office.root, office.receiver = root, receiver
-        office.commit(raise_level(2))
         office.policy(Allowed=[receiver.url])
         yield office
 

@@ -9,7 +9,6 @@ from typing import Any
 import httpx2
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.client import SyncClient
 from raftchat.server.drivers.hooks import request_log
 from raftchat.server.drivers.hooks.request_log import REPEAT_S, ROWS_MAX, RequestLogs
@@ -25,7 +24,6 @@ ISSUE = github("issues", "opened")
 @pytest.fixture
 def office(worker: Worker) -> Office:
     office = Office(worker)
-    office.commit(raise_level(2))
     worker.call(worker.raft.know_keys)
     return office
 

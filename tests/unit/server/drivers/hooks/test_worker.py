@@ -14,7 +14,6 @@ from typing import Any
 import pytest
 from standardwebhooks import Webhook
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.events import Restored
 from raftchat.chat.hooks import registry
 from raftchat.chat.hooks.commands import Progress, create_hook, report_progress
@@ -43,7 +42,6 @@ def office(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Office]:
         root = member(worker, "root", Role="admin")
         office = Office(worker)
         office.root, office.receiver = root, receiver
-        office.commit(raise_level(2))
         yield office
         encoded = worker.call(office.state.encode)
         assert ChatState.decode(encoded).encode() == encoded
@@ -136,7 +134,7 @@ def test_rights_and_limits(office: Office, monkeypatch: pytest.MonkeyPatch) -> N
     assert office.ask("PUT", "/hooks/outgoing", office.yan, {"Allowed": []}).status_code == 403
     public, private = (f"/rooms/{room}/hooks/{office.hook(room)['ID']}" for room in ("ops", NAME))
     assert office.hooks(NAME, office.bob) == []
-    monkeypatch.setattr(registry, "OLD_ROOM_HOOKS_MAX", 1)
+    monkeypatch.setattr(registry, "ROOM_HOOKS_MAX", 1)
     assert office.hook()["code"] == "too_many_hooks"
     tries = [(public, office.bob), (private, office.bob), (public, office.root), (private, office.zoe)]
     assert [office.ask("DELETE", *each).status_code for each in tries] == [403, 404, 204, 204]
@@ -162,12 +160,9 @@ def test_a_hook_ends_with_its_creators_rights(office: Office) -> None:
     assert not office.state.hooks.by_id
 
 
-def test_hooks_wait_for_the_upgrade_and_need_no_login(tmp_path: Path) -> None:
-    with running(tmp_path, config=replace(FAST, auth="required", leader_wait_max_ms=100)) as worker:
+def test_hooks_need_no_login(tmp_path: Path) -> None:
+    with running(tmp_path, config=replace(FAST, auth="required")) as worker:
         root = {"Authorization": f"Bearer {member(worker, 'root', Role='admin')}"}
-        assert worker.client.post("/rooms/ops/hooks", json={}, headers=root).json()["code"] == "upgrade_pending"
-        worker.call(lambda: worker.raft.append(worker.server._services.pack(*raise_level(2))))
-        worker.call(worker.raft.commit)
         worker.create_rooms("ops")
         url = worker.client.post("/rooms/ops/hooks", json={}, headers=root).json()["URL"]
         assert worker.client.post(url, json={"text": "x"}).text == "ok"
@@ -250,7 +245,6 @@ def test_a_new_leader_begins_with_the_message_that_was_refused(office: Office, s
 
 @pytest.mark.slow
 def test_a_streamed_answer_is_sent_whole_and_in_its_place(office: Office, tmp_path: Path) -> None:
-    office.commit(raise_level(4))
     office.outgoing()
     token = make_bot(office.worker.client, token=office.root).token
     office.say("ops", "before")
@@ -270,7 +264,6 @@ def test_a_streamed_answer_is_sent_whole_and_in_its_place(office: Office, tmp_pa
 
 
 def test_a_hook_with_a_word_waits_only_for_an_answer_that_may_begin_with_it(office: Office) -> None:
-    office.commit(raise_level(4))
     office.outgoing(Word="!go")
     token = make_bot(office.worker.client, token=office.root).token
     office.say("ops", "a question")
@@ -284,7 +277,6 @@ def test_a_hook_with_a_word_waits_only_for_an_answer_that_may_begin_with_it(offi
 
 
 def test_a_hook_gets_an_answer_whose_word_is_converted_at_the_end(office: Office) -> None:
-    office.commit(raise_level(4))
     office.outgoing(Word="🚨")
     bot = bot_client(f"http://127.0.0.1:{office.worker.port}", make_bot(office.worker.client, token=office.root).token)
     office.say("ops", "a question")

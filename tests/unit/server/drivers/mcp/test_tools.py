@@ -10,8 +10,6 @@ from typing import Any
 
 import pytest
 
-from raftchat.chat.attention.threads import KEEP_UNREAD_LEVEL
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.server.drivers.mcp import read_tools
 from raftchat.server.drivers.mcp.bounds import ROWS_MAX_BYTES, TEXT_MAX
 from tests.support.bots import make_bot
@@ -46,7 +44,6 @@ def test_a_reply_and_a_reaction_appear_in_room_thread_search_and_inbox(office: O
 
 @pytest.mark.parametrize(("more", "unread"), [({"KeepUnread": False}, []), ({}, ["What now, @yan?"])])
 def test_a_reply_leaves_its_thread_unread_unless_keep_unread_is_false(office: Office, more, unread) -> None:
-    office.commit(raise_level(KEEP_UNREAD_LEVEL))
     root = office.call(office.zoe, "post", RoomName="hall", Message="Lunch?")["ID"]
     asked = office.call(office.zoe, "post", RoomName="hall", Message="What now, @yan?", ReplyTo=root)["ID"]
     office.call(office.yan, "post", RoomName="hall", Message="Soup", ReplyTo=asked, **more)

@@ -12,7 +12,6 @@ from raftchat.backup.restore_effects import ended_by_restore
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.assistants import SetOAuth
 from raftchat.chat.cluster.domain import Certificate, Name
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.cli.assistants import assistants
 from raftchat.client import SyncClient
 from raftchat.import_export.left_out import left_out_of
@@ -27,14 +26,8 @@ from tests.unit.server.drivers.oauth.steps import DAY_S, entries, listed, turn, 
 
 
 @pytest.fixture
-def level():
-    return 6
-
-
-@pytest.fixture
-def office(tmp_path, request, level):
+def office(tmp_path, request):
     with office_in(tmp_path, replace(FAST, **getattr(request, "param", {}))) as office:
-        office.commit(raise_level(level))
         assert turn(office, True).json()["OAuth"]
         yield office
 
@@ -72,10 +65,9 @@ def test_only_the_page_for_popups_lacks_an_opener_policy_and_only_while_oauth_is
     assert policies() == ["same-origin", "same-origin"]
 
 
-def test_the_switch_is_off_at_first_and_needs_an_administrator_and_upgraded_nodes(tmp_path):
-    with office_in(tmp_path, replace(FAST, leader_wait_max_ms=50)) as office:
+def test_the_switch_is_off_at_first_and_needs_an_administrator(tmp_path):
+    with office_in(tmp_path) as office:
         assert turn(office, True, office.zoe).json()["code"] == "admin_only"
-        assert turn(office, True).json()["code"] == "upgrade_pending"
         assert office.ask("GET", "/team/assistants", office.root).json()["OAuth"] is False
 
 
@@ -249,33 +241,6 @@ def test_a_code_that_is_used_twice_ends_its_tokens_and_the_person_is_told(office
     assert not helper.works(tokens)
     (item,) = wait_for("the alert", lambda: office.ask("GET", "/me/inbox", office.zoe).json())
     assert re.search("Helper.* was disconnected", item["Post"]["Message"])
-
-
-@pytest.mark.parametrize("level", [5])
-@pytest.mark.parametrize(("seconds", "rotations", "survives"), [(0, 1, True), (61, 1, False), (0, 2, False)])
-def test_below_level_6_a_replayed_refresh_token_is_refused_and_ends_the_consent_unless_it_raced(
-    office, helper, seconds, rotations, survives
-):
-    first = last = helper.connect(office.zoe)
-    for _ in range(rotations):
-        last = helper.refresh(last)
-    wait(office, seconds)
-    assert helper.refresh(first) == "invalid_grant"
-    assert (helper.works(first), helper.works(last)) == (False, survives)
-
-
-@pytest.mark.parametrize("level", [5])
-@pytest.mark.parametrize("is_code", [True, False])
-def test_below_level_6_only_one_of_two_requests_gets_tokens_and_a_shared_code_revokes_them(office, helper, is_code):
-    request = (helper.redeem, helper.code(office.zoe)) if is_code else (helper.refresh, helper.connect(office.zoe))
-    raft, before = office.worker.raft, entries(office)
-    raft.commit_at_once = False
-    with ThreadPoolExecutor() as threads:
-        answers = [threads.submit(*request) for _ in range(2)]
-        wait_for("both are proposed", lambda: entries(office) == before + 2)
-        raft.commit_at_once = True
-        office.worker.call(raft.commit)
-    assert [helper.works(each.result()) for each in answers if each.result() != "invalid_grant"] == [not is_code]
 
 
 @pytest.mark.parametrize("office", [{"allow_origins": ("https://page.example",)}], indirect=True)

@@ -1,4 +1,4 @@
-"""How long an assistant's tokens work after a refresh, from feature level 6 on."""
+"""How long an assistant's tokens work after a refresh."""
 
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
@@ -6,8 +6,6 @@ from dataclasses import replace
 import pytest
 
 from raftchat.chat.accounts import account_commands as accounts
-from raftchat.chat.cluster.feature_level import raise_level
-from raftchat.config import FEATURE_LEVEL
 from raftchat.server.core.http.problems import Problem
 from tests.support.server.oauth import Assistant
 from tests.support.server.people import FAST
@@ -19,7 +17,6 @@ from tests.unit.server.drivers.oauth.steps import DAY_S, entries, listed, turn, 
 @pytest.fixture
 def office(tmp_path):
     with office_in(tmp_path, replace(FAST, trusted_proxies=["127.0.0.1"])) as office:
-        office.commit(raise_level(FEATURE_LEVEL))
         assert turn(office, True).json()["OAuth"]
         yield office
 
@@ -90,18 +87,6 @@ def test_only_the_owners_login_sees_the_last_five_networks_that_got_tokens(offic
 def test_a_code_still_works_only_once(office, helper):
     tokens = helper.refresh(helper.redeem(code := helper.code(office.zoe)))
     assert (helper.redeem(code), helper.works(tokens)) == ("invalid_grant", False)
-
-
-def test_level_5_keeps_the_old_snapshot_format_and_its_tokens_get_the_new_rules_at_level_6(tmp_path):
-    with office_in(tmp_path) as office:
-        office.commit(raise_level(5))
-        turn(office, True)
-        helper = Assistant(office.worker.client)
-        second = helper.refresh(first := helper.connect(office.zoe))
-        ((_, consents),) = office.state.assistants.to_json()
-        assert [len(row) for row in consents.values()] == [6]
-        office.commit(raise_level(FEATURE_LEVEL))
-        assert all(helper.works(each) for each in (helper.refresh(first), second, helper.refresh(second)))
 
 
 def test_a_starting_node_answers_a_refresh_with_temporarily_unavailable(office, helper, monkeypatch):

@@ -86,7 +86,7 @@ def test_account_is_linked_by_logging_in_to_both(office: Office) -> None:
     assert who(browser) == who(office.person("1")) == "ann"
     own = browser.get("/me/sign-on").json()
     assert (own["Linked"], own["HasPassword"], round(own["ExpiresIn"] / HOUR_S)) == (True, True, 24)
-    assert office.state.audit.of_admins[-1].what == "link sign-on"
+    assert office.worker.call(office.state.audit.records)[-1].what == "link sign-on"
 
 
 def test_only_a_live_login_from_the_own_page_links(office: Office) -> None:
@@ -108,7 +108,7 @@ def test_reset_link_links_once_even_after_a_first_sign_on_made_another_account(o
     query = office.provider.authorize(office.begin(late, **LINK, Code="code"), "2")
     assert who(office.person("1", LINK | {"Code": "code"})) == who(office.person("1")) == "ann"
     assert who(early) is None
-    assert office.state.audit.of_admins[-1].what == "log in by reset link and move sign-on from ann-2"
+    assert office.worker.call(office.state.audit.records)[-1].what == "log in by reset link and move sign-on from ann-2"
     assert code_of(late.get("/login/oidc/callback", params=query)) == "reset_link_invalid"
 
 
@@ -233,14 +233,6 @@ def test_login_is_renewed_in_place_and_a_leaver_is_out_within_a_day(new_office: 
     assert who(ann) is None
     office.sign_on(ann, "ann", RENEW, groups=["staff"])
     assert who(ann) == "ann"
-
-
-def test_renewal_gives_a_new_token_once_the_old_one_is_as_old_as_a_login_may_be(new_office: NewOffice) -> None:
-    office = new_office(session_age_ms=30 * HOUR_S * 1000)
-    session = who(ann := office.person("1"), "Session")["ID"]
-    office.wait(13 * HOUR_S)
-    office.sign_on(ann, "1", RENEW)
-    assert who(ann, "Session")["ID"] > session
 
 
 def test_renewal_neither_changes_nor_creates_an_account(office: Office) -> None:

@@ -27,7 +27,7 @@ def test_newcomer_needs_an_invite_once(new_company, level, caplog):
 
 
 def test_members_invite_admits_by_sign_on_and_gives_its_private_room(new_company):
-    company = new_company(level=7)
+    company = new_company()
     company.must("PUT", "/team/member-rights", company.ada, {"Invites": True})
     company.must("PUT", "/rooms/plans", company.bob, {"Private": True})
     zoe = company.office.person("zoe", {"Invite": invite(company, company.bob, Rooms=["plans"])})
@@ -35,19 +35,19 @@ def test_members_invite_admits_by_sign_on_and_gives_its_private_room(new_company
 
 
 def test_invite_for_external_people_makes_no_member(new_company):
-    company = new_company(level=7)
+    company = new_company()
     office, code = company.office, invite(company, Role="external")
     assert code_of(office.sign_on(office.browser(), "eve", {"Invite": code})) == "sign_on_invite_required"
 
 
 @pytest.mark.parametrize("settings", [{"oidc_allow_everybody": True}, {"oidc_admin_group": "staff"}])
 def test_option_admits_without_an_invite(new_company, settings):
-    office = new_company(level=7, **settings).office
+    office = new_company(**settings).office
     assert who(office.person("zoe", preferred_username="zoe", groups=["staff"])) == "zoe"
 
 
 def test_stranger_gets_no_account_before_the_setup(tmp_path):
-    with opened(tmp_path, level=7, is_lenient=False) as office:
+    with opened(tmp_path, is_lenient=False) as office:
         assert code_of(office.sign_on(office.browser(), "eve")) == "sign_on_invite_required"
         office.commit(set_closed(By(LOCAL_ADMIN, "root"), closed=False))
         assert who(office.person("eve", preferred_username="eve")) == "eve"

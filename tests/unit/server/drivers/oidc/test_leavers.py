@@ -11,7 +11,6 @@ import pytest
 
 from raftchat.chat.accounts import account_commands, sign_on
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
-from raftchat.config import FEATURE_LEVEL
 from raftchat.server.core.services.job_failures import JobFailures
 from raftchat.server.drivers.oidc import refreshing
 from raftchat.server.jobs.timer.accounts import AccountDuties
@@ -60,7 +59,6 @@ pytestmark = pytest.mark.slow
 def new_company(new_office: Callable[..., Office], monkeypatch: pytest.MonkeyPatch) -> NewCompany:
     monkeypatch.setattr(refreshing, "_POLL_S", 86_400)  # `go_by` runs the rounds.
     usual = {
-        "level": FEATURE_LEVEL,
         "oidc_disable_leavers": True,
         "oidc_allowed_groups": ["staff"],
         "oidc_admin_group": "admins",
@@ -89,9 +87,8 @@ def test_leaver_without_a_login_loses_api_tokens_after_a_day(new_company: NewCom
     assert company.ada.get("/audit").json()[-1]["What"] == "disable by sign-on"
 
 
-@pytest.mark.parametrize("settings", [{"oidc_disable_leavers": False}, {"level": 5}])
-def test_account_stays_enabled_without_the_option_or_the_feature_level(new_company: NewCompany, settings: Any) -> None:
-    company = new_company(**settings)
+def test_account_stays_enabled_without_the_option(new_company: NewCompany) -> None:
+    company = new_company(oidc_disable_leavers=False)
     del company.provider.refresh_tokens["ann"]
     company.go_by(1, 12, 12)
     assert (who(company.ann), who(company.script)) == (None, "ann")

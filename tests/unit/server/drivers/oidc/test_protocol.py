@@ -16,7 +16,6 @@ import pytest
 import trustme
 
 from raftchat.server.drivers.oidc import attempt
-from tests.support.server.people import register
 from tests.support.server.sign_on import Office, code_of, opened, who
 from tests.support.stand_ins.oidc_provider import DISCOVERY, SECRET, Fault, answer, new_key
 
@@ -294,10 +293,3 @@ def test_provider_needs_a_trusted_certificate_and_https_throughout(
         office.wait(3)
         assert code_of(office.sign_on(office.browser(), "1")) == "sign_on_unavailable"
     assert "which is no https:// URL" in caplog.text
-
-
-def test_sign_on_and_reset_links_wait_for_the_upgrade_of_all_nodes(new_office: Callable[..., Office]) -> None:
-    office = new_office(level=2, leader_wait_max_ms=10)
-    register(office.worker, "bob")
-    for refused in (office.browser().get("/login/oidc"), office.worker.client.post("/users/bob/reset-link")):
-        assert code_of(refused) == "upgrade_pending"

@@ -22,7 +22,7 @@ def test_phone_rings_after_a_weekend_and_a_leavers_is_warned_and_removed(
 ) -> None:
     for module in refreshing, logins:
         monkeypatch.setattr(module, "_POLL_S", 3600)  # `go_by` runs their rounds.
-    office = new_office(level=4)
+    office = new_office()
     office.provider.metadata |= {"scopes_supported": ["openid", "offline_access"]}
     server = office.worker.server
     services = server._services
@@ -57,7 +57,7 @@ def test_warning_promises_no_renewal_of_a_forbidden_password_login(
 ) -> None:
     monkeypatch.setattr(logins, "_POLL_S", 0.02)
     monkeypatch.setattr(logins, "_GRACE_MAX_MS", 0)
-    office = new_office(level=4, oidc_only=True, oidc_admin_group="admins")
+    office = new_office(oidc_only=True, oidc_admin_group="admins")
     bob, body = office.browser(), {"User": "bob", "Password": "correct horse"}
     bob.post("/users", json=body | {"Setup": "setup"})
     bob.post("/login", json=body).raise_for_status()

@@ -28,8 +28,8 @@ CALLBACK = "/login/oidc/callback"
 def new_office(new_office: NewOffice, monkeypatch: pytest.MonkeyPatch) -> NewOffice:
     monkeypatch.setattr(refreshing, "_POLL_S", DAY_S)  # `go_by` runs the rounds.
 
-    def opened(level: int = 4, **settings: Any) -> Office:
-        office = new_office(level=level, **settings)
+    def opened(**settings: Any) -> Office:
+        office = new_office(**settings)
         office.provider.metadata |= OFFLINE
         return office
 
@@ -90,7 +90,7 @@ def test_sign_ons_outlast_a_weekend_without_a_page(office: Office) -> None:
 
 
 @pytest.mark.slow
-def test_abandoned_sign_on_ends_and_its_token_is_dropped(new_office: NewOffice) -> None:
+def test_abandoned_sign_on_ends_and_its_token_stays_to_find_leavers(new_office: NewOffice) -> None:
     office = new_office(session_age_ms=2 * DAY_S * 1000)
     used, abandoned = staff(office, "ann"), staff(office, "ann")
     for _ in range(3):
@@ -98,7 +98,7 @@ def test_abandoned_sign_on_ends_and_its_token_is_dropped(new_office: NewOffice) 
         used.post("/me/renew")
     assert (who(used), who(abandoned)) == ("ann", None)
     go_by(office, 20, times=3)
-    assert (who(used), office.state.renewals.by_account) == (None, {})
+    assert (who(used), len(office.state.renewals.by_account)) == (None, 1)
 
 
 LEAVING: dict[str, Callable[[Any], object]] = {
@@ -129,12 +129,12 @@ def test_leaver_is_out_within_a_day(new_office: NewOffice, how: str, caplog: pyt
 def test_administrators_are_told_if_a_person_no_longer_admitted_has_an_api_token(
     new_office: NewOffice, how: str, has_token: bool, is_told: bool
 ) -> None:
-    office = new_office(oidc_allowed_groups=["staff"])
+    office = new_office(level=6, oidc_allowed_groups=["staff"])  # From level 7 on, the token is suspended instead.
     ada, ann = by_password(office, "ada", Role="admin"), staff(office, "ann")
     if has_token:
         ann.post("/me/tokens", json={"Label": "script"}).raise_for_status()
     LEAVING[how](office.provider)
-    go_by(office, 1, times=2)
+    go_by(office, 1)
     told = [each["Post"]["Message"] for each in ada.get("/me/inbox").json()]
     assert sum("no longer admits ann" in each for each in told) == is_told
 
@@ -181,7 +181,7 @@ def test_role_and_profile_follow(new_office: NewOffice, refreshed: dict[str, Any
     go_by(office, 1)
     assert (who(root, "Role"), who(ann, "Role")) == ("admin", "member")
     assert office.state.profiles.of(who(ann, "ID")).display_name == "Ann Berg"
-    assert office.state.audit.of_admins[-1].what == "role member by sign-on"
+    assert office.worker.call(office.state.audit.records)[-1].what == "role member by sign-on"
 
 
 def test_token_is_used_before_it_expires(office: Office) -> None:
@@ -244,7 +244,6 @@ def test_refused_offline_access_still_signs_on(
         # LemonLDAP::NG has the scope, and leaves it out of `scopes_supported`.
         ({"oidc_scopes": ("offline_access",)}, {"scopes_supported": ["openid"]}, (True, "consent")),
         ({"oidc_no_offline_access": True}, {}, (False, None)),
-        ({"level": 3}, {}, (False, None)),
     ],
 )
 def test_when_offline_access_is_requested(new_office: NewOffice, settings: Any, metadata: Any, expected: Any) -> None:
@@ -254,16 +253,15 @@ def test_when_offline_access_is_requested(new_office: NewOffice, settings: Any, 
     assert ("offline_access" in query["scope"], query.get("prompt")) == expected
 
 
-@pytest.mark.parametrize("level", [3, 4])
-def test_person_renews_the_same_login(new_office: NewOffice, level: int) -> None:
-    office = new_office(level)
+def test_person_renews_the_same_login(new_office: NewOffice) -> None:
+    office = new_office()
     session = who(ann := staff(office, "ann"), "Session")["ID"]
     office.wait(13 * HOUR_S)
     for sub, status in (("bob", 403), ("ann", 303)):
         url = ann.get("/login/oidc?extend=true").headers["location"]
         assert ann.get(CALLBACK, params=office.provider.authorize(url, sub)).status_code == status
     office.wait(13 * HOUR_S)
-    assert (who(ann, "Session")["ID"], bool(office.state.renewals)) == (session, level == 4)
+    assert (who(ann, "Session")["ID"], bool(office.state.renewals)) == (session, True)
 
 
 @pytest.mark.slow

@@ -9,7 +9,6 @@ import pytest
 
 from raftchat.chat.accounts import account_commands as commands
 from raftchat.chat.accounts.account_commands import LOOPBACK, By, Role
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, KIND_REMOVE_ROOM
 from tests.support.rest import bearer, problem
 from tests.support.server.fake_raft import TIME_MS
@@ -75,7 +74,6 @@ def test_until_then_loopback_administers_and_that_is_written_down_too(worker: Wo
 
 
 def test_hooks_of_a_client_without_an_account_are_audited(worker: Worker) -> None:
-    worker.call(lambda: worker.raft.append(worker.server._services.pack(*raise_level(5)), TIME_MS))
     worker.post("a", "hello")
     id = worker.client.post("/rooms/a/hooks", json={"Label": "erased with the hook"}).json()["ID"]
     worker.client.delete(f"/rooms/a/hooks/{id}").raise_for_status()

@@ -18,7 +18,6 @@ from raftchat.chat.events import EntriesLost, Restored
 from raftchat.chat.state import ChatState
 from raftchat.cli.audit_limit import audit_limit
 from raftchat.client import SyncClient
-from raftchat.config import FEATURE_LEVEL
 from raftchat.server.jobs.audit_expiry import AuditExpiry
 from tests.support.server.people import FAST, member
 from tests.support.server.team import ADMIN, Team
@@ -33,7 +32,7 @@ class Log(Team):
 
     def __init__(self, worker):
         self.worker, self.ada = worker, member(worker, "ada", Role="admin")
-        self.commit(raise_level(FEATURE_LEVEL), *[record("old", "", ADMIN)] * 5)
+        self.commit(*[record("old", "", ADMIN)] * 5)
         self.began_ms = self.state.applied_time_ms
         self.on_day(5, record("new", "", ADMIN))
         assert self.ask("PUT", PATH, self.ada, {"MaxDays": 7}).json() == {"MaxDays": 7, "Paused": False}

@@ -11,7 +11,6 @@ import httpx2
 import pytest
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, record
-from raftchat.config import FEATURE_LEVEL
 from raftchat.server.drivers.routes import audit as route
 
 END = f"{datetime.now(UTC).year + 2}-01-01T00:00:00.000Z"
@@ -122,7 +121,7 @@ ACTS = [
 
 @pytest.fixture
 def company(new_company):
-    return new_company(level=FEATURE_LEVEL)
+    return new_company()
 
 
 @pytest.mark.slow
@@ -148,14 +147,6 @@ def test_each_admin_request_is_audited_with_its_values_but_no_secret(company, ca
     assert [logged[act["ID"]] for act in acts[2:]] == [act.get("Values") for act in acts[2:]]
     found = company.must("GET", "/audit?contains=IT@example", company.ada)
     assert [act["What"] for act in found] == ["set push contact"]
-
-
-def test_audit_values_are_left_out_while_an_older_node_runs(new_company):
-    company = new_company(level=4)
-    company.must("PUT", "/retention", company.ada, {"MaxMessages": 5})
-    log = company.worker.raft.log
-    assert not [each for each in company.worker.call(lambda: log.entries(2, log.last_index)) if b"Values" in each.value]
-    assert [act.get("Values") for act in company.must("GET", "/audit", company.ada)] == [None] * 3
 
 
 def fill(company, count):

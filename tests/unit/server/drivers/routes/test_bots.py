@@ -18,13 +18,11 @@ from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.apply import apply_command
 from raftchat.chat.bots import bots
 from raftchat.chat.bots.subscriptions import EVENT_NAMES
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.events import Restored
 from raftchat.chat.state import ChatState
 from raftchat.cli import main
 from raftchat.cli.api import with_remedy
 from raftchat.client import SyncClient
-from raftchat.config import FEATURE_LEVEL
 from raftchat.server.core.access.identity import digest_of
 from tests.support.bots import MadeBot, make_bot
 from tests.support.reference_log.log import Entry
@@ -55,7 +53,6 @@ def shop(tmp_path: Path) -> Iterator[Workshop]:
         admin = login(worker, "ada")
         shop = Workshop(worker)
         shop.admin = admin
-        shop.commit(raise_level(3))
         shop.bot = make_bot(worker.client, "robot", "/deploy", token=admin)
         yield shop
         assert ChatState.decode(encoded := shop.worker.call(shop.state.encode)).encode() == encoded
@@ -174,7 +171,6 @@ def test_a_command_belongs_to_one_bot_and_is_free_when_that_is_deleted(
 
 def test_a_bot_alone_does_not_set_up_a_team(tmp_path: Path) -> None:
     with running(tmp_path, config=FAST) as worker:
-        worker.call(lambda: (worker.raft.append(worker.server._services.pack(*raise_level(3))), worker.raft.commit()))
         make_bot(worker.client)
         assert register(worker, "ada", Role="admin").status_code == 201
 
@@ -210,7 +206,6 @@ def test_the_command_line_prints_the_variables_of_a_bolt_program(shop: Workshop,
     run("delete", "robot")
     assert [(each["Name"], each["Disabled"]) for each in json.loads(run("list", "--json"))] == [("dice", False)]
 
-    shop.commit(raise_level(4))
     features = {"shortcuts": [{"name": "Roll again", "callback_id": "again"}]}
     (manifest := tmp_path / "manifest.json").write_text(json.dumps({"display_information": {}, "features": features}))
     changed = run("options", "dice", "--invited-only", "--manifest", str(manifest))
@@ -241,7 +236,6 @@ def bot_command(shop: Workshop, *arguments: str, code: int = 0) -> str:
 
 @pytest.mark.slow
 def test_new_tokens_keep_the_address_of_a_bot_without_request_urls(shop: Workshop) -> None:
-    shop.commit(raise_level(FEATURE_LEVEL))
     bot_command(shop, "create", "dice", "--address", "https://chat.example")
     assert "SLACK_API_URL=https://chat.example/slack/api/" in bot_command(shop, "new-tokens", "dice")
     bot_command(shop, "new-tokens", "dice", "--address", "https://new.example")
@@ -261,7 +255,6 @@ def test_the_command_and_the_python_client_show_and_change_subscriptions(shop: W
         lines = bot_command(shop, "events", "robot", *arguments).splitlines()
         return [line.split()[0] for line in lines if line.endswith(" yes")]
 
-    shop.commit(raise_level(FEATURE_LEVEL))
     assert gets() == list(EVENT_NAMES)
     assert gets("message.im", "app_mention") == gets() == ["app_mention", "message.im"]
     assert "'app_mention'" in bot_command(shop, "events", "robot", "mention", code=2)

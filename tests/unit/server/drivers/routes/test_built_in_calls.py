@@ -1,16 +1,9 @@
 """Built-in calls as programs meet them: the line by REST, MCP and Slack's API, and the settings during an upgrade."""
 
-from dataclasses import replace
-
 import pytest
 
-from raftchat.chat.accounts.account_commands import Role, set_role
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.server.drivers.slack import ids
 from tests.support.server.calls import office
-from tests.support.server.people import FAST
-from tests.support.server.team import ADMIN, Team
-from tests.support.server.worker import running
 from tests.unit.server.social_team import team
 
 __all__ = ["office", "team"]
@@ -44,13 +37,3 @@ def test_programs_read_a_line_as_text_and_can_neither_edit_nor_forge_one(office,
     id = team.ask("POST", "/rooms/vault", team.zoe, {"Message": "forged", **FORGED}).json()["ID"]
     team.ask("PATCH", f"/rooms/vault/messages/{id}", team.zoe, {"Message": "again", **FORGED}).raise_for_status()
     assert (office.lines(), team.state.built_in_calls.lines) == ([line], {})
-
-
-def test_while_an_older_node_runs_a_change_of_both_kinds_of_calls_changes_nothing(tmp_path):
-    with running(tmp_path, config=replace(FAST, leader_wait_max_ms=50)) as worker:
-        team = Team(worker)
-        team.commit(raise_level(5), set_role(team.account("zoe"), Role.ADMIN, ADMIN))
-        before, meeting = team.state.applied_index, {"URL": "https://meet.example.org/{id}"}
-        assert team.ask("PUT", "/team/calls", team.zoe, meeting | {"BuiltIn": True}).json()["code"] == "upgrade_pending"
-        assert team.state.applied_index == before
-        assert team.ask("PUT", "/team/calls", team.zoe, meeting).json() == meeting

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
-from dataclasses import replace
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote
@@ -14,12 +13,11 @@ import pytest
 from websockets.sync.client import ClientConnection, connect
 
 from raftchat.chat.accounts import account_commands
-from raftchat.chat.cluster.feature_level import raise_level
-from raftchat.chat.commands import RoomTrim, trim_json, trim_rooms
+from raftchat.chat.commands import KIND_POST, Command, RoomTrim, trim_json, trim_rooms
 from raftchat.chat.conversation import store
 from raftchat.chat.conversation.commands import react
+from raftchat.chat.messages.message import encode_post
 from raftchat.server.core.services.fanout import conversation_frames
-from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.pages import Pages
 from tests.support.server.people import FAST, member
 from tests.support.server.team import ADMIN, Team
@@ -54,7 +52,6 @@ def frames_before(socket: ClientConnection, number: int) -> list[Any]:
 def talk(tmp_path: Path) -> Iterator[Talk]:
     with running(tmp_path, config=FAST) as worker:
         talk = Talk(worker)
-        talk.commit(raise_level(2))
         yield talk
 
 
@@ -136,12 +133,12 @@ def test_a_thread_lists_its_replies_after_retention_removed_its_first_message(ta
     assert [talk.ids(f"hall?thread={number}") for number in (root, other, first)] == [[last], [aside], []]
 
 
-def test_an_expired_thread_takes_replies_from_feature_level_3_on(talk: Talk) -> None:
+def test_an_expired_thread_takes_replies_and_a_branch_of_level_2_goes_on(talk: Talk) -> None:
     root = talk.send("root")
     first, second = talk.send("first", ReplyTo=root), talk.send("second", ReplyTo=root)
     expire_first(talk, first)
-    branch = talk.send("at level 2", ReplyTo=first)
-    talk.commit(raise_level(3))
+    talk.commit(Command(KIND_POST, b"hall", encode_post("zoe", "at level 2", {"ReplyTo": first, "Thread": first})))
+    branch = talk.ids("hall")[-1]
     in_branch, late = talk.send("goes on", ReplyTo=first), talk.send("late", ReplyTo=second)
     assert talk.ids(f"hall?thread={first}") == [first, branch, in_branch]
     assert talk.ids(f"hall?thread={root}") == talk.ids(f"hall?thread={late}") == [first, second, late]
@@ -157,7 +154,7 @@ def test_reactions_and_pins(talk: Talk, monkeypatch: pytest.MonkeyPatch) -> None
         {"Emoji": "#️⃣", "Count": 1, "Users": ["yan"]},
         {"Emoji": "👍", "Count": 2, "Users": ["zoe", "yan"]},
     ]
-    monkeypatch.setattr(store, "OLD_PINS_MAX", 1)
+    monkeypatch.setattr(store, "PINS_MAX", 1)
     for path in (f"hall/pins/{number}", f"hall/pins/{number}", f"vault/pins/{secret}"):
         assert talk.ask("PUT", f"/rooms/{path}", talk.yan).status_code == 204
     assert talk.get("hall/pins") == [talk.get("hall")[0] | {"Pinned": True}]
@@ -200,7 +197,7 @@ def test_frames_are_opt_in_and_resume_with_each_message_once(talk: Talk, rooms: 
         assert frames_before(old, end) == [post]
     assert added["Changed"]["Reactions"][0]["Users"] == ["yan"]
     assert [removed["Changed"], root["Changed"], post["Post"]] == talk.get("hall")[:3]
-    assert removed["Index"] == root["Index"] == reply - 1
+    assert (removed["Index"], root["Index"]) == (reply - 2, reply - 1), "one entry begins the thread"
     with talk.listen(f"{query}&conversation=true") as resumed, talk.listen(query) as old:
         assert frames_before(resumed, end) == [removed, root, post]
         assert frames_before(old, end) == [post]
@@ -231,16 +228,6 @@ def test_socket_posts_stay_in_order(talk: Talk) -> None:
     assert said == [("a", root, None), ("b", None, None), ("@yan", None, ["yan"]), ("c", None, None)]
 
 
-def test_during_an_upgrade_posts_stay_plain(tmp_path: Path) -> None:
-    with running(tmp_path, config=replace(FAST, leader_wait_max_ms=100)) as worker:
-        talk = Talk(worker)
-        root = talk.send("root")
-        talk.send("@yan", ReplyTo=root)
-        talk.ask("PATCH", f"/rooms/hall/messages/{root}", talk.zoe, {"Message": "@yan"})
-        assert {name for m in talk.get("hall") for name in m} == {"ID", "PostedAt", "User", "Message", "EditedAt"}
-        assert talk.react(talk.yan, root, "👍").json()["code"] == "upgrade_pending"
-
-
 def test_a_damaged_message_does_not_cost_the_list_of_rooms(talk: Talk, tmp_path: Path) -> None:
     talk.say("hall", "will rot")
     talk.say("other", "a", "b")
@@ -250,17 +237,6 @@ def test_a_damaged_message_does_not_cost_the_list_of_rooms(talk: Talk, tmp_path:
         file.write(b"W")
     assert talk.get("hall")["code"] == "unreadable"
     assert talk.mine("Unread").items() >= {("hall", 1), ("other", 2)}
-
-
-def test_during_an_upgrade_only_the_first_mention_waits(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    with running(tmp_path, config=FAST) as worker:
-        talk, waits, require = Talk(worker), [], Services.require_level
-        monkeypatch.setattr(Services, "require_level", lambda *given: waits.append(1) or require(*given))
-        for _ in range(3):
-            talk.send("@yan")
-        assert len(waits) == 1
-        talk.commit(raise_level(2))
-        assert talk.get(f"hall/messages/{talk.send('@yan')}")["Mentions"] == ["yan"]
 
 
 @pytest.mark.parametrize(("usual", "other"), [("❤\ufe0f", "❤"), ("👍", "👍\ufe0f"), ("1\ufe0f\u20e3", "1\u20e3")])

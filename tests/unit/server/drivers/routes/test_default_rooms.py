@@ -3,11 +3,9 @@
 import pytest
 from click.testing import CliRunner
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.team.default_rooms import ROOMS_MAX
 from raftchat.cli import main
 from raftchat.client import DefaultRooms, SyncClient
-from raftchat.config import FEATURE_LEVEL
 from tests.support.server.people import FAST
 from tests.support.server.team import Door, Team
 from tests.support.server.worker import running
@@ -19,7 +17,6 @@ PATH = "/team/default-rooms"
 def door(tmp_path):
     with running(tmp_path, config=FAST) as worker:
         door = Door(worker)
-        Team.commit(door, raise_level(5))
         for room in ("general", "news", "ops"):
             Team.create(door, room, door.ada).raise_for_status()
         yield door
@@ -35,8 +32,6 @@ def joined(door, token):
 
 @pytest.mark.slow
 def test_invited_person_starts_in_the_default_rooms_and_joins_others_by_posting(door):
-    assert choose(door, ["news"])["code"] == "upgrade_pending"
-    Team.commit(door, raise_level(FEATURE_LEVEL))
     assert "DefaultRooms" not in door.ask("POST", "/team/check", body={"Invite": door.code()}).json()
     assert joined(door, door.join("bob")) == ["general", "news", "ops"], "a setup by REST chooses no rooms"
     assert choose(door, ["news"]) == {"Rooms": ["news"], "Skipped": []}
@@ -52,7 +47,6 @@ def test_invited_person_starts_in_the_default_rooms_and_joins_others_by_posting(
 
 @pytest.mark.slow
 def test_only_administrators_choose_default_rooms_and_only_public_ones(door):
-    Team.commit(door, raise_level(FEATURE_LEVEL))
     door.put(door.ada, "board").raise_for_status()
     bob = door.join("bob")
     assert [choose(door, [], bob)["code"], door.ask("GET", PATH, bob).json()["code"]] == ["admin_only"] * 2
@@ -76,7 +70,6 @@ def test_command_shows_and_replaces_the_default_rooms(door):
             main, ["room", "defaults", *arguments, "--url", url], env={"RAFTCHAT_TOKEN": door.ada}
         )
 
-    Team.commit(door, raise_level(FEATURE_LEVEL))
     assert (
         run("news", "ops").output
         == run().output

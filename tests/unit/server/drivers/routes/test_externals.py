@@ -9,7 +9,6 @@ from websockets.sync.client import connect
 
 from raftchat.chat.accounts.account_commands import Role, set_role
 from raftchat.chat.accounts.externals import AddToRoom
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.team.commands import set_closed
 from tests.support.command_line import invoke
 from tests.support.rest import bearer
@@ -148,7 +147,7 @@ def test_the_role_holds_at_once_on_open_sockets_and_for_cached_rights(company, q
 
 
 def test_the_role_holds_at_once_for_pushes(away):
-    away.commit(raise_level(4), set_closed(ADMIN, closed=True))
+    away.commit(set_closed(ADMIN, closed=True))
     away.worker.create_rooms("last", "hall")
     away.write(away.zoe, "first", "last")
     with away.following():

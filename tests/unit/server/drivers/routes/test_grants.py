@@ -13,12 +13,12 @@ from click.testing import CliRunner, Result
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, record
 from raftchat.chat.accounts.grant_kinds import GrantKind
 from raftchat.chat.audit.audit import LISTED_MAX
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.events import Restored
 from raftchat.chat.hooks.commands import allow_targets
 from raftchat.chat.state import ChatState
 from raftchat.cli import main
 from tests.support.server.sign_on import Office, code_of, opened
+from tests.support.server.upgrades import before_upgrade
 
 PASSWORD = "correct horse"
 RECEIVER = "http://127.0.0.1:9"
@@ -96,13 +96,8 @@ class Team:
 
 
 @pytest.fixture
-def level() -> int:
-    return 4
-
-
-@pytest.fixture
-def team(tmp_path: Path, level: int) -> Iterator[Team]:
-    with opened(tmp_path, level=level, leader_wait_max_ms=500) as office:
+def team(tmp_path: Path) -> Iterator[Team]:
+    with opened(tmp_path, leader_wait_max_ms=500) as office:
         yield Team(office)
 
 
@@ -143,7 +138,6 @@ def test_each_grant_ends_or_is_listed(team: Team, change: str, act: Any, left: s
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("level", [7])
 @pytest.mark.parametrize(
     "act", [lambda t: t.root.put("/users/ann/password", json={"Password": PASSWORD}), reset_by_link]
 )
@@ -162,7 +156,6 @@ def test_reset_suspends_all_but_accounts_until_the_owner_confirms(team: Team, ac
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("level", [7])
 def test_reset_command_lists_what_it_suspends_and_confirm_resumes_it(team: Team, tmp_path: Path) -> None:
     working = team.make_everything()
     (tmp_path / "new").write_text(PASSWORD)
@@ -176,7 +169,6 @@ def test_reset_command_lists_what_it_suspends_and_confirm_resumes_it(team: Team,
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("level", [7])
 def test_deleting_a_reset_account_leaves_its_bot_suspended_until_new_tokens(team: Team) -> None:
     working = team.make_everything()
     ok(team.root.put("/users/ann/password", json={"Password": PASSWORD}))
@@ -198,7 +190,6 @@ def test_token_for_another_shows_to_them_and_in_the_audit_log(team: Team) -> Non
     assert (ended["What"], ended["Detail"]) == ("disable", f"Also ended the API token {token['ID']} of bob.")
 
 
-@pytest.mark.parametrize("level", [3, 4])
 def test_every_way_into_another_account_is_listed(team: Team) -> None:
     eve = team.add(team.guest, "eve", Invite=team.code(team.ann, "/invites"))
     ok(eve.put("/me/password", json={"Password": PASSWORD, "NewPassword": "covers no tracks"}))
@@ -215,7 +206,7 @@ def test_every_way_into_another_account_is_listed(team: Team) -> None:
 
 
 def test_demotion_by_the_provider_ends_tokens_and_says_so(tmp_path: Path) -> None:
-    with opened(tmp_path, level=4, oidc_admin_group="admins") as office:
+    with opened(tmp_path, oidc_admin_group="admins") as office:
         team = Team(office)
         program = team.program("/users/root/tokens")
         id = ok(program.get("/me"))["Session"]["ID"]
@@ -252,22 +243,11 @@ def test_members_revoke_only_their_own(team: Team) -> None:
         assert code_of(team.root.delete(f"/team/grants/{id}")) == "grant_not_found"
 
 
-@pytest.mark.parametrize("level", [3])
-def test_mixed_cluster_lists_what_it_cannot_end(team: Team) -> None:
-    program = team.program("/users/root/tokens")
-    advice = team.cli("user", "disable", "ann").stderr
-    assert program.get("/users").is_success
-    assert b"Makers" not in team.office.state.encode()
-    team.cli(*advice.splitlines()[-1].split()[1:])
-    assert code_of(program.get("/users")) == "token_invalid"
-
-
-@pytest.mark.parametrize("level", [3])
 def test_upgrade_ends_only_the_tokens_with_which_a_leaver_administers(team: Team) -> None:
-    admin, alerts = team.program("/users/root/tokens"), team.program("/users/bob/tokens")
-    ok(team.root.delete("/users/ann"))
-    team.add(team.root, "ann", Role="admin")
-    team.office.commit(raise_level(4))
+    with before_upgrade(team.office.worker, 3):
+        admin, alerts = team.program("/users/root/tokens"), team.program("/users/bob/tokens")
+        ok(team.root.delete("/users/ann"))
+        team.add(team.root, "ann", Role="admin")
     assert code_of(admin.get("/me")) == "token_invalid"
     ok(team.root.post("/users/ann/disable"))
     assert alerts.get("/me").is_success
@@ -275,15 +255,14 @@ def test_upgrade_ends_only_the_tokens_with_which_a_leaver_administers(team: Team
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("level", [3])
 def test_what_is_older_than_the_audit_log_is_listed_without_a_maker(team: Team) -> None:
-    team.program("/users/root/tokens")
-    team.program("/team/bots", Name="deploy")
-    worker = team.office.worker
-    records = worker.server._services.pack(*record("remove room", "a", By(LOCAL_ADMIN, ""))) * LISTED_MAX
-    worker.call(lambda: worker.raft.append(records))
-    known = team.program("/users/bob/tokens")
-    team.office.commit(raise_level(4))
+    with before_upgrade(team.office.worker, 3):
+        team.program("/users/root/tokens")
+        team.program("/team/bots", Name="deploy")
+        worker = team.office.worker
+        records = worker.server._services.pack(*record("remove room", "a", By(LOCAL_ADMIN, ""))) * LISTED_MAX
+        worker.call(lambda: worker.raft.append(records))
+        known = team.program("/users/bob/tokens")
     ok(team.root.post("/users/ann/disable"))
     assert code_of(known.get("/me")) == "token_invalid"
     assert {grant["Description"] for grant in team.grants()} == {
@@ -380,11 +359,11 @@ def test_reset_link_lists_the_sign_on_of_an_account_without_a_password(team: Tea
 @pytest.mark.parametrize("has_left", [False, True])
 def test_promotion_does_not_let_a_leaver_administer(tmp_path: Path, by_provider: bool, has_left: bool) -> None:
     """The upgrade spares a former administrator's token for a member."""
-    with opened(tmp_path, level=3, oidc_admin_group="admins") as office:
+    with opened(tmp_path, oidc_admin_group="admins") as office:
         team = Team(office)
-        program = team.program("/users/bob/tokens")
-        ok(team.root.post("/users/ann/disable"))
-        office.commit(raise_level(4))
+        with before_upgrade(office.worker, 3):
+            program = team.program("/users/bob/tokens")
+            ok(team.root.post("/users/ann/disable"))
         if not has_left:
             ok(team.root.post("/users/ann/enable"))
         if by_provider:

@@ -11,7 +11,6 @@ from emoji import EMOJI_DATA
 
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.attention.rule import is_quiet
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.emoji import SetEmoji
 from raftchat.chat.team.groups import set_group
@@ -28,7 +27,7 @@ from tests.support.server.team import ADMIN, NAME
 def team(tmp_path):
     """bob is its administrator."""
     with running_archive(tmp_path) as team:
-        team.commit(raise_level(4), accounts.set_role(team.account("bob"), accounts.Role.ADMIN, ADMIN))
+        team.commit(accounts.set_role(team.account("bob"), accounts.Role.ADMIN, ADMIN))
         yield team
         assert ChatState.decode(encoded := team.worker.call(team.state.encode)).encode() == encoded
 
@@ -119,7 +118,6 @@ def test_an_emoji_is_a_picture_under_a_free_name_and_its_reactions_outlive_it(te
 
 @pytest.mark.slow
 def test_emoji_names_take_any_script_and_are_normalised(team):
-    team.commit(raise_level(5))
     names = {name: name for name in ("承知", "okです", "شكرًا", "да_ok", "नमस्ते", "좋아요", "承" * 20)}
     for typed, name in (names | {"gru\u0308ße": "grüße", "ｻﾝｷｭｰ": "サンキュー"}).items():
         assert put_emoji(team, typed).json()["Name"] == name
@@ -134,17 +132,10 @@ def test_emoji_names_take_any_script_and_are_normalised(team):
 
 def test_emoji_with_a_letter_of_a_later_unicode_version_can_be_used_and_removed(team):
     name = "\U0003fff0"
-    team.commit(raise_level(5), SetEmoji(name, (sha256(PNG).hexdigest(), len(PNG))).command())
+    team.commit(SetEmoji(name, (sha256(PNG).hexdigest(), len(PNG))).command())
     assert team.ask("PUT", f"/rooms/{NAME}/messages/{team.message}/reactions/:{name}:", team.yan).status_code == 204
     assert team.ask("DELETE", f"/team/emoji/{name}", team.bob).status_code == 204
     assert not team.state.emoji
-
-
-def test_emoji_name_in_another_script_waits_for_the_last_upgrade(tmp_path):
-    with running_archive(tmp_path, leader_wait_max_ms=200) as team:
-        team.commit(raise_level(4), accounts.set_role(team.account("bob"), accounts.Role.ADMIN, ADMIN))
-        assert put_emoji(team, "承知").json()["code"] == "upgrade_pending"
-        assert not team.state.emoji
 
 
 def test_group_names_take_any_script_but_cannot_imitate_a_person(team):
@@ -170,7 +161,6 @@ def test_emoji_labels_are_served_without_loading_them_into_the_library(team):
 
 @pytest.mark.parametrize("name", ["ship-it", "承知"])
 def test_slacks_api_names_an_emoji_without_colons(team, name):
-    team.commit(raise_level(5))
     put_emoji(team, name)
     team.post(team.zoe, "done", "hall")
 
@@ -211,7 +201,6 @@ def test_a_command_adds_a_folder_and_names_each_file_that_it_leaves_out(team, tm
     assert "--replace" in run("add", folder / "ship-it.png").stderr
     assert run("add", "--replace", folder / "ship-it.png").exit_code == 0
     assert [run("list").stdout, *(run("remove", ":ship-it:").exit_code for _ in range(2))] == [":ship-it:\n", 0, 1]
-    team.commit(raise_level(5))
     (split := folder / "Gru\u0308ße.png").write_bytes(PNG)
     assert (run("add", split).stdout, run("remove", "gru\u0308ße").exit_code) == (":grüße:\n", 0)
 

@@ -7,8 +7,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
-from raftchat.config import FEATURE_LEVEL, Config
+from raftchat.config import Config
 from raftchat.datadir import identity, last_backup
 from raftchat.maintenance.interfaces import Counters
 from raftchat.node import clock_sync
@@ -59,7 +58,7 @@ def test_kernel_is_not_asked_again_after_it_has_refused_or_killed_the_asker(monk
 
 
 @pytest.mark.slow
-def test_hint_appears_if_no_member_has_a_synchronized_clock_and_is_dismissed_from_level_6(team):
+def test_hint_appears_if_no_member_has_a_synchronized_clock_and_is_dismissed(team):
     def dismiss():
         return team.ask("POST", "/team/health/dismiss", team.ada, {"Code": "clock_not_synchronized"})
 
@@ -67,9 +66,6 @@ def test_hint_appears_if_no_member_has_a_synchronized_clock_and_is_dismissed_fro
     assert not hint(team, "clock_not_synchronized")
     team.reports = {1: team.reports[1]}
     assert "`timedatectl set-ntp true`" in hint(team, "clock_not_synchronized")
-    team.commit(raise_level(5))
-    assert "upgrade_pending" in dismiss().text
-    team.commit(raise_level(FEATURE_LEVEL))
     assert (dismiss().status_code, hint(team, "clock_not_synchronized")) == (200, "")
 
 

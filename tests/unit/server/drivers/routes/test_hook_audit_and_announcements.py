@@ -3,7 +3,6 @@
 import pytest
 
 from raftchat.chat.accounts.account_commands import bind_to_session
-from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from raftchat.chat.conversation.commands import Pin
 from raftchat.chat.rooms.topics import set_topic
 from tests.support.server.hooks import Office
@@ -16,7 +15,6 @@ def office(worker):
     root = member(worker, "root", Role="admin")
     office = Office(worker)
     office.root = root
-    office.commit(raise_level(KNOWN))
     return office
 
 

@@ -2,13 +2,11 @@
 
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.client import SyncClient
-from raftchat.config import FEATURE_LEVEL
 from tests.support.blocks import next_frame
 from tests.support.server.people import FAST
-from tests.support.server.team import Door, Team
+from tests.support.server.team import Door
 from tests.support.server.worker import running
 
 
@@ -22,13 +20,8 @@ def switch(door, token, is_on):
     return door.ask("PUT", "/team/devices", token, {"KeepOnDevices": is_on})
 
 
-def test_keeping_begins_with_level_6_and_sockets_learn_each_change(door):
-    Team.commit(door, raise_level(5))
+def test_keeping_is_on_at_first_and_sockets_learn_each_change(door):
     with door.socket(door.ada, "?team=true") as socket:
-        assert next_frame(socket, "Team") == {"Name": ""}
-        assert door.ask("GET", "/team/profile").json()["KeepOnDevices"] is False
-        assert switch(door, door.ada, False).json()["code"] == "upgrade_pending"
-        Team.commit(door, raise_level(FEATURE_LEVEL))
         assert next_frame(socket, "Team") == {"Name": "", "KeepOnDevices": True}
         door.ask("PUT", "/team/profile", door.ada, {"Name": "Acme"})
         assert next_frame(socket, "Team") == {"Name": "Acme", "KeepOnDevices": True}
@@ -40,7 +33,6 @@ def test_keeping_begins_with_level_6_and_sockets_learn_each_change(door):
 
 @pytest.mark.slow
 def test_only_administrators_switch_keeping_and_the_audit_log_has_it(door):
-    Team.commit(door, raise_level(FEATURE_LEVEL))
     assert switch(door, door.join("bob"), False).json()["code"] == "admin_only"
     with SyncClient(f"http://127.0.0.1:{door.worker.port}", token=door.ada) as ada:
         for is_on in (False, True):

@@ -15,7 +15,7 @@ EVE = {"User": "eve", "Password": PASSWORD, "Role": "external", "Until": END}
 
 @pytest.fixture
 def company(new_company):
-    company = new_company(level=7)
+    company = new_company()
     company.must("POST", "/users", company.ada, EVE)
     return company
 

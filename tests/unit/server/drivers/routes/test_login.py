@@ -240,7 +240,7 @@ def test_a_token_ends_with_its_time(tmp_path: Path) -> None:
 def test_what_is_in_the_log_is_of_no_use_to_a_thief(worker: Worker) -> None:
     token = member(worker, "alice")
     entries = worker.call(lambda: worker.raft.log.entries(1, worker.raft.log.last_index))
-    assert [entry.kind for entry in entries] == [1, KIND_ACCOUNT, KIND_ACCOUNT]
+    assert [entry.kind for entry in entries[1:]] == [KIND_ACCOUNT, KIND_ACCOUNT]
     for entry in entries:
         assert PASSWORD.encode() not in entry.value
         assert token.encode() not in entry.value

@@ -23,7 +23,7 @@ def members(company):
 
 
 def test_people_of_the_room_stay_with_what_they_had_there(new_company):
-    company = new_company(KEEP_LEVEL)
+    company = new_company()
     cy, dan, said = with_hall(company)
     company.must("PUT", f"/me/saved/hall/{said}", cy)
     assert company.must("PUT", "/rooms/hall", company.ada, {"Private": True})["Kept"] == 2
@@ -35,21 +35,21 @@ def test_people_of_the_room_stay_with_what_they_had_there(new_company):
 
 @pytest.mark.parametrize("keep", [[], ["cy"], ["ada", "cy", "dan"]])
 def test_keep_names_the_only_people_who_stay(new_company, keep):
-    company = new_company(KEEP_LEVEL)
+    company = new_company()
     with_hall(company)
     company.must("PUT", "/rooms/hall", company.ada, {"Private": True, "Keep": keep})
     assert members(company) == dict.fromkeys(keep, "member") | {"ada": "owner"}
 
 
 def test_mistyped_name_in_keep_puts_nobody_out(new_company):
-    company = new_company(KEEP_LEVEL)
+    company = new_company()
     with_hall(company)
     assert company.code_of("PUT", "/rooms/hall", company.ada, {"Private": True, "Keep": ["bbo"]}) == "account_not_found"
     assert not company.state.access.rooms
 
 
 def test_keep_is_refused_where_it_would_put_nobody_out(new_company):
-    company = new_company(KEEP_LEVEL)
+    company = new_company()
     with_hall(company)
     wishes = [{"Create": True, "Keep": []}, *({"Private": True, "Keep": keep} for keep in (["cy"], ["cy"], []))]
     codes = [company.code_of("PUT", "/rooms/hall", company.ada, wish) for wish in wishes]
@@ -57,14 +57,14 @@ def test_keep_is_refused_where_it_would_put_nobody_out(new_company):
 
 
 def test_new_private_room_has_only_its_owner(new_company):
-    company = new_company(KEEP_LEVEL)
+    company = new_company()
     assert "Kept" not in company.must("PUT", "/rooms/hall", company.ada, {"Private": True})
     assert members(company) == {"ada": "owner"}
 
 
 @pytest.mark.slow
 def test_room_with_people_stays_public_during_an_upgrade(new_company):
-    company = new_company(KEEP_LEVEL - 1)
+    company = new_company(level=KEEP_LEVEL - 1)
     with_hall(company)
     assert company.code_of("PUT", "/rooms/hall", company.ada, {"Private": True}) == "upgrade_pending"
     company.must("PUT", "/rooms/hall", company.ada, {"Private": True, "Keep": []})
@@ -72,7 +72,7 @@ def test_room_with_people_stays_public_during_an_upgrade(new_company):
 
 
 def test_bot_stays_only_if_it_was_added(new_company):
-    company = new_company(KEEP_LEVEL)
+    company = new_company()
     tokens = {name: company.must("POST", "/team/bots", company.ada, {"Name": name})["Token"] for name in ("log", "ci")}
     with_hall(company)
     company.must("PUT", "/rooms/hall/people/ci", company.ada)
@@ -83,7 +83,7 @@ def test_bot_stays_only_if_it_was_added(new_company):
 
 @pytest.mark.parametrize(("messages", "staying"), [([], {"ada"}), (["hi"], {"ada", "bob"})])
 def test_person_who_is_in_it_by_default_stays_unless_the_room_is_empty(new_company, messages, staying):
-    company = new_company(KEEP_LEVEL)
+    company = new_company()
     company.must("PUT", "/rooms/hall", company.ada, {"Create": True})
     for text in messages:
         company.must("POST", "/rooms/hall", company.ada, {"Message": text})

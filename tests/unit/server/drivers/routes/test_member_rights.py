@@ -9,7 +9,6 @@ from click.testing import CliRunner
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
 from raftchat.chat.accounts.factor_commands import Required, RequireFactor
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.events import Restored
 from raftchat.chat.state import ChatState
 from raftchat.chat.team import commands, member_rights
@@ -42,9 +41,8 @@ class Club(Door):
 
     commit, create = Team.commit, Team.create
 
-    def __init__(self, worker, level=5):
+    def __init__(self, worker):
         super().__init__(worker)
-        self.commit(raise_level(level))
         self.bob, self.cat = self.join("bob"), self.join("cat")
         self.administer("PUT", "/team/profile", {"Closed": True})
         assert self.create("chess", self.bob).is_success
@@ -89,15 +87,6 @@ def test_each_switch_gives_only_its_own_right_and_its_use_is_audited(club):
     acts = {act["What"] for act in club.administer("GET", "/audit").json() if act["By"] == "bob"}
     assert acts == {"set title as creator", "create invite", "set own emoji"}
     assert outcome(club.ask("PUT", "/team/member-rights", club.bob, ALL_ON)) == "admin_only"
-
-
-@pytest.mark.slow
-def test_older_cluster_refuses_switches_and_marks_and_records_no_creator(tmp_path):
-    with running(tmp_path, config=FAST) as worker:
-        club = Club(worker, level=4)
-        for path, body in ("/team/member-rights", ALL_ON), ("/me/writing", {"Marks": "slack"}):
-            assert outcome(club.ask("PUT", path, club.ada, body)) == "upgrade_pending"
-        assert b"MemberRights" not in worker.call(club.state.encode)
 
 
 @pytest.mark.slow

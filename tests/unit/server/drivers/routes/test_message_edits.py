@@ -12,8 +12,6 @@ from websockets.sync.client import connect
 
 from raftchat import _log
 from raftchat.chat.commands import edit_message
-from raftchat.chat.messages import edit_quotas
-from raftchat.chat.messages.edit_quotas import Quota, Right
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted
 from tests.support.rest import bearer, problem
@@ -261,31 +259,6 @@ def test_a_key_that_cannot_be_one_is_refused_whatever_there_is_to_do(worker: Wor
     for number in (posted(worker, token), 99):
         refused(edit(worker, number, "x", token, key="a b"), 400, "invalid_key")
         refused(delete(worker, number, token, **{"Idempotency-Key": "a b"}), 400, "invalid_key")
-
-
-def test_beside_an_older_node_who_changes_very_much_is_told_so_and_administrators_still_delete(
-    worker: Worker, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(edit_quotas, "EDITS_MAX", 2)
-    monkeypatch.setitem(edit_quotas.QUOTAS, Right.EDIT, Quota(4, 3))
-    monkeypatch.setitem(edit_quotas.QUOTAS, Right.DELETE, Quota(5, 4))
-    admin, anna, ben = member(worker, "root", Role="admin"), member(worker, "anna"), member(worker, "ben")
-    ids = [posted(worker, anna, text=str(number)) for number in range(4)]
-    bens = [posted(worker, ben, text=str(number)) for number in range(4)]
-    assert [edit(worker, ids[0], text, anna).status_code for text in "ab"] == [200, 200]
-    refused(edit(worker, ids[0], "c", anna), 409, "too_many_edits")
-    assert page(worker)[0]["Message"] == "b"
-    assert edit(worker, ids[1], "a", anna).status_code == 200
-    refused(edit(worker, ids[2], "a", anna), 409, "too_many_own_changes")
-    assert delete(worker, ids[0], anna).status_code == 204
-    refused(delete(worker, ids[1], anna), 409, "too_many_own_changes")
-    refused(edit(worker, bens[0], "a", ben), 409, "too_many_changes")
-    assert delete(worker, bens[0], ben).status_code == 204
-    refused(delete(worker, bens[1], ben), 409, "too_many_changes")
-    assert delete(worker, bens[1], admin).status_code == 204
-    assert delete(worker, ids[1], admin).status_code == 204
-    assert delete(worker, ids[1], anna).status_code == 204, "it is gone already"
-    assert [message["ID"] for message in page(worker)] == [*ids[2:], *bens[2:]]
 
 
 # Sockets

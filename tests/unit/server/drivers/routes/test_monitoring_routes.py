@@ -9,7 +9,6 @@ from typing import Any
 
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.config import Config
 from raftchat.server.core.http.problems import KINDS
 from raftchat.server.core.monitoring import counters
@@ -21,13 +20,6 @@ from tests.support.server.worker import Worker, running
 from tests.support.waiting import wait_for
 
 DOCUMENT = document(Config())
-
-
-@pytest.fixture(scope="module")
-def shared(shared: Worker) -> Worker:
-    shared.call(lambda: shared.raft.append(shared.server._services.pack(*raise_level(2))))
-    shared.call(shared.raft.commit)
-    return shared
 
 
 def test_readiness_needs_a_leader_and_liveness_does_not(worker: Worker) -> None:

@@ -5,9 +5,7 @@ from random import Random
 
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.state import ChatState
-from raftchat.config import FEATURE_LEVEL
 from raftchat.server.core.views import keyword_hits, tails, unread
 from tests.support.server.people import FAST
 from tests.support.server.team import NAME, Office
@@ -18,7 +16,6 @@ from tests.support.server.worker import running
 def office(tmp_path):
     with running(tmp_path, config=FAST) as worker:
         office = Office(worker)
-        office.commit(raise_level(5))
         for room in "abc":
             office.say(room, "hello")
         yield office
@@ -53,15 +50,10 @@ def test_keyword_counts_in_later_messages_of_others_in_joined_rooms(office):
     assert (meant(office), office.mine("Mentions")["a"]) == ([(both, "mention")], 1)
 
 
-def test_forms_of_a_keyword_count_in_the_inbox_and_reach_the_page_once_all_nodes_know_them(office):
+def test_forms_of_a_keyword_count_in_the_inbox_and_reach_the_page(office):
     choose(office, Keywords=["invoice", ":fire:"])
-    exact, plural, drill, emoji = (
-        office.write(office.zoe, each) for each in ("invoice", "invoices", "fire drill", "🔥")
-    )
+    exact, plural, _, emoji = (office.write(office.zoe, each) for each in ("invoice", "invoices", "fire drill", "🔥"))
     with office.socket(office.yan, "?room=b&notifications=true") as socket:
-        assert "Patterns" not in json.loads(socket.recv(10))["Notifications"]["Keywords"][0]
-        assert meant(office) == [(exact, "keyword"), (drill, "keyword")]
-        office.commit(raise_level(FEATURE_LEVEL))
         assert "invoices" in json.loads(socket.recv(10))["Notifications"]["Keywords"][0]["Patterns"][0]["Phrases"]
     assert meant(office) == [(exact, "keyword"), (plural, "keyword"), (emoji, "keyword")]
     assert office.mine("Mentions")["a"] == 3
@@ -69,7 +61,6 @@ def test_forms_of_a_keyword_count_in_the_inbox_and_reach_the_page_once_all_nodes
 
 @pytest.mark.slow
 def test_inbox_finds_the_keywords_with_the_most_forms(office):
-    office.commit(raise_level(FEATURE_LEVEL))
     words = [f"{first}{second}تورة" for first in "فقسشصضط" for second in "بتجحخدر"]
     choose(office, Keywords=words)
     found = office.write(office.zoe, f"أين ال{words[-1]}")
@@ -144,15 +135,6 @@ def test_invalid_choice_is_explained_and_changes_nothing(office, settings, code,
     refusal = choose(office, TimeZone="Asia/Tokyo", **settings)
     assert (refusal["code"], told in refusal["detail"]) == (code, True), refusal
     assert choose(office) == {"TimeZone": "", "QuietFrom": "", "QuietTo": "", "PausedUntil": None}
-
-
-def test_choices_and_done_marks_need_feature_level_5(tmp_path):
-    with running(tmp_path, config=FAST) as worker:
-        office = Office(worker)
-        office.commit(raise_level(4))
-        assert choose(office, TimeZone="Asia/Tokyo", Keywords=["a"])["code"] == "upgrade_pending"
-        assert choose(office)["TimeZone"] == ""
-        assert office.set(f"{NAME}/done", DoneID=1).json()["code"] == "upgrade_pending"
 
 
 def test_default_holds_for_rooms_without_their_own_choice_but_not_for_direct_ones(office):

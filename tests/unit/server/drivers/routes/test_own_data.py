@@ -8,9 +8,7 @@ import zipfile
 import httpx2
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.client import SyncClient, Unreachable
-from raftchat.config import FEATURE_LEVEL
 from raftchat.personal_data import account
 from raftchat.server.drivers.routes import own_data
 from tests.support.server.clock import time_passes
@@ -30,7 +28,7 @@ class Desk(Team):
 @pytest.fixture
 def desk(tmp_path):
     with running(tmp_path, config=FAST) as worker:
-        (desk := Desk(worker)).commit(raise_level(FEATURE_LEVEL))
+        desk = Desk(worker)
         yield desk
 
 

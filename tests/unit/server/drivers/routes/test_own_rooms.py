@@ -13,7 +13,6 @@ import pytest
 
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import Role
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import RoomTrim, remove_room, trim_json, trim_rooms
 from raftchat.chat.rooms import my_rooms
 from raftchat.chat.state import ChatState
@@ -29,7 +28,6 @@ from tests.support.server.worker import running
 def team(tmp_path: Path) -> Iterator[Team]:
     with running(tmp_path, config=FAST) as worker:
         team = Team(worker)
-        team.commit(raise_level(2))
         yield team
         assert ChatState.decode(encoded := team.worker.call(team.state.encode)).encode() == encoded
 
@@ -162,21 +160,12 @@ def test_created_rooms_pages_and_limited_tokens(team: Team) -> None:
 def test_refusals(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     with running(tmp_path, config=replace(FAST, leader_wait_max_ms=50)) as worker:
         team = Team(worker)
-        before = len(worker.raft.proposals)
-        for early in (team.set("vault", Starred=True), team.create("a"), team.ask("GET", "/me/rooms", team.yan)):
-            assert (early.status_code, early.json()["code"]) == (409, "upgrade_pending")
-        assert len(worker.raft.proposals) == before
-        team.commit(raise_level(2))
         for name, value in (("Joined", 1), ("Starred", None), ("Notify", []), ("ReadID", -1), ("ReadID", True)):
             assert team.set("vault", **{name: value}).status_code == 422
         assert [team.ask("GET", path).status_code for path in ("/me/rooms", "/me/people")] == [401, 401]
-        monkeypatch.setattr(my_rooms, "OWN_RECORDS_MAX", 1)
         monkeypatch.setattr(my_rooms, "CREATED_MAX", 1)
         team.create("a")
         problem(team.create("b"), 409, "too_many_rooms", retryable=False)
-        assert team.set("a", Starred=True).is_success
-        problem(team.set("vault", Starred=True), 409, "too_many_records", retryable=False)
-        assert team.set("a", Starred=False).is_success
         assert team.post(team.yan, room="b").is_success
 
 

@@ -4,7 +4,6 @@ import dataclasses
 
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
 from tests.support.rest import bearer
 from tests.support.server.people import FAST, member
 from tests.support.server.worker import running
@@ -30,8 +29,6 @@ def start(worker, token="", **query):
 @pytest.mark.slow
 def test_the_first_unread_messages_are_added_if_the_newest_page_lacks_them(worker):
     ada = member(worker, "ada")
-    worker.call(lambda: worker.raft.append(worker.server._services.pack(*raise_level(2))))
-    worker.call(worker.raft.commit)
     ids = [worker.post("ops", str(n)).json()["ID"] for n in range(65)]
     for read, added in ((1, [page("ops", ids[1] + 1)]), (30, [])):
         change = {"ReadID": ids[read], "Joined": True}

@@ -142,7 +142,8 @@ def test_plain_http_and_addresses_are_refused_with_the_reason(company, origin):
     assert company.code_of("POST", "/login/passkey/options", origin=origin) == "passkeys_unavailable"
 
 
-def test_a_thiefs_passkey_is_listed_after_a_reset_and_can_be_revoked(company):
+def test_a_thiefs_passkey_is_listed_after_a_reset_and_can_be_revoked(new_company):
+    company = new_company(level=6)  # From level 7 on, the reset suspends it.
     passkey = company.add_passkey(company.bob)
     company.must("PUT", "/users/bob/password", company.ada, PROOF)
     (grant,) = company.must("GET", "/users/bob/grants", company.ada)

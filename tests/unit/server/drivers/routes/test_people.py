@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
-from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -12,7 +11,6 @@ import pytest
 
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.server.core.views.directory import Directory
 from raftchat.server.jobs import purging
@@ -44,7 +42,7 @@ class Office(Team):
 def office(tmp_path: Path) -> Iterator[Office]:
     with running(tmp_path, config=FAST) as worker:
         office = Office(worker)
-        office.commit(raise_level(3), account_commands.set_role(office.account("bob"), Role.ADMIN, By(LOCAL_ADMIN, "")))
+        office.commit(account_commands.set_role(office.account("bob"), Role.ADMIN, By(LOCAL_ADMIN, "")))
         yield office
         assert ChatState.decode(encoded := office.worker.call(office.state.encode)).encode() == encoded
 
@@ -163,20 +161,3 @@ def test_one_act_deletes_all_of_a_spammers_messages_and_nobody_elses(
     wait_for("deleted", lambda: "DeletingMessages" not in office.ask("GET", "/users/yan", office.bob).json())
     assert sorted(office.texts(office.zoe, "hall")) == ["built", "by another", "kept"]
     assert len(office.texts(office.zoe)) == 1
-
-
-def test_beside_an_older_node_nothing_is_done_in_part(tmp_path: Path) -> None:
-    with running(tmp_path, config=replace(FAST, leader_wait_max_ms=100)) as worker:
-        office = Office(worker)
-        office.commit(raise_level(2), account_commands.set_role(office.account("bob"), Role.ADMIN, By(LOCAL_ADMIN, "")))
-        hook, _ = office.hook(office.zoe, "hall", "CI")
-        audit = list(office.state.audit.of_admins)
-        for method, path in (
-            ("PUT", "/me/profile"),
-            ("PUT", "/users/zoe/profile"),
-            ("POST", f"/users/zoe/hooks/{hook}/take-over"),
-            ("DELETE", "/users/zoe/messages"),
-        ):
-            body = {"Title": "Cook"} if method == "PUT" else None
-            assert office.ask(method, path, office.bob, body).json()["code"] == "upgrade_pending"
-        assert (list(office.state.audit.of_admins), "zoe" in office.people(office.zoe)) == (audit, True)

@@ -1,22 +1,18 @@
 """Polls and their votes, on one worker."""
 
 import asyncio
-from dataclasses import replace
 
 import pytest
 
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import Role
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.conversation.commands import react
-from raftchat.chat.conversation.polls import CLOSING_LEVEL, LEVEL, OPTION_EMOJI
+from raftchat.chat.conversation.polls import OPTION_EMOJI
 from raftchat.client import Message
 from raftchat.server.core.actions import reacting
 from raftchat.server.core.services.fanout import reaction_frames
 from tests.support.chat.conversation import EMOJI
-from tests.support.server.people import FAST
 from tests.support.server.team import ADMIN, NAME
-from tests.support.server.worker import running
 from tests.unit.server.social_team import People
 
 ONE, TWO, THREE = OPTION_EMOJI[:3]
@@ -44,7 +40,6 @@ class Voters(People):
 @pytest.fixture
 def team(worker):
     team = Voters(worker)
-    team.commit(raise_level(LEVEL))
     return team
 
 
@@ -203,14 +198,6 @@ def test_two_thousand_voters_are_counted_once_and_a_deleted_account_is_not(team)
     assert team.served(poll).votes == {"Pizza": names[500:], "Soup": names[1:500]}
 
 
-def test_poll_is_refused_until_all_nodes_are_upgraded(tmp_path):
-    with running(tmp_path, config=replace(FAST, leader_wait_max_ms=100)) as worker:
-        team = Voters(worker)
-        team.commit(raise_level(LEVEL - 1))
-        assert team.ask("POST", "/rooms/hall/polls", team.zoe, LUNCH).json()["code"] == "upgrade_pending"
-        assert team.texts(room="hall") == []
-
-
 def close(team, token, poll, closed=True):
     """Returns the code of the refusal, or None."""
     answer = team.ask("PUT", f"/rooms/hall/polls/{poll}", token, {"Closed": closed})
@@ -220,8 +207,6 @@ def close(team, token, poll, closed=True):
 def test_closed_poll_keeps_its_votes_until_it_is_reopened(team):
     poll = team.poll()
     team.vote(team.yan, poll, ONE)
-    assert close(team, team.zoe, poll) == "upgrade_pending"
-    team.commit(raise_level(CLOSING_LEVEL))
     assert [close(team, team.zoe, poll) for _ in range(2)] == [None, None]
     assert team.served(poll).poll["Closed"] is True
     assert [team.vote(team.yan, poll, TWO), team.vote(team.yan, poll, ONE, "DELETE")] == ["poll_closed"] * 2
@@ -233,7 +218,6 @@ def test_closed_poll_keeps_its_votes_until_it_is_reopened(team):
 
 
 def test_only_its_author_or_an_administrator_closes_a_poll_in_a_public_room(team):
-    team.commit(raise_level(CLOSING_LEVEL))
     poll, text = team.poll(), team.say("hall", "hi", user="zoe")
     assert [close(team, team.yan, poll), close(team, team.zoe, text)] == ["not_author", "message_not_found"]
     team.commit(account_commands.set_role(team.account("yan"), Role.ADMIN, ADMIN))
@@ -243,7 +227,6 @@ def test_only_its_author_or_an_administrator_closes_a_poll_in_a_public_room(team
 
 
 def test_vote_that_the_closing_overtakes_is_refused(team, monkeypatch):
-    team.commit(raise_level(CLOSING_LEVEL))
     poll, commit = team.poll(), reacting._switch
 
     async def after_closing(*given):

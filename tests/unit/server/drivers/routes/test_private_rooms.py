@@ -12,7 +12,6 @@ import pytest
 
 from raftchat import _log
 from raftchat.chat.accounts.account_commands import By
-from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from raftchat.chat.commands import RoomTrim, remove_room, trim_json, trim_rooms
 from raftchat.chat.rooms import access_commands
 from raftchat.config import Config
@@ -90,8 +89,6 @@ def test_no_route_shows_a_stranger_its_name_or_its_text(house: House) -> None:
     """Every operation of the document, with what a stranger could know filled in: an ID, or an ID that is near."""
     ask = {"since": 0, "epoch": 0, "limit": 1000, "details": "true", "prefix": NAME[:2], "around": house.message}
     ask |= {"q": TEXT.partition("-")[0], "time": "2020-01-01T00:00:00Z", "name": ".."}
-    # At a lower level, the newer routes would only wait for an upgrade, and refuse.
-    house.worker.call(lambda: house.entries(raise_level(KNOWN)))
     assert house.ask("PUT", f"/rooms/{NAME}/topic", house.zoe, {"Topic": TEXT}).is_success
     assert house.ask("PUT", f"/rooms/{NAME}/pins/{house.message}", house.zoe).is_success
     asked = 0

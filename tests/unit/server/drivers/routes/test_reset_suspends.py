@@ -4,7 +4,6 @@ import pytest
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, set_password
 from raftchat.chat.accounts.grant_kinds import GrantKind
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.cluster.join_tokens import CreateToken
 from tests.support.server.mail import YAN, ZOE, mailed
 from tests.support.server.people import PASSWORD, login
@@ -15,7 +14,7 @@ __all__ = ["mailed"]
 
 @pytest.fixture
 def company(new_company):
-    return new_company(level=7)
+    return new_company()
 
 
 def reset(company, name="bob"):
@@ -62,7 +61,7 @@ def test_api_token_confirms_nothing_and_a_suspended_hook_names_the_remedy(compan
 
 
 def test_suspended_sign_on_is_refused_until_a_reset_link_connects_it(new_company):
-    company = new_company(level=7, oidc_allowed_groups=("staff",))
+    company = new_company(oidc_allowed_groups=("staff",))
     office = company.office
     office.person("zoe", preferred_username="zoe", groups=["staff"])
     reset(company, "zoe")
@@ -95,7 +94,6 @@ def forget(mailed, name):
 
 @pytest.mark.slow
 def test_suspended_address_gets_no_mail_until_it_is_confirmed(mailed):
-    mailed.commit(raise_level(7))
     reset_by_root(mailed, "yan")
     assert forget(mailed, "yan") == forget(mailed, YAN) == mailed.server.mails == []
     yan = login(mailed.worker, "yan")
@@ -106,7 +104,6 @@ def test_suspended_address_gets_no_mail_until_it_is_confirmed(mailed):
 
 @pytest.mark.slow
 def test_forgotten_password_spares_the_address_and_the_mail_server_but_a_reset_does_not(mailed):
-    mailed.commit(raise_level(7))
     mailed.confirm("zoe", ZOE)
     hook = mailed.ask("POST", "/rooms/ops/hooks", mailed.zoe, {}).json()["ID"]
     (code,) = forget(mailed, "zoe")

@@ -24,7 +24,7 @@ def furnished(company):
 
 @pytest.fixture
 def team(new_company):
-    yield (company := furnished(new_company(level=5)))
+    yield (company := furnished(new_company()))
     assert ChatState.decode(encoded := company.worker.call(company.state.encode)).encode() == encoded
 
 
@@ -130,13 +130,6 @@ def test_administrator_removes_a_bot_and_a_hook_from_a_public_room_in_the_trash(
     move(team, "restore")
     assert "helper" not in str(team.must("GET", "/rooms/hall/people", team.ada))
     assert team.ask("POST", hook["URL"], body={"text": "m"}).status_code == 404
-
-
-def test_removing_people_from_a_room_in_the_trash_needs_all_nodes_upgraded(new_company):
-    team = furnished(new_company(level=4, leader_wait_max_ms=50))
-    move(team, "trash")
-    for path in ("/rooms/hall/people/eve", "/rooms/vault/members/eve"):
-        assert team.code_of("DELETE", path, team.ada) == "upgrade_pending"
 
 
 @pytest.mark.slow

@@ -10,7 +10,6 @@ from itertools import islice
 
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.files import references
 from raftchat.chat.files.dimensions import HEADER_BYTES, dimensions
 from raftchat.client import Client
@@ -33,7 +32,6 @@ def jpeg(orientation: int, order: str = ">") -> bytes:
 @pytest.fixture(scope="module")
 def archive(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Archive]:
     with running_archive(tmp_path_factory.mktemp("files")) as archive:
-        archive.commit(raise_level(3))
         yield archive
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
-from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -14,7 +13,6 @@ from click.testing import CliRunner
 
 from raftchat.chat import commands
 from raftchat.chat.accounts.account_commands import Role, disable, set_role
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.chat.rooms.settings import ChangeSettings
@@ -59,7 +57,7 @@ class Office(Team):
 def office(tmp_path: Path) -> Iterator[Office]:
     with running(tmp_path, config=FAST) as worker:
         office = Office(worker)
-        office.commit(raise_level(3), set_role(office.account("bob"), Role.ADMIN, ADMIN))
+        office.commit(set_role(office.account("bob"), Role.ADMIN, ADMIN))
         office.first = office.post(office.yan, "first", "hall").json()["ID"]
         yield office
         assert ChatState.decode(encoded := office.worker.call(office.state.encode)).encode() == encoded
@@ -75,7 +73,10 @@ def test_owners_and_administrators_set_a_title_that_only_readers_see(office: Off
     entries = office.state.applied_index
     assert office.settings(Title="The Hall").is_success
     assert office.state.applied_index == entries
-    assert [record.what for record in office.state.audit.of_admins][-2:] == ["set title", "announcements on"]
+    assert [record.what for record in office.worker.call(office.state.audit.records)][-2:] == [
+        "set title",
+        "announcements on",
+    ]
     assert office.ask("GET", "/rooms/hall/settings").json()["Title"] == "The Hall"
     refused(office.settings("hall", office.yan, Title="x"), "admin_only")
     refused(office.settings(NAME, office.yan, Title="x"), "owner_only")
@@ -193,7 +194,6 @@ def test_a_lagging_post_that_is_refused_deletes_itself(office: Office) -> None:
 def test_a_guests_cached_permission_ends_with_the_archive(tmp_path: Path) -> None:
     with running(tmp_path, config=FAST) as worker:
         team = Team(worker)
-        team.commit(raise_level(3))
         assert all(team.post("", "hi", "hall").is_success for _ in range(3))
         team.commit(ChangeSettings(archived=True).command(b"hall"))
         entries = team.state.applied_index
@@ -233,8 +233,6 @@ def test_anybody_adds_a_colleague_to_a_public_room(office: Office) -> None:
         return office.ask("PUT", f"/rooms/{room}/people/{user}", token)
 
     office.set("hall", Joined=False, Starred=True)
-    assert add("yan").json()["code"] == "upgrade_pending"
-    office.commit(raise_level(4))
     office.commit(disable(office.account("zoe"), ADMIN))
     for user in ("nobody", "zoe"):
         refused(add(user), "account_not_found", 404)
@@ -250,7 +248,6 @@ def test_anybody_adds_a_colleague_to_a_public_room(office: Office) -> None:
 
 
 def test_adding_has_no_effect_once_the_colleague_or_the_session_is_gone(office: Office) -> None:
-    office.commit(raise_level(4))
     office.set("hall", Joined=False)
     (bob, yan), rooms = map(office.account, ("bob", "yan")), office.state.my_rooms
     session = office.ask("GET", "/me/sessions", office.bob).json()[0]["ID"]
@@ -295,13 +292,3 @@ def test_a_direct_room_with_oneself_holds_notes(office: Office) -> None:
     assert (office.texts(office.yan, notes["Name"]), office.texts(office.bob, notes["Name"])) == (["milk"], [])
     assert office.ask("GET", "/me/rooms?prefix=dm-", office.yan).json()[0]["Notes"] is True
     refused(office.settings(notes["Name"], Title="x"), "room_direct")
-
-
-def test_settings_and_notes_wait_for_the_upgrade(tmp_path: Path) -> None:
-    with running(tmp_path, config=replace(FAST, leader_wait_max_ms=100)) as worker:
-        team = Team(worker)
-        team.commit(raise_level(2))
-        entries = team.state.applied_index
-        assert team.ask("PUT", f"/rooms/{NAME}/settings", team.zoe, {"Title": "x"}).json()["code"] == "upgrade_pending"
-        assert team.ask("POST", "/direct", team.zoe, {"Users": ["zoe"]}).json()["code"] == "upgrade_pending"
-        assert team.state.applied_index == entries

@@ -9,7 +9,6 @@ from pathlib import Path
 import httpx2
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from tests.support.rest import problem
 from tests.support.server.people import FAST
@@ -29,7 +28,6 @@ class Shelf(Team):
 def shelf(tmp_path: Path) -> Iterator[Shelf]:
     with running(tmp_path, config=FAST) as worker:
         shelf = Shelf(worker)
-        shelf.commit(raise_level(3))
         yield shelf
         assert ChatState.decode(encoded := shelf.worker.call(shelf.state.encode)).encode() == encoded
 
@@ -75,14 +73,6 @@ def test_a_token_for_some_rooms_sees_only_their_saved_messages(shelf: Shelf) -> 
     assert (shelf.saved(), shelf.saved(token)) == ([public, shelf.message], [public])
     for answer in (shelf.save(NAME, shelf.message, token, "DELETE"), shelf.ask("GET", f"/me/saved/{NAME}", token)):
         problem(answer, 403, "room_forbidden", retryable=False)
-
-
-def test_nothing_is_saved_while_an_older_node_is_a_member(tmp_path: Path) -> None:
-    with running(tmp_path, config=FAST) as worker:
-        shelf = Shelf(worker)
-        shelf.commit(raise_level(2))
-        problem(shelf.save(NAME, shelf.message), 409, "upgrade_pending", retryable=True)
-        assert shelf.saved() == []
 
 
 def test_only_the_accounts_sockets_that_asked_are_told(shelf: Shelf) -> None:

@@ -15,7 +15,6 @@ from urllib.parse import urlencode
 import pytest
 from click.testing import CliRunner
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import RoomTrim, delete_message, trim_json, trim_rooms
 from raftchat.cli import main
 from raftchat.client import Client, SyncClient
@@ -30,7 +29,6 @@ from tests.support.server.worker import Worker, running
 def team(tmp_path: Path) -> Iterator[Team]:
     with running(tmp_path, config=FAST) as worker:
         team = Team(worker)
-        team.commit(raise_level(2))
         yield team
 
 
@@ -114,7 +112,6 @@ def test_mentions(team: Team) -> None:
 
 def test_dates_are_days_in_the_accounts_time_zone_unless_the_request_names_one(team: Team) -> None:
     id = team.say("hall", "2023-11-14, 22:13 UTC")
-    team.commit(raise_level(3))
     team.ask("PUT", "/me/settings", team.bob, {"TimeZone": "Asia/Tokyo"}).raise_for_status()
     for query in ("on:2023-11-15", "after:2023-11-14"):
         assert pages(team, team.bob, q=query) == [[id]]

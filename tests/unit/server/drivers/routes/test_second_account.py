@@ -8,7 +8,7 @@ from tests.support.server.sign_on import code_of, who
 
 @pytest.fixture
 def company(new_company):
-    company = new_company(level=5, oidc_allow_everybody=True)
+    company = new_company(oidc_allow_everybody=True)
     company.eve = company.account("eve", company.ada, Role="external")
     return company
 

@@ -5,13 +5,11 @@ import json
 import pytest
 
 from raftchat.chat.accounts import account_commands
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import remove_room
 from raftchat.chat.rooms.sections import SECTIONS_MAX, AddSection
 from raftchat.chat.rooms.trash import RestoreRoom, TrashRoom
 from raftchat.chat.state import ChatState
 from raftchat.client import Section, SyncClient
-from raftchat.config import FEATURE_LEVEL
 from tests.support.rest import problem
 from tests.support.server.team import ADMIN, NAME, Team
 
@@ -19,7 +17,6 @@ from tests.support.server.team import ADMIN, NAME, Team
 @pytest.fixture
 def team(worker):
     team = Team(worker)
-    team.commit(raise_level(5))
     for room in "ab":
         team.say(room, "hello")
     yield team
@@ -46,12 +43,10 @@ def test_client_creates_fills_renames_collapses_and_removes_a_section(team):
         assert {(room.section, room.joined) for room in client.my_rooms()} == {("", True)}
 
 
-def test_order_of_sections_waits_for_level_6_survives_a_rename_and_skips_unknown_ids(team):
+def test_order_of_sections_survives_a_rename_and_skips_unknown_ids(team):
     for name in "xyz":
         team.set("a", Section=name)
     x, y, z = listed(team, "ID").values()
-    assert team.ask("PUT", "/me/section-order", team.yan, {"Sections": [z]}).json()["code"] == "upgrade_pending"
-    team.commit(raise_level(FEATURE_LEVEL))
     with SyncClient([f"http://127.0.0.1:{team.worker.port}"], token=team.yan) as client:
         client.order_sections([y, x, z])
         client.order_sections([z, 999, z, x])
@@ -80,13 +75,6 @@ def test_refused_section_leaves_the_rest_of_the_request_undone(team):
     assert team.set("a", Section="1").json()["Starred"] is False
     renamed = team.ask("PATCH", f"/me/sections/{listed(team, 'ID')['1']}", team.yan, {"Name": "2"})
     problem(renamed, 409, "section_exists", retryable=False)
-
-
-def test_sections_wait_for_feature_level_5(worker):
-    team = Team(worker)
-    team.commit(raise_level(4))
-    assert team.set(NAME, Section="Work", Starred=True).json()["code"] == "upgrade_pending"
-    assert (listed(team), team.mine("Starred")) == ({}, {NAME: False})
 
 
 def test_section_keeps_a_room_through_the_trash_and_forgets_lost_rooms_and_its_account(team):

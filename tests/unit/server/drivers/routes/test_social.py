@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import itertools
-from dataclasses import replace
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -17,9 +15,8 @@ from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.server.core.feeds.presence import EXPIRY_S, INTERVAL_S
 from raftchat.server.core.services import claims as notifications
 from raftchat.server.core.services.claims import Claims
-from tests.support.server.people import FAST, member
+from tests.support.server.people import member
 from tests.support.server.team import ADMIN
-from tests.support.server.worker import running
 from tests.unit.server.social_team import People, team
 
 __all__ = ["team"]
@@ -66,8 +63,7 @@ def test_the_people_of_a_direct_room_never_change(team: People) -> None:
 
 
 def test_refusals_and_limits(team: People, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(direct, "OLD_OPENED_MAX", 1)
-    monkeypatch.setattr(topics, "TOPICS_MAX", 1)
+    monkeypatch.setattr(direct, "OPENED_MAX", 1)
     assert team.direct(team.zoe, "yan").is_success
     assert team.topic(team.zoe, "vault", topics.fitted("ü\n" * 999)).is_success
     for answer, code in (
@@ -81,22 +77,11 @@ def test_refusals_and_limits(team: People, monkeypatch: pytest.MonkeyPatch) -> N
         (team.topic(team.bob, "hall", 1), "topic_wrong_type"),
         (team.topic(team.bob, "hall", "ü" * 501), "topic_too_long"),
         (team.topic(team.bob, "hall", "a\nb"), "topic_control_character"),
-        (team.topic(team.bob, "hall", "x"), "too_many_topics"),
         (team.ask("GET", "/me/presence"), "login_required"),
         (team.ask("POST", "/me/notifications", team.bob, {"RoomName": "hall", "ID": "1"}), "notification_invalid"),
     ):
         assert answer.json()["code"] == code
     assert team.direct(team.bob, "zoe").is_success
-
-
-def test_nothing_new_is_sent_beside_older_nodes(tmp_path: Path) -> None:
-    with running(tmp_path, config=replace(FAST, leader_wait_max_ms=50)) as worker:
-        team = People(worker)
-        for answer in (team.direct(team.zoe, "yan"), team.topic(team.zoe, "vault", "x")):
-            assert answer.json()["code"] == "upgrade_pending"
-        with team.socket(team.zoe, "?presence=true") as stream:
-            stream.send('{"Typing":{"RoomName":"vault"}}')
-            assert team.told(stream, "Typing") == []
 
 
 def test_a_topic_reaches_the_readers_that_ask_and_ends_with_its_room(team: People) -> None:

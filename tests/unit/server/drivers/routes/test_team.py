@@ -38,12 +38,15 @@ def test_only_a_new_account_uses_an_invite(door: Door) -> None:
     door.worker.call(lambda: door.entries(*(commands.accept(code, name, "", "") for name in ("ADA", "bob", "eve"))))
     assert door.register("eve", Invite=code) == "invite_used_up"
     assert [account.name for account in door.state.accounts.by_id.values()] == ["ada", "bob"]
-    assert (door.state.audit.of_admins[-1].by, door.state.audit.of_admins[-1].of) == ("ada", "bob")
+    assert (door.worker.call(door.state.audit.records)[-1].by, door.worker.call(door.state.audit.records)[-1].of) == (
+        "ada",
+        "bob",
+    )
     assert all(code.encode() not in path.read_bytes() for path in door.worker.raft.directory.glob("*.log"))
 
 
 def test_an_invite_ends_with_its_time_or_its_creators_role(door: Door, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(team_part, "OLD_INVITES_MAX", 3)
+    monkeypatch.setattr(team_part, "INVITES_MAX", 3)
     bob = door.join("bob")
     door.ask("PUT", "/users/bob/role", door.ada, {"Role": "admin"})
     bobs, short = door.code(bob), door.code(ExpiresIn="1h")
@@ -72,7 +75,7 @@ def test_an_invite_opens_only_the_private_rooms_that_were_meant(door: Door) -> N
 def test_an_invite_to_a_private_room_is_audited_and_ends_with_the_room(door: Door) -> None:
     door.put(bob := door.join("bob"), "board")
     code = door.code(Rooms=["board", "general"])
-    assert door.state.audit.of_admins[-1].of.endswith(" for board")
+    assert door.worker.call(door.state.audit.records)[-1].of.endswith(" for board")
     assert door.ask("DELETE", "/rooms/board", bob).is_success
     assert door.ask("PUT", "/rooms/board/members/ada", door.ada, {"Role": "owner"}).is_success
     assert door.ask("GET", "/rooms", door.join("zoe", code)).json() == []
@@ -117,8 +120,8 @@ def test_the_python_client_and_the_socket(door: Door) -> None:
             assert await admin.team.invites() == ()
 
     with door.socket(door.ada, "?team=true") as asking, door.socket(door.ada) as plain:
-        assert json.loads(asking.recv(10)) == {"Team": {"Name": "", "Closed": True}}
+        assert json.loads(asking.recv(10)) == {"Team": {"Name": "", "Closed": True, "KeepOnDevices": True}}
         asyncio.run(use())
         door.post(door.ada, room="general")
-        assert json.loads(asking.recv(10)) == {"Team": {"Name": "Acme", "Closed": True}}
+        assert json.loads(asking.recv(10)) == {"Team": {"Name": "Acme", "Closed": True, "KeepOnDevices": True}}
         assert "Post" in json.loads(plain.recv(10))

@@ -7,8 +7,6 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
-from raftchat.chat.files.attachments import THUMBNAIL_LEVEL
 from tests.support.rest import problem
 from tests.support.server.files import Archive, archive
 from tests.support.server.team import NAME
@@ -19,7 +17,6 @@ __all__ = ["archive"]
 
 @pytest.fixture
 def photo(archive: Archive) -> dict[str, str]:
-    archive.commit(raise_level(THUMBNAIL_LEVEL))
     return {"Hash": archive.uploaded(b"photo"), "Thumbnail": archive.uploaded(b"tiny")}
 
 
@@ -56,16 +53,6 @@ def test_scheduled_message_keeps_its_thumbnail_until_it_is_deleted(archive: Arch
     assert photo["Thumbnail"] in archive.state.files.shown()
     archive.ask("DELETE", f"/me/scheduled/{scheduled}", archive.yan).raise_for_status()
     assert not is_kept(archive, photo)
-
-
-def test_thumbnails_are_refused_and_not_offered_during_an_upgrade(archive: Archive) -> None:
-    photo = {"Hash": archive.uploaded(b"photo"), "Thumbnail": archive.uploaded(b"tiny")}
-    assert archive.ask("GET", "/team/pictures?limits=true").json()["Thumbnails"] is False
-    assert archive.name(photo).json()["code"] == "upgrade_pending"
-    assert archive.name(photo | {"Thumbnail": "a program's own member"}).status_code == 201
-    assert "Thumbnail" not in archive.ask("GET", "/rooms/hall").text
-    archive.commit(raise_level(THUMBNAIL_LEVEL))
-    assert archive.ask("GET", "/team/pictures?limits=true").json()["Thumbnails"] is True
 
 
 def test_thumbnail_is_imported_and_exported(tmp_path: Path) -> None:

@@ -142,7 +142,7 @@ def test_the_only_administrator_gets_back_in_on_the_nodes_machine(new_company, m
 
 @pytest.mark.slow
 def test_the_command_line_takes_each_kind_of_code(new_company, tmp_path):
-    company = new_company(level=5)
+    company = new_company()
     (tmp_path / "password").write_text(PASSWORD)
     arguments = "token", "login", "bob", "--url", company.origin, "--password-file", str(tmp_path / "password")
     recovery = company.add_passkey(company.bob).added["RecoveryCodes"]
@@ -171,24 +171,9 @@ def test_a_login_code_expires(company):
     assert company.refusal("bob", Code=code) == "code_wrong"
 
 
-def test_during_an_upgrade_nothing_is_done_in_part(new_company):
-    company = new_company(level=3, leader_wait_max_ms=50)
-    before = company.state.applied_index
-    assert {
-        company.code_of("POST", "/me/totp", company.bob, PROOF),
-        company.code_of("POST", "/me/passkeys/options", company.bob, PROOF),
-        company.code_of("PUT", "/team/factors", company.ada, {"Required": "nobody"}),
-        company.code_of("PUT", "/users/bob/role", company.ada, {"Role": "external"}),
-        company.code_of("POST", "/users", company.ada, {"User": "eve", "Role": "external", **PROOF}),
-        company.code_of("POST", "/invites", company.ada, {"Role": "external"}),
-    } == {"upgrade_pending"}
-    assert company.state.applied_index == before
-    assert company.refusal("bob", Code="123456") is None
-
-
 @pytest.mark.parametrize("keeps", [True, False])
 def test_adding_an_app_keeps_the_saved_recovery_codes_or_says_that_they_ended(new_company, keeps):
-    company = new_company(level=5)
+    company = new_company()
     saved = company.add_passkey(company.bob).added["RecoveryCodes"]
     secret = company.must("POST", "/me/totp", company.bob, PROOF)["Secret"]
     body = {"Code": app_code(secret)} | ({} if keeps else {"KeepRecoveryCodes": False})
@@ -205,7 +190,7 @@ def test_a_first_factor_gets_recovery_codes_also_if_it_asks_to_keep_them(company
 
 
 def test_command_keeps_saved_recovery_codes_unless_new_ones_are_asked_for(new_company, tmp_path, monkeypatch):
-    company = new_company(level=5)
+    company = new_company()
     saved, bob = company.add_passkey(company.bob).added["RecoveryCodes"], company.state.accounts.named("bob").id
     (tmp_path / "password").write_text(PASSWORD)
     monkeypatch.setenv("RAFTCHAT_TOKEN", company.bob)

@@ -6,7 +6,6 @@ from dataclasses import replace
 
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import remove_room
 from raftchat.chat.rooms.trash import KEPT_MS, ExpireRoom, RestoreRoom, TrashRoom
 from raftchat.chat.state import ChatState
@@ -31,7 +30,6 @@ class Furnished(Office):
     def __init__(self, worker):
         self.ada = administrator(worker, "ada")
         super().__init__(worker)
-        self.commit(raise_level(4))
         self.hooks, self.roots = {}, {}
         for room in (PUBLIC, NAME):
             root = self.roots[room] = self.write(self.yan, "needle", room)
@@ -149,7 +147,6 @@ def test_owners_may_delete_and_only_administrators_restore(team):
 @pytest.mark.slow
 @pytest.mark.parametrize("end", ["after seven days", "by DELETE"])
 def test_it_ends_like_a_room_that_is_removed(team, end):
-    team.commit(raise_level(5))
     for room in (PUBLIC, NAME):
         team.trash(room)
     team.commit(ExpireRoom().command(PUBLIC.encode()))
@@ -180,7 +177,6 @@ def test_a_deleted_account_does_not_come_back_and_the_last_member_takes_the_room
 
 def test_its_files_are_gone_with_it(archive):
     digest = archive.uploaded(b"plans")
-    archive.commit(raise_level(4))
     assert archive.name({"Hash": digest, "Name": "a.txt"}).status_code == 201
     statuses = []
     for step in (TrashRoom(0), RestoreRoom()):
@@ -204,7 +200,6 @@ def test_an_assistant_does_not_find_it(team):
 
 
 def test_a_push_that_waits_is_not_sent(away):
-    away.commit(raise_level(4))
     with away.following():
         away.write(away.zoe, "@yan needle", PUBLIC)
         away.commit(TrashRoom(0).command(PUBLIC.encode()))

@@ -5,8 +5,6 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from raftchat.chat.cluster.feature_level import raise_level
-from raftchat.chat.files.sound import SOUND_LEVEL
 from raftchat.client import File
 from tests.support.server.files import Archive, archive
 from tests.support.storage.exports import Outcome, lines
@@ -23,9 +21,7 @@ def posted(archive: Archive, members: dict[str, Any]) -> dict[str, Any]:
     return file
 
 
-def test_length_and_waveform_are_stored_once_all_nodes_know_them(archive: Archive) -> None:
-    assert not posted(archive, SOUND).keys() & SOUND.keys()
-    archive.commit(raise_level(SOUND_LEVEL))
+def test_length_and_waveform_are_stored(archive: Archive) -> None:
     file = posted(archive, SOUND)
     assert file.items() >= SOUND.items()
     assert File.from_json(file).to_json() == file
@@ -33,7 +29,6 @@ def test_length_and_waveform_are_stored_once_all_nodes_know_them(archive: Archiv
 
 
 def test_a_programs_own_members_of_these_names_are_still_ignored(archive: Archive) -> None:
-    archive.commit(raise_level(SOUND_LEVEL))
     for duration, waveform in (("7 s", "AAEC"), (True, [0.5]), (-1, [101]), (1 << 60, [1] * 101), (None, [])):
         assert not posted(archive, {"DurationMs": duration, "Waveform": waveform}).keys() & SOUND.keys()
 

@@ -9,13 +9,13 @@ from typing import Any
 
 import pytest
 
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.schedule.clock import Tick
 from raftchat.chat.team.groups import set_group
 from raftchat.server.core.services.services import Services
 from tests.support.blocks import actions, button, field, options, plain, section
 from tests.support.bots import make_bot
 from tests.support.server.slack_workspace import Workspace, error_of, running_workspace
+from tests.support.server.upgrades import before_upgrade
 from tests.support.waiting import wait_for
 
 CARD = {"color": "danger", "text": "down"}
@@ -245,9 +245,9 @@ def test_a_poller_that_adds_a_microsecond_misses_no_neighbour_and_older_messages
     def post(text: str) -> str:
         return space.bot.chat_postMessage(channel=space.hall, text=text)["ts"]
 
-    with running_workspace(tmp_path, level=3) as space:
-        old = post("old")
-        space.commit(raise_level(4))
+    with running_workspace(tmp_path) as space:
+        with before_upgrade(space.worker, 3):
+            old = post("old")
         space.worker.raft.time_ms += 100
         times = [old, *map(post, "abc")]
         for at, ts in enumerate(times):
@@ -372,20 +372,11 @@ def test_a_scheduled_message_keeps_its_buttons(space: Workspace, monkeypatch: py
     assert "Layout" in space.ask("GET", "/rooms/hall", space.made.token).json()[0]
 
 
-def test_until_all_nodes_are_upgraded_blocks_are_text_and_the_bot_is_warned(tmp_path: Path) -> None:
-    with running_workspace(tmp_path, level=3, leader_wait_max_ms=50) as space:
-        answer = space.bot.chat_postMessage(channel=space.hall, text="x", blocks=[actions(button("go"))])
-        assert answer["warning"] == "upgrade_pending"
-        assert space.latest().keys() == {"ID", "PostedAt", "User", "Message"}
-        refused = space.ask("POST", "/rooms/hall/answers", space.made.token, {})
-        assert json.loads(refused.content)["code"] == "upgrade_pending"
-
-
 def test_a_persons_token_reads_attachments_as_text_only_if_it_is_from_before_level_4(tmp_path: Path) -> None:
-    with running_workspace(tmp_path, level=3) as space:
-        older, raft, pack = space.token(), space.worker.raft, space.worker.server._services.pack
-        raft.time_ms += 100
-        space.worker.call(lambda: (raft.append(pack(*raise_level(4)), raft.time_ms), raft.commit()))
+    with running_workspace(tmp_path) as space:
+        with before_upgrade(space.worker, 3):
+            older = space.token()
+            space.worker.raft.time_ms += 100
         newer = space.token()
         space.bot.chat_postMessage(channel=space.hall, attachments=[CARD])
         texts = [each.conversations_history(channel=space.hall)["messages"][0]["text"] for each in (older, newer)]
@@ -393,17 +384,12 @@ def test_a_persons_token_reads_attachments_as_text_only_if_it_is_from_before_lev
 
 
 def test_bots_from_before_level_4_read_a_message_of_only_attachments_as_text(tmp_path: Path) -> None:
-    with running_workspace(tmp_path, level=3) as space:
-        space.bot.chat_postMessage(channel=space.hall, attachments=[CARD])
-        released = newest(space)["text"]
-        assert "down" in released
-        space.worker.raft.time_ms += 100
-        space.worker.call(
-            lambda: space.worker.raft.append(
-                space.worker.server._services.pack(*raise_level(4)), space.worker.raft.time_ms
-            )
-        )
-        space.commit(raise_level(4))
+    with running_workspace(tmp_path) as space:
+        with before_upgrade(space.worker, 3):
+            space.bot.chat_postMessage(channel=space.hall, attachments=[CARD])
+            released = newest(space)["text"]
+            assert "down" in released
+            space.worker.raft.time_ms += 100
         newer = space.client(space.as_operator(lambda: make_bot(space.worker.client, "newer")).token)
         posted = space.bot.chat_postMessage(channel=space.hall, attachments=[CARD])
         assert posted["message"]["text"] == newest(space)["text"] == released

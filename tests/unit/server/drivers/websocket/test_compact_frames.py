@@ -11,7 +11,6 @@ from websockets.sync.client import ClientConnection
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.commands import Command, delete_message, remove_room
 from raftchat.chat.conversation.commands import react
-from raftchat.chat.rooms import my_rooms
 from raftchat.ipc.frames import Refusal
 from raftchat.server.core.feeds import presence
 from raftchat.server.core.services.fanout import reaction_frames
@@ -268,8 +267,6 @@ def test_a_refused_mark_is_named_in_its_error(team: People, monkeypatch: pytest.
         team.worker.raft.refuse, team.worker.raft.leaderless_reads = None, True
         assert refusal(bob, valid) == ("no_leader", hall)
         team.worker.raft.leaderless_reads = False
-        monkeypatch.setattr(my_rooms, "OWN_RECORDS_MAX", 0)
-        assert refusal(bob, valid) == ("too_many_records", hall)
         monkeypatch.setattr(marks, "WAITING_MAX", 0)
         assert refusal(bob, valid) == ("overloaded", hall)
     assert team.mine("ReadID", team.bob) == {"hall": 0}

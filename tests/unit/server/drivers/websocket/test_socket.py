@@ -137,7 +137,7 @@ def test_a_post_is_acknowledged_under_its_key(worker: Worker) -> None:
         assert post["ID"] == 2
         assert ask(stream, POST)["Ack"] is None
     key = bytes(worker.raft.log.entries(2, 2)[0].meta)
-    assert len(key) == 24
+    assert len(key) == 25
     worker.raft.refuse = Refusal.KEY_REUSED
     with watching(worker) as stream:
         answer = ask(stream, POST | {"Key": "k-1", "Message": "n"})

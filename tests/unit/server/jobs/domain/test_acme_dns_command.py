@@ -116,10 +116,10 @@ def test_service_gets_a_private_copy_of_the_variables_and_a_program_that_it_can_
     assert options_of_the_node()["acme_dns_command"] == ""
 
 
-def told(own=BOTH, row=GOOD, level=6, records=(), domain="chat"):
+def told(own=BOTH, row=GOOD, records=(), domain="chat"):
     """The details of the findings by code and node. `own`: what nodes 1, which leads, and 2 report."""
-    state = SimpleNamespace(level=level, domain=ChatState().domain, domain_names=ChatState().domain_names)
-    state.domain.uses_dns, state.domain.txt_records = level == 6, dict(records)
+    state = SimpleNamespace(domain=ChatState().domain, domain_names=ChatState().domain_names)
+    state.domain.uses_dns, state.domain.txt_records = True, dict(records)
     state.domain.names = {"chat": row, "n1.chat": GOOD, "n2.chat": GOOD}
     members = [
         Member(node, "voter") if each is DOWN else Member(node, "voter", version="1", dns_command=each)
@@ -146,20 +146,19 @@ def test_health_no_longer_asks_for_the_program_once_the_domain_or_all_nodes_have
 
 
 @pytest.mark.parametrize(
-    ("level", "program", "used_dns", "other", "uses_dns", "may_order"),
+    ("program", "used_dns", "other", "uses_dns", "may_order"),
     [
-        (5, "program", False, {"Version": "0.5.0"}, False, False),
-        (6, "program", False, {"Version": "1"}, True, True),
-        (6, "", True, {"Version": "1", "DnsCommand": {}}, True, False),
-        (6, "", True, {}, True, False),
-        (6, "", True, {"Version": "1"}, False, True),
+        ("program", False, {"Version": "1"}, True, True),
+        ("", True, {"Version": "1", "DnsCommand": {}}, True, False),
+        ("", True, {}, True, False),
+        ("", True, {"Version": "1"}, False, True),
     ],
-    ids=["an old node", "turned on", "only the leader lacks it", "the other node is down", "turned off on all"],
+    ids=["turned on", "only the leader lacks it", "the other node is down", "turned off on all"],
 )
-def test_leader_begins_dns_01_after_the_upgrade_and_ends_it_only_if_all_nodes_lack_the_program(
-    monkeypatch, level, program, used_dns, other, uses_dns, may_order
+def test_leader_begins_dns_01_and_ends_it_only_if_all_nodes_lack_the_program(
+    monkeypatch, program, used_dns, other, uses_dns, may_order
 ):
-    state = SimpleNamespace(level=level, domain=SimpleNamespace(uses_dns=used_dns))
+    state = SimpleNamespace(domain=SimpleNamespace(uses_dns=used_dns))
 
     async def commit(services, command):
         state.domain.uses_dns = command == SetChallenge(uses_dns=True).command()
@@ -181,7 +180,6 @@ def test_leader_begins_dns_01_after_the_upgrade_and_ends_it_only_if_all_nodes_la
 
 def test_health_says_why_a_leader_orders_nothing():
     assert "Node 1 leads" in told((None, DnsCommand()), Name())["certificate_failing", 0]
-    assert "upgraded" in told((DnsCommand(), None), Name(), level=5)["certificate_failing", 0]
 
 
 def test_health_tells_at_once_of_a_program_that_fails_in_a_renewal_or_a_cleanup():

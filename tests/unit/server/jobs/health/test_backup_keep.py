@@ -2,8 +2,7 @@
 
 from dataclasses import replace
 
-from raftchat.chat.cluster.feature_level import raise_level
-from raftchat.chat.files.bucket import LEVEL, BeginPeriod, Claim, MoveOut
+from raftchat.chat.files.bucket import BeginPeriod, Claim, MoveOut
 from tests.support.server.health import DAY_MS, MINUTE_S, Watched, now_ms
 from tests.support.server.people import FAST
 from tests.support.server.worker import running
@@ -19,7 +18,6 @@ def test_problem_holds_while_a_bucket_is_used_that_keeps_files_too_briefly(tmp_p
 
     with running(tmp_path, config=replace(FAST, health_interval_ms=DAY_MS)) as worker:
         team = Watched(worker)
-        team.commit(raise_level(LEVEL))
         assert not remedies(30)
         team.commit(claim := Claim("url", "team", 1, "a", "", 0, 8 * DAY_MS).command())
         assert not remedies(7)
@@ -40,7 +38,6 @@ def test_administrators_get_one_notice_with_the_remedy_even_if_the_node_is_down_
 
     with running(tmp_path, config=replace(FAST, health_interval_ms=DAY_MS)) as worker:
         team = Watched(worker)
-        team.commit(raise_level(LEVEL))
         team.commit(Claim("url", "team", 1, "a", "", 0, 8 * DAY_MS).command())
         team.reports[2] = report = {"Backup": {"TimeMs": now_ms(), "Index": 1, "OldestMs": 1, "KeptMs": 30 * DAY_MS}}
         assert "`--files-keep 31d`" in team.announce()

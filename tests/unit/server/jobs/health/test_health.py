@@ -9,7 +9,6 @@ import pytest
 
 from raftchat._log import CorruptLog
 from raftchat.chat.attention.push import AddDevice
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.cluster.health import PARAGRAPHS_LEVEL, Announce, GoodBackup, NoteBackup
 from raftchat.chat.conversation.escaping import as_sentence
 from raftchat.chat.events import Restored, Restoring
@@ -18,6 +17,7 @@ from raftchat.chat.schedule.commands import Add, Content
 from raftchat.chat.schedule.rows import Rows
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.commands import set_closed
+from raftchat.config import FEATURE_LEVEL
 from raftchat.ipc.frames import Refusal
 from raftchat.languages.catalog import isolate
 from raftchat.server.core.http.problems import Problem
@@ -31,6 +31,7 @@ from tests.support.server.clock import time_passes
 from tests.support.server.health import DAY_MS, MINUTE_S, Watched, now_ms
 from tests.support.server.people import FAST, PASSWORD, member
 from tests.support.server.team import ADMIN
+from tests.support.server.upgrades import before_upgrade
 from tests.support.server.worker import running
 from tests.support.translations import translated
 from tests.support.waiting import wait_for
@@ -45,8 +46,9 @@ def failed_read(ago_ms=0):
 
 
 @pytest.fixture
-def team(tmp_path):
-    with running(tmp_path, config=replace(FAST, health_interval_ms=DAY_MS)) as worker:
+def team(tmp_path, request):
+    level = getattr(request, "param", FEATURE_LEVEL)
+    with running(tmp_path, config=replace(FAST, health_interval_ms=DAY_MS), level=level) as worker:
         yield (team := Watched(worker))
         assert ChatState.decode(encoded := worker.call(team.state.encode)).encode() == encoded
 
@@ -216,7 +218,6 @@ def test_only_an_administrator_sets_the_time_back_and_only_if_the_log_is_ahead(t
         answer = team.ask("POST", "/team/time/set-back", token)
         return answer.json()["code"] if answer.is_error else answer.status_code
 
-    team.commit(raise_level(6))
     assert set_back(team.ada) == "log_time_not_ahead"
     team.reports = {node: {"TimeMs": team.state.applied_time_ms - DAY_MS} for node in team.reports}
     assert "`raft-chat set-time-back`" in team.health()["Problems"][0]["Remedy"]
@@ -361,7 +362,6 @@ def test_a_problem_does_not_end_while_its_member_is_silent_or_just_over_the_limi
 
 @pytest.mark.slow
 def test_each_administrator_gets_the_frame_of_a_notice_in_their_language(team):
-    team.commit(raise_level(PARAGRAPHS_LEVEL, closed=False))
     assert team.ask("PUT", "/users/zoe/role", team.ada, {"Role": "admin"}).is_success
     assert team.ask("PUT", "/me/settings", team.zoe, {"Language": "de"}).is_success
     team.reports[3] = None
@@ -374,8 +374,8 @@ def test_each_administrator_gets_the_frame_of_a_notice_in_their_language(team):
     assert team.notices(team.zoe)[-1] == f"{warning}\n{isolate(remedy)}\n\n{stops}"
 
 
+@pytest.mark.parametrize("team", [PARAGRAPHS_LEVEL - 1], indirect=True)
 def test_notice_is_stored_as_english_text_while_a_member_may_run_the_last_release(team, monkeypatch):
-    team.commit(raise_level(PARAGRAPHS_LEVEL - 1))
     monkeypatch.setattr(notices, "post_once", AsyncMock(side_effect=Problem("no_leader")))
     team.reports[3] = None
     team.check()
@@ -533,7 +533,6 @@ def test_loss_of_the_only_server_that_copies_backups_is_a_problem_until_another_
         return [code for code, _ in team.problems() if code != "two_voters"]
 
     backup, copied = {"Backup": {"TimeMs": now_ms(), "Index": 1}}, {"ExpectedMs": now_ms(), "TimeMs": now_ms()}
-    team.commit(raise_level(5))
     assert codes_with(3, backup | {"Offsite": copied}) == []
     assert codes_with(3, backup | {"Offsite": {"TurnedOff": True}}) == []
     assert codes_with(3, backup | {"Offsite": copied}) == []
@@ -548,15 +547,13 @@ def test_loss_of_the_only_server_that_copies_backups_is_a_problem_until_another_
     assert codes_with(2, backup | {"Offsite": {"ExpectedMs": now_ms()}}) == []
 
 
-def test_only_an_administrator_of_an_upgraded_cluster_dismisses_the_hint_of_a_single_server(team):
+def test_only_an_administrator_dismisses_the_hint_of_a_single_server(team):
     def dismiss(token, code="backups_on_same_disk"):
         return team.ask("POST", "/team/health/dismiss", token, {"Code": code})
 
     team.reports[1] = {"Backup": {"TimeMs": now_ms(), "Index": 1, "SameDisk": True}}
     assert team.health()["Hints"] == []
     del team.reports[2], team.reports[3]
-    assert dismiss(team.ada).json()["code"] == "upgrade_pending"
-    team.commit(raise_level(5))
     assert [dismiss(*each).status_code for each in ([""], [team.zoe], [team.ada, "disk_full"])] == [401, 403, 422]
     assert [hint["Dismissible"] for hint in team.health()["Hints"]] == [True]
     assert (dismiss(team.ada).status_code, team.health()["Hints"]) == (200, [])
@@ -572,8 +569,8 @@ def test_restore_notes_outgoing_hooks_only_if_they_were_on_and_not_below_level_5
     url = "https://bot.example.org"
     assert team.ask("PUT", "/hooks/outgoing", team.ada, {"Allowed": [url]}).is_success
     assert team.ask("POST", "/rooms/ops/hooks", team.ada, {"Target": url}).is_success
-    assert noted() == set()
-    team.commit(raise_level(5))
+    with before_upgrade(team.worker, 4):
+        assert noted() == set()
     assert noted() == {"hooks"}
     assert team.ask("PUT", "/hooks/outgoing", team.ada, {"Enabled": False}).is_success
     assert noted() == set()
@@ -582,10 +579,9 @@ def test_restore_notes_outgoing_hooks_only_if_they_were_on_and_not_below_level_5
 @pytest.mark.parametrize(("login_age_s", "codes"), [(MINUTE_S, ["off_since_restore"]), (2 * 86_400, [])])
 def test_restore_below_level_5_is_recognised_unless_a_login_is_older_than_a_day(team, login_age_s, codes):
     assert team.ask("POST", "/rooms/ops/hooks", team.ada, {}).is_success
-    team.worker.call(lambda: team.state.hooks._stop_incoming(team.state, Restored(keeps_retention=True)))
-    raised = team.worker.server._services.pack(*raise_level(5))
-    team.worker.call(lambda: team.worker.raft.append(raised, team.state.applied_time_ms + login_age_s * 1000))
-    team.commit()
+    with before_upgrade(team.worker, 4):
+        team.worker.call(lambda: team.state.hooks._stop_incoming(team.state, Restored(keeps_retention=True)))
+        team.worker.raft.time_ms = team.state.applied_time_ms + login_age_s * 1000
     assert [code for code, _ in team.problems() if code != "log_time_ahead"] == codes
 
 
@@ -659,8 +655,6 @@ def test_turn_to_restart_waits_only_for_voters_that_could_not_carry_on(team, mon
 
     monkeypatch.setattr("raftchat.server.jobs.restart_turns.keeper._CATCH_UP_CHECKS", 1)
     monkeypatch.setattr("raftchat.server.jobs.restart_turns.keeper._CATCH_UP_PAUSE_S", 0)
-    assert take()["code"] == "upgrade_pending"
-    team.commit(raise_level(5))
     assert take(team.zoe)["code"] == "admin_only"
     team.reports[2] = fit = {"MatchIndex": 10**6, "Files": {"CompleteIndex": 10**6}}
     for report, reason in (

@@ -5,7 +5,7 @@ import pytest
 
 from raftchat.chat.files.marker import ABSENT, ABSENT_BESIDE_FILES, Marker
 from raftchat.ipc.bucket_requests import REMEDIES
-from tests.support.server.bucket import TEAM, URL, team, team_with_bucket
+from tests.support.server.bucket import TEAM, URL, team
 
 __all__ = ["team"]
 
@@ -70,11 +70,6 @@ def test_the_remedy_for_files_that_are_gone_names_an_old_backup_as_a_cause(team)
     team.move_in()
     team.reports[3] = GONE
     assert "backup older than `--files-keep`" in only(team, "files_gone")
-
-
-def test_health_says_that_the_bucket_is_unused_until_all_nodes_are_upgraded(tmp_path):
-    with team_with_bucket(tmp_path, level=5) as team:
-        assert "until all nodes are upgraded" in only(team, "bucket_missing")
 
 
 @pytest.mark.parametrize(

@@ -6,8 +6,6 @@ from dataclasses import replace
 import pytest
 
 from raftchat.chat.accounts import account_commands, sign_on
-from raftchat.chat.accounts.renewals import LEAVERS_LEVEL
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.team.commands import set_closed
 from raftchat.config import Config
 from raftchat.maintenance.interfaces import Counters
@@ -68,7 +66,6 @@ def test_closed_team_reports_a_public_provider_that_admits_everybody(team_with, 
 
 def test_linked_account_with_a_password_and_no_refresh_token_is_reported_if_leavers_are_to_be_disabled(team_with):
     team = team_with(**sign_on_at(NEW, oidc_disable_leavers=True))
-    team.commit(raise_level(LEAVERS_LEVEL))
     team.commit(sign_on.Import(team.account("zoe"), NEW, "zoe").command())
     assert team.problems() == [("sign_on_unchecked", None)]
     team.commit(account_commands.disable(team.account("zoe"), ADMIN))

@@ -2,8 +2,7 @@
 
 from dataclasses import replace
 
-from raftchat.chat.cluster.feature_level import raise_level
-from raftchat.chat.files.bucket import LEVEL, BeginPeriod, Claim
+from raftchat.chat.files.bucket import BeginPeriod, Claim
 from raftchat.server.jobs.health.facts import format_time
 from tests.support.server.health import DAY_MS, Watched
 from tests.support.server.people import FAST
@@ -19,7 +18,6 @@ def test_remedy_of_an_ended_history_names_the_deadline_of_its_files(tmp_path):
     with running(tmp_path, config=replace(FAST, health_interval_ms=DAY_MS)) as worker:
         team = Watched(worker)
         team.reports[2] = {"OtherHistories": [ENDED]}
-        team.commit(raise_level(LEVEL))
         assert "bucket" not in remedy()
         epoch = worker.raft.status().get("Epoch", 0)
         team.commit(Claim("url", "team", epoch + 1, "a", "", 0, 8 * DAY_MS).command())

@@ -15,7 +15,6 @@ import trustme
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
 from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.attention.push import SetPolicy
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.config import Config
 from raftchat.datadir import outage_note
 from raftchat.languages.catalog import ENGLISH
@@ -133,7 +132,7 @@ def team(tmp_path):
     with PushService() as service, running(tmp_path, config=config) as worker:
         admin = member(worker, "ada", Role="admin")
         team = Away(worker)
-        team.commit(raise_level(4), SetPolicy(LOCAL_ADMIN, allowed=[service.url]).command())
+        team.commit(SetPolicy(LOCAL_ADMIN, allowed=[service.url]).command())
         team.phone, team.members_phone = team.subscribe(admin, service), team.subscribe(team.yan, service)
         team.service = service
         yield team
@@ -142,7 +141,7 @@ def team(tmp_path):
 @pytest.mark.slow
 @pytest.mark.parametrize("catalog_hangs", [False, True])
 def test_alarm_is_in_the_administrators_language_unless_the_catalog_hangs(team, monkeypatch, catalog_hangs):
-    team.commit(raise_level(5), SetPreferences(team.account("ada"), language="de").command())
+    team.commit(SetPreferences(team.account("ada"), language="de").command())
     expected = translated("de", "Nobody can post")
     if catalog_hangs:
         monkeypatch.setattr("raftchat.languages.catalog._loaded", lambda _: Future())
@@ -200,7 +199,7 @@ def test_public_chat_whose_outage_would_ring_nobody_has_a_hint(tmp_path, remedy)
     with PushService() as service, running(tmp_path, config=config) as worker:
         worker.raft.time_ms = time.time_ns() // 1_000_000  # Health judges logins by the real clock.
         admin, team = member(worker, "ada", Role="admin"), Away(worker)
-        team.commit(raise_level(5), SetPolicy(LOCAL_ADMIN, allowed=[service.url]).command())
+        team.commit(SetPolicy(LOCAL_ADMIN, allowed=[service.url]).command())
         team.subscribe(team.yan, service)
         assert "no_alarm" in team.ask("GET", "/team/health", admin).text
         if remedy == "a phone":

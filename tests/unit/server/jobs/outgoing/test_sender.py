@@ -92,7 +92,6 @@ def tower(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Tower]:
         root = member(worker, "root", Role="admin")
         tower = Tower(worker)
         tower.root, tower.receiver, tower.bells = root, receiver, bells
-        tower.commit(raise_level(2))
         yield tower
 
 

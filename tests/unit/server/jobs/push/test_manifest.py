@@ -9,7 +9,6 @@ from urllib.parse import urljoin
 import pytest
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.files.commands import LOGO, set_picture
 from raftchat.chat.files.dimensions import dimensions
 from raftchat.chat.team.commands import set_closed
@@ -22,7 +21,7 @@ HOME = "https://chat.example.org/prefix/"
 def test_a_closed_team_is_installed_under_its_name_with_opaque_icons_and_behind_a_prefix(tmp_path: Path) -> None:
     with running_archive(tmp_path) as archive:
         client = archive.worker.client
-        archive.commit(raise_level(3), set_closed(By(LOCAL_ADMIN, ""), closed=True, name="Lumen Works"))
+        archive.commit(set_closed(By(LOCAL_ADMIN, ""), closed=True, name="Lumen Works"))
         assert client.get("/rooms").status_code == 401
         assert '<link rel="manifest" href="team/manifest" />' in client.get("/").text
         manifest = client.get("/team/manifest").json()

@@ -12,7 +12,6 @@ from raftchat.chat.accounts.alerts import Alert, Pending
 from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.attention.rule import Reason
 from raftchat.chat.bots.bots import Tokens, create_bot
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.cluster.health import Paragraph
 from raftchat.chat.schedule.commands import Fail
 from raftchat.chat.team.calls import set_calls
@@ -39,9 +38,7 @@ def choose(away, **settings):
 
 
 @pytest.mark.slow
-def test_language_needs_level_5_and_a_well_formed_tag_and_ends_with_its_account(away):
-    assert choose(away, Language="de")["code"] == "upgrade_pending"
-    away.commit(raise_level(5))
+def test_language_needs_a_well_formed_tag_and_ends_with_its_account(away):
     for name in ("Language", "BrowserLanguage"):
         for tag in ("German", "de\n", "../de", "de;x", "de" + "-a" * 50):
             assert choose(away, **{name: tag})["code"] == "language_invalid"
@@ -53,7 +50,7 @@ def test_language_needs_level_5_and_a_well_formed_tag_and_ends_with_its_account(
 
 @pytest.mark.slow
 def test_choice_comes_before_the_browsers_language_and_bots_stay_english(away):
-    away.commit(raise_level(5), create_bot("robot", [], Tokens("b" * 64, "a" * 64), By(LOCAL_ADMIN, "")))
+    away.commit(create_bot("robot", [], Tokens("b" * 64, "a" * 64), By(LOCAL_ADMIN, "")))
     for chosen, expected in {"": "ja", "de-CH": "de", "en": "en", "tlh": "ja"}.items():
         choose(away, Language=chosen, BrowserLanguage="ja")
         assert catalog_for(away.state, away.account("yan")).language == expected
@@ -63,7 +60,7 @@ def test_choice_comes_before_the_browsers_language_and_bots_stay_english(away):
 
 @pytest.mark.slow
 def test_what_programs_read_stays_english_unless_they_ask(away):
-    away.commit(raise_level(5), set_calls("https://meet.example.org/{id}").command())
+    away.commit(set_calls("https://meet.example.org/{id}").command())
     choose(away, Language="de")
     away.ask("POST", "/rooms/a/calls", away.yan)
     assert away.ask("GET", "/rooms/a", away.yan).json()[0]["Message"].startswith("📞 Call: ")
@@ -78,7 +75,6 @@ def test_what_programs_read_stays_english_unless_they_ask(away):
 
 @pytest.mark.slow
 def test_pushes_translate_the_first_word_of_polls_and_calls(away):
-    away.commit(raise_level(5))
     choose(away, Language="de")
     device = SimpleNamespace(account=away.account("yan"), page="https://chat.example/")
 

@@ -16,13 +16,11 @@ from raftchat.chat.accounts.sign_on import Identity
 from raftchat.chat.addresses import allow_list, is_allowed, target_of
 from raftchat.chat.attention.push import SERVICES, SetPolicy
 from raftchat.chat.bots.bots import Tokens, create_bot
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, Command, edit_message
 from raftchat.chat.events import Restored
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.built_in_calls import CallSummary, SetBuiltInCalls
 from raftchat.chat.team.calls import set_calls
-from raftchat.config import FEATURE_LEVEL
 from raftchat.server.core.access.identity import digest_of, new_token
 from raftchat.server.core.actions.posting import check_as
 from raftchat.server.core.services.services import Services
@@ -69,7 +67,7 @@ def test_direct_messages_replies_and_loud_rooms_are_pushed(away: Away) -> None:
 
 
 def test_a_direct_call_stays_on_the_screen_and_keeps_its_link_out_of_the_push(away: Away) -> None:
-    away.commit(raise_level(4), set_calls("https://meet.example.org/{id}").command())
+    away.commit(set_calls("https://meet.example.org/{id}").command())
     room = away.ask("POST", "/direct", away.zoe, {"Users": ["yan"]}).json()["Name"]
     link = away.ask("POST", f"/rooms/{room}/calls", away.zoe).json()["URL"]
     (push,) = wait_for("a push", lambda: away.phone.pushes)
@@ -78,7 +76,7 @@ def test_a_direct_call_stays_on_the_screen_and_keeps_its_link_out_of_the_push(aw
 
 
 def test_a_built_in_call_rings_a_phone_at_once_and_is_replaced_by_a_missed_call(away: Away) -> None:
-    away.commit(raise_level(FEATURE_LEVEL), SetBuiltInCalls("a" * 64, is_on=True).command())
+    away.commit(SetBuiltInCalls("a" * 64, is_on=True).command())
     room = away.ask("POST", "/direct", away.zoe, {"Users": ["yan"]}).json()["Name"]
     assert away.ask("PUT", "/me/activity", away.yan, {"Active": True}).status_code == 204
     with away.socket(away.zoe, "?built_in_calls=true") as stream:
@@ -104,7 +102,6 @@ def test_a_built_in_call_rings_a_phone_at_once_and_is_replaced_by_a_missed_call(
     ],
 )
 def test_a_call_that_was_answered_or_declined_before_its_push_is_not_pushed(away: Away, summary: CallSummary) -> None:
-    away.commit(raise_level(FEATURE_LEVEL))
     room, services = (
         away.ask("POST", "/direct", away.zoe, {"Users": ["yan"]}).json()["Name"],
         away.worker.server._services,
@@ -119,7 +116,6 @@ def test_a_call_that_was_answered_or_declined_before_its_push_is_not_pushed(away
 
 
 def test_the_push_of_an_assistants_post_says_so_beside_the_author(away: Away) -> None:
-    away.commit(raise_level(FEATURE_LEVEL))
     away.write(away.zoe, "for nobody")
     call = request("tools/call", name="post", arguments={"RoomName": "a", "Message": "@yan a summary"})
     away.ask("POST", "/mcp", away.zoe, call).raise_for_status()
@@ -129,9 +125,7 @@ def test_the_push_of_an_assistants_post_says_so_beside_the_author(away: Away) ->
 
 def test_a_streamed_answer_is_pushed_once_with_its_whole_text(away: Away) -> None:
     token = new_token(bytes(32))
-    away.commit(
-        raise_level(4), create_bot("robot", [], Tokens(digest_of(token.encode()).hex(), "a" * 64), By(LOCAL_ADMIN, ""))
-    )
+    away.commit(create_bot("robot", [], Tokens(digest_of(token.encode()).hex(), "a" * 64), By(LOCAL_ADMIN, "")))
     room = away.ask("POST", "/direct", token, {"Users": ["yan"]}).json()["Name"]
     id = away.ask("POST", f"/rooms/{room}/answers", token, {"Text": "It"}).json()["ID"]
     wait_for("it is queued", lambda: away.worker.call(lambda: any(each.queues for each in BACKLOGS)))
@@ -179,7 +173,6 @@ def test_a_push_that_waited_is_judged_by_the_time_and_settings_of_its_sending(
 
 @pytest.mark.slow
 def test_pushes_follow_keywords_names_in_muted_rooms_the_default_and_the_sound(away: Away) -> None:
-    away.commit(raise_level(5))
     for room in "abc":
         away.say(room, "an old outage")
     away.set("b", Notify="nothing")
@@ -197,7 +190,6 @@ def test_pushes_follow_keywords_names_in_muted_rooms_the_default_and_the_sound(a
 
 @pytest.mark.slow
 def test_a_new_leader_pushes_keywords_of_a_compacted_segment_by_their_last_edit(away: Away) -> None:
-    away.commit(raise_level(5))
     away.ask("PUT", "/me/settings", away.yan, {"Keywords": ["outage"]})
     with away.following():
         _, gained, lost = (away.write(away.zoe, text) for text in ("outage one", "outgae two", "outage three"))
@@ -218,7 +210,7 @@ def begin_answer(away: Away, text: str) -> tuple[int, Callable[[str], object]]:
     """Give yan the keyword "outage" and begin a bot's answer. Return its ID and a function that ends it."""
     token = new_token(bytes(32))
     tokens = Tokens(digest_of(token.encode()).hex(), "a" * 64)
-    away.commit(raise_level(5), create_bot("robot", [], tokens, By(LOCAL_ADMIN, "")))
+    away.commit(create_bot("robot", [], tokens, By(LOCAL_ADMIN, "")))
     away.ask("PUT", "/me/settings", away.yan, {"Keywords": ["outage"]})
     away.say("a", "hello")
     id = away.ask("POST", "/rooms/a/answers", token, {"Text": text}).json()["ID"]
@@ -259,7 +251,6 @@ def test_badge_counts_keywords_from_before_a_failover_and_from_edits_which_do_no
 ) -> None:
     monkeypatch.setattr(devices, "_REPORT_S", 0.02)
     monkeypatch.setattr(keyword_rooms, "_HITS_MAX", hits_max)
-    away.commit(raise_level(5))
     away.ask("PUT", "/me/settings", away.yan, {"Keywords": ["outage"]})
     old = away.write(away.zoe, "an old outage")
     wait_for("the log knows of its push", lambda: away.state.push.cursor >= old)
@@ -397,7 +388,6 @@ def test_a_device_is_warned_once_of_each_expiry_also_by_a_new_leader(away: Away)
     away.expire("yan", 2)
     assert (away.texts_until_last(), away.state.push.warnings) == ([], {}), "older nodes do not know the command"
     away.service.got.clear()
-    away.commit(raise_level(4))
     (warning,) = wait_for("it is ordered", lambda: list(away.state.push.warnings.values()))
     wait_for("the log knows that it was sent", lambda: away.state.push.of[away.account("yan")][0].cursor == warning.id)
     assert DAY_S < int(away.service.got[0].headers["TTL"]) <= 2 * DAY_S, "a laptop that sleeps for a day still gets it"
@@ -413,7 +403,6 @@ def test_a_device_is_warned_once_of_each_expiry_also_by_a_new_leader(away: Away)
 @pytest.mark.slow
 @pytest.mark.parametrize("is_renewed", [False, True])
 def test_a_warning_that_failed_is_repeated_unless_the_login_was_renewed(away: Away, is_renewed: bool) -> None:
-    away.commit(raise_level(4))
     away.service.refuse(503)
     away.expire("yan", 2)
     wait_for("an attempt", lambda: away.service.got)
@@ -428,7 +417,6 @@ def test_a_warning_that_failed_is_repeated_unless_the_login_was_renewed(away: Aw
 def test_a_sign_on_whose_renewal_is_due_is_not_warned_yet(away: Away) -> None:
     witness, (device,) = away.subscribe(away.bob, away.other), away.state.push.of[away.account("yan")]
     away.state.sign_on.identities[device.account] = Identity("https://example.org", "yan", logins=(device.session,))
-    away.commit(raise_level(4))
     for user in "yan", "bob":
         away.expire(user, 0.4)
     wait_for("a login by password is warned", lambda: witness.texts)
@@ -481,7 +469,6 @@ def test_push_reads_only_the_beginning_of_a_long_message(away: Away) -> None:
 
 
 def test_keyword_in_a_room_that_one_has_left_is_not_pushed(away: Away) -> None:
-    away.commit(raise_level(5))
     away.say("b", "hello")
     away.set("b", Joined=False)
     away.ask("PUT", "/me/settings", away.yan, {"Keywords": ["outage"]})
@@ -490,7 +477,6 @@ def test_keyword_in_a_room_that_one_has_left_is_not_pushed(away: Away) -> None:
 
 
 def test_device_of_a_suspended_api_token_gets_no_push_until_the_token_works_again(away: Away):
-    away.commit(raise_level(FEATURE_LEVEL))
     yan = away.account("yan")
     of_token = away.subscribe(away.ask("POST", "/me/tokens", away.yan, {}).json()["Token"], away.other)
     away.state.lapses.vouched_ms[yan] = 1

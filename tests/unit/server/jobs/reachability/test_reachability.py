@@ -10,8 +10,7 @@ import pytest
 import trustme
 
 from raftchat.chat.addresses import target_of
-from raftchat.chat.cluster.feature_level import raise_level
-from raftchat.config import FEATURE_LEVEL, Config
+from raftchat.config import Config
 from raftchat.datadir import notes
 from raftchat.server.core.files.worker_files import WorkerFiles
 from raftchat.server.jobs.reachability import probing
@@ -189,7 +188,6 @@ def test_failing_proxy_is_critical_and_stops_the_pings_until_a_visitor_comes(tmp
         options = {"public_urls": [proxy.url], "ping_url": monitor.url, "ping_interval_ms": 30}
         with running(tmp_path, config=replace(FAST, reachability_interval_ms=30, **options)) as worker:
             admin, team = member(worker, "ada", Role="admin"), Away(worker)
-            team.commit(raise_level(5))
 
             def health():
                 return team.ask("GET", "/team/health", admin).json()
@@ -218,7 +216,6 @@ def test_other_history_is_critical_while_it_answers_at_a_public_url(tmp_path):
         proxy.body = b'{"Live":true}'
         with running(tmp_path, config=replace(FAST, reachability_interval_ms=30, public_urls=[proxy.url])) as worker:
             admin, team = member(worker, "ada", Role="admin"), Away(worker)
-            team.commit(raise_level(5))
 
             def problems_with(history, expected):
                 proxy.header_lines, checks = b"x-raft-history: %b\r\n" % history.encode(), len(proxy.got)
@@ -246,7 +243,6 @@ def test_metrics_at_a_public_address_are_a_hint_until_they_are_refused_or_it_is_
         proxy.body = serving
         with running(tmp_path, config=replace(FAST, reachability_interval_ms=10, public_urls=[proxy.url])) as worker:
             admin, team = member(worker, "ada", Role="admin"), Away(worker)
-            team.commit(raise_level(FEATURE_LEVEL))
 
             def is_hinted():
                 return f"{proxy.url}/metrics" in team.ask("GET", "/team/health", admin).raise_for_status().text

@@ -8,7 +8,6 @@ import pytest
 
 from raftchat import client
 from raftchat.chat.accounts import account_commands as accounts
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.schedule import repeat, schedule
 from raftchat.chat.schedule.commands import Plan
@@ -37,9 +36,8 @@ def day(number):
 class Desk(Team):
     """yan sets the reminders, in the morning of day 1."""
 
-    def __init__(self, worker, level):
+    def __init__(self, worker):
         super().__init__(worker)
-        self.commit(raise_level(level))
         worker.call(worker.raft.know_keys)
         self.services = worker.server._services
         object.__setattr__(self.services, "time_ms", lambda: self.wall_ms)
@@ -65,9 +63,9 @@ class Desk(Team):
 
 
 @pytest.fixture
-def desk(tmp_path, request):
+def desk(tmp_path):
     with running(tmp_path, config=FAST) as worker:
-        yield Desk(worker, getattr(request, "param", 5))
+        yield Desk(worker)
         worker.check_snapshot()
 
 
@@ -209,12 +207,6 @@ def test_bad_rules_and_too_many_reminders_are_refused_with_the_reason(desk, monk
         problem(refused, 409, "too_many_reminders", retryable=False)
 
 
-@pytest.mark.parametrize("desk", [4], indirect=True)
-def test_new_reminders_wait_for_the_upgrade(desk):
-    once = desk.ask("POST", OF_ROOM, desk.yan, {"Message": "m", "At": "2030-01-01T00:00Z"})
-    assert {each.json()["code"] for each in (once, desk.add(OWN))} == {"upgrade_pending"}
-
-
 @pytest.mark.parametrize(
     ("rule", "days"),
     [
@@ -235,7 +227,6 @@ def test_rule_with_an_interval_a_weekday_of_the_month_or_a_month_comes_on_these_
     assert [rule.next_ms(each) for each in (ms("2027-01-01T00:00Z"), *times[:-1])] == times
 
 
-@pytest.mark.parametrize("desk", [6], indirect=True)
 def test_interval_counts_from_the_first_time_and_keeps_its_rhythm_through_downtime_and_changes(desk):
     id = desk.ask("POST", OWN, desk.yan, {"Message": "bins", "Repeat": NOON | {"Every": "days", "Interval": 3}}).json()[
         "ID"
@@ -247,7 +238,6 @@ def test_interval_counts_from_the_first_time_and_keeps_its_rhythm_through_downti
     assert desk.next_days() == [13.25]
 
 
-@pytest.mark.parametrize("desk", [6], indirect=True)
 def test_rule_whose_fields_do_not_fit_together_is_refused(desk):
     for rule in (
         {"Interval": 2},
@@ -264,16 +254,6 @@ def test_rule_whose_fields_do_not_fit_together_is_refused(desk):
     ):
         answer = desk.ask("POST", OWN, desk.yan, {"Message": "x", "Repeat": NOON | rule})
         assert answer.json().get("code") == "repeat_invalid", rule
-
-
-def test_rule_that_an_older_node_cannot_parse_waits_for_the_upgrade(desk):
-    for rule in (
-        {"Every": "days", "Interval": 2},
-        {"Every": "month", "Week": 1, "Days": ["monday"]},
-        {"Every": "year", "Month": 4, "Day": 1},
-    ):
-        answer = desk.ask("POST", OWN, desk.yan, {"Message": "x", "Repeat": NOON | rule})
-        assert answer.json().get("code") == "upgrade_pending", rule
 
 
 def test_only_a_message_that_was_scheduled_into_the_own_notes_arrives_unread(desk):

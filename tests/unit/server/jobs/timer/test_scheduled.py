@@ -10,7 +10,6 @@ import pytest
 
 from raftchat.chat import commands
 from raftchat.chat.accounts import account_commands as accounts
-from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.events import Restored
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.messages.message import encode_post
@@ -39,7 +38,6 @@ class Desk:
 
     def __init__(self, team):
         self.team, self.state, self.raft = team, team.state, team.worker.raft
-        team.commit(raise_level(4))
         team.worker.call(self.raft.know_keys)
         self.first = team.post(team.zoe, "first", "hall").json()["ID"]
 
@@ -155,7 +153,7 @@ def test_a_repeated_request_schedules_once_also_after_its_time(desk):
 
 
 def restore(desk):
-    desk.team.worker.call(lambda: desk.state.schedule._note_restore(desk.state, Restored(keeps_retention=True)))
+    desk.team.worker.call(lambda: desk.state.schedule._note_restore(desk.state, Restored(True, is_import=True)))
 
 
 FAILURES = {
@@ -190,7 +188,7 @@ def test_a_message_that_cannot_be_posted_stays_and_its_writer_is_told_once(desk,
     assert ([each["Message"] for each in desk.posts()], desk.listed()) == (["the secret"], [])
 
 
-def test_a_restore_holds_back_only_what_was_due_before_it(desk):
+def test_an_import_holds_back_only_what_was_due_before_it(desk):
     desk.schedule("later", seconds=120)
     hurried = desk.schedule("now", seconds=999)
     desk.ask("POST", "/me/reminders", Message="overdue", At=at(30))
@@ -382,7 +380,6 @@ def test_a_status_ends_at_its_time_unless_another_has_replaced_it(desk):
 
 def mentioned_in_thread(desk):
     """zoe mentions yan in the thread of her first message. Returns a function that tells whether that is unread."""
-    desk.team.commit(raise_level(5))
     body = {"Message": "@yan look", "ReplyTo": desk.first, "ThreadOnly": True}
     mention = desk.team.ask("POST", "/rooms/hall", desk.team.zoe, body).json()["ID"]
     return lambda: [item["Post"]["ID"] for item in desk.ask("GET", "/me/inbox?unread=true").json()] == [mention]

@@ -35,7 +35,8 @@ class SliceLoop:
     state: ChatState
     committed_index: int
     replayed: bool
-    """All entries that the node knew to be committed when this worker started are applied."""
+    """All entries that the node knew to be committed when this worker started are applied, and the state has at
+    least `FEATURE_LEVEL_OLDEST`. Until then the worker serves nothing of the state, and its jobs wait."""
     failed: bool
     _loop: asyncio.AbstractEventLoop
     _clock_s: Callable[[], float]

@@ -30,7 +30,7 @@ from raftchat.chat.messages.rendering import name_json, render_messages
 from raftchat.chat.retention import retention
 from raftchat.chat.rooms.settings import PostRefused
 from raftchat.chat.state import ChatState
-from raftchat.config import Config
+from raftchat.config import FEATURE_LEVEL_OLDEST, Config
 from raftchat.ipc.frames import Leader
 from raftchat.log.authors import Names
 from raftchat.server.core.services.applying._slices import SliceLoop, Subscription
@@ -84,7 +84,8 @@ class UnusableSnapshot(Exception):
 
 class Replica(SliceLoop):
     """`on_fatal(error)` is called once if the snapshot or a committed entry is unusable. Nothing is applied after that.
-    `on_replayed()` is called once, when the entries committed before the worker started are applied."""
+    `on_replayed()` is called once, when the entries committed before the worker started are applied, and the
+    state has at least `FEATURE_LEVEL_OLDEST`."""
 
     def __init__(
         self,
@@ -108,8 +109,8 @@ class Replica(SliceLoop):
         self.caught_up = False
         """A leader's commit index is applied too, and the node has had a leader since. Otherwise names, rights and
         sessions may be long out of date. Set by `Services.wait_readable`."""
-        self.level_overdue = False
-        """A post has waited in vain for a feature level. An upgrade can take days, so later posts do not wait."""
+        self.awaits_level = False
+        """The log is read, but it is empty or of an old release. The replay goes on until a leader raises its level."""
         self.behind = False
         """Entries after `committed_index` will not arrive for a while."""
         self.on_bad_authors: Callable[[], None] = lambda: None
@@ -246,6 +247,9 @@ class Replica(SliceLoop):
     # From `SliceLoop.advance`
 
     def _end_replay(self) -> None:
+        self.awaits_level = self.state.level < FEATURE_LEVEL_OLDEST
+        if self.awaits_level:
+            return  # `advance` calls this again after the next entries.
         self.replayed = True
         self.state.journal.turn_on()
         self._has_replayed.set()

@@ -10,7 +10,7 @@ from starlette.requests import Request
 
 from raftchat.chat.addresses import target_of
 from raftchat.chat.bots.bots import Bot
-from raftchat.chat.bots.request_urls import ADDRESS_LEVEL, LEVEL, Http, RequestUrls, UrlName, checked_urls
+from raftchat.chat.bots.request_urls import Http, RequestUrls, UrlName, checked_urls
 from raftchat.chat.errors import Refused
 from raftchat.config import Config
 from raftchat.server.core.access.administration import administrator, require_password_login
@@ -107,17 +107,16 @@ async def _change(
         return HttpChange(Http(urls, address) if had_urls or address else None)
     # Whoever sets a URL reads the bot's rooms from then on, also after their own token has ended.
     _require_login(services, request)
-    await services.require_level(LEVEL)
     if had_urls:
         return HttpChange(Http(urls, address))
     return await with_new_secret(services, request, urls, address or stored)
 
 
 def _may_store_address(services: Services, request: Request) -> bool:
-    """Whether the caller may store the address of a bot without request URLs. If not, it is ignored, as in 0.5.0."""
+    """Whether the caller may store the address of a bot without request URLs. If not, it is ignored."""
     with suppress(Problem):
         _require_login(services, request)  # The program would send its next tokens there.
-        return services.replica.state.level >= ADDRESS_LEVEL
+        return True
     return False
 
 

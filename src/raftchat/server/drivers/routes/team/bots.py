@@ -16,10 +16,8 @@ from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import By, requester
 from raftchat.chat.bots.bots import BOTS_MAX, CHANGED_OPTIONS_LEVEL, COMMANDS_MAX, Bot, ChangeBot, Tokens, create_bot
 from raftchat.chat.bots.command_names import COMMAND_RULE, checked_commands
-from raftchat.chat.bots.options import LEVEL as OPTIONS_LEVEL
 from raftchat.chat.bots.options import SHORTCUTS_MAX, Options
 from raftchat.chat.bots.subscriptions import EVENT_NAMES, EventName, known_names
-from raftchat.chat.bots.subscriptions import LEVEL as SUBSCRIPTIONS_LEVEL
 from raftchat.server.core.access.administration import administrator, require_password_login, settled_administrator
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import TOKEN_SIZE_BYTES, caller_of, digest_of, session_of
@@ -278,8 +276,6 @@ async def _http(services: Services, request: Request, new: BotSettings, bot: Bot
     if _manifest_lists_http_events(services, new, bot):
         if _keeps_all_events(bot):
             warnings.append(_all_events_warning(bot, new.manifest.options))
-        elif services.replica.state.level < SUBSCRIPTIONS_LEVEL:
-            warnings.append("The manifest's subscriptions were not set, because not all nodes are upgraded yet.")
         elif bot is not None:
             warnings.append(_removed_events_warning(bot.options, new.manifest.options))
     return change._replace(warning=" ".join(filter(None, warnings)))
@@ -341,12 +337,7 @@ async def _settings(
     if new.subscriptions is not UNSET:
         options.subscriptions = None if new.subscriptions is None else known_names(new.subscriptions)
     elif _manifest_lists_http_events(services, new, bot) and not _keeps_all_events(bot):
-        is_upgraded = services.replica.state.level >= SUBSCRIPTIONS_LEVEL
-        options.subscriptions = new.manifest.options.subscriptions if is_upgraded else None
-    if options.subscriptions is not None:
-        await services.require_level(SUBSCRIPTIONS_LEVEL)
-    if options != old:
-        await services.require_level(OPTIONS_LEVEL)
+        options.subscriptions = new.manifest.options.subscriptions
     return None if commands is None else tuple(commands), None if options == old else options
 
 

@@ -8,7 +8,7 @@ from msgspec import to_builtins
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.cluster.domain import RENEWAL_LEVEL, Name, OrderNow, Replace, ReplaceStolen
+from raftchat.chat.cluster.domain import Name, OrderNow, Replace, ReplaceStolen
 from raftchat.common.units import rfc3339
 from raftchat.server.core.access.administration import administrator, cluster_manager
 from raftchat.server.core.access.commits import commit_change
@@ -115,7 +115,6 @@ async def _replace_certificates(services: Services, request: Request) -> Respons
     manager = cluster_manager(services, caller_of(request.scope))
     revokes = (await read_shape(request, services.config, Replacement)).revoke
     _require_domain(services)
-    await services.require_level(RENEWAL_LEVEL)
     await services.wait_current()
     if revokes and services.replica.state.domain.is_paused:
         raise Problem(

@@ -8,7 +8,6 @@ from msgspec import UNSET, UnsetType
 
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.commands import Command
-from raftchat.chat.team.commands import CLOSED_LEVEL
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.http.shape import Rule, Shape, parse
 from raftchat.server.core.services.services import Services
@@ -23,16 +22,12 @@ class Closing(Shape):
 
 
 async def closed_of(services: Services, body: dict[str, Any]) -> bool | None:
-    """The value to commit; None if there is none. Raises Problem `closed_wrong_type`, `upgrade_pending`."""
+    """The value to commit; None if there is none. Raises Problem `closed_wrong_type`."""
     closed = parse(Closing, body, services.config).closed
     if closed is UNSET:
         return None
-    if closed or not services.config.wants_guests:
-        await services.require_level(CLOSED_LEVEL)
-    else:
-        await services.wait_current()
-    # Below the level, this node's `--auth` keeps the team open.
-    return (closed or services.config.auth == "required") if services.replica.state.level >= CLOSED_LEVEL else None
+    await services.wait_current()
+    return closed or services.config.auth == "required"
 
 
 async def commit_closing(services: Services, session: Session | None, command: Command) -> int:

@@ -11,7 +11,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.cluster.domain import node_name, node_of
-from raftchat.chat.cluster.domain_names import LEVEL, DnsVerdict, former_domains
+from raftchat.chat.cluster.domain_names import DnsVerdict, former_domains
 from raftchat.server.core.access.administration import administrator
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response
@@ -76,11 +76,7 @@ async def _report(services: Services) -> DnsReport:
     members, formers = members_of(state, domain, rows), former_domains(state.domain, domain)
     names = [domain, *(node_name(domain, node) for node in members.named), *formers]
     names += [name for name in state.domain.names if any(node_of(each, name) in members.all for each in formers)]
-    probing = [
-        row["ID"]
-        for row in rows
-        if row["ID"] == services.link.node_id or (row.get("Connected", True) and state.level >= LEVEL)
-    ]
+    probing = [row["ID"] for row in rows if row.get("Connected", True)]
     last = state.domain_names.dns if state.domain_names.dns.domain == domain else DnsVerdict(domain)
     (found, verdict), routes = await asyncio.gather(
         judged_survey(services, names, members, probing, last), _routes_now(services)

@@ -9,9 +9,7 @@ from starlette.responses import Response
 
 from raftchat.chat.commands import Command
 from raftchat.chat.team.emoji import (
-    ANY_SCRIPT_LEVEL,
     EMOJI_MAX,
-    LEVEL,
     NAME_MAX_BYTES,
     NAME_PATTERN,
     SetEmoji,
@@ -96,7 +94,6 @@ async def _put_emoji(services: Services, request: Request) -> Response:
             name=name,
             emoji=standard,
         )
-    await services.require_level(LEVEL if name.isascii() else ANY_SCRIPT_LEVEL)
     if is_member:
         _admit_member(services, caller, by.account, name)
     async with stored_picture(services, request, manager, ("set emoji", name)) as picture:

@@ -9,7 +9,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.cluster.domain import Forget, node_of
-from raftchat.chat.cluster.domain_names import LEVEL, ForgetUses, former_domains
+from raftchat.chat.cluster.domain_names import ForgetUses, former_domains
 from raftchat.common.units import rfc3339
 from raftchat.server.core.access.administration import administrator, cluster_manager
 from raftchat.server.core.access.commits import commit_change
@@ -49,9 +49,7 @@ async def _get_former_domains(services: Services, request: Request) -> Response:
     administrator(services, caller_of(request.scope))
     state = services.replica.state
     domains = [
-        FormerDomain(
-            name, state.level >= LEVEL and name != state.domain_names.present, [*map(_shown, users_of(state, name))]
-        )
+        FormerDomain(name, name != state.domain_names.present, [*map(_shown, users_of(state, name))])
         for name in former_domains(state.domain, services.config.domain)
     ]
     return json_response(services, to_builtins(domains))
@@ -75,7 +73,6 @@ async def _drop_former_domain(services: Services, request: Request) -> Response:
         raise Problem("change_refused", f"{name} is this node's --domain. Only a former domain can be dropped.")
     if name not in former_domains(state.domain, own):
         raise Problem("not_found", "The chat has no such former domain.")
-    await services.require_level(LEVEL)
     if state.domain_names.present != own or not is_valid(state.domain.certificate(own), services.time_ms()):
         why = f"First all nodes need the same --domain and a certificate for it. This node has {own}."
         raise Problem("change_refused", f"{name} cannot be dropped yet. {why}")

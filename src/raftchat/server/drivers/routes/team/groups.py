@@ -13,7 +13,7 @@ from raftchat.chat.accounts.names import check_account_name
 from raftchat.chat.audit.record import Values, list_value
 from raftchat.chat.conversation.mentions import means_everybody
 from raftchat.chat.errors import Refused
-from raftchat.chat.team.groups import GROUPS_MAX, LEVEL, USERS_MAX, set_group
+from raftchat.chat.team.groups import GROUPS_MAX, USERS_MAX, set_group
 from raftchat.server.core.access.administration import cluster_manager
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, require_current
@@ -75,7 +75,6 @@ async def _put_group(services: Services, request: Request) -> Response:
     cluster_manager(services, caller_of(request.scope))
     typed, new = user_of_segment(request.path_params["name"]), await read_shape(request, services.config, GroupUsers)
     await services.wait_current()
-    await services.require_level(LEVEL)
     manager, old = cluster_manager(services, caller_of(request.scope)), services.replica.state.groups.resolve(typed)
     name = old.name if old else _free_name(services, typed)
     accounts = {_account(services, user) for user in new.users}

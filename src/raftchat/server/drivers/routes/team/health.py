@@ -7,7 +7,7 @@ from typing import Literal
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.cluster.dismissals import Dismiss, Dismissible, level_for
+from raftchat.chat.cluster.dismissals import Dismiss, Dismissible
 from raftchat.server.core.access.administration import cluster_manager
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of
@@ -55,7 +55,6 @@ async def _get_health(services: Services, request: Request) -> Response:
 async def _dismiss(services: Services, request: Request) -> Response:
     manager = cluster_manager(services, caller_of(request.scope))
     given = await read_shape(request, services.config, Dismissal)
-    await services.require_level(level_for(given.code))
     await manager.audit(services, "dismiss", given.code, {"Code": given.code})
     if given.code == "history_ended":
         EndedHistories.of(services).dismiss()

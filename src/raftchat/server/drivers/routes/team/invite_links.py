@@ -14,7 +14,7 @@ from starlette.responses import Response
 from starlette.types import Scope
 
 from raftchat.chat.accounts.account_commands import LOOPBACK, Role, register
-from raftchat.chat.team.commands import CLOSED_LEVEL, accept, code_digest, set_up
+from raftchat.chat.team.commands import accept, code_digest, set_up
 from raftchat.chat.team.invite import Invite
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of
@@ -118,8 +118,7 @@ async def require_valid(services: Services, body: dict[str, Any]) -> Invite | No
 async def _check_link(services: Services, request: Request) -> Response:
     invite = await require_valid(services, await read_object(request, services.config))
     if invite is None:
-        may_close = services.replica.state.level >= CLOSED_LEVEL
-        return json_response(services, LinkFacts("", [], may_close))
+        return json_response(services, LinkFacts("", [], may_close=True))
     by, until = inviter(services, invite), end_of_access(invite.until_ms)
     state = services.replica.state
     facts = LinkFacts(by, invite.open_rooms(state), external=invite.external or UNSET, until=until)

@@ -9,7 +9,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.addresses import ALLOWED_MAX
-from raftchat.chat.links.state import LEVEL, SetLinkPreviews
+from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.server.core.access.administration import cluster_manager, settled_administrator
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of
@@ -78,7 +78,6 @@ async def _put_settings(services: Services, request: Request) -> Response:
     change = await read_shape(request, services.config, LinkPreviewSettingsChange)
     on, allowed = given(change.on), given(change.allowed)
     await services.wait_current()
-    await services.require_level(LEVEL)
     settings = services.replica.state.link_previews
     if on not in (None, settings.is_on):
         await manager.audit(services, "turn link previews", "on" if on else "off", {"On": on})

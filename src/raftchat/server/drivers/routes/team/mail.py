@@ -12,7 +12,7 @@ from starlette.responses import Response
 from raftchat.chat.accounts.account_commands import By, requester
 from raftchat.chat.errors import Refused
 from raftchat.chat.mail.commands import NoteTestPassed, Result
-from raftchat.chat.mail.settings import DEFAULT_PER_MINUTE, LEVEL, PER_MINUTE_MAX, RemoveMail, SetMail
+from raftchat.chat.mail.settings import DEFAULT_PER_MINUTE, PER_MINUTE_MAX, RemoveMail, SetMail
 from raftchat.net.mail_addresses import URL_MAX, chat_url, parse_url
 from raftchat.server.core.access.administration import administrator, require_password_login, settled_administrator
 from raftchat.server.core.access.commits import commit_account_change, commit_change
@@ -122,7 +122,6 @@ async def _logged_in_administrator(services: Services, request: Request) -> By:
     require_password_login(by := administrator(services, caller_of(request.scope)), caller_of(request.scope))
     require_writable(session_of(request.scope))
     await services.wait_current()
-    await services.require_level(LEVEL)
     return by
 
 

@@ -11,7 +11,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.addresses import ALLOWED_MAX, is_allowed, target_of
-from raftchat.chat.attention.push import LEVEL, Device, SetKey, SetPolicy
+from raftchat.chat.attention.push import Device, SetKey, SetPolicy
 from raftchat.chat.errors import Refused
 from raftchat.config import Config
 from raftchat.server.core.access.administration import administrator, cluster_manager
@@ -145,7 +145,6 @@ async def _put_push(services: Services, request: Request) -> Response:
     change = await read_shape(request, services.config, PushChange)
     on, contact, allowed = given(change.on), given(change.contact), given(change.allowed)
     await services.wait_current()
-    await services.require_level(LEVEL)
     await ensure_key(services)
     push = services.replica.state.push
     if on not in (None, push.is_on):

@@ -21,7 +21,7 @@ from typing import TYPE_CHECKING
 import orjson
 
 from raftchat._log import LogError
-from raftchat.chat.bots.bot_endpoints import GIVEN_UP_LEVEL, Endpoint, EventsSent, GivenUp, Sent, Tried
+from raftchat.chat.bots.bot_endpoints import Endpoint, EventsSent, GivenUp, Sent, Tried
 from raftchat.chat.bots.bot_places import SLOTS, UNACKNOWLEDGED_MAX, Place, Progress, end_of
 from raftchat.chat.bots.bots import BOTS_MAX
 from raftchat.chat.bots.subscriptions import subscription_for
@@ -434,7 +434,7 @@ class HttpBots(Kind[_Program]):
             if bot in state.bots.by_id and each.total > state.bot_endpoints.total_given_up(bot)
         }
         given_up = tuple(self._given_up[each.bot] for each in sent if each.bot in self._given_up)
-        return EventsSent(sent, given_up if state.level >= GIVEN_UP_LEVEL else ()).command()
+        return EventsSent(sent, given_up).command()
 
 
 def _may_concern_one_event(answer: Answer) -> bool:

@@ -7,7 +7,7 @@ from heapq import nsmallest
 from raftchat.chat.errors import Refused
 from raftchat.chat.rooms.access_commands import RoomRole, set_member
 from raftchat.chat.rooms.direct import PEOPLE_MAX
-from raftchat.chat.rooms.my_rooms import ADDING_LEVEL, Mark
+from raftchat.chat.rooms.my_rooms import Mark
 from raftchat.chat.rooms.visibility import is_in_room
 from raftchat.chat.text import room_key
 from raftchat.server.core.access.commits import commit_account_change
@@ -187,7 +187,6 @@ async def _invite(call: Call) -> Json:
     elif any(account.is_external for account in (session.account, *new)):
         raise SlackError("restricted_action", "External people neither add nor are added to a public room this way.")
     else:
-        await services.require_level(ADDING_LEVEL)
         for account in new:
             await add_colleague(services, session, room, account)
     return {"channel": _channel(call, room)}

@@ -12,7 +12,7 @@ from itertools import islice
 
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import ALT_MAX_BYTES, ATTACHMENTS_MAX, Attachment, checked_name
-from raftchat.chat.files.tickets import LEVEL, Ticket
+from raftchat.chat.files.tickets import Ticket
 from raftchat.server.core.actions.posting import post_draft
 from raftchat.server.core.files.rights import own_upload, readable_file, uploader_of
 from raftchat.server.core.files.storing import require_upload_quota
@@ -43,7 +43,6 @@ async def _get_upload_url(call: Call) -> Json:
     if size_bytes > services.config.upload_max_bytes:
         raise Problem("file_too_large")
     require_upload_quota(services, uploader_of(services, call.session), size_bytes)
-    await services.require_level(LEVEL)
     file_id = new_file_id(services)
     return {"upload_url": call.base_url + upload_path(services, call.session, file_id, name, alt), "file_id": file_id}
 

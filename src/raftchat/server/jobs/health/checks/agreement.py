@@ -6,7 +6,6 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from statistics import median_low
 
-from raftchat.chat.cluster import time_corrections
 from raftchat.config import AUTH_MODES, FEATURE_LEVEL
 from raftchat.server.jobs.health.facts import Facts, Finding, format_time
 
@@ -43,14 +42,13 @@ def is_log_ahead(facts: Facts) -> bool:
 
 def _log_time(facts: Facts) -> Iterator[Finding]:
     if is_log_ahead(facts):
-        first = "" if facts.state.level >= time_corrections.LEVEL else "finish the upgrade, and "
         yield Finding(
             "log_time_ahead",
             0,
             f"New messages are dated {format_time(facts.state.applied_time_ms)}, but the servers' clocks show "
             f"{format_time(facts.now_ms)}. Meanwhile, logins, invites and links do not expire.",
             "If the clocks are behind, correct them: see `timedatectl`. If they are right, "
-            f"{first}run `raft-chat set-time-back`.",
+            "run `raft-chat set-time-back`.",
         )
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from raftchat.chat.cluster.join_tokens import REPLACE_LEVEL
 from raftchat.server.jobs.health.facts import READ_LOG, Facts, Finding, counted
 from raftchat.server.jobs.health.members import Member
 
@@ -84,8 +83,6 @@ def _how_to_replace(facts: Facts, member: Member) -> str:
     remove, voters = f"`raft-chat member remove {member.id}`", facts.status.voters
     if member in voters and len(voters) > 2 and len(voters) % 2 == 0:
         return f"run {remove}: {len(voters) - 1} voters survive as many failures as {len(voters)}"
-    if facts.state.level < REPLACE_LEVEL:
-        return f"run {remove}, then `raft-chat member invite`, and its command on a new one"
     return f"run `raft-chat member invite --replace {member.id}`, and its command on a new one"
 
 

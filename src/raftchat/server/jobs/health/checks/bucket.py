@@ -9,7 +9,6 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import Literal, cast
 
-from raftchat.chat.files.bucket import LEVEL
 from raftchat.chat.files.marker import ABSENT, Marker
 from raftchat.ipc.bucket_requests import REMEDIES, Fault
 from raftchat.server.core.files.bucket import bucket_path
@@ -93,11 +92,7 @@ def _missing(facts: Facts) -> Iterator[Finding]:
     urls = [each.bucket.url for each in members if each.bucket]
     lacking = [each for each in members if not each.bucket]
     is_wanted = bool(urls) and not state.bucket
-    if is_wanted and state.level < LEVEL:
-        detail = "No file moves into the bucket until all nodes are upgraded."
-        remedy = "Finish the upgrade, and give each node `--files-bucket`."
-        yield Finding("bucket_missing", 0, detail, remedy, cause="versions_differ")
-    elif lacking and (is_wanted or state.files.objects):
+    if lacking and (is_wanted or state.files.objects):
         detail = f"The option --files-bucket is missing on {_nodes(lacking)}."
         if state.files.objects:
             detail += " Files that are only in the bucket do not open there."

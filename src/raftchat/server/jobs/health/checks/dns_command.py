@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from raftchat.chat.cluster.domain import DNS_LEVEL, Name
+from raftchat.chat.cluster.domain import Name
 from raftchat.server.jobs.health.facts import Facts, Finding
 from raftchat.server.jobs.health.members import Member
 
@@ -24,8 +24,6 @@ def _is_used(facts: Facts) -> bool:
 def why_no_orders(facts: Facts) -> str:
     """Say why the leader does not even try to get certificates by DNS-01. Empty if it does, or should not."""
     leader = next((each for each in facts.status.reporting if each.id == facts.status.leader), None)
-    if leader and leader.dns_command and facts.state.level < DNS_LEVEL:
-        return "The leader has --acme-dns-command, which waits until all nodes are upgraded."
     if leader and not leader.dns_command and facts.state.domain.uses_dns:
         return f"Node {leader.id} leads, and orders nothing without --acme-dns-command."
     return ""
@@ -35,7 +33,7 @@ def _of_member(facts: Facts, member: Member) -> Iterator[Finding]:
     if member.dns_command and member.dns_command.fault:
         detail = f"Node {member.id} cannot run --acme-dns-command: {member.dns_command.fault}."
         yield Finding(CODE, member.id, detail, "Correct that on its server. It needs no restart.")
-    elif member.version and not member.dns_command and _is_used(facts) and facts.state.level >= DNS_LEVEL:
+    elif member.version and not member.dns_command and _is_used(facts):
         yield Finding(
             CODE,
             member.id,
@@ -50,11 +48,8 @@ def _of_cluster(facts: Facts) -> Iterator[Finding]:
     if not _is_used(facts):
         return
     domain = facts.state.domain
-    if facts.state.level < DNS_LEVEL:
-        detail = "No certificate is ordered by DNS-01 until all nodes are upgraded."
-        yield Finding(CODE, 0, detail, "Finish the upgrade, and give each node `--acme-dns-command`.")
     # Where `present` fails too, `certificate_failing` tells of the program.
-    elif left := [
+    if left := [
         each
         for each in domain.txt_records.values()
         if each.error and domain.names.get(each.name, Name()).cause != "command"

@@ -8,7 +8,6 @@ from urllib.parse import urlsplit
 
 from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.accounts.accounts import Account
-from raftchat.chat.accounts.renewals import LEAVERS_LEVEL
 from raftchat.config import Config
 from raftchat.server.jobs.health.facts import Facts, Finding, counted, listed
 
@@ -53,7 +52,7 @@ def _strangers(facts: Facts) -> Iterator[Finding]:
 def _unchecked(facts: Facts) -> Iterator[Finding]:
     """Report linked accounts that `--oidc-disable-leavers` cannot watch, and that have a way in beside the provider."""
     config, state = facts.config, facts.state
-    if not config.oidc_disable_leavers or state.level < LEAVERS_LEVEL:
+    if not config.oidc_disable_leavers:
         return
     accounts = (state.accounts.by_id[id] for id in state.sign_on.identities if id not in state.renewals.by_account)
     if names := [each.name for each in accounts if not each.disabled and _has_other_way_in(each, config)]:

@@ -64,19 +64,14 @@ class HttpOffice(Office):
 
 
 @pytest.fixture
-def level() -> int:
-    return 5
-
-
-@pytest.fixture
-def office(tmp_path: Path, level: int, monkeypatch: pytest.MonkeyPatch) -> Iterator[HttpOffice]:
+def office(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[HttpOffice]:
     monkeypatch.setattr(sender, "pause_s", lambda attempts, retry_after_s: 0.02)
     monkeypatch.setattr(sender, "_REPORT_INTERVAL_S", 0.05)
     monkeypatch.setattr(retries, "RETRY_AFTER_S", (0, 0, 0, 0))
     monkeypatch.setattr(sending, "SOCKET_CHECK_S", 0.1)
     monkeypatch.setattr(bot_calls, "REPEAT_S", 0.1)
     with running(tmp_path, config=FAST) as worker:
-        yield (office := HttpOffice(worker, level))
+        yield (office := HttpOffice(worker))
         encoded = worker.call(office.state.encode)
         assert ChatState.decode(encoded).encode() == encoded
 
@@ -137,13 +132,6 @@ def test_wrong_urls_and_api_tokens_are_refused(office: HttpOffice) -> None:
     assert not office.state.bot_endpoints
 
 
-@pytest.mark.deep
-@pytest.mark.parametrize("level", [4])
-def test_request_urls_wait_for_the_upgrade(office: HttpOffice) -> None:
-    answer = office.patch(RequestURLs={"Events": "https://bot.example"}, Commands=[])
-    assert (answer.json()["code"], office.state.bots.by_id[office.bot.id].commands) == ("upgrade_pending", ("/deploy",))
-
-
 def retry_numbers(program: HttpBot, text: str) -> list[str | None]:
     return [each.headers.get("X-Slack-Retry-Num") for each in program.got if each.text == text]
 
@@ -170,11 +158,9 @@ def test_an_event_that_a_running_program_keeps_refusing_is_given_up(
     assert (retry_numbers(program, "bad"), retry_numbers(program, "good")) == (numbers, [None])
     assert len({each.payload["event_id"] for each in program.got}) == 2
     assert [each["Error"] for each in office.status()["Refused"]] == noted
-    assert not office.state.bot_endpoints.given_up, "a node of level 5 would halt at that report"
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("level", [6])
 def test_the_status_counts_given_up_events_across_deploys_and_snapshots(office: HttpOffice, program: HttpBot) -> None:
     program.reply = lambda request: Reply(500, "", "X-Slack-No-Retry: 1\r\n")
     for total, texts in ((2, "ab"), (3, "c")):
@@ -516,7 +502,10 @@ def test_request_urls_stay_among_their_makers_grants_until_they_are_revoked(offi
     assert office.patch(leaver, RequestURLs={"Events": "https://leaver.example/secret"}).is_success
     assert office.ask("POST", "/team/bots/robot/tokens", office.admin).is_success
     (grant,) = listed(leaver)
-    assert (grant["Description"], grant["StoppedBy"]) == ("Request URLs of the bot robot at https://leaver.example", [])
+    assert (grant["Description"], grant["StoppedBy"]) == (
+        "Request URLs of the bot robot at https://leaver.example",
+        ["reset"],
+    )
     assert listed(office.admin) == []
     assert office.ask("DELETE", "/users/leaver", office.admin).is_success
     assert [each["Orphaned"] for each in listed(office.admin)] == [True]

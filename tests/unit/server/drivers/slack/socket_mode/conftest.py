@@ -12,16 +12,11 @@ from tests.support.server.worker import running
 
 
 @pytest.fixture
-def level() -> int:
-    return 3
-
-
-@pytest.fixture
-def office(tmp_path: Path, level: int, monkeypatch: pytest.MonkeyPatch) -> Iterator[Office]:
+def office(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Office]:
     monkeypatch.setattr("raftchat.server.drivers.slack.socket_mode.connection.TICK_S", 0.05)
     monkeypatch.setattr("raftchat.server.core.services.bot_calls.REPEAT_S", 0.05)
     with running(tmp_path, config=FAST) as worker:
-        office = Office(worker, level)
+        office = Office(worker)
         yield office
         encoded = worker.call(office.state.encode)
         assert ChatState.decode(encoded).encode() == encoded

@@ -86,8 +86,8 @@ def test_what_happens_while_it_is_away_comes_in_order_also_after_compaction(offi
     now = f"now <@{ids.user_id(office.bot.id)}>"
     assert gists(envelopes) == [
         f"message {now}",
-        f"app_mention {now}",
         f"message_changed {now}",
+        f"app_mention {now}",
         "reaction_added tada",
         "message_deleted",
         "member_joined_channel",

@@ -36,7 +36,6 @@ def test_the_example_rolls_dice_and_answers_a_mention(office: Office) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("level", [4])
 @pytest.mark.parametrize(("control", "code"), [("approve", 0), ("reject", 1)])
 def test_the_example_with_buttons_exits_with_the_answer(office: Office, control: str, code: int) -> None:
     url, token = f"http://127.0.0.1:{office.worker.port}", make_bot(office.worker.client, token=office.admin).token

@@ -38,11 +38,6 @@ FIELDS = {
 """The block, what the person enters, and what the bot gets."""
 
 
-@pytest.fixture
-def level() -> int:
-    return 4
-
-
 class Desk:
     """zoe's page, and the bot's socket."""
 

@@ -23,11 +23,6 @@ from tests.support.waiting import wait_for
 DEPLOY = {"Command": "/deploy"}
 
 
-@pytest.fixture
-def level() -> int:
-    return 5
-
-
 def test_each_command_reaches_one_socket_of_its_bot_and_is_not_logged(office: Office, monkeypatch) -> None:
     monkeypatch.setattr(bot_calls, "REPEAT_S", 0.5)
     bot, flag, thread = office.bot.token, "?commands=true", office.write("root")

@@ -10,11 +10,6 @@ from raftchat.chat.state import ChatState
 from tests.support.server.socket_mode import Json, Office, gists
 
 
-@pytest.fixture
-def level() -> int:
-    return 6
-
-
 def patch(office: Office, **body: Any) -> Json:
     return office.ask("PATCH", "/team/bots/robot", office.admin, body).json()
 
@@ -62,13 +57,6 @@ def test_a_manifest_for_socket_mode_sets_subscriptions_only_for_a_bot_with_a_url
     assert patch(office, Manifest=given, RequestURLs={"Events": "https://a.example"})["Subscriptions"] == [
         "app_mention"
     ]
-
-
-@pytest.mark.parametrize("level", [5])
-def test_during_an_upgrade_a_manifest_is_taken_without_its_subscriptions(office: Office) -> None:
-    body = {"Name": "new", "Manifest": manifest(["app_mention"]), "Address": "https://chat.example"}
-    found = office.ask("POST", "/team/bots", office.admin, body).json()
-    assert ({"Subscriptions", "Address"} & found.keys(), "upgraded" in found["Warning"]) == (set(), True)
 
 
 @pytest.mark.slow
