@@ -113,10 +113,10 @@ def vocabulary() -> tuple[list[str], list[float]]:
 
 def _record(rng: random.Random, room: str, size_bytes: int, config: Config) -> bytes:
     user = f"user-{rng.randrange(500):03}"
-    empty = len(post_value({"User": user, "Message": "x"}, config)) - 1
+    empty = len(post_value(user, "x", config)) - 1
     size, (words, weights) = max(1, size_bytes - empty), vocabulary()
     text = " ".join(rng.choices(words, cum_weights=weights, k=size // 3 + 1))[:size].ljust(size)
-    return _log.pack(_log.KIND_POST, room.encode(), post_value({"User": user, "Message": f"{text[:-1]}."}, config))
+    return _log.pack(_log.KIND_POST, room.encode(), post_value(user, f"{text[:-1]}.", config))
 
 
 def _sync(log: _log.Log) -> None:

@@ -118,7 +118,7 @@ def _told_by(node: Node) -> dict[str, tuple[list[Message], dict[str, Any], list[
 
 def record_bytes(room: str, message: Message) -> int:
     """Return the size of a message's log record. In a chat without accounts, a guest's principal has one byte."""
-    return len(_log.pack(_log.KIND_POST, room.encode(), post_value(message, CONFIG), b"g"))
+    return len(_log.pack(_log.KIND_POST, room.encode(), post_value(message["User"], message["Message"], CONFIG), b"g"))
 
 
 def losses(rooms: Rooms, left: Rooms) -> dict[str, tuple[int, int, bool]]:

@@ -9,7 +9,6 @@ from typing import Annotated, Any, NamedTuple
 import orjson
 from msgspec import Meta, convert
 
-from raftchat.chat.errors import Refused
 from raftchat.chat.messages.message import MEMBERS, Members, checked_text, fitting_record, members_of
 from raftchat.chat.retention.policy import Policy, limit_names
 from raftchat.config import Config
@@ -83,16 +82,14 @@ def edit_message(
     message_id: int,
     by: int,
     user: str,
-    text: Any,
+    text: str,
     config: Config,
     members: Members | None = None,
     new_bots: Sequence[int] = (),
     amends: int = 0,
 ) -> Command:
     """`key`: the room; `by`, `user`: see `MessageChange`. Has no effect if the message is gone or a quota is used up.
-    `members`: all that the message keeps. Raises Refused: `message_wrong_type`, and those of `check_text`."""
-    if type(text) is not str:
-        raise Refused("message_wrong_type", "Message must be a string.")
+    `members`: all that the message keeps. Raises Refused, as `check_text` does."""
     fields = {**members_of(members or {}), "User": user, "Message": checked_text(text, config, members)}
     head = {"ID": message_id, "By": by, **({"NewBots": new_bots} if new_bots else {})}
     head |= {"Amends": amends} if amends else {}

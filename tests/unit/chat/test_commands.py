@@ -56,15 +56,6 @@ def test_room_names_that_are_refused(name, code):
 @pytest.mark.parametrize(
     ("body", "code"),
     [
-        ([], "body_wrong_type"),
-        ("text", "body_wrong_type"),
-        (None, "body_wrong_type"),
-        ({}, "message_missing"),
-        ({"User": "u"}, "message_missing"),
-        ({"Message": "m"}, "user_missing"),
-        ({"Message": None, "User": "u"}, "message_wrong_type"),
-        ({"Message": 1, "User": "u"}, "message_wrong_type"),
-        ({"Message": "m", "User": ["u"]}, "user_wrong_type"),
         ({"Message": "", "User": "u"}, "message_empty"),
         ({"Message": " \n", "User": "u"}, "message_empty"),
         ({"Message": "m", "User": ""}, "user_empty"),
@@ -78,11 +69,11 @@ def test_room_names_that_are_refused(name, code):
     ],
 )
 def test_posts_that_are_refused(body, code):
-    assert refused(post_value, body) == code
+    assert refused(post_value, body["User"], body["Message"]) == code
 
 
 def test_limits_are_inclusive():
-    assert post_value({"Message": "ü" * (16 * 1024), "User": "ü" * 127 + "u"}, CONFIG)
+    assert post_value("ü" * 127 + "u", "ü" * (16 * 1024), CONFIG)
 
 
 @pytest.mark.slow
@@ -92,7 +83,7 @@ def test_limits_are_inclusive():
 )
 def test_a_value_is_the_members_as_they_are_served(text, user):
     try:
-        value = post_value({"Message": text, "User": user, "Extra": [1]}, CONFIG)
+        value = post_value(user, text, CONFIG)
     except Refused:
         assert text.isspace() or user.isspace() or "\x00" in text or len(user.encode()) > 255 or invisible.find(user)
         return
@@ -106,7 +97,7 @@ def test_text_keeps_line_ends_tabs_and_escapes():
 
 def test_the_largest_post_fits_into_a_record():
     worst = "\x01" * CONFIG.message_size_max_bytes
-    value = post_value({"Message": worst, "User": "u" * 255}, CONFIG)
+    value = post_value("u" * 255, worst, CONFIG)
     assert len(log_reference.pack(commands.KIND_POST, b"r" * 255, value)) <= CONFIG.record_size_max_bytes
 
 

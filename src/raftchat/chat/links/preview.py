@@ -51,7 +51,6 @@ def without_picture(preview: Mapping[str, Any]) -> dict[str, Any]:
     return {name: value for name, value in preview.items() if name != "Picture"}
 
 
-def if_linked(preview: dict[str, Any] | None, text: Any, text_max_bytes: int) -> dict[str, Any]:
+def if_linked(preview: dict[str, Any] | None, text: str, text_max_bytes: int) -> dict[str, Any]:
     """Return the preview if the text shows its URL as a link, and otherwise an empty one."""
-    is_text = type(text) is str and len(text) <= text_max_bytes
-    return preview if preview and is_text and has_link(text, preview["URL"]) else {}
+    return preview if preview and len(text) <= text_max_bytes and has_link(text, preview["URL"]) else {}

@@ -12,7 +12,7 @@ from typing import Any
 
 import orjson
 
-from raftchat.chat.errors import Refused, missing_member_detail
+from raftchat.chat.errors import Refused
 from raftchat.chat.text import check_text, check_user
 from raftchat.config import Config
 
@@ -64,18 +64,8 @@ def encode_post(user: str, text: str, members: Members | None = None) -> bytes:
     return orjson.dumps(members_of(members) | value if members else value)[1:-1]
 
 
-def post_value(body: Any, config: Config, members: Members | None = None) -> bytes:
-    """The value of a post record, from the `User` and `Message` of a decoded JSON body.
-
-    Other members of the body are not read: existing clients send what they once received. Raises Refused:
-    `body_wrong_type`, `…_missing` and `…_wrong_type` of both, and those of their checks.
-    """
-    if type(body) is not dict:
-        raise Refused("body_wrong_type", "The body must be a JSON object with the members Message and User.")
-    if type(text := body.get("Message", "" if members and members.get("Files") else None)) is not str:
-        raise _not_a_string("Message", body)
-    if type(user := body.get("User")) is not str:
-        raise _not_a_string("User", body)
+def post_value(user: str, text: str, config: Config, members: Members | None = None) -> bytes:
+    """The value of a post record. Raises Refused, as `check_text` and `check_user` do."""
     text = checked_text(text, config, members)
     check_user(user, config)
     value = encode_post(user, text, members)
@@ -101,12 +91,6 @@ def checked_text(text: str, config: Config, members: Members | None) -> str:
         return ""
     check_text(text, config)
     return text
-
-
-def _not_a_string(name: str, body: dict[str, Any]) -> Refused:
-    if name not in body:
-        return Refused(f"{name.lower()}_missing", missing_member_detail(name, body))
-    return Refused(f"{name.lower()}_wrong_type", f"{name} must be a string.")
 
 
 def members_of(decoded: Members) -> dict[str, Any]:

@@ -26,6 +26,7 @@ from raftchat.chat.team.built_in_calls import (
 )
 from raftchat.ipc.outcome import Failure
 from raftchat.server.core.access.commits import commit_change, outcome_of
+from raftchat.server.core.actions.new_post import Draft, NewPost
 from raftchat.server.core.actions.posting import check_as
 from raftchat.server.core.actions.writers import propose
 from raftchat.server.core.calls.participants import refusal_of
@@ -195,7 +196,7 @@ class CallLines:
         services = self._services
         try:
             account = services.replica.state.accounts.by_id[author]
-            value = check_as(services, account, key, {"Message": summary.text()}, summary.to_members())
+            value = check_as(services, account, key, NewPost(Draft(summary.text(), members=summary.to_members())))
         except KeyError, Problem:
             return 0
         outcome = await outcome_of(partial(propose, services, b"", idempotency_key), Command(KIND_POST, key, value))

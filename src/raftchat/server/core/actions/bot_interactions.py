@@ -18,6 +18,7 @@ from raftchat.chat.errors import Refused
 from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.rights import require_all_rooms, require_unarchived
 from raftchat.server.core.actions import posting
+from raftchat.server.core.actions.new_post import Draft, NewPost
 from raftchat.server.core.actions.read_access import Message, reach_message, reach_room
 from raftchat.server.core.actions.rooms import open_direct
 from raftchat.server.core.actions.slash_commands import EPHEMERAL, holder_of, issue_pass, offline
@@ -131,8 +132,8 @@ async def open_thread(services: Services, writer: Writer, name: str, context: st
     if not all(each and services.visibility.sees(each, context.encode()) for each in (session, bot.session)):
         context = ""
     if not thread:
-        members = {"Assistant": {"Context": context}}
-        value = posting.check_as(services, bot.account, room, {"Message": NEW_THREAD}, members)
+        new = NewPost(Draft(NEW_THREAD, members={"Assistant": {"Context": context}}))
+        value = posting.check_as(services, bot.account, room, new)
         return room, (await posting.commit(services, session, room, value, None)).id
     if "Assistant" not in (await reach_message(services, writer, room, thread)).members:
         raise Problem("not_offered")

@@ -26,7 +26,8 @@ from raftchat.server.core.access.commits import commit_change, outcome_of
 from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.rights import auth_open, login_required, require_room, require_unarchived
 from raftchat.server.core.actions.link_previews import requested_link
-from raftchat.server.core.actions.message_fields import Draft, conversation_members
+from raftchat.server.core.actions.message_fields import mention_members
+from raftchat.server.core.actions.new_post import Draft
 from raftchat.server.core.actions.read_access import (
     Message,
     find_message,
@@ -137,7 +138,7 @@ def edit_command(
     """Checks no rights. Raises Problem."""
     state, text = services.replica.state, draft.text
     members = {name: member for name, member in found.members.items() if name not in _OF_CONTENT}
-    members |= {**conversation_members(services, session, room, {"Message": text}, draft.mentioning), **draft.members}
+    members |= {**mention_members(services, session, room, draft), **draft.members}
     members["LinkPreview"] = if_linked(members.get("LinkPreview"), text, services.config.message_size_max_bytes)
     requested = members.get("PreviewRequested", "") if found.id in state.preview_requests.waiting else ""
     members["PreviewRequested"] = requested_link(services, requested, text)

@@ -21,8 +21,6 @@ from raftchat.server.core.services.sealing import seal, unseal
 from raftchat.server.core.services.services import Services
 
 _PICTURE_WAIT_S = 1
-DROPPED = [(b"x-link-preview", b"dropped")]
-"""The header that tells a program that its message was accepted without the preview that it named."""
 
 
 def token_of(services: Services, session: Session, preview: Preview, key: str) -> str:
@@ -31,45 +29,35 @@ def token_of(services: Services, session: Session, preview: Preview, key: str) -
     return seal((expires_ms, preview), bytes.fromhex(key), str(session.account.id), services.random_bytes)
 
 
-def names_preview(body: dict[str, Any]) -> bool:
-    """Whether a post's `LinkPreview` is a token or a link. A served preview that a program posts back is none."""
-    return type(body.get("LinkPreview")) is str
-
-
-def has_lost_preview(body: dict[str, Any], value: bytes) -> bool:
-    """Whether a post names a preview that its record's `value` lacks."""
-    return names_preview(body) and b'"LinkPreview":' not in value and b'"PreviewRequested":' not in value
-
-
 async def preview_members(
-    services: Services, session: Session | None, room: bytes, body: dict[str, Any], files: list[Attachment]
+    services: Services, session: Session | None, room: bytes, named: str, text: str, files: list[Attachment]
 ) -> dict[str, Any]:
-    """Return the members of a post that `names_preview`. They are empty if it can get none."""
-    state, named = services.replica.state, body["LinkPreview"]
+    """Return the members of a post that has `named` a token or a link. They are empty if it can get no preview."""
+    state = services.replica.state
     if not named.startswith(("http://", "https://")):
-        return {"LinkPreview": await _sealed_preview(services, session, room, body, files)}
+        return {"LinkPreview": await _sealed_preview(services, session, room, named, text, files)}
     can_wait = (
         session is not None and state.link_previews.is_on and state.preview_requests.has_space_for(session.account.id)
     )
-    return {"PreviewRequested": requested_link(services, named, body.get("Message")) if can_wait else ""}
+    return {"PreviewRequested": requested_link(services, named, text) if can_wait else ""}
 
 
-def requested_link(services: Services, url: str, text: Any) -> str:
+def requested_link(services: Services, url: str, text: str) -> str:
     """Return the URL if the text shows it as a link, and otherwise an empty one."""
     is_linked = 0 < len(url) <= URL_SIZE_MAX and if_linked({"URL": url}, text, services.config.message_size_max_bytes)
     return url if is_linked else ""
 
 
 async def _sealed_preview(
-    services: Services, session: Session | None, room: bytes, body: dict[str, Any], files: list[Attachment]
+    services: Services, session: Session | None, room: bytes, token: str, text: str, files: list[Attachment]
 ) -> dict[str, Any]:
     """Return the `LinkPreview` of a post with a token. It is empty if the token is stale: the message matters more."""
     if session is None or not (key := services.replica.state.link_previews.key):
         return {}
-    opened = unseal(body["LinkPreview"], bytes.fromhex(key), str(session.account.id), tuple[int, Preview])
+    opened = unseal(token, bytes.fromhex(key), str(session.account.id), tuple[int, Preview])
     if opened is None or opened[0] <= services.time_ms():
         return {}
-    preview = if_linked(msgspec.to_builtins(opened[1]), body.get("Message"), services.config.message_size_max_bytes)
+    preview = if_linked(msgspec.to_builtins(opened[1]), text, services.config.message_size_max_bytes)
     preview = within_file_limits(services, room, preview, files)
     if pictures := pictures_of(preview):
         try:

@@ -1,65 +1,29 @@
-"""How a post gets the values of its members (fields).
-
-`conversation_members` sets them from the body and the state; `prepare_members` does if that has to wait. Programs may
-post back what they were served, so members that do not apply are left out. Only those that restrict are refused.
-"""
+"""Resolves what a `NewPost` names into the members (fields) of its message: attachments, its thread, and mentions."""
 
 from __future__ import annotations
 
 from collections.abc import Container
-from types import MappingProxyType
-from typing import Any, NamedTuple
+from typing import Any
+
+from msgspec.structs import replace
 
 from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.accounts.accounts import Session
-from raftchat.chat.bots import layout
+from raftchat.chat.bots.layout import checked_layout
 from raftchat.chat.conversation.mentions import EVERYBODY, fitting, may_mention, mentions_in
 from raftchat.chat.errors import Refused
 from raftchat.chat.messages.message import Members
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.groups import Group
 from raftchat.chat.text import check_text
-from raftchat.server.core.actions.link_previews import names_preview, preview_members
-from raftchat.server.core.actions.read_access import message_not_found, thread_of
+from raftchat.server.core.actions.link_previews import preview_members
+from raftchat.server.core.actions.new_post import Draft, Layout, NewPost, Reply
+from raftchat.server.core.actions.read_access import thread_of
 from raftchat.server.core.actions.thread_followers import Following
-from raftchat.server.core.files.storing import named_files, names_files
-from raftchat.server.core.http.problems import Problem, refused_body
-from raftchat.server.core.http.unknown_names import RESTRICTIONS, dropped_restriction, is_set, unknown_member
+from raftchat.server.core.files.storing import named_files
+from raftchat.server.core.http.problems import refused_body
 from raftchat.server.core.services.search import reading
 from raftchat.server.core.services.services import Services
-
-_WITHOUT_PARENT = "To post in the room instead, leave out what names the thread."
-
-RESTRICTING = ("ReplyTo", "ThreadOnly", "RequireThread", "KeepUnread")
-"""The fields of a post that must not be lost to a typo."""
-_POSTED = ("Message", "User", *RESTRICTING, "Files", "LinkPreview", "Layout", "Fallback")
-_POSTED_SET = frozenset(_POSTED)
-_ELSEWHERE = RESTRICTIONS | {
-    *("room", "roomname", "channel", "to", "recipient", "recipients", "visibility", "hidden", "confidential"),
-    *("at", "until", "expiresin", "expiresat", "ttl"),
-    *("thread", "threadid", "threadts", "parent", "parentid", "rootid", "replyid", "replytomessageid"),
-}
-"""The names by which a writer means other readers, another place or another time than the post would get."""
-
-
-class Draft(NamedTuple):
-    """The content of a message, as a driver has made it."""
-
-    text: Any
-    mentioning: str | None = None
-    """As for `conversation_members`."""
-    members: Members = MappingProxyType({})
-
-
-class ParentGone(Problem):
-    """Refuses a reply, unless it repeats one that was posted while its parent was there (`posting.first_answer`)."""
-
-    value = b""
-    """The post without its thread, as idempotency keys compare it. It must never be proposed."""
-
-    def __init__(self, room: bytes, parent: int) -> None:
-        super().__init__("message_not_found", f"{message_not_found(room, parent).detail} {_WITHOUT_PARENT}")
-        self.room = room
 
 
 def require_text(services: Services, text: str) -> None:
@@ -70,102 +34,57 @@ def require_text(services: Services, text: str) -> None:
         raise refused_body(refused) from None
 
 
-def refuse_dropped_restriction(room: bytes, body: Any) -> None:
-    """Raises Problem `body_unknown_member` if a post has an unknown field that restricts."""
-    if type(body) is not dict or body.keys() <= _POSTED_SET:
-        return
-    # A served reply has `Thread` too, and naming the post's own room changes nothing.
-    own_names = room.decode(), f"#{room.decode()}"
-    known = {*_POSTED, *(["Thread"] if body.get("ReplyTo") else ())}
-    given = {name: value for name, value in body.items() if value not in own_names}
-    if (written := dropped_restriction(given, known, _ELSEWHERE, RESTRICTING)) is not None:
-        raise unknown_member(written, _POSTED)
+async def with_attachments(services: Services, session: Session | None, room: bytes, new: NewPost) -> NewPost:
+    """Return the post with its layout, files and preview as members, once a majority has the files. Raises Problem."""
+    members = {**layout_members(session, new.layout), **new.draft.members}
+    if new.files:
+        members["Files"] = await named_files(services, session, room, new.files)
+    if new.preview is not None:
+        members |= await preview_members(services, session, room, new.preview, new.draft.text, members.get("Files", []))
+    return NewPost(replace(new.draft, members=members), new.reply, new.user)
 
 
-def has_layout(body: dict[str, Any]) -> bool:
-    return type(body.get("Layout")) is list and bool(body["Layout"])
-
-
-async def layout_members(services: Services, session: Session | None, body: dict[str, Any]) -> dict[str, Any]:
-    """`Layout` and `Fallback` of a bot's message. Raises Problem."""
-    if session is None or not session.account.is_bot or not has_layout(body):
+def layout_members(session: Session | None, layout: Layout | None) -> Members:
+    """Return `Layout` and `Fallback` of a bot's message, and nothing for other writers. Raises Problem."""
+    if layout is None or session is None or not session.account.is_bot:
         return {}
     try:
-        checked = layout.checked_layout(body["Layout"])
+        return {"Layout": checked_layout(layout.blocks), "Fallback": layout.is_text_fallback}
     except Refused as refused:
         raise refused_body(refused) from None
-    return {"Layout": checked, "Fallback": body.get("Fallback") is True}
 
 
-def has_awaited_members(body: dict[str, Any]) -> bool:
-    """Whether the body has members that only `prepare_members` can resolve."""
-    return names_files(body) or has_layout(body) or names_preview(body)
-
-
-def needs_preparing(body: Any) -> bool:
-    """Whether this decoded body refers to something that may just have been made through another node.
-
-    Then the worker must catch up with the leader and call `prepare_members`.
-    """
-    if type(body) is not dict:
-        return False
-    if "ReplyTo" in body or body.get("ThreadOnly") or has_awaited_members(body):
-        return True
-    return type(text := body.get("Message")) is str and may_mention(text)
-
-
-async def prepare_members(
-    services: Services, session: Session | None, room: bytes, body: dict[str, Any]
-) -> dict[str, Any]:
-    """Wait for the files. Returns the members that result from it. Raises Problem."""
-    members = await layout_members(services, session, body)
-    if names_files(body):
-        members["Files"] = await named_files(services, session, room, body["Files"])
-    if names_preview(body):
-        members |= await preview_members(services, session, room, body, members.get("Files", []))
-    return members
-
-
-def conversation_members(
-    services: Services, session: Session | None, room: bytes, body: dict[str, Any], mentioning: str | None = None
-) -> dict[str, Any]:
-    """Return the members of a reply, and `Mentions`. Raises Problem.
-
-    `mentioning`: of a Slack payload, its `Converted.mentions`. They count in place of the text.
-    """
+def reply_members(services: Services, session: Session | None, room: bytes, reply: Reply) -> dict[str, Any]:
+    """Return the members that put a reply into its thread, and begin that thread. Empty if the parent is gone."""
     state = services.replica.state
-    members: dict[str, Any] = {}
-    if type(parent := body.get("ReplyTo")) is int and (root := thread_of(services, room, parent)):
-        if root < state.rooms[room].floor and state.conversation.replies(room, parent):
-            root = parent  # Before feature level 3, a reply to an expired thread began a new one. That one goes on.
-        members = {"ReplyTo": parent, "Thread": root}
-        if is_set(body.get("ThreadOnly")):
-            members["ThreadOnly"] = True
-        if _keeps_unread(state, session, room, body):
-            members["KeepUnread"] = True
-        with reading():
-            Following.of(services).begin_to_reply(room, root)
-    elif type(parent) is int and parent:
-        raise ParentGone(room, parent)
-    elif is_set(parent) or is_set(body.get("ThreadOnly")) or (parent is not None and body.get("RequireThread") is True):
-        # An empty `ReplyTo` is what typed languages send for none.
-        raise Problem("message_not_found", f"A reply needs a message's ID in ReplyTo, as a number. {_WITHOUT_PARENT}")
-    text = body.get("Message") if mentioning is None else mentioning
-    # A longer text is about to be refused.
-    if type(text) is str and "@" in text and len(text) <= services.config.message_size_max_bytes:
-        people = services.visibility.people(session)
-        members["Mentions"] = mentions_of(state, room, text, quotes_too=mentioning is not None, only=people)
-    return members
+    if not (root := thread_of(services, room, reply.parent)):
+        return {}
+    if root < state.rooms[room].floor and state.conversation.replies(room, reply.parent):
+        root = reply.parent  # Before feature level 3, a reply to an expired thread began a new one. That one goes on.
+    with reading():
+        Following.of(services).begin_to_reply(room, root)
+    keep_unread = _keeps_unread(state, session, room, reply)
+    return {"ReplyTo": reply.parent, "Thread": root, "ThreadOnly": reply.thread_only, "KeepUnread": keep_unread}
 
 
-def _keeps_unread(state: ChatState, session: Session | None, room: bytes, body: dict[str, Any]) -> bool:
+def _keeps_unread(state: ChatState, session: Session | None, room: bytes, reply: Reply) -> bool:
     """Whether a reply gets `KeepUnread`. A program's does by default: it is no sign that the thread was seen."""
-    if type(wish := body.get("KeepUnread")) is bool:
-        return wish
+    if reply.keep_unread is not None:
+        return reply.keep_unread
     # Only a reply that stays in its thread moves the mark, and a restricted room can make it stay. A scheduled
     # message, whose session has no ID, never moves it.
-    may_mark = body.get("ThreadOnly") is True or room in state.room_settings.restricted
+    may_mark = reply.thread_only or room in state.room_settings.restricted
     return may_mark and session is not None and session.kind is SessionKind.API and session.id > 0
+
+
+def mention_members(services: Services, session: Session | None, room: bytes, draft: Draft) -> Members:
+    """Return `Mentions`, if the draft can have any."""
+    text = draft.text if draft.mentioning is None else draft.mentioning
+    # A longer text is about to be refused.
+    if not may_mention(text) or len(text) > services.config.message_size_max_bytes:
+        return {}
+    state, people = services.replica.state, services.visibility.people(session)
+    return {"Mentions": mentions_of(state, room, text, quotes_too=draft.mentioning is not None, only=people)}
 
 
 def mentions_of(

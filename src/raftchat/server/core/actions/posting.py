@@ -1,7 +1,12 @@
-"""Posting a message. `check` has the order of a post's checks; every driver's posts pass through it or its parts.
+"""Posting a message. Each driver makes a `NewPost`, which then takes these steps:
 
-`post` does everything. The fast path and WebSockets cannot afford a task for each post. Unless a post must wait,
-they call `check` and propose its result at once.
+    settle    catches up with the leader, if the post or its room may depend on something new
+    prepare   resolves its attachments, and calls
+    check     the right to the room, the parent, the text and the author's name; encodes the record's value
+    commit    proposes the value, and waits for a majority
+
+`post` does all after the first. The fast path and WebSockets cannot afford a task for each post, so they call `check`
+and `propose_post` themselves, unless the post has to wait.
 
 A repeated post usually gets the first answer. If somebody has removed the room since, or the log refused it, the
 message is posted again. Its new key is derived from the old key and the old ID. So it is reposted only once, whichever
@@ -12,12 +17,12 @@ Cython twin: `server/drivers/fast_path/_fast_posts.pyx`.
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import AbstractAsyncContextManager, suppress
 from functools import partial
-from typing import Any
 
 import orjson
+from msgspec.structs import replace
 
 from raftchat.chat import principals
 from raftchat.chat.accounts.account_commands import SessionKind
@@ -31,6 +36,7 @@ from raftchat.server.core.access.commits import outcome_of
 from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.rights import (
     lacks_recipient,
+    login_required,
     may_be_refused,
     require_login,
     require_name,
@@ -41,15 +47,9 @@ from raftchat.server.core.access.rights import (
 )
 from raftchat.server.core.actions.auto_join import Joining
 from raftchat.server.core.actions.confirmations import Confirmations, is_accepted
-from raftchat.server.core.actions.message_fields import (
-    Draft,
-    ParentGone,
-    conversation_members,
-    has_awaited_members,
-    needs_preparing,
-    prepare_members,
-    refuse_dropped_restriction,
-)
+from raftchat.server.core.actions.message_fields import mention_members, reply_members, with_attachments
+from raftchat.server.core.actions.new_post import WITHOUT_PARENT, NewPost
+from raftchat.server.core.actions.read_access import message_not_found
 from raftchat.server.core.actions.writers import Writer, failed, key_owner, principal_of, propose
 from raftchat.server.core.files.receiving import IncomingFile
 from raftchat.server.core.files.storing import require_file_limits, store_on_majority
@@ -57,130 +57,138 @@ from raftchat.server.core.http.problems import Problem, refused_body
 from raftchat.server.core.services.room_addresses import refuse_account, refuse_new_room
 from raftchat.server.core.services.services import Services
 
-Upload = AbstractAsyncContextManager[tuple[dict[str, Any], Sequence[IncomingFile]]]
-"""Entering it receives a post's body and its files. Leaving it drops the files that were not stored."""
+Upload = AbstractAsyncContextManager[tuple[NewPost, Sequence[IncomingFile]]]
+"""Entering it receives a post and its files. Leaving it drops the files that were not stored."""
 
 
-async def post(services: Services, writer: Writer, room: bytes, body: Any, key: bytes | None = None) -> Posted:
-    """Post a decoded `NewMessage`. On return a majority has it. Raises Problem."""
+class ParentGone(Problem):
+    """Refuses a reply, unless it repeats one that was posted while its parent was there (`first_answer`)."""
+
+    def __init__(self, room: bytes, parent: int, value: bytes) -> None:
+        """`value`: the post without its thread, as idempotency keys compare it. It must never be proposed."""
+        super().__init__("message_not_found", f"{message_not_found(room, parent).detail} {WITHOUT_PARENT}")
+        self.room, self.value = room, value
+
+
+async def post(services: Services, writer: Writer, room: bytes, new: NewPost, key: bytes | None = None) -> Posted:
+    """Post for a driver that has caught up with the leader. On return a majority has it. Raises Problem."""
     try:
-        value = await prepare(services, writer, room, body)
+        value = await prepare(services, writer, room, new)
     except ParentGone as gone:
         return await first_answer(services, writer.session, gone, key)
     return await commit(services, writer.session, room, value, key)
 
 
-async def post_draft(
-    services: Services, writer: Writer, room: bytes, draft: Draft, body: dict[str, Any], key: bytes | None = None
-) -> Posted:
-    """`post` for a driver that has caught up. `body`: a `NewMessage` without its text."""
-    try:
-        value = await prepare_draft(services, writer, room, draft, body)
-    except ParentGone as gone:
-        return await first_answer(services, writer.session, gone, key)
-    return await commit(services, writer.session, room, value, key)
-
-
-async def prepare_draft(services: Services, writer: Writer, room: bytes, draft: Draft, body: dict[str, Any]) -> bytes:
-    _require_right(services, writer.session, room)  # A post that is refused must keep no files.
-    members = await prepare_members(services, writer.session, room, body)
-    require_current(services, writer.session)
-    return check(services, writer, room, body | {"Message": draft.text}, {**members, **draft.members}, draft.mentioning)
-
-
-async def post_as_hook(
-    services: Services, room: bytes, body: dict[str, Any], mentioning: str, hook: Members, key: bytes | None
-) -> Posted:
-    """Post for an incoming hook, whose secret is its right to the room and to any name. Raises Problem.
-
-    `mentioning`: the part of the text that may mention somebody. `hook`: the message's member `Hook`.
-    """
+async def post_as_hook(services: Services, hook: int, room: bytes, new: NewPost, key: bytes | None) -> Posted:
+    """Post for an incoming hook, whose secret is its right to the room. Raises Problem."""
     refuse_account(services.replica.state, room)
     try:
-        members = _with_conversation(services, None, room, body, {"Hook": hook}, mentioning)
+        value = _admitted_value(services, None, room, new, {})
     except ParentGone as gone:
-        return await first_answer(services, None, gone, key, hook["ID"])
-    try:
-        value = post_value(body, services.config, members)
-    except Refused as refused:
-        raise refused_body(refused) from None
-    value = _admitted_value(services, room, body, body["User"], members) or value
-    return await commit(services, None, room, value, key, hook["ID"])
+        return await first_answer(services, None, gone, key, hook)
+    return await commit(services, None, room, value, key, hook)
+
+
+# Waiting
+
+
+def must_wait(services: Services, writer: Writer, room: bytes, new: NewPost) -> bool:
+    """Whether what the post refers to, or the writer's right to the room, may be new to this worker."""
+    return new.has_references or may_be_refused(services, writer.session, room)
+
+
+async def settle(services: Services, writer: Writer, room: bytes, new: NewPost) -> None:
+    """Catch up with the leader if the post `must_wait`. Raises Problem."""
+    if must_wait(services, writer, room, new):
+        await services.wait_current()
+
+
+async def prepare(services: Services, writer: Writer, room: bytes, new: NewPost) -> bytes:
+    """`check` for a post that may have attachments, for which it waits."""
+    if new.has_attachments:
+        require_current(services, writer.session)
+        _require_right(services, writer.session, room)  # A post that is refused must keep no files.
+        new = await with_attachments(services, writer.session, room, new)
+    return check(services, writer, room, new)
+
+
+async def receive(services: Services, writer: Writer, room: bytes, upload: Upload) -> NewPost:
+    """`settle` for a post that brings its files along. On return a majority stores them. Raises Problem."""
+    await settle_if_refused(services, writer.session, room)
+    _require_right(services, writer.session, room)  # Before any file is received.
+    async with upload as (new, files):
+        attached = [file.attachment() for file in files]
+        new = NewPost(replace(new.draft, members={"Files": attached}), new.reply, new.user)
+        await services.wait_current()
+        require_file_limits(services, room, attached)
+        if files:
+            check(services, writer, room, new)  # A post that is refused must store nothing.
+            await store_on_majority(services, files)
+    return new
 
 
 # The checks
 
 
-def check(
-    services: Services,
-    writer: Writer,
-    room: bytes,
-    body: Any,
-    members: Members | None = None,
-    mentioning: str | None = None,
-) -> bytes:
-    """Check the right to the room, then the body, then the name. Returns the record's value. Raises Problem.
-
-    The writer's account joins the room. `members`: the result of `prepare_members`, if the body needs that.
-    """
-    value = _checked_value(services, writer.session, room, body, members, mentioning)
-    if writer.session is not None:
-        Joining.of(services).join_to_post(writer.session, room)
+def check(services: Services, writer: Writer, room: bytes, new: NewPost) -> bytes:
+    """Return the record's value of a post without attachments. The writer's account joins the room. Raises Problem."""
+    require_current(services, session := writer.session)
+    value = _checked_value(services, session, room, new)
+    if session is not None:
+        Joining.of(services).join_to_post(session, room)
     return value
 
 
-def check_as(services: Services, account: Account, room: bytes, body: dict[str, Any], members: Members) -> bytes:
+def check_as(services: Services, account: Account, room: bytes, new: NewPost) -> bytes:
     """`check` for a post that the cluster makes in an account's name, whether or not that is logged in."""
-    unlimited = Session(0, account, b"", SessionKind.API, "", None, 0, 0)
-    return _checked_value(services, unlimited, room, body, members, None)
+    return _checked_value(services, Session(0, account, b"", SessionKind.API, "", None, 0, 0), room, new)
 
 
-def _checked_value(
-    services: Services, session: Session | None, room: bytes, body: Any, members: Members | None, mentioning: str | None
-) -> bytes:
+def _checked_value(services: Services, session: Session | None, room: bytes, new: NewPost) -> bytes:
+    assert not new.has_attachments, "`prepare` resolves them"
     _require_right(services, session, room)
-    refuse_dropped_restriction(room, body)
-    if session is not None and type(body) is dict and "User" not in body:
-        body["User"] = session.account.name
-    if members is not None:
-        members = _with_conversation(services, session, room, body, members, mentioning)
     if session is None:
-        if services.watches_guests:
-            members = {**(members or {}), "Guest": True}
-    elif session.account.is_bot:
-        members = {**(members or {}), "Bot": True}
+        marks = {"Guest": True} if services.watches_guests else {}
+    else:
+        marks = {"Bot": True} if session.account.is_bot else {}
+    return _admitted_value(services, session, room, new, marks)
+
+
+def _admitted_value(services: Services, session: Session | None, room: bytes, new: NewPost, marks: Members) -> bytes:
+    """Encode a post, and check its name and the room's settings. `marks`: the members that tell its kind of author."""
+    state, user = services.replica.state, _author(session, new)
+    members = {**mention_members(services, session, room, new.draft), **new.draft.members, **marks}
+    if new.reply is not None:
+        if not (thread := reply_members(services, session, room, new.reply)):
+            raise ParentGone(room, new.reply.parent, repeatable(_encoded(services, user, new, members)))
+        members |= thread
+    value = _encoded(services, user, new, members)
+    require_name(services, user, session)
+    if room not in state.room_settings.restricted:
+        return value
+    # With `--auth open` anybody may use an administrator's name.
+    own_name = user if session is not None and session.account.name == user else ""
+    _require_admitted(services, room, own_name, members)
+    # Who may not begin a message must not get into the room by a reply.
+    as_first = {name: member for name, member in members.items() if name != "Thread"}
+    if state.room_settings.post_refusal(state, room, own_name, as_first) is None:
+        return value
+    return _encoded(services, user, new, members | {"ThreadOnly": True})
+
+
+def _author(session: Session | None, new: NewPost) -> str:
+    if new.user is not None:
+        return new.user
+    if session is None:
+        raise login_required()
+    return session.account.name
+
+
+def _encoded(services: Services, user: str, new: NewPost, members: Members) -> bytes:
     try:
-        value = post_value(body, services.config, members)
+        return post_value(user, new.draft.text, services.config, members)
     except Refused as refused:
         raise refused_body(refused) from None
-    require_name(services, body["User"], session)
-    if room in services.replica.state.room_settings.restricted:
-        # With `--auth open` anybody may use an administrator's name.
-        is_own_name = session is not None and session.account.name == body["User"]
-        return _admitted_value(services, room, body, body["User"] if is_own_name else "", members or {}) or value
-    return value
-
-
-def _with_conversation(
-    services: Services, session: Session | None, room: bytes, body: Any, members: Members, mentioning: str | None
-) -> Members:
-    """Add `conversation_members`. Raises Problem, such as ParentGone with its `value`."""
-    try:
-        return {**conversation_members(services, session, room, body, mentioning), **members}
-    except ParentGone as gone:
-        with suppress(Refused):
-            gone.value = repeatable(post_value(body, services.config, members))
-        raise
-
-
-def _admitted_value(services: Services, room: bytes, body: Any, user: str, members: Members) -> bytes | None:
-    """Return the value of a reply that must stay in its thread, else None. Raises as `_require_admitted`."""
-    _require_admitted(services, room, user, members)
-    # Who may not begin a message must not get into the room by a reply.
-    state, as_first = services.replica.state, {name: member for name, member in members.items() if name != "Thread"}
-    if state.room_settings.post_refusal(state, room, user, as_first) is None:
-        return None
-    return post_value(body, services.config, {**members, "ThreadOnly": True})
 
 
 def require_may_post(services: Services, session: Session, room: bytes, thread: int) -> None:
@@ -212,60 +220,6 @@ def _require_admitted(services: Services, room: bytes, user: str, members: Membe
         raise Problem(refusal)
 
 
-# What a post may have to wait for
-
-
-def must_wait(services: Services, writer: Writer, room: bytes, body: Any) -> bool:
-    """Whether the post needs `prepare`: what it refers to, or its right to the room, may be new to this worker."""
-    return needs_preparing(body) or may_be_refused(services, writer.session, room)
-
-
-async def prepare(services: Services, writer: Writer, room: bytes, body: Any) -> bytes:
-    """Like `check`, but first waits for all that the post depends on."""
-    if needs_preparing(body):
-        await services.wait_current()
-    else:
-        await settle_if_refused(services, writer.session, room)
-    return await prepare_caught_up(services, writer, room, body)
-
-
-async def prepare_caught_up(services: Services, writer: Writer, room: bytes, body: Any) -> bytes:
-    """`prepare` for a driver that catches up with the leader itself, once for many posts."""
-    members = None
-    if needs_preparing(body):
-        _require_right(services, writer.session, room)  # A post that is refused must keep no files.
-        members = await prepare_members(services, writer.session, room, body)
-        require_current(services, writer.session)
-    return check(services, writer, room, body, members)
-
-
-def check_caught_up(services: Services, writer: Writer, room: bytes, body: Any) -> bytes | None:
-    """`prepare_caught_up` without a task. None: the post must also wait for its files."""
-    members: Members | None = None
-    if needs_preparing(body):
-        if has_awaited_members(body):
-            return None
-        _require_right(services, writer.session, room)
-        members = {}
-    require_current(services, writer.session)
-    return check(services, writer, room, body, members)
-
-
-async def prepare_upload(services: Services, writer: Writer, room: bytes, upload: Upload) -> bytes:
-    """`prepare` for a post that brings its files along. On return a majority stores them."""
-    await settle_if_refused(services, writer.session, room)
-    _require_right(services, writer.session, room)  # Before any file is received.
-    async with upload as (body, files):
-        members = {"Files": [file.attachment() for file in files]}
-        await services.wait_current()
-        require_file_limits(services, room, members["Files"])
-        if files:
-            check(services, writer, room, body, members)  # A post that is refused must store nothing.
-            await store_on_majority(services, files)
-    require_current(services, writer.session)
-    return check(services, writer, room, body, members)
-
-
 # The outcome
 
 
@@ -285,7 +239,7 @@ async def first_answer(
     services: Services, session: Session | None, gone: ParentGone, key: bytes | None, hook: int = 0
 ) -> Posted:
     """The answer that a reply got while its parent was there. Raises `gone` if it was not posted, or Problem."""
-    if key is None or not gone.value:
+    if key is None:
         raise gone
     stored, other = forms_of(key_owner(services, session, gone.value, hook), key)
     outcome = await services.link.find_post(meta_of(stored, gone.room, gone.value), digest_of(other))
@@ -300,13 +254,26 @@ async def first_answer(
     return outcome
 
 
-def _propose(
-    services: Services, session: Session | None, room: bytes, value: bytes, key: bytes | None, hook: int
-) -> Awaitable[Outcome]:
+def propose_post(
+    services: Services,
+    session: Session | None,
+    room: bytes,
+    value: bytes,
+    key: bytes | None,
+    decided: Callable[[Outcome], None],
+    hook: int = 0,
+) -> None:
+    """Add a checked post to the next batch. Call it right after `check`, before anything is awaited."""
     state = services.replica.state
     principal = principals.encode(state, principals.Kind.HOOK, hook) if hook else principal_of(services, session)
     owner = key_owner(services, session, value, hook) if key else b""
-    return outcome_of(partial(propose, services, principal, key, owner=owner), Command(KIND_POST, room, value))
+    propose(services, principal, key, Command(KIND_POST, room, value), decided, owner)
+
+
+def _propose(
+    services: Services, session: Session | None, room: bytes, value: bytes, key: bytes | None, hook: int
+) -> Awaitable[Outcome]:
+    return outcome_of(partial(propose_post, services, session, room, value, hook=hook), key)
 
 
 def is_final(services: Services, room: bytes, outcome: Outcome) -> bool:

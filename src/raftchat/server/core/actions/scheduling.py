@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 import msgspec
 import orjson
@@ -21,6 +21,7 @@ from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.rights import auth_open, require_all_rooms, require_room
 from raftchat.server.core.actions import posting
 from raftchat.server.core.actions.link_previews import within_file_limits
+from raftchat.server.core.actions.new_post import Draft, NewPost, reply_to
 from raftchat.server.core.actions.writers import Writer, commit_keyed, logged_in
 from raftchat.server.core.files.storing import require_file_limits
 from raftchat.server.core.http.problems import Kind, Problem, declare, refused_body
@@ -63,18 +64,11 @@ def first_time(services: Services, repeat: Repeat, from_ms: int = 0, *, is_start
 
 
 async def schedule_message(
-    services: Services, writer: Writer, room: bytes, body: dict[str, Any], at_ms: int, key: bytes | None
+    services: Services, writer: Writer, room: bytes, new: NewPost, at_ms: int, key: bytes | None
 ) -> int:
-    """Check a `NewMessage` as if it were posted now, and keep it. Returns its ID. Raises Problem."""
-    logged_in(writer)
-    return await schedule_post(services, writer, room, await posting.prepare(services, writer, room, body), at_ms, key)
-
-
-async def schedule_post(
-    services: Services, writer: Writer, room: bytes, value: bytes, at_ms: int, key: bytes | None
-) -> int:
-    """`value`: of a checked post."""
-    session, fields = logged_in(writer), orjson.loads(b"{%b}" % value)
+    """Check a post as if it were posted now, and keep it. Returns its ID. Raises Problem."""
+    session = logged_in(writer)
+    fields = orjson.loads(b"{%b}" % await posting.prepare(services, writer, room, new))
     content = msgspec.convert(
         {name: fields[name] for name in Content.__struct_encode_fields__ if name in fields}, Content
     )
@@ -108,7 +102,9 @@ async def remind_room(services: Services, writer: Writer, room: bytes, text: str
     """
     session, content = logged_in(writer), Content(_checked_note(services, text), repeat=when.repeat)
     words = await load_catalog_for(services.replica.state, session.account.id)
-    await posting.prepare(services, writer, room, {"Message": _room_reminder(words, content.message)})
+    new = NewPost(Draft(_room_reminder(words, content.message)))
+    await posting.settle(services, writer, room, new)
+    posting.check(services, writer, room, new)
     add = Add(session.account.id, when.at_ms, content, for_room=True, counted_ms=when.counted_ms)
     return await commit_keyed(services, session, add.command(room), key)
 
@@ -192,7 +188,7 @@ def will_come(services: Services, item: Item) -> bool:
     """Whether the writer of a room's reminder could post it at its time, by the rights of this moment."""
     account = services.replica.state.accounts.by_id[item.account]
     try:
-        posting.check_as(services, account, item.key, {"Message": "reminder"}, {})
+        posting.check_as(services, account, item.key, NewPost(Draft("reminder")))
     except Problem:
         return False
     return not (account.disabled or account.has_ended(item.at_ms))
@@ -210,7 +206,8 @@ def post_value_of(services: Services, item: Item, content: Content) -> bytes:
     members |= {"Layout": content.layout, "Fallback": content.fallback, "Source": content.source}
     preview = if_linked(content.link_preview, content.message, services.config.message_size_max_bytes)
     members["LinkPreview"] = within_file_limits(services, item.key, preview, content.files)
-    return posting.check_as(services, account, item.key, {"Message": "", **msgspec.to_builtins(content)}, members)
+    new = NewPost(Draft(content.message, members=members), reply_to(content.reply_to, content.thread_only))
+    return posting.check_as(services, account, item.key, new)
 
 
 async def _own_item(services: Services, writer: Writer, id: int) -> Item:

@@ -10,7 +10,8 @@ from raftchat.chat.bots.bots import Bot
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import TOKEN_SIZE_BYTES, digest_of
 from raftchat.server.core.access.rights import login_required, require_unarchived
-from raftchat.server.core.actions.message_fields import Draft, require_text
+from raftchat.server.core.actions.message_fields import require_text
+from raftchat.server.core.actions.new_post import Draft
 from raftchat.server.core.actions.read_access import reach_room, thread_of
 from raftchat.server.core.actions.writers import Writer
 from raftchat.server.core.bot_endpoints.status import is_called

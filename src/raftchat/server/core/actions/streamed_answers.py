@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from typing import Any
 
 from msgspec.structs import replace
 
@@ -15,7 +14,8 @@ from raftchat.ipc.outcome import Posted
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.actions import posting
 from raftchat.server.core.actions.editing import edit_command
-from raftchat.server.core.actions.message_fields import Draft, ParentGone, require_text
+from raftchat.server.core.actions.message_fields import require_text
+from raftchat.server.core.actions.new_post import Draft, NewPost, Reply
 from raftchat.server.core.actions.read_access import (
     message_not_found,
     reach_message,
@@ -46,19 +46,16 @@ Finish = Callable[[str], Awaitable[Draft]]
 
 
 async def start_answer(
-    services: Services, writer: Writer, room: bytes, body: dict[str, Any], text: str, key: bytes | None
+    services: Services, writer: Writer, room: bytes, reply: Reply | None, text: str, key: bytes | None
 ) -> Posted:
-    """`body`: the members of a reply. `text`: the first piece, which may be empty. Raises Problem."""
+    """`text`: the first piece, which may be empty. Raises Problem."""
     bot = logged_in_bot(writer).account.id
     await reach_room(services, writer, room)
     if sum(answer.bot == bot for answer in services.replica.state.answers.open.values()) >= OPEN_MAX:
         raise Problem("too_many_answers")
     _require_fit(services, text)
-    try:
-        value = posting.check(services, writer, room, body | {"Message": _shown(text)}, {"Streaming": OPEN})
-        posted = await posting.commit(services, writer.session, room, value, key)
-    except ParentGone as gone:
-        posted = await posting.first_answer(services, writer.session, gone, key)
+    new = NewPost(Draft(_shown(text), members={"Streaming": OPEN}), reply)
+    posted = await posting.post(services, writer, room, new, key)
     try:
         await AnswerTails.of(services).begin(posted.id, Tail(text))
     except Problem:  # The message exists, so only a key makes a repeat safe.

@@ -12,7 +12,6 @@ from raftchat.chat.files.attachments import (
     RENDITIONS,
     Attachment,
     chosen_by_client,
-    is_digest,
     sizes_of,
 )
 from raftchat.chat.files.sound import sound_of
@@ -25,13 +24,9 @@ from raftchat.server.core.http.problems import Problem, refused_body
 from raftchat.server.core.services.services import Services
 
 
-def names_files(body: dict[str, Any]) -> bool:
-    """A `Files` without any digest is some program's own member. It is ignored like all unknown ones."""
-    files = body.get("Files")
-    return type(files) is list and any(is_digest(each.get("Hash") if type(each) is dict else each) for each in files)
-
-
-async def named_files(services: Services, session: Session | None, key: bytes, given: list[Any]) -> list[Attachment]:
+async def named_files(
+    services: Services, session: Session | None, key: bytes, given: Sequence[Any]
+) -> list[Attachment]:
     """The `Files` of a post to the room `key`, once a majority has promised to keep them. Raises Problem."""
     if len(given) > ATTACHMENTS_MAX:
         raise Problem("files_too_many", "A message has at most {max} files.", kind="invalid_body", max=ATTACHMENTS_MAX)

@@ -15,11 +15,8 @@ from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.identity import Credential, live_session
 from raftchat.server.core.actions.auto_join import Joining
 from raftchat.server.core.actions.message_fields import mentions_of
-from raftchat.server.core.actions.posting import (
-    check,
-    check_caught_up,
-    must_wait,
-)
+from raftchat.server.core.actions.new_post import parse_post
+from raftchat.server.core.actions.posting import check, must_wait
 from raftchat.server.core.actions.read_access import thread_of
 from raftchat.server.core.actions.writers import admit, key_owner, principal_of
 from raftchat.server.core.http.json_body import json_of
@@ -58,13 +55,12 @@ def permit(
         must_join = session and Joining.of(services).must_join(session, room)
         if must_join or is_unknown_address(services.replica.state, room):
             return None
-        if parent:
-            value = check_caught_up(services, writer, room, body | {"ReplyTo": parent})
-        else:
-            value = None if must_wait(services, writer, room, body) else check(services, writer, room, body)
+        new = parse_post(services, session, room, body | {"ReplyTo": parent} if parent else body)
+        # C catches up before a reply, and for nothing else.
+        if new.has_attachments or (not parent and must_wait(services, writer, room, new)):
+            return None
+        value = check(services, writer, room, new)
     except Problem:
-        return None
-    if value is None:
         return None
     parts = _RECORD.fullmatch(value)
     assert parts is not None

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Coroutine
+from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 from typing import Any, NamedTuple
@@ -11,23 +12,23 @@ from typing import Any, NamedTuple
 from uvicorn.protocols.http.flow_control import HIGH_WATER_LIMIT
 
 from raftchat.chat.accounts.accounts import Session
-from raftchat.chat.commands import KIND_POST, Command
 from raftchat.config import Config
 from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.identity import Credential
 from raftchat.server.core.access.origins import Cors, login_is_on
-from raftchat.server.core.actions.message_fields import ParentGone
+from raftchat.server.core.actions.new_post import NewPost, parse_post
 from raftchat.server.core.actions.posting import (
+    ParentGone,
     check,
-    check_caught_up,
     final_outcome,
     first_answer,
     is_final,
     must_wait,
-    prepare_caught_up,
+    prepare,
+    propose_post,
 )
-from raftchat.server.core.actions.writers import Writer, admit, failed, key_owner, principal_of, propose
+from raftchat.server.core.actions.writers import Writer, admit, failed
 from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.problems import no_leader
 from raftchat.server.core.http.trusted_proxies import ForwardedClient
@@ -38,7 +39,7 @@ from raftchat.server.drivers.fast_path import permits
 from raftchat.server.drivers.fast_path._fast_posts import FastPosts, PostHead
 from raftchat.server.drivers.fast_path.cycle import NO_EVENT, Connection, FastCycle, lines
 from raftchat.server.drivers.fast_path.request_head_cache import RequestHeadCache
-from raftchat.server.drivers.post_warnings import post_warnings
+from raftchat.server.drivers.post_warnings import has_preview, post_warnings
 
 _ANSWER = b"HTTP/1.1 201 Created\r\n%b%blocation: %b\r\nx-raft-index: %d\r\ncontent-length: %d\r\n%b\r\n%b"
 _CREATED = lines(CREATED)
@@ -79,13 +80,14 @@ class PostCycle(FastCycle):
         services = self._services
         self._began_s = services.clock_s()
         writer = admit(services, Caller(session, self._client(self._sender.named)))
-        room, body = services.room_of_segment(self._segment), json_of(self.body)
-        if not must_wait(services, writer, room, body):
-            self._propose(session, room, check(services, writer, room, body))
+        room = services.room_of_segment(self._segment)
+        new = parse_post(services, session, room, json_of(self.body))
+        if not must_wait(services, writer, room, new):
+            self._propose(session, room, check(services, writer, room, new))
         elif self.is_current:
-            self._check(writer, room, body)
+            self._check(writer, room, new)
         else:
-            services.link.catch_up(partial(self._caught_up, partial(self._check, writer, room, body)))
+            services.link.catch_up(partial(self._caught_up, partial(self._check, writer, room, new)))
 
     def _caught_up(self, go_on: Callable[[], None], index: int) -> None:
         if not index:
@@ -104,31 +106,26 @@ class PostCycle(FastCycle):
         self.is_current = True
         go_on()
 
-    def _check(self, writer: Writer, room: bytes, body: Any) -> None:
+    def _check(self, writer: Writer, room: bytes, new: NewPost) -> None:
         room = room_meant(self._services.replica.state, writer.session, room)
-        try:
-            value = check_caught_up(self._services, writer, room, body)
-        except ParentGone:
-            value = None  # Looking for an earlier attempt takes a task.
-        if value is None:
-            self._in_task(self._prepare(writer, room, body))
-        else:
-            self._propose(writer.session, room, value)
+        if not new.has_attachments:
+            with suppress(ParentGone):  # Looking for an earlier attempt takes a task.
+                self._propose(writer.session, room, check(self._services, writer, room, new))
+                return
+        self._in_task(self._prepare(writer, room, new))
 
-    async def _prepare(self, writer: Writer, room: bytes, body: Any) -> None:
+    async def _prepare(self, writer: Writer, room: bytes, new: NewPost) -> None:
         try:
-            value = await prepare_caught_up(self._services, writer, room, body)
+            value = await prepare(self._services, writer, room, new)
         except ParentGone as gone:
             self._decided(await first_answer(self._services, writer.session, gone, self._key))
             return
-        self._warning_lines = lines(post_warnings(writer.session, body, value))
+        self._warning_lines = lines(post_warnings(writer.session, new, has_preview=has_preview(value)))
         self._propose(writer.session, room, value)
 
     def _propose(self, session: Session | None, room: bytes, value: bytes) -> None:
         decided = partial(self.end, session, room, value, self._began_s)
-        principal = principal_of(self._services, session)
-        owner = key_owner(self._services, session, value) if self._key else b""
-        propose(self._services, principal, self._key, Command(KIND_POST, room, value), decided, owner)
+        propose_post(self._services, session, room, value, self._key, decided)
 
     def end(self, session: Session | None, room: bytes, value: bytes, began_s: float, outcome: Outcome) -> None:
         """Answer a post that was proposed with this record's `value`."""

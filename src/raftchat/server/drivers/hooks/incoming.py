@@ -23,6 +23,7 @@ from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.former_requests import HOOK
 from raftchat.server.core.access.identity import digest_of
 from raftchat.server.core.access.respond import api_headers, json_response, no_content, text_headers
+from raftchat.server.core.actions.new_post import Draft, NewPost, reply_to
 from raftchat.server.core.actions.posting import post_as_hook
 from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api
@@ -158,12 +159,13 @@ async def _post(services: Services, request: Request) -> Response:
         await refuse_misdirected(services, hook, channel)
     threads = (*(wish.get("thread_ts") for wish in wishes), request.query_params.get("thread_id"))
     thread = next((each for each in threads if each), None)
-    author = _author_of(services, request, hook, format, payload)
-    body = {"User": author, "ReplyTo": _parent(services, hook, thread), "Message": message.markdown}
+    author, parent = _author_of(services, request, hook, format, payload), _parent(services, hook, thread)
     if key is None and format and (delivery := delivery_of(request.headers)):
         # One event goes to several hooks under one ID, and GitLab gives it to the events that it causes too.
-        key = digest_of(orjson.dumps([hook.secret, delivery, body])).hex().encode()
-    posted = await post_as_hook(services, hook.key, body, message.mentions, _hook_member(hook, format, payload), key)
+        content = {"User": author, "ReplyTo": parent, "Message": message.markdown}
+        key = digest_of(orjson.dumps([hook.secret, delivery, content])).hex().encode()
+    draft = Draft(message.markdown, message.mentions, {"Hook": _hook_member(hook, format, payload)})
+    posted = await post_as_hook(services, hook.id, hook.key, NewPost(draft, reply_to(parent), author), key)
     logs.note(hook.id, "repeated" if posted.before else "posted", what)
     if format is not DISCORD:
         return _text(services, "ok")  # Senders compare the body with exactly these two bytes.

@@ -7,8 +7,8 @@ from typing import Annotated
 
 from msgspec import UNSET, Meta, UnsetType, field
 
-from raftchat.server.core.actions.message_fields import Draft
-from raftchat.server.core.actions.posting import post_draft
+from raftchat.server.core.actions.new_post import Draft, NewPost, Reply
+from raftchat.server.core.actions.posting import post
 from raftchat.server.core.actions.reacting import react
 from raftchat.server.core.actions.read_access import reach_room
 from raftchat.server.core.actions.writers import Writer
@@ -51,16 +51,16 @@ class _React(Shape):
 
 async def _post(context: Context, wish: _Post, writer: Writer) -> Json:
     services = context.services
-    body: Json = {}
+    reply = None
     if wish.reply_to is UNSET:
         room = await room_to_post_in(context, writer, wish.room, wish.message)
         await reach_room(services, writer, room, to_post=True)
     else:
         await reach_room(services, writer, room := await room_named(context, wish.room))
-        body = {"ReplyTo": wish.reply_to, "ThreadOnly": wish.thread_only, "KeepUnread": wish.keep_unread}
+        reply = Reply(wish.reply_to, wish.thread_only, wish.keep_unread)
     key = None if wish.key is UNSET else _own_key(context.session.account.id, wish.key)
     draft = Draft(wish.message, members={"ByAssistant": True})
-    posted = await post_draft(services, writer, room, draft, body, key)
+    posted = await post(services, writer, room, NewPost(draft, reply), key)
     return {
         "ID": posted.id,
         "PostedAt": posted.posted_at.decode(),

@@ -10,7 +10,8 @@ from starlette.responses import Response
 
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response, no_content
-from raftchat.server.core.actions.message_fields import Draft, layout_members
+from raftchat.server.core.actions.message_fields import layout_members
+from raftchat.server.core.actions.new_post import Draft, Layout, reply_to
 from raftchat.server.core.actions.streamed_answers import OPEN_MAX, add_to_answer, give_hint, start_answer
 from raftchat.server.core.actions.writers import admit, admit_piece, logged_in_bot
 from raftchat.server.core.feeds.answers import Hint, NewHint
@@ -59,7 +60,7 @@ async def _start(services: Services, request: Request) -> Response:
     logged_in_bot(writer := admit(services, caller_of(request.scope)))
     key, room = _key(services, request), await destination_of(services, request)
     new = await read_shape(request, services.config, NewAnswer)
-    reply = {"ReplyTo": new.reply_to, "ThreadOnly": new.thread_only}
+    reply = reply_to(new.reply_to, new.thread_only)
     posted = await start_answer(services, writer, room, reply, new.text, key)
     return json_response(services, {"ID": posted.id, "PostedAt": posted.posted_at.decode()}, 201)
 
@@ -83,7 +84,7 @@ async def _add(services: Services, request: Request) -> Response:
     logged_in_bot(writer := admit_piece(caller_of(request.scope)))
     key, (room, id) = _key(services, request), message_in_path(services, request)
     piece = await read_shape(request, services.config, AnswerPiece)
-    members = await layout_members(services, writer.session, {"Layout": piece.layout})
+    members = layout_members(writer.session, Layout(piece.layout) if piece.layout else None)
 
     async def finish(text: str) -> Draft:
         return Draft(text, members=members)

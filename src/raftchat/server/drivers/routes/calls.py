@@ -20,6 +20,7 @@ from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.respond import json_response
 from raftchat.server.core.actions import posting
+from raftchat.server.core.actions.new_post import Draft, NewPost
 from raftchat.server.core.actions.read_access import reach_room
 from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.bot_endpoints.secrets import SigningSecrets
@@ -213,6 +214,6 @@ async def _start_call(services: Services, request: Request) -> Response:
     secret = (login_of(session) or session).digest
     name = services.random_bytes(_NAME_BYTES) if key is None else sha256(secret + key).digest()
     url = template.replace(PLACEHOLDER, name[:_NAME_BYTES].hex())
-    value = posting.check(services, writer, room, {"Message": f"📞 Call: {finished(link(url, ''))}"}, {"Call": url})
-    posted = await posting.commit(services, session, room, value, key)
+    draft = Draft(f"📞 Call: {finished(link(url, ''))}", mentioning="", members={"Call": url})
+    posted = await posting.post(services, writer, room, NewPost(draft), key)
     return json_response(services, StartedCall(posted.id, url), status=201)

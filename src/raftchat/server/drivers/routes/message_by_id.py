@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from starlette.requests import Request
 from starlette.responses import Response
 
@@ -11,7 +9,8 @@ from raftchat.config import Config
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.actions.editing import delete, edit
-from raftchat.server.core.actions.message_fields import Draft, layout_members
+from raftchat.server.core.actions.message_fields import layout_members
+from raftchat.server.core.actions.new_post import Draft, Layout, layout_in
 from raftchat.server.core.actions.read_access import reach_message
 from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api
@@ -75,19 +74,21 @@ async def _get_message(services: Services, request: Request) -> Response:
     extra_slashes=True,
 )
 async def _edit_message(services: Services, request: Request) -> Response:
-    body: dict[str, Any] = {}
+    layout: Layout | None = None
 
     async def read_draft() -> Draft:
-        nonlocal body
+        nonlocal layout
         body = await read_object(request, services.config)
-        return Draft(body.get("Message"), members=await layout_members(services, writer.session, body))
+        if type(text := body.get("Message")) is not str:
+            raise Problem("message_wrong_type", "Message must be a string.", kind="invalid_body")
+        return Draft(text, members=layout_members(writer.session, layout := layout_in(body)))
 
     writer = admit(services, caller_of(request.scope))
     key = idempotency_key(request.scope["headers"], services.config.key_size_max_bytes)
     room, message_id = message_in_path(services, request)
     posted = await edit(services, writer, room, message_id, read_draft, key)
     return json_response(
-        services, Edited(message_id, posted.posted_at.decode()), headers=layout_warning(writer.session, body)
+        services, Edited(message_id, posted.posted_at.decode()), headers=layout_warning(writer.session, layout)
     )
 
 

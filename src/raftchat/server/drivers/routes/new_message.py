@@ -16,7 +16,8 @@ from raftchat.config import Config
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.identity import session_of
 from raftchat.server.core.actions import posting
-from raftchat.server.core.actions.message_fields import RESTRICTING, ParentGone
+from raftchat.server.core.actions.new_post import RESTRICTING, NewPost, parse_post
+from raftchat.server.core.actions.posting import ParentGone
 from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.files.forms import form_boundary, read_form
 from raftchat.server.core.files.receiving import IncomingFile, receiving
@@ -27,11 +28,10 @@ from raftchat.server.core.http.body import read_body
 from raftchat.server.core.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.query import whole_number
-from raftchat.server.core.http.unknown_names import is_set
 from raftchat.server.core.services.room_addresses import find_room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.posted import CREATED, REPLAYED, created
-from raftchat.server.drivers.post_warnings import REQUIRE_THREAD, post_warnings
+from raftchat.server.drivers.post_warnings import REQUIRE_THREAD, has_preview, post_warnings
 from raftchat.server.drivers.routes.message_fields import (
     posted_schemas,
 )
@@ -56,18 +56,19 @@ def text_shape(config: Config) -> Json:
 
 @asynccontextmanager
 async def _form(
-    services: Services, scope: Scope, receive: Receive, boundary: bytes
-) -> AsyncIterator[tuple[dict[str, Any], Sequence[IncomingFile]]]:
+    services: Services, scope: Scope, receive: Receive, room: bytes, boundary: bytes
+) -> AsyncIterator[tuple[NewPost, Sequence[IncomingFile]]]:
     """A form as a `posting.Upload`. Raises Problem, ClientGone."""
     async with receiving(services, scope, receive, services.config.upload_max_bytes) as upload:
         fields = await read_form(upload, boundary, ATTACHMENTS_MAX, services.config.body_size_max_bytes)
         parent = fields.get("ReplyTo", "")
         # Text that is no ID stays, so that it is refused. A form spells null as text.
         body: dict[str, Any] = {**fields, "ReplyTo": None if parent in ("", "null") else whole_number(parent) or parent}
-        body["ThreadOnly"] = is_set(fields.get("ThreadOnly"))
-        if session_of(scope) is None:
+        if upload.files:
+            body.setdefault("Message", "")
+        if (session := session_of(scope)) is None:
             body.setdefault("User", _NAMELESS)
-        yield body, upload.files
+        yield parse_post(services, session, room, body), upload.files
 
 
 @api.Route(
@@ -117,21 +118,24 @@ async def _post_message(services: Services, scope: Scope, receive: Receive, send
     # Not `caller_of`: a post has no use for the caller's place, which takes time to find.
     writer = admit(services, Caller(session_of(scope), scope.get("client")))
     key = idempotency_key(scope["headers"], services.config.key_size_max_bytes)
+    session, boundary = writer.session, form_boundary(scope)
+    if boundary is not None:
+        room = await find_room_meant(services, session, services.room_of_segment(segment))
+        new = await posting.receive(services, writer, room, _form(services, scope, receive, room, boundary))
+        began_s = services.clock_s()  # The time of an upload says nothing about the node.
+    else:
+        body = await read_body(scope, receive, services.config.body_size_max_bytes)
+        room = services.room_of_segment(segment)
+        new = parse_post(services, session, room, json_of(body))
+        room = await find_room_meant(services, session, room)
+        await posting.settle(services, writer, room, new)
     warnings = []
     try:
-        if (boundary := form_boundary(scope)) is not None:
-            room = await find_room_meant(services, writer.session, services.room_of_segment(segment))
-            value = await posting.prepare_upload(services, writer, room, _form(services, scope, receive, boundary))
-            began_s = services.clock_s()  # The time of an upload says nothing about the node.
-        else:
-            body = await read_body(scope, receive, services.config.body_size_max_bytes)
-            room, given = services.room_of_segment(segment), json_of(body)
-            room = await find_room_meant(services, writer.session, room)
-            value = await posting.prepare(services, writer, room, given)
-            warnings = post_warnings(writer.session, given, value)
-        outcome = await posting.commit(services, writer.session, room, value, key)
+        value = await posting.prepare(services, writer, room, new)
+        warnings = post_warnings(session, new, has_preview=has_preview(value))
+        outcome = await posting.commit(services, session, room, value, key)
     except ParentGone as gone:
-        outcome = await posting.first_answer(services, writer.session, gone, key)
+        outcome = await posting.first_answer(services, session, gone, key)
     services.counters.observe_post(services.clock_s() - began_s)
     answer, location = created(segment, outcome)
     headers = [

@@ -15,8 +15,8 @@ from raftchat.chat.errors import Refused
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.actions.editing import close_poll
-from raftchat.server.core.actions.message_fields import Draft
-from raftchat.server.core.actions.posting import post_draft
+from raftchat.server.core.actions.new_post import Draft, NewPost, reply_to
+from raftchat.server.core.actions.posting import post
 from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
@@ -79,9 +79,9 @@ async def _post_poll(services: Services, request: Request) -> Response:
         raise refused_body(refused) from None
     await services.wait_current()
     draft = Draft(polls.poll_text(poll), mentioning="", members={"Poll": poll.to_member()})
-    reply = {"ReplyTo": new.reply_to, "ThreadOnly": new.thread_only}
-    reply["KeepUnread"] = new.thread_only  # Its writer cannot say whether they have seen the thread.
-    posted = await post_draft(services, writer, room, draft, reply, key)
+    # Its writer cannot say whether they have seen the thread.
+    reply = reply_to(new.reply_to, new.thread_only, keep_unread=new.thread_only)
+    posted = await post(services, writer, room, NewPost(draft, reply), key)
     return json_response(services, PostedPoll(posted.id), 201)
 
 

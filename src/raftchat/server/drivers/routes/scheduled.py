@@ -21,8 +21,8 @@ from raftchat.config import Config
 from raftchat.languages.catalog import Catalog, load_catalog
 from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.respond import json_response, no_content
-from raftchat.server.core.actions import scheduling
-from raftchat.server.core.actions.link_previews import DROPPED, names_preview
+from raftchat.server.core.actions import posting, scheduling
+from raftchat.server.core.actions.new_post import parse_post
 from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
@@ -35,7 +35,7 @@ from raftchat.server.core.http.times import FUTURE, FutureTime
 from raftchat.server.core.services.room_addresses import find_room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.scheduled import LATE_MAX_HOURS, reason_of
-from raftchat.server.drivers.post_warnings import layout_warning
+from raftchat.server.drivers.post_warnings import post_warnings
 from raftchat.server.drivers.routes.message_fields import posted_schemas, served_schemas
 from raftchat.server.drivers.routes.new_message import text_shape
 from raftchat.server.drivers.routes.reminder_times import REPEAT, NewReminder, RepeatShape, read_reminder, read_when
@@ -104,10 +104,11 @@ async def _schedule(services: Services, request: Request) -> Response:
     room = await _room(services, session, where.room_name)
     at_ms = await own_time_ms(services, session, "At", where.at)
     del body["RoomName"], body["At"]
-    id = await scheduling.schedule_message(services, writer, room, body, at_ms, key)
+    new = parse_post(services, session, room, body)
+    await posting.settle(services, writer, room, new)
+    id = await scheduling.schedule_message(services, writer, room, new, at_ms, key)
     rows = services.replica.state.schedule.rows
-    lost_preview = names_preview(body) and rows.get(id) and not rows.content(id).link_preview
-    warnings = [*(DROPPED if lost_preview else ()), *layout_warning(session, body)]
+    warnings = post_warnings(session, new, has_preview=not rows.get(id) or bool(rows.content(id).link_preview))
     return json_response(services, {"ID": id}, status=201, headers=warnings)
 
 

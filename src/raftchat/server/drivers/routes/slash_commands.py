@@ -9,7 +9,7 @@ from starlette.responses import Response
 
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response, no_content
-from raftchat.server.core.actions.message_fields import Draft
+from raftchat.server.core.actions.new_post import Draft
 from raftchat.server.core.actions.read_access import find_room, reach_room
 from raftchat.server.core.actions.slash_commands import bots_in, run_command, show_to
 from raftchat.server.core.actions.writers import admit, logged_in_bot

@@ -12,7 +12,7 @@ from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import ATTACHMENTS_MAX as FILES_MAX
 from raftchat.chat.files.attachments import checked_name
 from raftchat.config import KIB
-from raftchat.server.core.actions.message_fields import Draft
+from raftchat.server.core.actions.new_post import Draft
 from raftchat.server.core.files.rights import own_upload
 from raftchat.server.drivers.slack.calls import Call
 from raftchat.server.drivers.slack.conversion import reading_of, to_message

@@ -12,7 +12,8 @@ from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.identity import digest_of
 from raftchat.server.core.access.respond import api_headers, json_response, text_headers
 from raftchat.server.core.actions.editing import delete
-from raftchat.server.core.actions.posting import post_draft
+from raftchat.server.core.actions.new_post import NewPost, reply_to
+from raftchat.server.core.actions.posting import post
 from raftchat.server.core.actions.read_access import stored_message
 from raftchat.server.core.actions.slash_commands import EPHEMERAL, show_to
 from raftchat.server.core.actions.writers import admit
@@ -26,7 +27,7 @@ from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.slack.calls import Call
 from raftchat.server.drivers.slack.drafts import linked_files, payload_of, required_draft
 from raftchat.server.drivers.slack.errors import SlackError, name_of
-from raftchat.server.drivers.slack.methods.chat import thread_members, update
+from raftchat.server.drivers.slack.methods.chat import reply_of, update
 from raftchat.server.drivers.slack.shapes import Json
 
 
@@ -89,13 +90,14 @@ async def _respond(call: Call, given: Pass, name: str) -> None:
         await update(call, room, message_id, is_whole=True)
         return
     draft = await required_draft(call, room, payload_of(call))
-    thread = thread_members(call, room) or ({"ReplyTo": given.thread, "ThreadOnly": True} if given.thread else {})
+    reply = reply_of(call, room) or reply_to(given.thread, thread_only=bool(given.thread))
     if call.text("response_type") == "in_channel":
-        body = thread | {"Files": linked_files(call, room, draft)}
-        await post_draft(services, call.writer, room, draft, body)
+        await post(services, call.writer, room, NewPost(draft, reply, files=linked_files(call, room, draft)))
     elif (person := services.replica.state.accounts.by_id.get(given.person)) is not None:
         id = ephemeral if replaces or not original else ""
-        await show_to(services, call.writer, room, person, draft, thread.get("ReplyTo", 0), id=id, replaces=replaces)
+        await show_to(
+            services, call.writer, room, person, draft, reply.parent if reply else 0, id=id, replaces=replaces
+        )
 
 
 async def _withdraw(call: Call, given: Pass, message_id: int | None, ephemeral: str) -> None:

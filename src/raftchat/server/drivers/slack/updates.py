@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from raftchat.server.core.actions.message_fields import Draft
+from raftchat.server.core.actions.new_post import Draft
 from raftchat.server.core.actions.read_access import Message
 from raftchat.server.drivers.slack.calls import Call
 from raftchat.server.drivers.slack.drafts import draft_of, payload_of

@@ -19,9 +19,17 @@ from raftchat.chat.text import room_key
 from raftchat.ipc.outcome import Failure, Outcome, Posted
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.rights import may_be_refused
-from raftchat.server.core.actions.message_fields import ParentGone, needs_preparing
-from raftchat.server.core.actions.posting import check, final_outcome, first_answer, is_final, prepare_caught_up
-from raftchat.server.core.actions.writers import Writer, admit, failed, key_owner, principal_of, propose
+from raftchat.server.core.actions.new_post import NewPost, parse_post
+from raftchat.server.core.actions.posting import (
+    ParentGone,
+    check,
+    final_outcome,
+    first_answer,
+    is_final,
+    prepare,
+    propose_post,
+)
+from raftchat.server.core.actions.writers import Writer, admit, failed
 from raftchat.server.core.http.idempotency import check_key
 from raftchat.server.core.http.problems import Problem, refused_name
 from raftchat.server.core.services.fanout.hub import Sink
@@ -40,7 +48,7 @@ class _Post(NamedTuple):
     """The room's key."""
     frame: bytes
     """Kept unparsed, because parsed JSON can take many times as much memory."""
-    needs_preparing: bool
+    has_references: bool
 
 
 class WaitingBytes:
@@ -86,24 +94,25 @@ class SocketPosts:
             key = _key_of(body)
             writer = admit(self._services, Caller(self._login.session, self._client))
             room = self._room_of(body)
+            new = parse_post(self._services, writer.session, room, _without_room(body))
         except Problem as problem:
             self._services.counters.requests_refused += 1
             self.answers.refuse(key, problem)
             return
         config = self._services.config
-        if self._waiting or self._must_catch_up(room) or needs_preparing(body):
+        if self._waiting or self._must_catch_up(room) or new.has_references:
             frame = payload.encode() if isinstance(payload, str) else payload
             if self._on_all_sockets.total + len(frame) > config.leader_wait_max_bytes:
                 self.answers.refuse(key, failed(self._services, Failure.OVERLOADED, keyed=key is not None))
                 return
             self._pending += 1
-            self._waiting.append(_Post(writer, key, room, frame, needs_preparing(body)))
+            self._waiting.append(_Post(writer, key, room, frame, new.has_references))
             self._count(len(frame))
             if self._catching_up is None:
                 self._catching_up = asyncio.get_running_loop().create_task(self._catch_up())
         else:
             self._pending += 1
-            self._check_and_propose(writer, key, room, body)
+            self._check_and_propose(writer, key, room, new)
         # Backpressure, with the same byte limit as for outgoing frames. A loop, because the post that wakes it may not
         # have been a queued one.
         while self._pending >= config.socket_posts_max or (
@@ -130,7 +139,7 @@ class SocketPosts:
         try:
             while self._waiting:
                 post = self._waiting[0]
-                if not came_before and (post.needs_preparing or self._must_catch_up(post.room)):
+                if not came_before and (post.has_references or self._must_catch_up(post.room)):
                     came_before = len(self._waiting)
                     await self._services.catch_up_to_post()
                 came_before = max(0, came_before - 1)
@@ -150,9 +159,9 @@ class SocketPosts:
         services = self._services
         try:
             room = room_meant(services.replica.state, post.writer.session, post.room)
-            body = parsed(post.frame)
+            new = parse_post(services, post.writer.session, room, _without_room(parsed(post.frame)))
             try:
-                value = await prepare_caught_up(services, post.writer, room, _without_room(body))
+                value = await prepare(services, post.writer, room, new)
             except ParentGone as gone:
                 key = None if post.key is None else _checked(post.key, services.config.key_size_max_bytes)
                 first = await first_answer(services, post.writer.session, gone, key)
@@ -162,12 +171,12 @@ class SocketPosts:
         except Exception as error:
             self._end(post.key, services.faults.problem_of("checking a post", error))
 
-    def _check_and_propose(self, writer: Writer, key: str | None, room: bytes, body: dict[str, Any]) -> None:
+    def _check_and_propose(self, writer: Writer, key: str | None, room: bytes, new: NewPost) -> None:
         if self._login.revoked:
             self._end(key, None)
             return
         try:
-            self._propose(writer, key, room, check(self._services, writer, room, _without_room(body)))
+            self._propose(writer, key, room, check(self._services, writer, room, new))
         except Exception as error:
             self._end(key, self._services.faults.problem_of("checking a post", error))
 
@@ -184,13 +193,12 @@ class SocketPosts:
         """Raises Problem `invalid_key`."""
         services = self._services
         decided = partial(self._decided, key, services.clock_s())
-        principal = principal_of(services, writer.session)
         if key is None:
-            services.link.propose(services.pack(KIND_POST, room, value, principal), decided)
+            propose_post(services, writer.session, room, value, None, decided)
         else:
             command, idempotency = Command(KIND_POST, room, value), _checked(key, services.config.key_size_max_bytes)
             settle = partial(self._settle, writer.session, command, idempotency, decided)
-            propose(services, principal, idempotency, command, settle, key_owner(services, writer.session, value))
+            propose_post(services, writer.session, room, value, idempotency, settle)
 
     def _end(self, key: str | None, problem: Problem | None) -> None:
         """Finish a post without an outcome. `problem` is None if the socket is closed."""

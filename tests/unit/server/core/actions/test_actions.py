@@ -19,7 +19,7 @@ from raftchat.server.core.actions import posting
 from raftchat.server.core.actions.credential_checks import SecondFactor
 from raftchat.server.core.actions.editing import delete, edit
 from raftchat.server.core.actions.login import log_in
-from raftchat.server.core.actions.message_fields import Draft
+from raftchat.server.core.actions.new_post import Draft, NewPost
 from raftchat.server.core.actions.reacting import pin, react
 from raftchat.server.core.actions.read_access import find_message, reach_message, reach_room
 from raftchat.server.core.actions.writers import admit
@@ -80,6 +80,23 @@ def test_every_driver_refuses_a_post_for_the_same_first_fault(taken_in_c: list[b
     assert set(taken_in_c) == {True, False}
 
 
+@pytest.mark.slow
+def test_every_driver_refuses_a_malformed_body_with_the_same_code(team: Team) -> None:
+    bodies = [
+        ({"User": "guest"}, "message_missing"),
+        ({"User": "guest", "Message": 1}, "message_wrong_type"),
+        ({"User": ["guest"], "Message": "hello"}, "user_wrong_type"),
+        ({"User": "guest", "Message": "hello", "ReplyTo": "seven"}, "message_not_found"),
+        ({"User": "guest", "Message": "hello", "ThreadOnly": True}, "message_not_found"),
+        ({"User": "guest", "Message": "hello", "private": True}, "body_unknown_member"),
+        ({"Message": "hello"}, "user_missing"),
+    ]
+    with ExitStack() as stack:
+        ways = {way: send for way, send in drivers(team, "", stack).items() if way != "form"}  # A form has only text.
+        for body, expected in bodies:
+            assert {way: send("porch", body) for way, send in ways.items()} == dict.fromkeys(ways, expected), body
+
+
 def test_a_hook_refuses_a_post_for_its_key_then_its_secret_then_its_text(team: Team) -> None:
     """A hook has no faults of room or name: its secret is its right, and it mends the name."""
     url = team.ask("POST", f"/rooms/{NAME}/hooks", team.yan, {}).json()["URL"]
@@ -114,7 +131,7 @@ def test_a_message_is_posted_edited_marked_and_deleted_without_a_request(team: T
 
     async def scenario(services: Services) -> None:
         yan, room = admit(services, await logged_in(services, "yan")), NAME.encode()
-        posted = await posting.post(services, yan, room, {"Message": "good"})
+        posted = await posting.post(services, yan, room, NewPost(Draft("good")))
         await edit(services, yan, room, posted.id, new_text)
         await react(services, yan, room, posted.id, "👍", on=True)
         await pin(services, yan, room, posted.id, on=True)

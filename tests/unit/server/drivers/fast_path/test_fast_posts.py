@@ -91,8 +91,8 @@ async def test_replies_to_several_threads_share_one_check_one_round_and_one_batc
     (first, reply), (second, _) = await team.begin_thread(), await team.begin_thread()
     team.raft.reads = 0
     with pytest.MonkeyPatch.context() as patch:
-        checks, check = count(), permits.check_caught_up
-        patch.setattr(permits, "check_caught_up", lambda *arguments: (next(checks), check(*arguments))[1])
+        checks, check = count(), permits.check
+        patch.setattr(permits, "check", lambda *arguments: (next(checks), check(*arguments))[1])
         replies = (request(COOKIE, "@ann", ReplyTo=parent, ThreadOnly=True) for parent in (first, reply, second))
         connections = await team.send(*replies)
         await team.worker.settle()

@@ -16,6 +16,7 @@ from raftchat.chat.events import Restored
 from raftchat.chat.rooms.trash import RestoreRoom, TrashRoom
 from raftchat.chat.team.built_in_calls import CallSummary, SetBuiltInCalls
 from raftchat.ipc.frames import Refusal
+from raftchat.server.core.actions.new_post import Draft, NewPost
 from raftchat.server.core.actions.posting import check_as
 from raftchat.server.core.calls import rosters
 from raftchat.server.core.calls.participants import Participant
@@ -254,7 +255,8 @@ def test_the_line_outlasts_silent_participants_and_then_ends_at_their_last_sign(
 def test_a_line_whose_call_ended_while_the_cluster_was_down_gets_no_length_and_a_duplicate_goes(office):
     team, room = office.team, office.direct()
     zoe = team.state.accounts.named("zoe")
-    value = check_as(office.services, zoe, room.encode(), {"Message": "Call"}, CallSummary("open").to_members())
+    new = NewPost(Draft("Call", members=CallSummary("open").to_members()))
+    value = check_as(office.services, zoe, room.encode(), new)
     team.commit(*[Command(KIND_POST, room.encode(), value)] * 2)
     wait_for("one is left", lambda: len(team.state.built_in_calls.lines) == len(office.lines(room)) == 1)
     wait_for("it ends", lambda: office.wait(RETURN_S) or not team.state.built_in_calls.lines)

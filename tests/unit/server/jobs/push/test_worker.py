@@ -22,6 +22,7 @@ from raftchat.chat.state import ChatState
 from raftchat.chat.team.built_in_calls import CallSummary, SetBuiltInCalls
 from raftchat.chat.team.calls import set_calls
 from raftchat.server.core.access.identity import digest_of, new_token
+from raftchat.server.core.actions.new_post import Draft, NewPost
 from raftchat.server.core.actions.posting import check_as
 from raftchat.server.core.services.services import Services
 from raftchat.server.jobs.outgoing import sender
@@ -106,9 +107,8 @@ def test_a_call_that_was_answered_or_declined_before_its_push_is_not_pushed(away
         away.ask("POST", "/direct", away.zoe, {"Users": ["yan"]}).json()["Name"],
         away.worker.server._services,
     )
-    value = check_as(
-        services, away.state.accounts.named("zoe"), room.encode(), {"Message": "Call"}, summary.to_members()
-    )
+    new = NewPost(Draft("Call", members=summary.to_members()))
+    value = check_as(services, away.state.accounts.named("zoe"), room.encode(), new)
     away.commit(Command(KIND_POST, room.encode(), value))
     away.write(away.zoe, "later", room)
     wait_for("a push", lambda: away.phone.pushes)

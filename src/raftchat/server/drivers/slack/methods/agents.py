@@ -7,7 +7,7 @@ from typing import Any
 
 from raftchat.server.core.actions.bot_interactions import NEW_THREAD
 from raftchat.server.core.actions.editing import edit
-from raftchat.server.core.actions.message_fields import Draft
+from raftchat.server.core.actions.new_post import Draft
 from raftchat.server.core.actions.read_access import thread_of
 from raftchat.server.core.actions.streamed_answers import add_to_answer, give_hint, start_answer
 from raftchat.server.core.actions.writers import logged_in_bot
@@ -22,9 +22,9 @@ from raftchat.server.drivers.slack.errors import SlackError, invalid_argument
 from raftchat.server.drivers.slack.methods.chat import (
     answer_of,
     destination,
+    reply_of,
     served_message,
     share_linked,
-    thread_members,
 )
 from raftchat.server.drivers.slack.shapes import Json
 from raftchat.slack_text.elements import objects_in
@@ -41,7 +41,7 @@ _SESSION_STATUSES = {"active": "", "processing": "is working…", "suspended": "
 @method("chat.startStream", writes=True)
 async def _start(call: Call) -> Json:
     room = await destination(call, call.text("channel", required=True))
-    reply, text = thread_members(call, room), await _piece(call, room)
+    reply, text = reply_of(call, room), await _piece(call, room)
     posted = await start_answer(call.services, call.writer, room, reply, text, call.idempotency_key())
     await call.services.wait_applied(posted.id)
     await _show_tasks(call, room, posted.id)

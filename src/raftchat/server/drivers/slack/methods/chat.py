@@ -5,8 +5,8 @@ from __future__ import annotations
 import orjson
 
 from raftchat.server.core.actions.editing import delete, edit
-from raftchat.server.core.actions.message_fields import Draft
-from raftchat.server.core.actions.posting import post_draft
+from raftchat.server.core.actions.new_post import Draft, NewPost, Reply
+from raftchat.server.core.actions.posting import post
 from raftchat.server.core.actions.read_access import stored_message
 from raftchat.server.core.actions.rooms import open_direct
 from raftchat.server.core.views.slack_ts import message_ts, parent_of
@@ -23,8 +23,8 @@ async def _post_message(call: Call) -> Json:
     key = call.idempotency_key()
     room = await destination(call, call.text("channel", required=True))
     draft = await required_draft(call, room, payload_of(call))
-    body = thread_members(call, room) | {"Files": linked_files(call, room, draft, is_keyed=key is not None)}
-    posted = await post_draft(call.services, call.writer, room, draft, body, key)
+    new = NewPost(draft, reply_of(call, room), files=linked_files(call, room, draft, is_keyed=key is not None))
+    posted = await post(call.services, call.writer, room, new, key)
     await call.services.wait_applied(posted.id)  # A repeated post may have gone through another node.
     return answer_of(call, room, posted.id)
 
@@ -67,8 +67,8 @@ async def update(call: Call, room: bytes, message_id: int, *, is_whole: bool) ->
 async def share_linked(call: Call, room: bytes, message_id: int, draft: Draft) -> None:
     """An edit cannot add files, so those that it links to are posted in its thread."""
     if files := linked_files(call, room, draft):
-        body = {"ReplyTo": message_id, "ThreadOnly": True, "Files": files}
-        await post_draft(call.services, call.writer, room, Draft(""), body)
+        new = NewPost(Draft(""), Reply(message_id, thread_only=True), files=files)
+        await post(call.services, call.writer, room, new)
 
 
 async def destination(call: Call, channel: str) -> bytes:
@@ -87,13 +87,13 @@ async def destination(call: Call, channel: str) -> bytes:
     return room
 
 
-def thread_members(call: Call, room: bytes) -> Json:
-    """The members of a post that `thread_ts` and `reply_broadcast` stand for."""
+def reply_of(call: Call, room: bytes) -> Reply | None:
+    """The reply that `thread_ts` and `reply_broadcast` ask for."""
     if not (ts := call.text("thread_ts")):
-        return {}
+        return None
     if (parent := parent_of(call.services.replica, room, ts)) is None:
         raise SlackError("thread_not_found")
-    return {"ReplyTo": parent, "ThreadOnly": not call.flag("reply_broadcast")}
+    return Reply(parent, thread_only=not call.flag("reply_broadcast"))
 
 
 def served_message(call: Call, room: bytes, message_id: int) -> Json | None:

@@ -6,7 +6,7 @@ from raftchat.server.core.actions.slash_commands import show_to
 from raftchat.server.drivers.slack.calls import Call, method
 from raftchat.server.drivers.slack.drafts import linked_files, payload_of, required_draft
 from raftchat.server.drivers.slack.errors import SlackError
-from raftchat.server.drivers.slack.methods.chat import destination, thread_members
+from raftchat.server.drivers.slack.methods.chat import destination, reply_of
 from raftchat.server.drivers.slack.shapes import Json
 
 
@@ -22,5 +22,6 @@ async def _post_ephemeral(call: Call) -> Json:
         call.warn("file_not_shared", "The link leads to a file that is not posted in this room.")
     if (person := call.person(user)) is None:
         raise SlackError("user_not_in_channel")
-    await show_to(services, call.writer, room, person, draft, thread_members(call, room).get("ReplyTo", 0))
+    reply = reply_of(call, room)
+    await show_to(services, call.writer, room, person, draft, reply.parent if reply else 0)
     return {"message_ts": f"{services.time_ms() / 1000:.6f}"}

@@ -13,7 +13,8 @@ from itertools import islice
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import ALT_MAX_BYTES, ATTACHMENTS_MAX, Attachment, checked_name
 from raftchat.chat.files.tickets import Ticket
-from raftchat.server.core.actions.posting import post_draft
+from raftchat.server.core.actions.new_post import NewPost
+from raftchat.server.core.actions.posting import post
 from raftchat.server.core.files.rights import own_upload, readable_file, uploader_of
 from raftchat.server.core.files.storing import require_upload_quota
 from raftchat.server.core.http.problems import Problem, refused_body
@@ -22,7 +23,7 @@ from raftchat.server.drivers.slack.calls import Call, method
 from raftchat.server.drivers.slack.cursors import next_cursor
 from raftchat.server.drivers.slack.drafts import draft_of, payload_of
 from raftchat.server.drivers.slack.errors import SlackError, invalid_argument
-from raftchat.server.drivers.slack.methods.chat import destination, served_message, thread_members
+from raftchat.server.drivers.slack.methods.chat import destination, reply_of, served_message
 from raftchat.server.drivers.slack.shapes import Json, time_ms_of
 from raftchat.server.drivers.slack.upload_urls import TICKET, new_file_id, upload_path
 
@@ -67,9 +68,9 @@ async def _complete_upload(call: Call) -> Json:
         if at:
             call.admit_again()
         draft = await draft_of(call, room, payload_of(call, "initial_comment"))
-        body = {"Files": [file for file, _ in uploads], **thread_members(call, room)}
+        new = NewPost(draft, reply_of(call, room), files=[file for file, _ in uploads])
         key = sha256(b" ".join((room, *map(str.encode, tickets)))).hexdigest().encode()
-        posted = await post_draft(call.services, call.writer, room, draft, body, key)
+        posted = await post(call.services, call.writer, room, new, key)
         await call.services.wait_applied(posted.id)
         if not at and (served := served_message(call, room, posted.id)) is not None:
             shown = call.shapes.message(room, served)["files"]

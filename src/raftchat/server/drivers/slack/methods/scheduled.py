@@ -5,7 +5,8 @@ from __future__ import annotations
 from itertools import islice
 
 from raftchat.chat.schedule.rows import Item
-from raftchat.server.core.actions import posting, scheduling
+from raftchat.server.core.actions import scheduling
+from raftchat.server.core.actions.new_post import NewPost
 from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.views.slack_ts import microseconds
 from raftchat.server.drivers.slack import ids
@@ -13,7 +14,7 @@ from raftchat.server.drivers.slack.calls import Call, method
 from raftchat.server.drivers.slack.cursors import cursor_of, limit_of, next_cursor
 from raftchat.server.drivers.slack.drafts import linked_files, payload_of, required_draft
 from raftchat.server.drivers.slack.errors import SlackError
-from raftchat.server.drivers.slack.methods.chat import destination, thread_members
+from raftchat.server.drivers.slack.methods.chat import destination, reply_of
 from raftchat.server.drivers.slack.shapes import Json
 
 _AHEAD_MAX_MS = 120 * 86_400_000
@@ -29,9 +30,8 @@ async def _schedule(call: Call) -> Json:
     if not 0 < (ahead_ms := at_ms - services.time_ms()) <= _AHEAD_MAX_MS:
         raise SlackError("time_too_far" if ahead_ms > 0 else "time_in_past")
     draft = await required_draft(call, room, payload_of(call), is_strict=True)
-    body = thread_members(call, room) | {"Files": linked_files(call, room, draft, is_keyed=key is not None)}
-    value = await posting.prepare_draft(services, call.writer, room, draft, body)
-    id = await scheduling.schedule_post(services, call.writer, room, value, at_ms, key)
+    new = NewPost(draft, reply_of(call, room), files=linked_files(call, room, draft, is_keyed=key is not None))
+    id = await scheduling.schedule_message(services, call.writer, room, new, at_ms, key)
     author = call.shapes.author({"ID": id, "User": call.session.account.name})
     text = call.shapes.text(draft.text)
     return {
