@@ -364,8 +364,8 @@ catalogs: $(QUICK_TOOLS)
 	$(BIN)/python scripts/catalogs.py missing
 
 reference: $(VENV)/.installed
+	$(BIN)/python -m scripts.clients
 	$(BIN)/python scripts/reference.py
-	$(BIN)/python scripts/protocol_types.py
 
 clean:
 	rm -rf $(VENV) node_modules build dist test-output .pytest_cache .mypy_cache .ruff_cache .hypothesis .benchmarks

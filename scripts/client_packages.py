@@ -133,7 +133,7 @@ def npm_manifest() -> dict[str, object]:
             "./protocol": {"types": "./protocol.d.ts"},
         },
         # tsc also writes declarations for the files that the calls import, and those have no types.
-        "files": ["*.js", "client.d.ts", "protocol.d.ts", "raftchat-calls.d.ts"],
+        "files": ["*.js", "client.d.ts", "protocol.d.ts", "raftchat-calls.d.ts", "raftchat-plain-calls.d.ts"],
         "engines": TOOLS["engines"],
         "dependencies": {"ws": f"^{WS_VERSION}"},
     }
@@ -141,7 +141,8 @@ def npm_manifest() -> dict[str, object]:
 
 def npm_sources() -> list[Path]:
     web = ROOT / "web"
-    return [*web.glob("raftchat*.js"), web / "client.d.ts", web / "protocol.d.ts", *OWN_FILES.glob("*.js")]
+    types = [web / f"{name}.d.ts" for name in ("client", "protocol", "raftchat-plain-calls")]
+    return [*web.glob("raftchat*.js"), *types, *OWN_FILES.glob("*.js")]
 
 
 def build_npm_package(out: Path) -> Path:

@@ -1,5 +1,5 @@
 // The types of the client, for the page's checked modules and for the npm package.
-// The calls of raftchat-calls.js have their types there. Those of the exempt raftchat*.js get theirs here, and
+// The plain calls and those of raftchat-calls.js have their types there. The exempt raftchat*.js get theirs here, and
 // tests/web/client-types.d.ts compares them with the sources.
 
 import type * as api from "./protocol.js";
@@ -190,35 +190,6 @@ export function backoffMs(failures: number, random: () => number, min?: number, 
 /** Splits the text of a search result into the parts that match and those that do not. */
 export function markedParts(result: Pick<api.Found, "Post" | "Marks">): { text: string; marked: boolean }[];
 
-interface TeamCalls {
-  profile(): Promise<Get["team/profile"]>;
-  rename(name: string): Promise<Put["team/profile"]>;
-  setClosed(closed: boolean): Promise<Put["team/profile"]>;
-  check(link: LinkCodes): Promise<Post["team/check"]>;
-  setUp(setup: string, options?: { closed?: boolean }): Promise<void>;
-  invite(options?: {
-    expiresIn?: string | number | null;
-    uses?: number | null;
-    rooms?: readonly string[];
-    address?: string;
-    qr?: boolean;
-    external?: boolean;
-    until?: Date | string | null;
-  }): Promise<Post["invites"]>;
-  invites(): Promise<Get["invites"]>;
-  revoke(id: number): Promise<null>;
-}
-
-interface HookCalls {
-  list(room: string): Promise<Get["rooms/{}/hooks"]>;
-  /** Creates an incoming hook, or with `target` an outgoing one. Its URL or secret is not shown again. */
-  create(hook: { room: string; label?: string; target?: string; word?: string }): Promise<Post["rooms/{}/hooks"]>;
-  remove(hook: { room: string; id: number }): Promise<null>;
-  retry(hook: { room: string; id: number }): Promise<null>;
-  policy(): Promise<Get["hooks/outgoing"]>;
-  setPolicy(policy: { allowed?: readonly string[]; enabled?: boolean }): Promise<Put["hooks/outgoing"]>;
-}
-
 export class RaftChat extends Calls {
   constructor(options: Options);
 
@@ -270,16 +241,13 @@ export class RaftChat extends Calls {
   /** Posts without the outbox, at one node after the other. It is safe to repeat with the same `key`. */
   post(message: OutgoingMessage): Promise<Post["rooms/{}"]>;
   edit(change: MessageKey & { text: string; layout?: readonly object[]; key?: string }): Promise<api.Answers["PATCH"]["rooms/{}/messages/{}"]>;
-  delete(message: MessageKey): Promise<null>;
   react(reaction: MessageKey & { emoji: string; on?: boolean }): Promise<null>;
   unreact(reaction: MessageKey & { emoji: string }): Promise<null>;
   pin(message: MessageKey & { on?: boolean }): Promise<null>;
-  unpin(message: MessageKey): Promise<null>;
   typing(room: string): void;
   claimNotification(message: MessageKey & { ifMeant?: boolean }): Promise<Post["me/notifications"]["Show"]>;
 
   messages(room: string, cursor?: Cursor, limit?: number): Promise<{ messages: Get["rooms/{}"]; hasOlder: boolean; hasNewer: boolean; index: number }>;
-  message(message: MessageKey): Promise<Get["rooms/{}/messages/{}"]>;
   messageAt(room: string, date: Date): Promise<Get["rooms/{}/at"]["ID"]>;
   /** Finds messages, newest first. For more, pass `next` as `before`; with `order: "oldest"`, as `after`. */
   search(query: string, page?: PageQuery): Promise<ResultPage<"search">>;
@@ -289,14 +257,11 @@ export class RaftChat extends Calls {
   rooms(query?: RoomQuery): Promise<{ rooms: api.Room[]; more: boolean; index: number }>;
   myRooms(query?: RoomQuery): Promise<{ rooms: Get["me/rooms"]; more: boolean; index: number }>;
   setMyRoom(room: string, change: api.MyRoomChange, options?: { back?: boolean; keepalive?: boolean }): Promise<{ room: Put["me/rooms/{}"]; index: number }>;
-  createRoom(room: string): Promise<Put["rooms/{}"]>;
-  direct(users: readonly string[]): Promise<Post["direct"]>;
   /**
    * The name of the room that an address means: "@bob" is the direct room with bob, and "#general" is "general", unless
    * a room has exactly that name. All calls that write or read messages do this.
    */
   resolveRoom(address: string): Promise<string>;
-  setTopic(room: string, text: string): Promise<Put["rooms/{}/topic"]>;
 
   /** A string or a URL is the path of a file, and works only on Node.js. */
   upload(source: Bytes | string | URL, options?: { name?: string; onProgress?(sent: number, total: number): void; signal?: AbortSignal }): Promise<Post["files"]["File"]>;
@@ -307,24 +272,6 @@ export class RaftChat extends Calls {
   setAvatar(picture: Bytes | null): Promise<Put["me/avatar"]["Hash"] | null>;
   setLogo(picture: Bytes | null): Promise<Put["team/logo"]["Hash"] | null>;
   setEmoji(name: string, picture: Bytes | null): Promise<Put["team/emoji/{}"]["Hash"] | null>;
-
-  team: TeamCalls;
-  teamProfile: TeamCalls["profile"];
-  renameTeam: TeamCalls["rename"];
-  setClosed: TeamCalls["setClosed"];
-  checkLink: TeamCalls["check"];
-  setUpTeam: TeamCalls["setUp"];
-  createInvite: TeamCalls["invite"];
-  invites: TeamCalls["invites"];
-  revokeInvite: TeamCalls["revoke"];
-
-  hooks: HookCalls;
-  listHooks: HookCalls["list"];
-  createHook: HookCalls["create"];
-  deleteHook: HookCalls["remove"];
-  retryHook: HookCalls["retry"];
-  hookPolicy: HookCalls["policy"];
-  setHookPolicy: HookCalls["setPolicy"];
 
   readonly account: OwnAccount | null;
   readonly token: string | null;

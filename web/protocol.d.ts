@@ -548,6 +548,12 @@ export type BotUrls = {
   Commands?: Record<string, string>;
 };
 
+export type BotUrlsChange = {
+  Events?: string;
+  Interactivity?: string;
+  Commands?: Record<string, string>;
+};
+
 export type BotWithTokens = {
   ID: number;
   Name: string;
@@ -1961,6 +1967,12 @@ export type RoomSettings = {
   Title: string;
   Archived: boolean;
   Announcements: boolean;
+};
+
+export type RoomSettingsChange = {
+  Title?: string;
+  Archived?: boolean;
+  Announcements?: boolean;
 };
 
 export type RoomSettingsFrame = {

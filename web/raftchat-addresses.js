@@ -7,14 +7,11 @@ import { Problem } from "./raftchat-request.js";
 const UNSEEN = ["room_not_found", "room_forbidden"];
 const HIDDEN = ["room_private", "room_in_trash"];
 
-// The calls that write or read messages. `post` and `send` resolve their room at each attempt.
-const ADDRESSED = `messages messageAt message edit delete react pin pins claimNotification setMyRoom schedule
-  roomReminders stopRoomReminder removeLinkPreview startCall postPoll closePoll commands runCommand postEphemeral click
-  startAnswer addToAnswer giveHint save unsave savedIn markDone myThreads setThread roomFiles roomCall`;
-const OPTIONALLY_ADDRESSED = "remind changeScheduled useShortcut";
-// Those that create, configure or remove a room. A repeated deleteRoom("#general") must not delete "general".
-const LITERAL = `createRoom deleteRoom trashRoom restoreRoom setPrivate topic setTopic roomSettings setRoomSettings
-  roomPeople addPerson removePerson members member addMember removeMember createHook listHooks deleteHook retryHook`;
+// The calls by hand that write or read messages. `post` and `send` resolve their room at each attempt.
+const ADDRESSED = "messages messageAt edit react pin pins claimNotification setMyRoom schedule postPoll myThreads setThread roomFiles";
+const OPTIONALLY_ADDRESSED = "remind";
+// Those that create or configure a room, and so take its name literally.
+const LITERAL = "createRoom setPrivate topic setRoomSettings addMember";
 
 // What a node takes for a person: src/raftchat/server/core/services/room_addresses.py.
 const PERSON = /^[\s#]*[@\uff20]/;
@@ -55,12 +52,12 @@ export async function resolveRoom(chat, address) {
 }
 
 /**
- * Makes the calls check their room, which is their first argument or its `room`, and resolve it if it is an address.
+ * Makes the calls by hand check their room, which is their first argument or its `room`, and resolve it if it is an address.
  * @param {any} calls The prototype of RaftChat.
  */
 export function acceptAddresses(calls) {
   for (const names of [ADDRESSED, OPTIONALLY_ADDRESSED, LITERAL]) {
-    for (const name of names.split(/\s+/)) {
+    for (const name of names.split(" ")) {
       const call = calls[name];
       /** @this {Chat} @param {any} first @param {unknown[]} rest */
       const value = async function (first, ...rest) {

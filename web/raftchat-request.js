@@ -100,7 +100,7 @@ export async function ask(fetch, url, token, timeout, options = {}) {
 export const randomKey = () =>
   [...crypto.getRandomValues(new Uint8Array(16))].map((byte) => byte.toString(16).padStart(2, "0")).join("");
 
-/** Warns on the console if a post lost its layout. @param {Response} response */
+/** Warns on the console if a post lost its layout. @template {{ headers: Headers }} R @param {R} response */
 export function warnOfDroppedFields(response) {
   if (response.headers?.has("X-Layout")) console.warn("raft-chat-client: The message is shown without its layout: only a bot's token can post one.");
   return response;

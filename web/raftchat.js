@@ -16,14 +16,12 @@ import { Calls } from "./raftchat-calls.js";
 import { Failover, isNodesFault } from "./raftchat-failover.js";
 import { FileCalls } from "./raftchat-files.js";
 import { WayHome } from "./raftchat-home.js";
-import { Hooks } from "./raftchat-hooks.js";
 import { NodeNames } from "./raftchat-names.js";
 import { PageToken } from "./raftchat-page-token.js";
 import { MemoryOutbox, Posts } from "./raftchat-posts.js";
 import { ask, backoffMs, Problem, randomKey, requestURL, warnOfDroppedFields } from "./raftchat-request.js";
 import { markedParts, pageQuery, resultPage, searchQuery } from "./raftchat-search.js";
 import { Nodes, Stream } from "./raftchat-stream.js";
-import { TeamCalls } from "./raftchat-team.js";
 
 export { backoffMs, markedParts, MemoryOutbox, Problem };
 
@@ -42,8 +40,6 @@ async function roomPage(response) {
 const messagePath = (room, id) => `rooms/${encodeURIComponent(room)}/messages/${id}`;
 
 export class RaftChat extends Calls {
-  hooks = new Hooks(this);
-  team = new TeamCalls(this);
   #listeners = new Map();
   #nodes;
   #io;
@@ -374,26 +370,11 @@ export class RaftChat extends Calls {
     return { room: await response.json(), index: indexOf(response) };
   }
 
-  // Makes an empty public room, unless it exists. Throws Problem.
-  createRoom(room) {
-    return this.#call("PUT", `rooms/${encodeURIComponent(room)}`, { Create: true });
-  }
-
-  // The room for direct messages with these people: { Name, Direct }. Throws Problem.
-  direct(users) {
-    return this.#call("POST", "direct", { Users: users });
-  }
-
   // The name of the room that an address means: "@bob" is the direct room with bob, and "#general" is "general", unless a
   // room has exactly that name. All calls that write or read messages do this. Throws Problem.
   async resolveRoom(address) {
     requireRoom(address);
     return this.#literalRooms ? address : resolveRoom(this, address);
-  }
-
-  // An empty text removes the topic. Throws Problem.
-  setTopic(room, text) {
-    return this.#call("PUT", `rooms/${encodeURIComponent(room)}/topic`, { Topic: text });
   }
 
   // Tells the room's readers that the account is typing. Call it at every key.
@@ -419,16 +400,6 @@ export class RaftChat extends Calls {
     return this.#call("PATCH", messagePath(room, id), { Message: text, Layout: layout }, { "Idempotency-Key": key });
   }
 
-  // Deletes a message; idempotent. Throws Problem.
-  delete({ room, id }) {
-    return this.#call("DELETE", messagePath(room, id));
-  }
-
-  // One message as it is now. Throws Problem.
-  message({ room, id }) {
-    return this.#call("GET", messagePath(room, id));
-  }
-
   // Adds or removes the account's reaction; idempotent. Throws Problem.
   react({ room, id, emoji, on = true }) {
     return this.#call(on ? "PUT" : "DELETE", `${messagePath(room, id)}/reactions/${encodeURIComponent(emoji)}`);
@@ -441,10 +412,6 @@ export class RaftChat extends Calls {
   // Pins or unpins a message; idempotent. Throws Problem.
   pin({ room, id, on = true }) {
     return this.#call(on ? "PUT" : "DELETE", `rooms/${encodeURIComponent(room)}/pins/${id}`);
-  }
-
-  unpin(message) {
-    return this.pin({ ...message, on: false });
   }
 
   // The pinned messages, oldest first: { messages, index }.
@@ -578,64 +545,6 @@ export class RaftChat extends Calls {
   // Like `setLogo`, for the emoji :name:.
   setEmoji(name, blob) {
     return this.#files.setPicture(`team/emoji/${encodeURIComponent(name)}`, blob);
-  }
-
-  // ---- the team and hooks: raftchat-team.js and raftchat-hooks.js describe arguments and answers
-
-  teamProfile() {
-    return this.team.profile();
-  }
-
-  renameTeam(name) {
-    return this.team.rename(name);
-  }
-
-  setClosed(closed) {
-    return this.team.setClosed(closed);
-  }
-
-  checkLink(link) {
-    return this.team.check(link);
-  }
-
-  setUpTeam(setup, options) {
-    return this.team.setUp(setup, options);
-  }
-
-  createInvite(options) {
-    return this.team.invite(options);
-  }
-
-  invites() {
-    return this.team.invites();
-  }
-
-  revokeInvite(id) {
-    return this.team.revoke(id);
-  }
-
-  createHook(hook) {
-    return this.hooks.create(hook);
-  }
-
-  listHooks(room) {
-    return this.hooks.list(room);
-  }
-
-  deleteHook(hook) {
-    return this.hooks.remove(hook);
-  }
-
-  retryHook(hook) {
-    return this.hooks.retry(hook);
-  }
-
-  hookPolicy() {
-    return this.hooks.policy();
-  }
-
-  setHookPolicy(policy) {
-    return this.hooks.setPolicy(policy);
   }
 
   // ---- accounts

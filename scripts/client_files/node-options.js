@@ -4,9 +4,9 @@
 const OF_A_MESSAGE = new Set(
   "room text user key create replyTo threadOnly requireThread keepUnread keepUnreadAfter files layout linkPreview waiting at".split(" "),
 );
-// By their spelling without case and separators: the options that restrict, and the only calls that take them.
+// By their spelling without case and separators: the options that restrict, and the only calls by hand that take them.
 const ONLY_OF = new Map([
-  ["dryrun", ["dryRun", "deleteRoom", "setRetention", "deleteRetention", "mailLinks"]],
+  ["dryrun", ["dryRun", "setRetention", "deleteRetention"]],
   ["role", ["role", "createUser"]],
   ["private", []],
   ["isprivate", []],
@@ -17,8 +17,9 @@ const warned = new Set();
 const isOptions = (value) => Boolean(value) && Object.getPrototypeOf(value) === Object.prototype;
 
 // The name of an option that restricts, and that this call would ignore. Others are known only after the call.
-function droppedRestriction(call, options) {
+function droppedRestriction(call, options, known = []) {
   return Object.keys(options).find((name) => {
+    if (known.includes(name)) return false;
     if (!options[name] || name === "Role") return false; // an answer that is passed on may have `Role`
     const [spelling, ...calls] = ONLY_OF.get(name.replace(/[_-]/g, "").toLowerCase()) ?? [name, call];
     return name !== spelling || !calls.includes(call) || MISSPELT.test(name);
@@ -43,7 +44,7 @@ export function watchingReads(call, options) {
 
 function checking(name, call) {
   return function (...given) {
-    const dropped = given.filter(isOptions).map((options) => droppedRestriction(name, options)).find(Boolean);
+    const dropped = given.filter(isOptions).map((options) => droppedRestriction(name, options, call.argumentNames)).find(Boolean);
     if (dropped) return Promise.reject(new TypeError(`raft-chat-client: ${name}() has no option "${dropped}". Nothing was done.`));
     if (name === "post" || name === "send") {
       if (isOptions(given[0])) warnOfOthers(name, given[0], OF_A_MESSAGE);

@@ -24,7 +24,7 @@ from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.deep
 
-WHERE = "from raftchat.client.types import Message; import raftchat.client as c; assert c.Message is Message; print(c)"
+WHERE = "from raftchat.client.values import File; import raftchat.client as c; assert c.File is File; print(c)"
 MISTAKES = """import { Problem, RaftChat } from "raft-chat-client";
 import type { Message } from "raft-chat-client/protocol";
 

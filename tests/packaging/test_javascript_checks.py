@@ -23,7 +23,7 @@ READER = """/** @param {import("./app.js").Chat} chat */
 export const read = async (chat) => [
   (await chat.health()).Verdict,
   (await chat.saved()).results[0].Post.Message,
-  (await chat.invites())[0].ExpiresAt,
+  (await chat.pins("hall")).messages[0].PostedAt,
 ];
 """
 CALLS = (ROOT / "web/raftchat-calls.js").read_text()
@@ -75,8 +75,8 @@ TYPE_MISTAKES = {
     "web/wrong-flag.js": (LISTENER.replace('"saved"', '"threads"'), "TS2345"),
     "web/misspelt-answer.js": (READER.replace("Verdict", "Verdikt"), "'Verdikt' does not exist"),
     "web/misspelt-page.js": (READER.replace("Post.Message", "Post.Text"), "'Text' does not exist"),
-    "web/misspelt-in-exempt-call.js": (READER.replace("ExpiresAt", "EndsAt"), "'EndsAt' does not exist"),
-    "web/unknown-route.js": (CALLS.replace('"team/health"', '"team/helth"'), '"team/helth"'),
+    "web/misspelt-in-exempt-call.js": (READER.replace("PostedAt", "SentAt"), "'SentAt' does not exist"),
+    "web/unknown-route.js": (CALLS.replace('"GET", "team/people"', '"GET", "team/peeple"'), '"team/peeple"'),
 }
 
 
@@ -97,15 +97,13 @@ def test_each_mistake_in_a_new_file_is_reported(project: Path, command: list[str
 
 @ONE_RUN_OF_TSC
 def test_a_call_or_an_option_that_the_clients_types_lack_is_reported(project: Path) -> None:
-    changes = {
-        "web/raftchat.js": ("  unpin(message) {", "  wave() {}\n  unpin(message) {"),
-        "web/raftchat-hooks.js": ("retry({ room, id })", "retry({ room, id, force })"),
-        "web/raftchat-team.js": ("rename(name)", "rename(name, motto)"),
-    }
-    done = check(project, TYPES, {name: (ROOT / name).read_text().replace(*change) for name, change in changes.items()})
-    assert re.findall(r"Type '\"(.*?)\"' does not satisfy", done.stdout) == ["wave", "rename 1", "retry 0.force"], (
-        done.stdout
+    source = (ROOT / "web/raftchat.js").read_text().replace("  unreact(", "  wave() {}\n  unreact(")
+    source = source.replace("setLogo(blob)", "setLogo(blob, motto)").replace(
+        "id, on = true }", "id, on = true, force }"
     )
+    done = check(project, TYPES, {"web/raftchat.js": source})
+    assert done.returncode == 1
+    assert all(name in done.stdout for name in ('"wave"', '"setLogo 1"', '"pin 0.force"')), done.stdout
 
 
 def test_a_broken_tsconfig_fails(project: Path) -> None:

@@ -12,7 +12,7 @@ const CALLS = [
   ["delete", [message], "DELETE /rooms/a%20b/messages/7"],
   ["unreact", [{ ...message, emoji: "👍" }], "DELETE /rooms/a%20b/messages/7/reactions/%F0%9F%91%8D"],
   ["unpin", [message], "DELETE /rooms/a%20b/pins/7"],
-  ["save", [message], "PUT /me/saved/a%20b/7"],
+  ["save", [message], "PUT /me/saved/a%20b/7 {}"],
   ["unsave", [message], "DELETE /me/saved/a%20b/7"],
   ["saved", [{ limit: 5, before: 9 }], "GET /me/saved?limit=5&before=9"],
   ["post", [{ room: "r", text: "t", replyTo: 3, threadOnly: true }], 'POST /rooms/r {"Message":"t","ReplyTo":3,"ThreadOnly":true,"KeepUnread":true}'],
@@ -60,7 +60,7 @@ const CALLS = [
   ["bucket", [], "GET /team/bucket"],
   ["setTimeBack", [], "POST /team/time/set-back"],
   ["claimBucket", [{ force: true }], 'POST /team/bucket/claim {"Force":true}'],
-  ["moveOutOfBucket", [], 'POST /team/bucket/move-out {"Force":false}'],
+  ["moveOutOfBucket", [], "POST /team/bucket/move-out {}"],
   ["dismissHealth", ["off_since_restore"], 'POST /team/health/dismiss {"Code":"off_since_restore"}'],
   ["health", [], "GET /team/health"],
   ["trash", [], "GET /team/trash"],
@@ -74,6 +74,10 @@ const CALLS = [
   ["addNode", [{ id: 4, url: "http://d:1" }], "POST /raft/4?role=voter http://d:1"],
   ["setRetention", [{ MaxAge: "1d" }, { room: "r" }], 'PUT /rooms/r/retention {"MaxAge":"1d"}'],
   ["register", [{ user: "a", password: "p", setup: "c", closed: true }], 'POST /users {"User":"a","Password":"p","Setup":"c","Closed":true}'],
+  ["closePoll", ["a b", 7], 'PUT /rooms/a%20b/polls/7 {"Closed":true}'],
+  ["closePoll", ["a b", { id: 7, closed: false }], 'PUT /rooms/a%20b/polls/7 {"Closed":false}'],
+  ["setDefaultRooms", [null], 'PUT /team/default-rooms {"Rooms":null}'],
+  ["createInvite", [{ external: true, qr: true }], 'POST /invites?qr=true {"Role":"external"}'],
   ["renameTeam", ["Us"], 'PUT /team/profile {"Name":"Us"}'],
   ["deleteHook", [message], "DELETE /rooms/a%20b/hooks/7"],
 ];
@@ -88,3 +92,8 @@ for (const [name, given, expected] of CALLS) {
     await called;
   });
 }
+
+test("a plain call without a part of its path is refused before any request", async () => {
+  const chat = new RaftChat({ nodes: "http://a:1", io: { fetch: () => assert.fail("a request was sent") } });
+  await assert.rejects(chat.removeMember({ room: "r" }), { name: "TypeError", message: "removeMember() needs user." });
+});

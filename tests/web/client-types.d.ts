@@ -20,8 +20,6 @@ type Differences<Source, Declared> = Unshared<Source, Declared> | Undeclared<Sou
 export type Checked = [
   None<Differences<typeof source, typeof declared>>,
   None<Differences<source.RaftChat, declared.RaftChat>>,
-  None<Differences<source.RaftChat["team"], declared.RaftChat["team"]>>,
-  None<Differences<source.RaftChat["hooks"], declared.RaftChat["hooks"]>>,
   None<Differences<source.Problem, Omit<declared.Problem, "key">>>,
   None<Differences<source.MemoryOutbox, declared.MemoryOutbox>>,
   None<Undeclared<FileCalls, declared.RaftChat>>,

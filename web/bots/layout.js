@@ -12,7 +12,7 @@ import { controlView, unsupportedView } from "./controls.js";
 
 /** @typedef {import("../protocol.js").LayoutBlock} Block */
 /** @typedef {import("./controls.js").Control} Control */
-/** @typedef {import("../raftchat-calls.js").ControlUse} ControlUse */
+/** @typedef {{ block?: string, control?: string, values?: string[], state?: Record<string, Record<string, string[]>>, trigger?: string }} ControlUse */
 /**
  * @typedef {object} Shown
  * @property {Block[]} layout

@@ -103,9 +103,9 @@ export class BotStatuses {
 
   /** @param {string[]} origins */
   async #allow(origins) {
-    const { hooks } = this.#chat;
+    const chat = this.#chat;
     const name = this.#chosen;
-    await this.#form.run(async () => hooks.setPolicy({ allowed: [...(await hooks.policy()).Allowed, ...origins], enabled: undefined }));
+    await this.#form.run(async () => chat.setHookPolicy({ allowed: [...(await chat.hookPolicy()).Allowed, ...origins] }));
     await this.#load(name);
   }
 

@@ -167,7 +167,7 @@ export class ClusterPage {
   async #dismiss(code) {
     const { ask, chat } = this.#app;
     const { question, ...options } = dismissalTexts(code);
-    if ((await ask(question, options)) && (await this.#dismissal.run(() => chat.dismissHealth(code), t("Dismissed.")))) this.#refresh();
+    if ((await ask(question, options)) && (await this.#dismissal.run(() => chat.dismissHealth(/** @type {import("../protocol.js").Dismissal["Code"]} */ (code)), t("Dismissed.")))) this.#refresh();
   }
 
   /** @param {Member} member */

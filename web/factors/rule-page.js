@@ -42,7 +42,7 @@ export class LoginRulesPage {
     const [form, rule] = [this.#form, this.#rule];
     if (this.#refusal) return refusalView("login-rules", this.#refusal);
     if (!rule) return form.status();
-    const save = async (/** @type {{ required: string }} */ { required }) => {
+    const save = async (/** @type {{ required: import("../protocol.js").FactorRuleStatus["Required"] }} */ { required }) => {
       await form.run(async () => (this.#rule = await this.#chat.requireFactor(required)), t("Saved."));
       return true; // The choice shows what holds again, also after a refusal.
     };

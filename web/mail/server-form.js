@@ -29,7 +29,7 @@ function pairPort({ target }) {
   else if (usual) port.value = USUAL_PORTS[scheme.value];
 }
 
-/** @param {Form} form @param {TeamMail} mail @param {(change: Parameters<import("../app.js").Chat["setMailSettings"]>[0]) => Promise<boolean>} save @param {unknown} moreButtons */
+/** @param {Form} form @param {TeamMail} mail @param {(change: NonNullable<Parameters<import("../app.js").Chat["setMailSettings"]>[0]>) => Promise<boolean>} save @param {unknown} moreButtons */
 export function serverForm(form, mail, save, moreButtons) {
   const server = serverOf(mail.URL);
   const submit = (/** @type {Record<string, string>} */ { scheme, login, host, port, secret, sender, address, rate, on, withoutTexts }) => {

@@ -73,7 +73,7 @@ export class MailPage {
     return this.#server.run(() => call().then(() => this.enter()), done);
   }
 
-  /** @param {Parameters<import("../app.js").Chat["setMailSettings"]>[0]} change */
+  /** @param {NonNullable<Parameters<import("../app.js").Chat["setMailSettings"]>[0]>} change */
   #save(change) {
     const isNew = change.on && (change.password || change.url !== this.#mail?.URL);
     return this.#change(() => this.#app.chat.setMailSettings(change), isNew ? t("Saved. Send a test mail to check the settings.") : t("The settings were saved."));

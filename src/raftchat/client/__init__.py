@@ -18,153 +18,48 @@ last delivered ID, on any node. Retries back off with full jitter.
 
 from __future__ import annotations
 
-from raftchat.client.accounts import Account, NewToken, ResetLink, Session
-from raftchat.client.assistants import AssistantSettings
-from raftchat.client.bots import Bot, BotStatus, RequestUrls
-from raftchat.client.built_in_calls import CallCredentials, CallSettings, IceServer, RoomCall
-from raftchat.client.client import Client
-from raftchat.client.errors import ClientError, Problem, Refused, Unknown, Unreachable
-from raftchat.client.factors import FactorRule, Factors, Passkey, TotpSecret
-from raftchat.client.hooks import Delivery, Hook, HookPolicy, HookRequests
-from raftchat.client.inbox import InboxItem, MyThread
-from raftchat.client.link_previews import FetchedPreview, LinkPreviewSettings
-from raftchat.client.mail import MailedInvites, MailedLinks, MailSettings, MyMail, UnsentInvite
-from raftchat.client.member_rights import MemberRights, OwnRights
-from raftchat.client.people import Grant, SoleRoom, UserHook
-from raftchat.client.push import Device, PushAnswer, PushService, PushSettings
-from raftchat.client.schedule import Repeat, RoomReminder, Scheduled
-from raftchat.client.search import Found
-from raftchat.client.stream import Stream
-from raftchat.client.sync import SyncClient, SyncStream
-from raftchat.client.team import DefaultRooms, Invite, TeamProfile
-from raftchat.client.timing import Backoff, Clock, LoopClock
-from raftchat.client.types import (
-    Access,
-    AccountChanged,
-    AllRead,
-    Arrival,
-    Changed,
-    Click,
-    Deleted,
-    Edited,
-    Ephemeral,
-    Event,
-    File,
-    Growth,
-    MarkRefused,
-    Message,
-    MyRoom,
-    Page,
-    PeopleChanged,
-    Posted,
-    Presence,
-    Profile,
-    Reacted,
-    Reaction,
-    Reset,
-    Room,
-    RoomMember,
-    RoomPage,
-    RoomSettings,
-    Saved,
-    Section,
-    Settings,
-    ThreadChanged,
-    TopicChanged,
-    Typing,
-    UsedCommand,
-)
-
-__all__ = [
-    "Access",
-    "Account",
-    "AccountChanged",
-    "AllRead",
-    "Arrival",
-    "AssistantSettings",
-    "Backoff",
-    "Bot",
-    "BotStatus",
-    "CallCredentials",
-    "CallSettings",
-    "Changed",
-    "Click",
-    "Client",
-    "ClientError",
-    "Clock",
-    "DefaultRooms",
-    "Deleted",
-    "Delivery",
-    "Device",
-    "Edited",
-    "Ephemeral",
-    "Event",
-    "FactorRule",
-    "Factors",
-    "FetchedPreview",
-    "File",
-    "Found",
-    "Grant",
-    "Growth",
-    "Hook",
-    "HookPolicy",
-    "HookRequests",
-    "IceServer",
-    "InboxItem",
-    "Invite",
-    "LinkPreviewSettings",
-    "LoopClock",
-    "MailSettings",
-    "MailedInvites",
-    "MailedLinks",
-    "MarkRefused",
-    "MemberRights",
-    "Message",
-    "MyMail",
-    "MyRoom",
-    "MyThread",
-    "NewToken",
-    "OwnRights",
-    "Page",
-    "Passkey",
-    "PeopleChanged",
-    "Posted",
-    "Presence",
-    "Problem",
-    "Profile",
-    "PushAnswer",
-    "PushService",
-    "PushSettings",
-    "Reacted",
-    "Reaction",
-    "Refused",
-    "Repeat",
-    "RequestUrls",
-    "Reset",
-    "ResetLink",
-    "Room",
-    "RoomCall",
-    "RoomMember",
-    "RoomPage",
-    "RoomReminder",
-    "RoomSettings",
-    "Saved",
-    "Scheduled",
-    "Section",
-    "Session",
-    "Settings",
-    "SoleRoom",
-    "Stream",
-    "SyncClient",
-    "SyncStream",
-    "TeamProfile",
-    "ThreadChanged",
-    "TopicChanged",
-    "TotpSecret",
-    "Typing",
-    "Unknown",
-    "Unreachable",
-    "UnsentInvite",
-    "UsedCommand",
-    "UserHook",
-]
+from raftchat.client.accounts import NewToken as NewToken
+from raftchat.client.client import Client as Client
+from raftchat.client.errors import ClientError as ClientError
+from raftchat.client.errors import Problem as Problem
+from raftchat.client.errors import Refused as Refused
+from raftchat.client.errors import Unknown as Unknown
+from raftchat.client.errors import Unreachable as Unreachable
+from raftchat.client.events import Access as Access
+from raftchat.client.events import AccountChanged as AccountChanged
+from raftchat.client.events import AllRead as AllRead
+from raftchat.client.events import Arrival as Arrival
+from raftchat.client.events import Changed as Changed
+from raftchat.client.events import Click as Click
+from raftchat.client.events import Deleted as Deleted
+from raftchat.client.events import Edited as Edited
+from raftchat.client.events import Ephemeral as Ephemeral
+from raftchat.client.events import Event as Event
+from raftchat.client.events import Growth as Growth
+from raftchat.client.events import MarkRefused as MarkRefused
+from raftchat.client.events import MyRoom as MyRoom
+from raftchat.client.events import PeopleChanged as PeopleChanged
+from raftchat.client.events import Presence as Presence
+from raftchat.client.events import Reacted as Reacted
+from raftchat.client.events import Reset as Reset
+from raftchat.client.events import Saved as Saved
+from raftchat.client.events import ThreadChanged as ThreadChanged
+from raftchat.client.events import TopicChanged as TopicChanged
+from raftchat.client.events import Typing as Typing
+from raftchat.client.events import UsedCommand as UsedCommand
+from raftchat.client.generated.answers import *  # noqa: F403
+from raftchat.client.messages import FetchedPreview as FetchedPreview
+from raftchat.client.messages import Page as Page
+from raftchat.client.messages import Posted as Posted
+from raftchat.client.rooms import RoomCall as RoomCall
+from raftchat.client.rooms import RoomPage as RoomPage
+from raftchat.client.search import Found as Found
+from raftchat.client.stream import Stream as Stream
+from raftchat.client.sync import SyncClient as SyncClient
+from raftchat.client.sync import SyncStream as SyncStream
+from raftchat.client.timing import Backoff as Backoff
+from raftchat.client.timing import Clock as Clock
+from raftchat.client.timing import LoopClock as LoopClock
+from raftchat.client.values import File as File
+from raftchat.client.values import Repeat as Repeat
+from raftchat.client.values import RequestUrls as RequestUrls

@@ -1,81 +1,20 @@
-"""The client's calls with which administrators manage bots."""
+"""The client's calls by hand with which administrators manage bots."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
 from typing import Any, Literal
 
-from raftchat.client.connection import Connection, names, only_given
+from raftchat.client.generated.answers import (
+    Bot,
+)
+from raftchat.client.generated.calls import PlainCalls
+from raftchat.client.json_values import NULL, names
 from raftchat.client.paths import segment
+from raftchat.client.values import RequestUrls
 
 
-@dataclass(frozen=True, slots=True)
-class RequestUrls:
-    """Where a bot's program is called by HTTP. A slash command without its own URL goes to `interactivity`."""
-
-    events: str = ""
-    interactivity: str = ""
-    commands: Mapping[str, str] = field(default_factory=dict, hash=False)
-
-
-@dataclass(frozen=True, slots=True)
-class Bot:
-    id: int
-    """Of its account."""
-    name: str
-    commands: tuple[str, ...]
-    disabled: bool
-    has_tokens: bool
-    """False after a restore, an import or a revocation."""
-    token: str | None = field(repr=False)
-    """Only `create_bot` and `renew_bot_tokens` return it."""
-    app_token: str | None = field(repr=False)
-    """Likewise. It is for Slack's Socket Mode."""
-    invited_only: bool = False
-    reads_emails: bool = False
-    request_urls: RequestUrls | None = None
-    address: str | None = None
-    """The chat's base URL as the bot's program reaches it, if that is stored."""
-    signing_secret: str | None = field(default=None, repr=False)
-    """Returned once with its first `request_urls`, and from then on by `renew_bot_tokens`."""
-    warning: str | None = None
-    """Which parts of the manifest were not set, and which subscriptions it removed."""
-    subscriptions: tuple[str, ...] | None = None
-    """The only events that it gets, such as "app_mention". None: all."""
-
-    @classmethod
-    def from_json(cls, value: Mapping[str, Any]) -> Bot:
-        state, tokens = (value["Disabled"], value["HasTokens"]), (value.get("Token"), value.get("AppToken"))
-        options = value.get("InvitedOnly", False), value.get("ReadsEmails", False)
-        listed = value.get("RequestURLs")
-        urls = RequestUrls(listed["Events"], listed["Interactivity"], listed["Commands"]) if listed else None
-        http = urls, value.get("Address"), value.get("SigningSecret"), value.get("Warning")
-        events = tuple(value["Subscriptions"]) if "Subscriptions" in value else None
-        later = (*state, *tokens, *options, *http, events)
-        return cls(value["ID"], value["Name"], tuple(value["Commands"]), *later)
-
-
-@dataclass(frozen=True, slots=True)
-class BotStatus:
-    connected: bool
-    waiting: int
-    """How many events of Slack's API wait for the bot. At most 1,000 are counted."""
-    unacknowledged: int
-    refused: tuple[Mapping[str, str], ...] = field(hash=False)
-    """`At`, `Call`, `Error` and `Detail` of its last refused calls, newest first."""
-    sockets: Mapping[str, int] = field(default_factory=dict, hash=False)
-    """How many sockets the bot has open: `SocketMode`, `Interactions` and `Other`."""
-    warnings: tuple[str, ...] = ()
-    http: Mapping[str, Any] | None = field(default=None, hash=False)
-    """`State`, `Detail` and `NotAllowed`, if it has request URLs."""
-
-
-class BotCalls(Connection):
-    async def bots(self) -> tuple[Bot, ...]:
-        """In order of name."""
-        return tuple(map(Bot.from_json, await self._get("/team/bots")))
-
+class BotCalls(PlainCalls):
     async def create_bot(
         self,
         name: str,
@@ -92,9 +31,9 @@ class BotCalls(Connection):
         After Unknown, the bot may exist: then `renew_bot_tokens` gives its tokens.
         """
         listed = names(commands) if commands or manifest is None else None
-        body = only_given({"Name": name, "Commands": listed, "InvitedOnly": invited_only or None, "Manifest": manifest})
-        body |= _http_members(request_urls, address) | _subscriptions(subscriptions)
-        return Bot.from_json((await self._request("POST", "/team/bots", json=body, idempotent=False)).json())
+        body = {"Name": name, "Commands": listed, "InvitedOnly": invited_only or None, "Manifest": manifest}
+        body |= _for_program(request_urls, address, subscriptions)
+        return Bot.from_json(await self._call("POST", "/team/bots", body=body, idempotent=False))
 
     async def set_bot(
         self,
@@ -113,27 +52,12 @@ class BotCalls(Connection):
 
         `RequestUrls()` removes its URLs. After Unknown, `renew_bot_tokens` gives a signing secret.
         """
-        body = only_given({"Commands": None if commands is None else names(commands), "Disabled": disabled})
-        body |= only_given({"InvitedOnly": invited_only, "ReadsEmails": reads_emails, "Manifest": manifest})
-        body |= _http_members(request_urls, address) | _subscriptions(subscriptions)
+        body = {"Commands": names(commands), "Disabled": disabled, "InvitedOnly": invited_only}
+        body |= {"ReadsEmails": reads_emails, "Manifest": manifest} | _for_program(request_urls, address, subscriptions)
         # A repeat would succeed without the signing secret.
         may_set_urls = request_urls is not None or _lists_urls(manifest or {})
-        answer = await self._request("PATCH", _bot_path(name), json=body, idempotent=not may_set_urls)
-        return Bot.from_json(answer.json())
-
-    async def bot_status(self, name: str) -> BotStatus:
-        value = await self._get(f"{_bot_path(name)}/status")
-        newer = value.get("Sockets", {}), tuple(value.get("Warnings", ())), value.get("HTTP")
-        return BotStatus(value["Connected"], value["Waiting"], value["Unacknowledged"], tuple(value["Refused"]), *newer)
-
-    async def renew_bot_tokens(self, name: str) -> Bot:
-        """The old tokens end at once."""
-        # A first attempt that is committed late would end the tokens of a second.
-        return Bot.from_json((await self._request("POST", f"{_bot_path(name)}/tokens", idempotent=False)).json())
-
-    async def delete_bot(self, name: str) -> None:
-        """Its messages stay."""
-        await self._request("DELETE", _bot_path(name))
+        path = f"/team/bots/{segment(name)}"
+        return Bot.from_json(await self._call("PATCH", path, body=body, idempotent=not may_set_urls))
 
 
 def _lists_urls(part: object) -> bool:
@@ -143,14 +67,7 @@ def _lists_urls(part: object) -> bool:
     return isinstance(part, list) and any(map(_lists_urls, part))
 
 
-def _http_members(urls: RequestUrls | None, address: str | None) -> dict[str, Any]:
-    listed = urls and {"Events": urls.events, "Interactivity": urls.interactivity, "Commands": dict(urls.commands)}
-    return only_given({"RequestURLs": listed, "Address": address})
-
-
-def _subscriptions(given: Sequence[str] | None) -> dict[str, Any]:
-    return {} if given is None else {"Subscriptions": None if given == "all" else names(given)}
-
-
-def _bot_path(name: str) -> str:
-    return f"/team/bots/{segment(name)}"
+def _for_program(urls: RequestUrls | None, address: str | None, events: Sequence[str] | None) -> dict[str, Any]:
+    """The fields that say how the bot's program is reached, and what it gets."""
+    subscriptions = NULL if events == "all" else names(events)
+    return {"RequestURLs": urls and urls.to_json(), "Address": address, "Subscriptions": subscriptions}

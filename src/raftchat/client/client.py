@@ -1,4 +1,4 @@
-"""`Client`: all calls in one class. Each subject has its calls in a module of its own."""
+"""`Client`: all calls in one class. The plain ones are generated, and those by hand have a module for each subject."""
 
 from __future__ import annotations
 
@@ -6,24 +6,14 @@ import os
 from collections.abc import Sequence
 
 from raftchat.client.accounts import AccountCalls
-from raftchat.client.assistants import AssistantCalls
 from raftchat.client.bots import BotCalls
-from raftchat.client.built_in_calls import BuiltInCallCalls
 from raftchat.client.cluster import ClusterCalls
-from raftchat.client.factors import FactorCalls
 from raftchat.client.files import FileCalls
-from raftchat.client.groups import GroupCalls
-from raftchat.client.hooks import HookCalls
 from raftchat.client.inbox import InboxCalls
 from raftchat.client.interactions import InteractionCalls
-from raftchat.client.link_previews import LinkPreviewCalls
-from raftchat.client.mail import MailCalls
-from raftchat.client.member_rights import MemberRightsCalls
 from raftchat.client.messages import MessageCalls
 from raftchat.client.own_data import OwnDataCalls
-from raftchat.client.people import PeopleCalls
 from raftchat.client.position_file import PositionFile
-from raftchat.client.push import PushCalls
 from raftchat.client.rooms import RoomCalls
 from raftchat.client.schedule import ScheduleCalls
 from raftchat.client.search import SearchCalls
@@ -37,21 +27,11 @@ class Client(
     SearchCalls,
     InboxCalls,
     ScheduleCalls,
-    GroupCalls,
-    BuiltInCallCalls,
-    LinkPreviewCalls,
-    AssistantCalls,
-    MemberRightsCalls,
-    FactorCalls,
-    PushCalls,
     FileCalls,
     RoomCalls,
     AccountCalls,
     OwnDataCalls,
-    PeopleCalls,
-    MailCalls,
     TeamCalls,
-    HookCalls,
     BotCalls,
     InteractionCalls,
     ClusterCalls,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import logging
 import os
 import uuid
 from collections.abc import AsyncIterator, Callable, Mapping, Sequence
@@ -16,9 +17,12 @@ import httpx2
 
 from raftchat.client.errors import Problem, Refused, Unknown, Unreachable
 from raftchat.client.failover import watching
+from raftchat.client.json_values import as_json, only_given
 from raftchat.client.nodes import Nodes
 from raftchat.client.timing import Backoff, Clock, LoopClock, retry_after_s
 from raftchat.net.dialling import client_context
+
+log = logging.getLogger(__name__)
 
 OnProgress = Callable[[int, int], None]
 """Bytes done, bytes in all. An upload that is repeated begins at 0 again."""
@@ -140,6 +144,21 @@ class Connection:
     async def _get(self, path: str, **params: Any) -> Any:
         return (await self._request("GET", path, params=params)).json()
 
+    async def _call(
+        self,
+        method: str,
+        path: str,
+        *,
+        query: Mapping[str, object] | None = None,
+        body: Mapping[str, object] | None = None,
+        **options: Any,
+    ) -> Any:
+        """Like `_request`, from JSON to JSON. Parameters and fields that are None are left out. None: no body came."""
+        params, json = as_json(only_given(query or {})), body and as_json(only_given(body))
+        response = await self._request(method, path, params=params, json=json, **options)
+        warn_of_dropped_fields(response.headers)
+        return response.json() if response.content else None
+
     async def _items(self, path: str, params: Mapping[str, Any]) -> AsyncIterator[Any]:
         """The items of a list. Each page is read when it is needed, from the link in the page before it."""
         while True:
@@ -158,9 +177,11 @@ class Connection:
         key: str | None = None,
         idempotent: bool = True,
         extra_s: float = 0.0,
+        is_slow: bool = False,
         **arguments: Any,
     ) -> httpx2.Response:
         """Retry until there is a final answer. `key` is its idempotency key. `extra_s`: time for a large body.
+        `is_slow`: the node may wait for an election or another server, so only `patience_s` ends an attempt.
 
         Raises Refused if the answer is not 2xx, and Unreachable if there is none. Raises Unknown instead if an attempt
         may have changed something: a refusal says nothing about earlier attempts. Unless the request is `idempotent`,
@@ -169,6 +190,8 @@ class Connection:
         arguments["headers"] = {**self._headers, **arguments.get("headers", {})}
         if key is not None:
             arguments["headers"]["Idempotency-Key"] = key
+        if is_slow:
+            arguments["timeout"] = httpx2.Timeout(None, connect=self._http.timeout.connect)
         if extra_s:
             # The node answers only when a majority has copied the body, which is much faster than sending it.
             usual = self._http.timeout
@@ -292,17 +315,13 @@ def authorization(text: str) -> dict[str, str]:
     return {"Authorization": f"Bearer {token}"}
 
 
-def only_given(values: Mapping[str, object]) -> dict[str, Any]:
-    return {name: value for name, value in values.items() if value is not None}
-
-
 def read_params(given: Mapping[str, object], local: bool) -> dict[str, Any]:
     return only_given({**given, "consistency": "local" if local else None})
 
 
-def names(given: Sequence[str]) -> list[str]:
-    """A text is one name, although it is a sequence too."""
-    return [given] if isinstance(given, str) else list(given)
+def warn_of_dropped_fields(headers: Mapping[str, str]) -> None:
+    if "x-layout" in headers:
+        log.warning("The message is shown without its layout: only a bot's token can post one.")
 
 
 def problem_of(response: httpx2.Response) -> Problem:

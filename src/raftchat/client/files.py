@@ -9,14 +9,18 @@ import os
 from collections.abc import AsyncIterator
 from contextlib import AbstractContextManager, nullcontext
 from pathlib import Path
-from typing import IO, Any
+from typing import IO
 from urllib.parse import quote
 
-from raftchat.client.addresses import AddressCalls
-from raftchat.client.connection import Body, OnProgress, only_given
+from raftchat.client.connection import Body, OnProgress
 from raftchat.client.errors import ClientError, Problem, Refused
-from raftchat.client.paths import user_path
-from raftchat.client.types import File, Message
+from raftchat.client.generated.answers import (
+    Message,
+)
+from raftchat.client.generated.calls import PlainCalls
+from raftchat.client.json_values import only_given
+from raftchat.client.paths import segment
+from raftchat.client.values import File
 
 _RANGE_BYTES = 4 * 1024 * 1024
 _UNASKED_MAX_BYTES = 1024 * 1024
@@ -31,7 +35,7 @@ def _opened(source: bytes | os.PathLike[str] | str | IO[bytes]) -> AbstractConte
     return io.BytesIO(source) if isinstance(source, bytes | bytearray | memoryview) else nullcontext(source)
 
 
-class FileCalls(AddressCalls):
+class FileCalls(PlainCalls):
     async def upload(
         self,
         source: bytes | os.PathLike[str] | str | IO[bytes],
@@ -83,10 +87,6 @@ class FileCalls(AddressCalls):
         """A PNG, JPEG, GIF or WebP. None removes it."""
         await self._set_picture("/me/avatar", picture)
 
-    async def remove_avatar(self, user: str) -> None:
-        """Remove another account's avatar. For administrators."""
-        await self._request("DELETE", f"{user_path(user)}/avatar")
-
     async def logo(self) -> bytes:
         """Raises Refused if the team has none."""
         return (await self._request("GET", "/team/logo")).content
@@ -95,9 +95,9 @@ class FileCalls(AddressCalls):
         """Like `set_avatar`, for administrators."""
         await self._set_picture("/team/logo", picture)
 
-    async def pictures(self) -> dict[str, Any]:
-        """`GET /team/pictures`: the hashes of the logo and the avatars, as JSON has them."""
-        return dict((await self._request("GET", "/team/pictures")).json())
+    async def set_emoji(self, name: str, picture: bytes | None) -> None:
+        """A PNG, JPEG, GIF or WebP. None removes it. For administrators."""
+        await self._request("DELETE" if picture is None else "PUT", f"/team/emoji/{segment(name)}", content=picture)
 
     async def _set_picture(self, path: str, picture: bytes | None) -> None:
         await self._require_fits(len(picture or b""))

@@ -1,33 +1,62 @@
-"""The client's calls that post, change and read messages."""
+"""The client's calls by hand that post, change and read messages."""
 
 from __future__ import annotations
 
 import json
-import logging
 import re
 from collections.abc import AsyncIterator, Mapping, Sequence
+from dataclasses import dataclass, field
 from datetime import datetime
+from typing import Any
 from urllib.parse import quote
 
-from raftchat.client.addresses import AddressCalls
-from raftchat.client.connection import only_given, read_params
+from raftchat.client.connection import read_params, warn_of_dropped_fields
 from raftchat.client.errors import Refused
-from raftchat.client.types import File, Layout, Message, Page, Posted
-
-log = logging.getLogger(__name__)
+from raftchat.client.generated.answers import (
+    Message,
+)
+from raftchat.client.generated.calls import PlainCalls
+from raftchat.client.json_values import only_given
+from raftchat.client.values import File, Layout
 
 _PAGE_LIMIT = 1000
-
-
-def warn_of_dropped_fields(headers: Mapping[str, str]) -> None:
-    if "x-layout" in headers:
-        log.warning("The message is shown without its layout: only a bot's token can post one.")
-
-
 _NO_EMOJI = "a reaction is an emoji, not its name, unless the team has an emoji of that name"
 
 
-class MessageCalls(AddressCalls):
+@dataclass(frozen=True, slots=True)
+class Posted:
+    """A message that is committed: on disk on a majority."""
+
+    id: int
+    posted_at: datetime
+    key: str
+    """The Idempotency-Key that it was posted under."""
+    before: bool = field(default=False, compare=False)
+    """An earlier request with this key had already posted the message. A repeated post still equals the first."""
+    dropped_preview: bool = field(default=False, compare=False)
+    """Whether this request posted the message without its `link_preview`, as it does with a stale token."""
+
+
+@dataclass(frozen=True, slots=True)
+class Page:
+    """Messages of one room, oldest first."""
+
+    messages: tuple[Message, ...]
+    older: bool
+    """There are messages before the first."""
+    newer: bool
+    """There are messages after the last."""
+
+
+@dataclass(frozen=True, slots=True)
+class FetchedPreview:
+    token: str
+    """The sealed preview. Pass it as `link_preview` to `post` or `schedule`."""
+    preview: Mapping[str, Any] = field(hash=False)
+    """What the message will have as its `link_preview`."""
+
+
+class MessageCalls(PlainCalls):
     async def post(
         self,
         room: str,
@@ -96,32 +125,14 @@ class MessageCalls(AddressCalls):
         poll = {"Question": question, "Options": options, "Multiple": multiple}
         body = {**poll, "ReplyTo": reply_to, "ThreadOnly": thread_only, "RequireThread": require_thread}
         path = await self._room_path(room, create=create)
-        response = await self._request("POST", f"{path}/polls", json=body, key=self._key(key))
-        warn_of_dropped_fields(response.headers)
-        return int(response.json()["ID"])
-
-    async def close_poll(self, room: str, message_id: int, *, closed: bool = True) -> None:
-        """End the voting in a poll, or reopen it. For its author, the room's owners and administrators."""
-        await self._request("PUT", f"{await self._room_path(room)}/polls/{int(message_id)}", json={"Closed": closed})
+        return int((await self._call("POST", f"{path}/polls", body=body, key=self._key(key)))["ID"])
 
     async def edit(
         self, room: str, message_id: int, text: str, *, key: str | None = None, layout: Layout = ()
     ) -> datetime:
         """Replace the text and layout of your message, and return the time of the edit. `key` is as in `post`."""
-        body = only_given({"Message": text, "Layout": list(layout) or None})
-        response = await self._request(
-            "PATCH", await self._message_path(room, message_id), json=body, key=self._key(key)
-        )
-        warn_of_dropped_fields(response.headers)
-        return datetime.fromisoformat(response.json()["EditedAt"])
-
-    async def delete(self, room: str, message_id: int) -> None:
-        """Delete a message: yours, or any as the room's owner or as an administrator."""
-        await self._request("DELETE", await self._message_path(room, message_id))
-
-    async def message(self, room: str, message_id: int) -> Message:
-        """One message as it is now, such as the one that a reply answers."""
-        return Message.from_json(await self._get(await self._message_path(room, message_id)))
+        path, body = await self._message_path(room, message_id), {"Message": text, "Layout": list(layout) or None}
+        return datetime.fromisoformat((await self._call("PATCH", path, body=body, key=self._key(key)))["EditedAt"])
 
     async def messages(
         self,
@@ -159,14 +170,6 @@ class MessageCalls(AddressCalls):
                 return
             after = page.messages[-1].id
 
-    async def message_at(self, room: str, time: datetime) -> int | None:
-        """The ID of the room's first message at or after a time, or else of its last one. None: it has none."""
-        response = await self._request(
-            "GET", f"{await self._room_path(room)}/at", params={"time": time.astimezone().isoformat()}
-        )
-        number: int | None = response.json()["ID"]
-        return number
-
     async def react(self, room: str, message_id: int, emoji: str, *, on: bool = True) -> None:
         """Add your reaction, or take it back. `emoji`: the character itself, or `:name:` for one of the team's.
 
@@ -189,32 +192,7 @@ class MessageCalls(AddressCalls):
     async def pin(self, room: str, message_id: int, *, on: bool = True) -> None:
         await self._request("PUT" if on else "DELETE", f"{await self._room_path(room)}/pins/{int(message_id)}")
 
-    async def unpin(self, room: str, message_id: int) -> None:
-        await self.pin(room, message_id, on=False)
-
-    async def pins(self, room: str) -> tuple[Message, ...]:
-        """The pinned messages, oldest first."""
-        return tuple(map(Message.from_json, await self._get(f"{await self._room_path(room)}/pins")))
-
-    async def typing(self, room: str) -> None:
-        """Tell the room's readers that you are typing. Repeat it every few seconds."""
-        await self._request("POST", f"{await self._room_path(room)}/typing")
-
-    async def commands(self, room: str) -> dict[str, str]:
-        """The slash commands of a room, each with the name of its bot."""
-        return {each["Command"]: each["Bot"] for each in await self._get(f"{await self._room_path(room)}/commands")}
-
-    async def run_command(self, room: str, command: str, text: str = "", *, thread: int | None = None) -> None:
-        """Hand a slash command to its bot. An answer for you alone is an `Ephemeral` event of a stream."""
-        body = only_given({"Command": command, "Text": text, "Thread": thread})
-        await self._request("POST", f"{await self._room_path(room)}/commands", json=body, idempotent=False)
-
-    async def claim_notification(self, room: str, message_id: int, *, if_meant: bool = False) -> bool:
-        """Whether this device should notify of the message: it is unread, and your account has not asked before.
-
-        `if_meant`: only if the message is meant for you, and this is none of your quiet times.
-        """
-        room = await self.resolve_room(room)
-        body = only_given({"RoomName": room, "ID": message_id, "IfMeant": if_meant or None})
-        response = await self._request("POST", "/me/notifications", json=body)
-        return bool(response.json()["Show"])
+    async def fetch_link_preview(self, url: str) -> FetchedPreview:
+        """Have a node fetch the preview of a link, to post it with a text that has exactly this URL."""
+        answer = (await self._request("POST", "/me/link-previews", json={"URL": url})).json()
+        return FetchedPreview(answer["Token"], answer["Preview"])

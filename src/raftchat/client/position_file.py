@@ -11,7 +11,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from pathlib import Path
 from typing import Any
 
-from raftchat.client.accounts import Account
+from raftchat.client.generated.answers import Account
 
 
 class PositionFile:

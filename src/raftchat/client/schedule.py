@@ -1,101 +1,20 @@
-"""The client's calls about what is posted later: scheduled messages and reminders."""
+"""The client's calls by hand about what is posted later: scheduled messages and reminders."""
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Mapping, Sequence
-from dataclasses import dataclass
-from datetime import date, datetime
+from collections.abc import AsyncIterator, Sequence
+from datetime import datetime
 from typing import Any, Literal
 
-from raftchat.client.addresses import AddressCalls
-from raftchat.client.connection import only_given
-from raftchat.client.types import File, time_text
+from raftchat.client.generated.answers import (
+    Scheduled,
+)
+from raftchat.client.generated.calls import PlainCalls
+from raftchat.client.json_values import only_given, time_text
+from raftchat.client.values import File, Repeat
 
 
-@dataclass(frozen=True, slots=True)
-class Repeat:
-    """When a reminder comes, such as `Repeat("week", "09:00", days=("monday", "friday"))`."""
-
-    every: Literal["day", "week", "month", "year", "days", "weeks", "months"]
-    time: str
-    time_zone: str | None = None
-    """An IANA time zone, or None for the account's current one."""
-    days: tuple[str, ...] = ()
-    day: int | None = None
-    """The day of the month. A shorter month takes its last day."""
-    not_before: datetime | None = None
-    week: int | None = None
-    """In place of `day`: the first to fourth of `days` in the month, or -1 for the last."""
-    month: int | None = None
-    interval: int | None = None
-    """How many `days`, `weeks` or `months`."""
-    start: date | None = None
-    """The date from which the interval is counted, or None for the next one that fits."""
-
-    @classmethod
-    def from_json(cls, value: Mapping[str, Any]) -> Repeat:
-        own = value["Every"], value["Time"], value["TimeZone"], tuple(value.get("Days", ())), value.get("Day")
-        start = date.fromisoformat(value["Start"]) if "Start" in value else None
-        return cls(*own, None, value.get("Week"), value.get("Month"), value.get("Interval"), start)
-
-    def to_json(self) -> dict[str, Any]:
-        days = {"Days": self.days or None, "Day": self.day, "From": self.not_before and time_text(self.not_before)}
-        start = self.start and self.start.isoformat()
-        rich = {"Week": self.week, "Month": self.month, "Interval": self.interval, "Start": start}
-        return only_given({"Every": self.every, "Time": self.time, "TimeZone": self.time_zone, **days, **rich})
-
-
-def _when(at: datetime | Repeat) -> dict[str, Any]:
-    """Return the request's field for a time or a repetition."""
-    return {"Repeat": at.to_json()} if isinstance(at, Repeat) else {"At": time_text(at)}
-
-
-def _repeat_in(value: Mapping[str, Any]) -> Repeat | None:
-    return Repeat.from_json(value["Repeat"]) if "Repeat" in value else None
-
-
-@dataclass(frozen=True, slots=True)
-class RoomReminder:
-    id: int
-    user: str
-    """The name of the account that set the reminder."""
-    at: datetime
-    text: str
-    repeat: Repeat | None
-
-    @classmethod
-    def from_json(cls, value: Mapping[str, Any]) -> RoomReminder:
-        return cls(value["ID"], value["User"], datetime.fromisoformat(value["At"]), value["Message"], _repeat_in(value))
-
-
-@dataclass(frozen=True, slots=True)
-class Scheduled:
-    id: int
-    kind: str
-    """`message` or `reminder`."""
-    at: datetime
-    text: str
-    room: str | None
-    saved_id: int | None
-    """The saved message that it reminds of."""
-    reply_to: int | None
-    thread_only: bool
-    files: tuple[File, ...]
-    error: str | None
-    """The code of why it was not posted."""
-    repeat: Repeat | None = None
-    for_room: bool = False
-    """Whether it is a reminder that is posted to `room`."""
-
-    @classmethod
-    def from_json(cls, value: Mapping[str, Any]) -> Scheduled:
-        own = value["ID"], value["Kind"], datetime.fromisoformat(value["At"]), value["Message"]
-        place = value.get("RoomName"), value.get("SavedID"), value.get("ReplyTo"), value.get("ThreadOnly", False)
-        files = tuple(map(File.from_json, value.get("Files", ())))
-        return cls(*own, *place, files, value.get("Error"), _repeat_in(value), value.get("ForRoom", False))
-
-
-class ScheduleCalls(AddressCalls):
+class ScheduleCalls(PlainCalls):
     async def schedule(
         self,
         room: str,
@@ -123,14 +42,6 @@ class ScheduleCalls(AddressCalls):
         return await self._add(
             f"{'/me' if room is None else await self._room_path(room)}/reminders", {"Message": text}, at, key
         )
-
-    async def room_reminders(self, room: str) -> list[RoomReminder]:
-        """The reminders that anybody has set for this room."""
-        return [RoomReminder.from_json(value) for value in await self._get(f"{await self._room_path(room)}/reminders")]
-
-    async def stop_room_reminder(self, room: str, id: int) -> None:
-        """Stop a reminder of a room in which you may post. Whoever set it is told."""
-        await self._request("DELETE", f"{await self._room_path(room)}/reminders/{int(id)}", idempotent=False)
 
     async def _add(self, path: str, body: dict[str, Any], at: datetime | Repeat, key: str | None) -> int:
         response = await self._request("POST", path, key=self._key(key), json=body | _when(at))
@@ -160,6 +71,7 @@ class ScheduleCalls(AddressCalls):
             body |= {"At": None} if isinstance(at, str) else _when(at)
         await self._request("PATCH", f"/me/scheduled/{int(id)}", json=body, idempotent=at != "now")
 
-    async def delete_scheduled(self, id: int) -> None:
-        """Raises Refused if it was posted already."""
-        await self._request("DELETE", f"/me/scheduled/{int(id)}", idempotent=False)
+
+def _when(at: datetime | Repeat) -> dict[str, Any]:
+    """Return the request's field for a time or a repetition."""
+    return {"Repeat": at.to_json()} if isinstance(at, Repeat) else {"At": time_text(at)}

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import AsyncIterator, Mapping
 from dataclasses import dataclass, field
-from datetime import datetime
 from typing import Any, Literal
 
-from raftchat.client.addresses import AddressCalls
-from raftchat.client.connection import only_given
-from raftchat.client.paths import segment
-from raftchat.client.types import Message, time_text
+from raftchat.client.generated.answers import (
+    Message,
+)
+from raftchat.client.generated.calls import PlainCalls
+from raftchat.client.json_values import only_given
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,7 +28,7 @@ class Found:
         return cls(value["RoomName"], Message.from_json(value["Post"]), marks, value.get("Corrections", {}))
 
 
-class SearchCalls(AddressCalls):
+class SearchCalls(PlainCalls):
     def search(
         self,
         query: str,
@@ -64,23 +64,6 @@ class SearchCalls(AddressCalls):
         """The messages that your account has saved, newest first."""
         return self._found("/me/saved", {}, before)
 
-    async def saved_in(self, room: str) -> tuple[int, ...]:
-        """The IDs of a room's messages that are in `saved`, ascending."""
-        room = await self.resolve_room(room)
-        return tuple(await self._get(f"/me/saved/{segment(room)}"))
-
-    async def save(self, room: str, message_id: int, *, remind_at: datetime | None = None) -> None:
-        """Add a message to `saved`. At `remind_at`, a direct message reminds you of it."""
-        body = None if remind_at is None else {"RemindAt": time_text(remind_at)}
-        await self._request("PUT", _saved_path(await self.resolve_room(room), message_id), json=body)
-
-    async def unsave(self, room: str, message_id: int) -> None:
-        await self._request("DELETE", _saved_path(await self.resolve_room(room), message_id))
-
     async def _found(self, path: str, params: Mapping[str, Any], before: int | None) -> AsyncIterator[Found]:
         async for value in self._items(path, only_given({**params, "before": before})):
             yield Found.from_json(value)
-
-
-def _saved_path(room: str, message_id: int) -> str:
-    return f"/me/saved/{segment(room)}/{int(message_id)}"

@@ -18,11 +18,7 @@ from websockets.asyncio.client import ClientConnection, connect
 from websockets.exceptions import ConnectionClosed, InvalidStatus, WebSocketException
 
 from raftchat.client.errors import Problem, Refused, Unreachable
-from raftchat.client.failover import Probe, watching
-from raftchat.client.nodes import Nodes
-from raftchat.client.position_file import PositionFile
-from raftchat.client.timing import Backoff, Clock
-from raftchat.client.types import (
+from raftchat.client.events import (
     Access,
     AccountChanged,
     AllRead,
@@ -35,20 +31,22 @@ from raftchat.client.types import (
     Event,
     Growth,
     MarkRefused,
-    Message,
     MyRoom,
     PeopleChanged,
     Presence,
     Reacted,
     Reset,
-    RoomSettings,
     Saved,
-    Settings,
     ThreadChanged,
     TopicChanged,
     Typing,
     UsedCommand,
 )
+from raftchat.client.failover import Probe, watching
+from raftchat.client.generated.answers import Message, RoomSettings, Settings
+from raftchat.client.nodes import Nodes
+from raftchat.client.position_file import PositionFile
+from raftchat.client.timing import Backoff, Clock
 from raftchat.net import dialling
 
 log = logging.getLogger(__name__)
@@ -356,7 +354,7 @@ class Stream:
         if "Topic" in frame:
             return TopicChanged(frame["RoomName"], frame["Topic"])
         if "Settings" in frame and "RoomName" in frame:
-            return RoomSettings.from_json(frame["RoomName"], frame["Settings"])
+            return RoomSettings.from_json({"RoomName": frame["RoomName"]} | frame["Settings"])
         if "Settings" in frame:
             return Settings.from_json(frame["Settings"])
         if "MyThread" in frame:

@@ -1,98 +1,27 @@
-"""The client's calls about the team: its profile, invite links, and joining it."""
+"""The client's calls by hand about the team: its profile, invite links, groups and emoji."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime
 from typing import Any
 
-from raftchat.client.connection import Connection, names, only_given
+from raftchat.client.generated.answers import (
+    Invite,
+    MailedInvites,
+)
+from raftchat.client.generated.calls import PlainCalls
+from raftchat.client.json_values import code_in, names, null_if_none, only_given
+from raftchat.client.paths import segment
 
 
-@dataclass(frozen=True, slots=True)
-class TeamProfile:
-    name: str
-    """Empty if the team has none."""
-    closed: bool
-    logo: str | None
-    """The hash of the picture."""
-    keep_on_devices: bool = False
-    """The web client may keep recent messages on people's devices."""
-    mail: bool = False
-    """The chat sends mail."""
-
-
-@dataclass(frozen=True, slots=True)
-class DefaultRooms:
-    rooms: tuple[str, ...] | None
-    """The rooms in which new people start. None: all public rooms."""
-    skipped: tuple[str, ...]
-    """Those of `rooms` that nobody joins now, because they are archived or deleted."""
-
-
-@dataclass(frozen=True, slots=True)
-class Invite:
-    id: int
-    url: str | None
-    """The link. Only the answer to its creation has it."""
-    expires_at: datetime
-    uses: int | None
-    """None: no limit."""
-    used: int
-    rooms: tuple[str, ...]
-    state: str
-    """`valid`, `expired`, `used up`, or `void` if its creator no longer administers."""
-    external: bool = False
-    """It creates external accounts."""
-    mail: str | None = None
-    """The address to which it was mailed, until it is used."""
-    mail_waits: bool = False
-    """The mail server has not taken its mail yet."""
-
-    @classmethod
-    def from_json(cls, value: Mapping[str, Any]) -> Invite:
-        expires_at, rooms = datetime.fromisoformat(value["ExpiresAt"]), tuple(value["Rooms"])
-        return cls(
-            value["ID"],
-            value.get("URL"),
-            expires_at,
-            value["Uses"],
-            value["Used"],
-            rooms,
-            value["State"],
-            value.get("Role") == "external",
-            value.get("Mail"),
-            value.get("MailWaits", False),
-        )
-
-
-class TeamCalls(Connection):
-    async def team_profile(self) -> TeamProfile:
-        """Needs no login."""
-        value = await self._get("/team/profile")
-        switches = value.get("KeepOnDevices", False), value.get("Mail", False)
-        return TeamProfile(value["Name"], value.get("Closed", False), value.get("Logo"), *switches)
-
+class TeamCalls(PlainCalls):
     async def rename_team(self, name: str) -> None:
         await self._request("PUT", "/team/profile", json={"Name": name})
 
     async def set_closed(self, closed: bool) -> None:
         """In a closed team, only accounts read and post, and only administrators create or invite them."""
         await self._request("PUT", "/team/profile", json={"Closed": closed})
-
-    async def set_keep_on_devices(self, keep: bool) -> None:
-        """Allow or forbid that the web client keeps recent messages on people's devices."""
-        await self._request("PUT", "/team/devices", json={"KeepOnDevices": keep})
-
-    async def default_rooms(self) -> DefaultRooms:
-        """Return the rooms in which new people start. For administrators."""
-        value = await self._get("/team/default-rooms")
-        return DefaultRooms(None if value["Rooms"] is None else tuple(value["Rooms"]), tuple(value["Skipped"]))
-
-    async def set_default_rooms(self, rooms: Sequence[str] | None) -> None:
-        """Choose the public rooms in which new people start. None: all of them. Existing members keep their rooms."""
-        await self._request("PUT", "/team/default-rooms", json={"Rooms": None if rooms is None else names(rooms)})
 
     async def register(
         self,
@@ -137,23 +66,58 @@ class TeamCalls(Connection):
         `external`: its accounts see only `rooms`, and are disabled at `until`. Without `uses`, an invite for external
         people or a private room works once.
         """
-        body = invite_body(expires_in, uses, rooms, external, until)
-        return Invite.from_json((await self._request("POST", "/invites", json=body)).json())
+        body = _invite_body(expires_in, uses, rooms, external, until)
+        return Invite.from_json(await self._call("POST", "/invites", body=body))
+
+    async def mail_invites(
+        self,
+        addresses: Sequence[str],
+        *,
+        expires_in: str | int | None = None,
+        rooms: Sequence[str] = (),
+        external: bool = False,
+        until: datetime | None = None,
+        language: str | None = None,
+    ) -> MailedInvites:
+        """Mail each of at most 100 addresses an invite for one person. The options are those of `create_invite`.
+
+        Look at `unsent`: the call raises Refused only if no address gets an invite.
+        """
+        body = _invite_body(expires_in, 1, rooms, external, until) | {"Mail": names(addresses), "Language": language}
+        return MailedInvites.from_json(await self._call("POST", "/invites", body=body, idempotent=False, is_slow=True))
 
     async def invites(self) -> tuple[Invite, ...]:
         """Newest first."""
         return tuple(map(Invite.from_json, (await self._request("GET", "/invites", params={"list": True})).json()))
 
-    async def revoke_invite(self, invite_id: int) -> None:
-        await self._request("DELETE", f"/invites/{int(invite_id)}")
+    async def groups(self) -> dict[str, tuple[str, ...]]:
+        """The accounts that `@name` mentions, by that name."""
+        return {group["Name"]: tuple(group["Users"]) for group in await self._get("/team/groups")}
+
+    async def set_group(self, name: str, users: Iterable[str] | None) -> None:
+        """Create a group or replace its people. None removes it. For administrators."""
+        path = f"/team/groups/{segment(name)}"
+        await (self._request("DELETE", path) if users is None else self._request("PUT", path, json={"Users": [*users]}))
+
+    async def emoji(self) -> dict[str, str]:
+        """The hash of each of the team's own emoji, by its name."""
+        return {each["Name"]: each["Hash"] for each in await self._get("/team/emoji")}
+
+    async def call_service(self) -> str:
+        """The `url` of `call_settings`: the template of the URLs of meetings."""
+        return (await self.call_settings()).url
+
+    async def set_call_service(self, url: str) -> None:
+        """Such as `https://meet.example.org/{id}`. For administrators."""
+        await self.set_calls(url=url)
 
 
-def invite_body(
+def _invite_body(
     expires_in: str | int | None, uses: int | None, rooms: Sequence[str], external: bool, until: datetime | None
 ) -> dict[str, Any]:
-    body = {"ExpiresIn": expires_in, "Uses": uses, "Rooms": names(rooms)}
-    return body | only_given({"Role": "external" if external else None, "Until": until and until.isoformat()})
+    body = {"ExpiresIn": null_if_none(expires_in), "Uses": null_if_none(uses), "Rooms": names(rooms)}
+    return body | {"Role": "external" if external else None, "Until": until and until.isoformat()}
 
 
 def _codes(invite: str | None, setup: str | None) -> dict[str, str]:
-    return {member: link.rpartition("/")[2] for member, link in only_given({"Invite": invite, "Setup": setup}).items()}
+    return {member: code_in(link) for member, link in only_given({"Invite": invite, "Setup": setup}).items()}

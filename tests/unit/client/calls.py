@@ -18,9 +18,9 @@ ARGUMENTS: dict[str, list[Any]] = {
     "str": ["🙂"],
     "int": [7],
     "int | None": [7, None],
-    "Literal['markdown', 'slack']": ["slack"],
     "Iterable[int]": [[7]],
     "Iterable[str] | None": [["x"], None],
+    "Iterable[str]": [["x"]],
     "bool": [True],
     "datetime": [datetime.now(UTC)],
     "datetime | Repeat": [datetime.now(UTC), Repeat("day", "09:00")],
@@ -37,7 +37,8 @@ def ways_to_call(method: Any) -> Iterator[dict[str, Any]]:
     choices = {}
     for name, parameter in inspect.signature(method).parameters.items():
         if parameter.default is parameter.empty and parameter.kind is not parameter.VAR_POSITIONAL:
-            choices[name] = ARGUMENTS[parameter.annotation]
+            is_choice = parameter.annotation.startswith("Literal")
+            choices[name] = [parameter.annotation.split("'")[1]] if is_choice else ARGUMENTS[parameter.annotation]
         elif name in ("user", "room"):
             choices[name] = [None, "x"]
     return (dict(zip(choices, values, strict=True)) for values in itertools.product(*choices.values()))

@@ -40,7 +40,7 @@ const BY_POSITION = `messages messageAt pins setMyRoom roomReminders startCall c
 const call = async (name, room) => {
   if (name === "setRetention") return chat[name]({}, { room });
   const second = { messageAt: new Date(), myThreads: [1] }[name] ?? {};
-  return BY_POSITION.includes(name) ? chat[name](room, second) : chat[name]({ room, id: 1 });
+  return BY_POSITION.includes(name) ? chat[name](room, second) : chat[name]({ room, id: 1, user: "u", bot: "b" });
 };
 const found = {};
 for (const name of process.argv.slice(1)) {

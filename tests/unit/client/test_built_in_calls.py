@@ -18,7 +18,7 @@ def office(tmp_path):
 @pytest.mark.slow
 def test_a_program_sets_the_servers_and_sees_a_call_and_its_line(office):
     with SyncClient(f"http://127.0.0.1:{office.team.worker.port}", token=office.team.zoe) as zoe:
-        assert zoe.set_calls() == zoe.call_settings() == CallSettings("", True, (), False, False)
+        assert zoe.call_settings() == CallSettings("", True, (), False, False)
         assert zoe.set_calls(servers=[STUN, TURN], secret=SECRET).has_secret
         stun, turn = zoe.call_credentials().ice_servers
         assert (stun.urls, stun.credential, turn.urls) == ((STUN,), "", (TURN,))

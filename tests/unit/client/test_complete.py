@@ -84,7 +84,7 @@ def test_the_synchronous_client_has_the_same_calls_and_arguments() -> None:
     for name in {*CALLS, "__init__"}:
         twin, original = getattr(SyncClient, name), getattr(Client, name)
         assert inspect.signature(twin).parameters == inspect.signature(original).parameters, name
-        assert name in ("close", "__init__") or twin.__wrapped__ is original, name
+        assert name in ("close", "__init__") or twin.__doc__ == original.__doc__, name
         assert not inspect.iscoroutinefunction(twin), name
 
 

@@ -13,6 +13,7 @@ import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import nullcontext
+from dataclasses import replace
 from pathlib import Path
 
 import httpx2
@@ -88,7 +89,7 @@ def test_an_administrator_manages_accounts_and_tokens(chat: SyncClient, url: str
     assert list(chat.users("bo")) == [chat.user("bob")]
     new = chat.create_token("bot", rooms="ops", expires_in="1d", user="bob")
     assert (new.session.rooms, new.token in repr(new)) == (("ops",), False)
-    assert chat.sessions(user="bob") == (new.session,)
+    assert chat.sessions(user="bob") == (replace(new.session, created_by=chat.me().user),)
     with SyncClient(url, token=new.token) as bot:
         bot.post("ops", "hello")
         chat.revoke_session(new.session.id, user="bob")

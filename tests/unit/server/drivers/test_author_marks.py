@@ -5,7 +5,7 @@ import json
 import pytest
 
 from raftchat.chat.messages.message import encode_post, repeatable
-from raftchat.client.types import Message
+from raftchat.client import Message
 from raftchat.server.drivers.fast_path import permits
 from tests.support.bots import make_bot
 from tests.unit.server.drivers.assistants import office_in

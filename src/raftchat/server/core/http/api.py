@@ -10,8 +10,9 @@
         return json_response(services, motto)
 
 That is all for a route in any module of `server/drivers/routes/`. `server/drivers/routing.py` finds and serves it, and
-`server/drivers/openapi.py` documents it. `shape.py` explains shapes. JSON that is not made from a shape, such as a
-stored message, is described by a function with `@api.schemas`.
+`server/drivers/openapi.py` documents it. `make reference` gives both clients its call: `set_motto(text)`. `shape.py`
+explains shapes. JSON that is not made from a shape, such as a stored message, is described by a function with
+`@api.schemas`.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import KW_ONLY, dataclass, field
 from enum import Enum, auto
-from typing import Annotated, Any
+from typing import Annotated, Any, Literal
 
 from msgspec import Meta
 
@@ -55,6 +56,31 @@ class Access(Enum):
 
 
 @dataclass(frozen=True)
+class Call:
+    """How the clients offer a route. `scripts/clients/` generates their code; most new routes need no declaration.
+
+    The call's name is the operation ID, without `get`, and with `set` for `put`. Its arguments are the parameters and
+    the body's fields; the required ones are positional. A route with pages or files gets no call.
+    """
+
+    form: str = ""
+    """Another name, the first arguments, and perhaps the result: `close_poll(room, message_id: id, *, closed=True)`.
+
+    After a colon stands the API's name of a renamed argument. Those that are not listed follow as keywords. With
+    `-> Topic`, Python returns only that field of the answer, and with `-> None` nothing. JavaScript returns the JSON.
+    """
+    _: KW_ONLY
+    takes_address: bool = False
+    """Its `room` may be `@bob` or `#general`. For calls about messages, not for those that change a room."""
+    is_repeatable: bool | None = None
+    """Whether Python sends it again if an attempt may have had an effect. By default, a POST needs a key for that."""
+    is_slow: bool = False
+    """A healthy node may take longer than `timeout_s` to answer, so Python waits for its whole `patience_s`."""
+    only: Literal["python", "javascript"] | None = None
+    """The other client has the call by hand, or not at all."""
+
+
+@dataclass(frozen=True)
 class Route:
     """Decorates `async def handler(services, request)`, which returns a Response or raises Problem.
 
@@ -76,6 +102,8 @@ class Route:
     parameters: Sequence[Json] | Callable[[Config], Sequence[Json]] = ()
     """Of path, query and headers, but for `{room}` and `{user}`. A write refuses other query parameters."""
     body: Json | None = None
+    call: Call | None = Call()
+    """None: the clients have its call by hand, or have none."""
     access: Access = Access.USUAL
     also_reads: bool = False
     """A POST that may read or write, as the calls of another protocol do. Only such a route is open to a

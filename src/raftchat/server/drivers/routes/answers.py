@@ -47,6 +47,7 @@ class AnswerPiece(Shape):
     "POST /rooms/{room}/answers",
     "startAnswer",
     "Begin a message that grows",
+    call=api.Call("start_answer(room, text='') -> ID", takes_address=True),
     answers=api.answer(api.ref("Posted"), "Committed", status=201),
     errors=_ERRORS,
     description=(
@@ -69,6 +70,7 @@ async def _start(services: Services, request: Request) -> Response:
     "POST /rooms/{room}/answers/{id}",
     "addToAnswer",
     "Add a piece to a growing message, or end it",
+    call=api.Call("add_to_answer(room, message_id: id, text='')", takes_address=True),
     answers={"204": {"description": "A majority of the nodes has it", "headers": api.INDEX_HEADER}},
     errors=_ERRORS,
     description=(
@@ -97,6 +99,7 @@ async def _add(services: Services, request: Request) -> Response:
     "POST /rooms/{room}/hints",
     "giveHint",
     "Show a status, or suggest prompts",
+    call=api.Call(takes_address=True, only="javascript"),
     answers={"202": {"description": "Sent", "headers": api.INDEX_HEADER}},
     errors=_ERRORS,
     description="For bots. It reaches the sockets with `answers=true` that are open. It counts for `--post-rate`.",

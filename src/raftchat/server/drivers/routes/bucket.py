@@ -120,6 +120,7 @@ async def _get(services: Services, request: Request) -> Response:
     "POST /team/bucket/claim",
     "claimBucket",
     "Make this cluster the one that writes to the bucket",
+    call=api.Call(is_repeatable=True),
     answers=api.COMMITTED,
     errors=_CHANGE_ERRORS,
     description=f"{api.ADMINISTRATORS} For a restored, recovered or copied cluster, after a move out, and after the"
@@ -155,6 +156,7 @@ async def _claim(services: Services, request: Request) -> Response:
     "POST /team/bucket/move-out",
     "moveOutOfBucket",
     "Let all nodes keep all files again",
+    call=api.Call(is_repeatable=True),
     answers=api.COMMITTED,
     errors=_CHANGE_ERRORS,
     description=f"{api.ADMINISTRATORS} The nodes fetch the files in the background. A cluster that only reads the"

@@ -163,6 +163,7 @@ async def _get_devices(services: Services, request: Request) -> Response:
     "POST /me/devices",
     "addDevice",
     "Send the account's pushes to a browser",
+    call=None,
     answers=api.answer(DeviceShape, "Committed", status=201),
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
@@ -197,6 +198,7 @@ async def _add_device(services: Services, request: Request) -> Response:
     "DELETE /me/devices/{id}",
     "deleteDevice",
     "Stop the pushes to a device",
+    call=api.Call("remove_device(device_id: id)"),
     answers=api.COMMITTED,
     errors=(400, 401, 403, 503, 507),
     description="204 also if the account has no such device.",
@@ -220,6 +222,7 @@ class _Tests:
         "POST /me/devices/{id}/test",
         "testDevice",
         "Push a test to a device, and tell what its service answered",
+        call=api.Call("test_device(device_id: id)", is_repeatable=True, is_slow=True),
         answers=api.answer(PushTest),
         errors=(400, 401, 403, 404, 429, 503, 507),
         description=f"At most once in {_TEST_PAUSE_S} s, also in quiet hours. 404 and 410 remove the device.",
@@ -252,6 +255,7 @@ class _Tests:
     "PUT /me/activity",
     "putActivity",
     "Report whether the person is active in this tab",
+    call=api.Call("set_active(active)", only="python"),
     answers={"204": {"description": "Taken", "headers": api.INDEX_HEADER}},
     errors=(400, 401, 403, 408, 413, 415, 422, 503),
     description=(

@@ -37,6 +37,7 @@ class DirectRoom(Shape):
     "POST /direct",
     "openDirect",
     "Find or open the room for direct messages with these people",
+    call=api.Call("direct(users)", only="javascript"),
     answers=api.answer(DirectRoom, "The same room each time, whoever asks"),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(

@@ -34,6 +34,7 @@ _STEP = 500
     "GET /me/people",
     "findPeople",
     "Find people by a part of their name, display name or title",
+    call=api.Call("find_people(contains='', limit=100)"),
     answers=api.answer({"type": "array", "items": api.ref("Profile")}, "In order of `User`"),
     errors=(400, 401, 403, 503),
     description="For every account. Disabled accounts are left out. External people find those in their rooms.",
@@ -58,6 +59,7 @@ async def _find_people(services: Services, request: Request) -> Response:
     "GET /team/people",
     "getPeople",
     "All people, for a client that shows their names",
+    call=None,
     answers=api.answer(
         api.shape({"Version": {"type": "string"}, "People": {"type": "array", "items": api.ref("Profile")}}),
         "Oldest account first",

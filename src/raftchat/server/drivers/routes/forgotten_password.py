@@ -55,6 +55,7 @@ class ForgottenPasswords:
         "POST /login/forgot",
         "forgotPassword",
         "Ask for a reset link by mail",
+        call=api.Call("forgot_password(user) -> None", is_repeatable=True),
         answers=api.answer(ResetAsked, "The same for any name", status=202),
         errors=(400, 403, 409, 413, 415, 422, 429, 503, 507),
         description=(

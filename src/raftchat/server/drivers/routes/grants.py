@@ -46,6 +46,7 @@ _LANGUAGE = api.query("language", {"type": "string"}, "The language of `Descript
     "GET /me/grants",
     "getMyGrants",
     "The grants that your account has created",
+    call=None,
     answers=_GRANTS,
     parameters=[_LANGUAGE],
     errors=(400, 401, 403, 503),
@@ -68,6 +69,7 @@ async def _get_own(services: Services, request: Request) -> Response:
     "GET /users/{user}/grants",
     "getUserGrants",
     "The grants that an account has created",
+    call=None,
     answers=_GRANTS,
     parameters=[_LANGUAGE],
     errors=(400, 401, 403, 404, 503),
@@ -87,6 +89,7 @@ async def _get_grants(services: Services, request: Request) -> Response:
     "DELETE /team/grants/{id}",
     "revokeGrant",
     "Revoke a grant",
+    call=api.Call("revoke_grant(grant_id: id)"),
     answers=api.COMMITTED,
     errors=(400, 401, 403, 404, 409, 503, 507),
     description=(
@@ -107,6 +110,7 @@ async def _revoke(services: Services, request: Request) -> Response:
     "POST /team/grants/{id}/confirm",
     "confirmGrant",
     "Confirm a grant that a reset has suspended",
+    call=api.Call("confirm_grant(grant_id: id)", is_repeatable=True),
     answers=api.COMMITTED,
     errors=(400, 401, 403, 404, 409, 503, 507),
     description=(

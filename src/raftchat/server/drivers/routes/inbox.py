@@ -88,6 +88,7 @@ async def _get_inbox(services: Services, request: Request) -> Response:
     "GET /me/inbox/count",
     "getInboxCount",
     "How many messages of the inbox are unread",
+    call=api.Call("inbox_count() -> Unread", only="python"),
     answers=api.answer(InboxCount),
     errors=(400, 401, 503),
     description="It covers the messages up to `X-Raft-Index`.",
@@ -107,6 +108,7 @@ async def _get_count(services: Services, request: Request) -> Response:
     "PUT /me/rooms/{room}/done",
     "markDone",
     "Mark a room's items in the inbox as done, and leave the room unread",
+    call=api.Call(takes_address=True),
     answers=api.COMMITTED,
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
@@ -133,6 +135,7 @@ async def _mark_done(services: Services, request: Request) -> Response:
     "POST /me/read",
     "markAllRead",
     "Mark everything as read, in all rooms and threads",
+    call=api.Call(is_repeatable=True),
     answers=api.COMMITTED,
     errors=(400, 401, 403, 409, 429, 503, 507),
     description="Not with a token that is limited to rooms. It counts for `--post-rate`.",

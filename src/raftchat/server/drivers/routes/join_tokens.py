@@ -46,6 +46,7 @@ class NewJoinToken(Shape):
     "POST /raft/join-tokens",
     "createJoinToken",
     "A token with which a server joins",
+    call=api.Call(is_repeatable=True),
     answers=api.answer(NewJoinToken, "Created", status=201),
     errors=(400, 401, 403, 404, 409, 503, 507),
     description=(

@@ -81,6 +81,7 @@ async def _get_hooks(services: Services, request: Request) -> Response:
     "POST /users/{user}/hooks/{id}/take-over",
     "takeOverHook",
     "Make a hook of this account your own",
+    call=api.Call("take_over_hook(user, hook_id: id)", is_repeatable=True),
     answers=api.COMMITTED,
     errors=_ERRORS,
     description=(

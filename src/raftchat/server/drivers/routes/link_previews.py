@@ -49,6 +49,7 @@ class Link(Shape):
     "POST /me/link-previews",
     "fetchLinkPreview",
     "Fetch the preview of a link, to post it with a message",
+    call=api.Call(only="javascript"),
     answers=api.answer(api.shape({"Preview": api.ref("LinkPreview"), "Token": {"type": "string"}})),
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 429, 503),
     description=lambda config: (
@@ -109,6 +110,7 @@ async def _stored(services: Services, request: Request, writer: Writer, picture:
     "DELETE /rooms/{room}/messages/{id}/link-preview",
     "removeLinkPreview",
     "Remove the preview of a link from a message",
+    call=api.Call("remove_link_preview(room, message_id: id)", takes_address=True),
     answers=api.COMMITTED,
     errors=(400, 401, 403, 404, 409, 422, 429, 503, 507),
     description=(

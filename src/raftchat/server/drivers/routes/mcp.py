@@ -19,6 +19,7 @@ _RPC = {"type": "object", "required": ["jsonrpc", "id"]}
     "POST /mcp",
     "mcp",
     "The Model Context Protocol, for assistants",
+    call=None,
     answers={
         **api.answer({"oneOf": [_RPC, {"type": "array", "items": _RPC}]}, "A JSON-RPC answer"),
         "202": {"description": "A notification is accepted"},

@@ -44,6 +44,7 @@ class Edited(Shape):
     "GET /rooms/{room}/messages/{id}",
     "getMessage",
     "One message",
+    call=api.Call("message(room, message_id: id)", takes_address=True),
     answers=api.answer(api.ref("Message"), "The message"),
     errors=(400, 401, 403, 404, 422, 503),
     parameters=[MESSAGE_ID, *api.CONSISTENCY],
@@ -60,6 +61,7 @@ async def _get_message(services: Services, request: Request) -> Response:
     "PATCH /rooms/{room}/messages/{id}",
     "editMessage",
     "Change the text of a message",
+    call=None,
     answers=api.answer(Edited, "The message"),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
@@ -96,6 +98,7 @@ async def _edit_message(services: Services, request: Request) -> Response:
     "DELETE /rooms/{room}/messages/{id}",
     "deleteMessage",
     "Delete a message",
+    call=api.Call("delete(room, message_id: id)", takes_address=True),
     answers=api.COMMITTED,
     errors=(400, 401, 403, 409, 422, 429, 503, 507),
     description=(

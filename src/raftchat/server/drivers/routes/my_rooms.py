@@ -105,6 +105,7 @@ async def _get_my_rooms(services: Services, request: Request) -> Response:
     "PUT /me/rooms/{room}",
     "putMyRoom",
     "Join, leave, star or mute a room, move it to a section, or mark it as read",
+    call=api.Call(takes_address=True, only="python"),
     answers=api.answer(api.ref("MyRoom"), "Committed"),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(

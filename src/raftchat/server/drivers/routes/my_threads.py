@@ -77,6 +77,7 @@ def _my_thread(services: Services, account: Account, key: bytes, root: int) -> M
     "GET /me/threads/{room}",
     "getMyThreads",
     "The account's follow and read state of some threads in a room",
+    call=None,
     answers=api.answer(api.array(MyThread), "In the order of `ids`. Empty if the account sees no such room."),
     errors=(400, 401, 403, 422, 503),
     parameters=[
@@ -109,6 +110,7 @@ async def _get_my_threads(services: Services, request: Request) -> Response:
     "PUT /me/threads/{room}/{id}",
     "putMyThread",
     "Follow a thread, leave it, or mark its replies as read or unread",
+    call=api.Call("set_thread(room, message_id: id)", takes_address=True, only="python"),
     answers=api.answer(MyThread, "Committed"),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(

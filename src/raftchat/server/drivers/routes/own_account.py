@@ -120,6 +120,7 @@ class _Registrations(Feature):
     "POST /users",
     "register",
     "Create an account",
+    call=None,
     answers=api.answer(AccountShape, status=201),
     errors=(400, 401, 403, 404, 409, 413, 415, 422, 429, 503, 507),
     description=(
@@ -210,6 +211,7 @@ def _registrar(services: Services, request: Request, role: Role) -> By | None:
     "POST /login",
     "login",
     "Log in",
+    call=None,
     answers=api.answer(Login),
     errors=(400, 401, 403, 409, 413, 415, 422, 429, 503, 507),
     description=lambda config: (
@@ -247,6 +249,7 @@ def logged_in(services: Services, request: Request, login: tuple[str, Session]) 
     "POST /logout",
     "logout",
     "End the login of the token",
+    call=None,
     answers=api.COMMITTED,
     errors=(401, 403, 503, 507),
     description="204 also if the token was invalid. A read-only token cannot end itself.",
@@ -306,6 +309,7 @@ def _own_cookie(services: Services, request: Request, session: Session) -> Heade
     "PUT /me/password",
     "changePassword",
     "Change one's own password",
+    call=api.Call(is_repeatable=False, only="python"),
     answers=api.COMMITTED,
     errors=(400, 401, 403, 409, 413, 415, 422, 429, 503, 507),
     description=(

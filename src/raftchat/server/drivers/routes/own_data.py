@@ -108,6 +108,7 @@ class _Downloads:
         "POST /me/downloads",
         "askForMyData",
         "Ask for a download of one's own data",
+        call=api.Call("ask_for_own_data()", only="javascript"),
         answers=api.answer(DataDownload, "Recorded in the audit log", status=201),
         errors=(400, 401, 403, 409, 429, 503, 507),
         description=f"{_LOGIN_ONLY} Each worker gives an account {PER_HOUR} downloads an hour, and one at a time.",

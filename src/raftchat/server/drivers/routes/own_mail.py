@@ -123,6 +123,7 @@ async def _put_own(services: Services, request: Request) -> Response:
     "POST /me/mail/address",
     "beginMyMailAddress",
     "Mail a link that confirms an address as yours",
+    call=api.Call("begin_mail_address(email)"),
     answers=api.answer(MyMail, "Queued", status=202),
     errors=_ERRORS,
     description="It needs a login. The link lasts a day. Until it is used, your present address stays.",
@@ -146,6 +147,7 @@ async def _begin(services: Services, request: Request) -> Response:
     "PUT /me/mail/address",
     "confirmMyMailAddress",
     "Confirm your address with the code from its mail",
+    call=None,
     answers=api.answer(MyMail, "Committed"),
     errors=_ERRORS,
     description=(
@@ -166,6 +168,7 @@ async def _confirm(services: Services, request: Request) -> Response:
     "DELETE /me/mail/address",
     "removeMyMailAddress",
     "Remove your confirmed address, and so get no mail at all",
+    call=api.Call("remove_mail_address()"),
     answers=api.answer(MyMail, "Committed"),
     errors=(400, 401, 403, 409, 429, 503, 507),
     description="It needs a login. The address is told.",

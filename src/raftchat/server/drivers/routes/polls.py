@@ -61,6 +61,7 @@ class PostedPoll(Shape):
     "POST /rooms/{room}/polls",
     "postPoll",
     "Post a poll",
+    call=None,
     answers=api.answer(PostedPoll, "Committed", status=201),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description="For accounts. It posts a message with `Poll`, which cannot be edited. To vote, react with an option's"
@@ -89,6 +90,7 @@ async def _post_poll(services: Services, request: Request) -> Response:
     "PUT /rooms/{room}/polls/{id}",
     "closePoll",
     "Close a poll, or reopen it",
+    call=api.Call("close_poll(room, message_id: id, *, closed=True)", takes_address=True),
     answers=api.COMMITTED,
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description="For its author, the room's owners and administrators. It is an edit that sets `Closed` in `Poll`."

@@ -40,6 +40,7 @@ class Notification(Shape):
     "GET /me/presence",
     "getPresence",
     "Who is online",
+    call=api.Call("online()", only="javascript"),
     answers=api.answer({"type": "array", "items": api.ref("Person")}, "In order of name"),
     errors=(401, 403, 409, 503),
     description=(
@@ -57,6 +58,7 @@ async def _get_presence(services: Services, request: Request) -> Response:
     "POST /rooms/{room}/typing",
     "postTyping",
     "Tell the readers of a room that you are typing",
+    call=api.Call("typing(room)", takes_address=True, is_repeatable=True, only="python"),
     answers={"204": {"description": "Taken", "headers": api.INDEX_HEADER}},
     errors=(400, 401, 403, 409, 422, 503),
     description=(
@@ -77,6 +79,9 @@ async def _post_typing(services: Services, request: Request) -> Response:
     "POST /me/notifications",
     "claimNotification",
     "Ask whether this device should notify of a message",
+    call=api.Call(
+        "claim_notification(room, message_id: ID) -> Show", takes_address=True, is_repeatable=True, only="python"
+    ),
     answers=api.answer(Notification, "Decided"),
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 503),
     description=(

@@ -88,6 +88,7 @@ class RoomMember(Shape):
     "PUT /rooms/{room}",
     "putRoom",
     "Create a room, make it private, or make it public again",
+    call=None,
     answers={
         **api.answer(RoomPrivacy, "The room is public, or you are a member already"),
         **api.answer(RoomPrivacy, "Created; or private from now on, and you are its owner", status=201),
@@ -199,6 +200,7 @@ async def _make_public(services: Services, scope: Scope, key: bytes, session: Se
     "GET /rooms/{room}/members",
     "getRoomMembers",
     "The members of a private room",
+    call=api.Call("members(room)"),
     answers=api.answer(api.array(RoomMember), "In order of name"),
     errors=(400, 401, 403, 404, 422, 503),
     description=f"For its members and for administrators. For others there is no such room. {_IN_TRASH}",
@@ -215,6 +217,7 @@ async def _get_room_members(services: Services, request: Request) -> Response:
     "GET /rooms/{room}/members/{user}",
     "getRoomMember",
     "One member of a private room",
+    call=api.Call("member(room, user)"),
     answers=api.answer(RoomMember, "The member"),
     errors=(400, 401, 403, 404, 422, 503),
     description="An account that is not in the room: 404 `not_a_member`.",
@@ -233,6 +236,7 @@ async def _get_room_member(services: Services, request: Request) -> Response:
     "PUT /rooms/{room}/members/{user}",
     "putRoomMember",
     "Add an account to a private room, or change its role",
+    call=None,
     answers=api.answer(RoomMember, "Committed"),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
@@ -263,6 +267,7 @@ async def _put_room_member(services: Services, request: Request) -> Response:
     "DELETE /rooms/{room}/members/{user}",
     "removeRoomMember",
     "Remove an account from a private room, or leave it",
+    call=api.Call("remove_member(room, user)"),
     answers=api.COMMITTED,
     errors=(400, 401, 403, 404, 409, 422, 429, 503, 507),
     description=(

@@ -64,6 +64,7 @@ class ResetFacts(Shape):
     "POST /users/{user}/reset-link",
     "createResetLink",
     "Create a password reset link",
+    call=api.Call(is_repeatable=True),
     answers=api.answer(ResetLink, status=201),
     errors=(400, 401, 403, 404, 409, 413, 415, 422, 503, 507),
     description=(
@@ -89,6 +90,7 @@ async def _create(services: Services, request: Request) -> Response:
     "POST /login/reset/check",
     "checkResetLink",
     "Check a reset link without using it",
+    call=None,
     answers=api.answer(ResetFacts, "The link is valid"),
     errors=(400, 403, 413, 415, 422, 503),
     body=api.json_body(ResetCode),
@@ -106,6 +108,7 @@ async def _check(services: Services, request: Request) -> Response:
     "POST /login/reset",
     "useResetLink",
     "Choose a password with a reset link, and log in",
+    call=None,
     answers=api.answer(Login),
     errors=(400, 401, 403, 409, 413, 415, 422, 429, 503, 507),
     description=(

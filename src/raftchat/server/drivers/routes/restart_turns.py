@@ -41,6 +41,7 @@ class GrantedTurn(Shape):
     "POST /raft/turn",
     "takeTurn",
     "Take the turn to restart this node",
+    call=None,
     answers=api.answer(GrantedTurn, "Committed"),
     errors=_ERRORS,
     description=(
@@ -67,6 +68,7 @@ async def _take_turn(services: Services, request: Request) -> Response:
     "POST /raft/turn/release",
     "releaseTurn",
     "Give back a turn without restarting",
+    call=None,
     answers=api.COMMITTED,
     errors=_ERRORS,
     description=f"{api.ADMINISTRATORS} Nothing happens unless the turn was taken with this ticket.",
@@ -85,6 +87,7 @@ async def _release_turn(services: Services, request: Request) -> Response:
     "POST /raft/turn/retry",
     "retryVersions",
     "Allow the versions again that did not get ready",
+    call=None,
     answers=api.COMMITTED,
     errors=(401, 403, 409, 503, 507),
     description=f"{api.ADMINISTRATORS} Until then, only the node on which a version failed gets a turn for it.",

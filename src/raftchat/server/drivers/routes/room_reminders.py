@@ -48,6 +48,7 @@ def _shown(state: ChatState, item: Item) -> RoomReminder:
     "POST /rooms/{room}/reminders",
     "addRoomReminder",
     "Remind a room",
+    call=None,
     answers=api.answer(api.shape({"ID": api.ID}), "Committed", status=201),
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
@@ -70,6 +71,7 @@ async def _add(services: Services, request: Request) -> Response:
     "GET /rooms/{room}/reminders",
     "getRoomReminders",
     "The reminders that a room will get",
+    call=api.Call(takes_address=True),
     answers=api.answer(api.array(RoomReminder), "In order of `ID`"),
     errors=(400, 401, 403, 404, 422, 503),
     description=(
@@ -91,6 +93,7 @@ async def _list(services: Services, request: Request) -> Response:
     "DELETE /rooms/{room}/reminders/{id}",
     "stopRoomReminder",
     "Stop a room's reminder",
+    call=api.Call(takes_address=True, is_repeatable=False),
     answers=api.COMMITTED,
     errors=(400, 401, 403, 404, 409, 422, 429, 503, 507),
     description=(

@@ -80,6 +80,7 @@ async def _get_settings(services: Services, request: Request) -> Response:
     "PUT /rooms/{room}/settings",
     "putRoomSettings",
     "Give a room a title, archive it, or keep it for announcements",
+    call=api.Call(only="python"),
     answers=api.answer(RoomSettings, "Committed"),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
@@ -139,6 +140,7 @@ async def _change_as_creator(services: Services, writer: Writer, key: bytes, cha
     "GET /rooms/{room}/people",
     "getRoomPeople",
     "Who is in a room",
+    call=api.Call(only="javascript"),
     answers=api.answer(RoomPeople, "One page of names"),
     errors=(400, 401, 403, 404, 422, 503),
     description=(
@@ -163,6 +165,7 @@ async def _get_people(services: Services, request: Request) -> Response:
     "PUT /rooms/{room}/people/{user}",
     "addRoomPerson",
     "Add a colleague to a public room",
+    call=api.Call("add_person(room, user)"),
     answers=api.COMMITTED,
     errors=(400, 401, 403, 404, 409, 422, 429, 503, 507),
     description=(
@@ -188,6 +191,7 @@ async def _add_person(services: Services, request: Request) -> Response:
     "DELETE /rooms/{room}/people/{user}",
     "removeRoomPerson",
     "Take a public room away from an external person or a bot",
+    call=api.Call("remove_person(room, user)"),
     answers=api.COMMITTED,
     errors=(400, 401, 403, 404, 409, 422, 429, 503, 507),
     description=(

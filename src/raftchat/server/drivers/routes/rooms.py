@@ -214,6 +214,7 @@ def redirect_to_room(services: Services, request: Request, segment: bytes) -> Re
     "DELETE /rooms/{room}",
     "removeRoom",
     "Remove a room and all its messages",
+    call=api.Call("delete_room(room)"),
     answers=DRY_RUN_ANSWER | api.COMMITTED,
     errors=(400, 401, 403, 422, 503, 507),
     description=(

@@ -44,6 +44,7 @@ class Saving(Shape):
     "PUT /me/saved/{room}/{id}",
     "putSaved",
     "Save a message for later",
+    call=api.Call("save(room, message_id: id)", takes_address=True),
     answers=api.COMMITTED,
     errors=(*_ERRORS, 404, 408, 413, 415),
     description=(
@@ -57,6 +58,7 @@ class Saving(Shape):
     "DELETE /me/saved/{room}/{id}",
     "deleteSaved",
     "Remove a message from the saved list",
+    call=api.Call("unsave(room, message_id: id)", takes_address=True),
     answers=api.COMMITTED,
     errors=_ERRORS,
     description="204 also if it was not saved.",
@@ -134,6 +136,7 @@ async def _get_saved(services: Services, request: Request) -> Response:
     "GET /me/saved/{room}",
     "getSavedIn",
     "Which messages of a room the account has saved",
+    call=api.Call(takes_address=True),
     answers=api.answer({"type": "array", "items": api.ID}, "Their IDs, ascending"),
     errors=(400, 401, 403, 422, 503),
     parameters=api.CONSISTENCY,

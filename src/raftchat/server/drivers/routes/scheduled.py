@@ -85,6 +85,7 @@ def _shown(services: Services, item: Item, words: Catalog) -> dict[str, Any]:
     "POST /me/scheduled",
     "scheduleMessage",
     "Send a message later",
+    call=None,
     answers=_CREATED,
     errors=_ERRORS,
     description=(
@@ -116,6 +117,7 @@ async def _schedule(services: Services, request: Request) -> Response:
     "POST /me/reminders",
     "addReminder",
     "Be reminded of a note",
+    call=None,
     answers=_CREATED,
     errors=_ERRORS,
     description="At its time, the note comes as a direct message. Until then it is listed in `/me/scheduled`.",
@@ -169,6 +171,7 @@ async def _list(services: Services, request: Request) -> Response:
     "PATCH /me/scheduled/{id}",
     "changeScheduled",
     "Change a scheduled message or a reminder",
+    call=api.Call(takes_address=True, only="javascript"),
     answers=api.COMMITTED,
     errors=(*_ERRORS, 404),
     description=(
@@ -195,6 +198,7 @@ async def _change(services: Services, request: Request) -> Response:
     "DELETE /me/scheduled/{id}",
     "deleteScheduled",
     "Delete a scheduled message or a reminder",
+    call=api.Call(is_repeatable=False),
     answers=api.COMMITTED,
     errors=(400, 401, 403, 404, 409, 429, 503, 507),
     description="After 204 it will not be posted.",

@@ -142,6 +142,7 @@ async def _results(services: Services, request: Request, given: Query, wanted: l
     "GET /rooms/{room}/at",
     "getMessageAt",
     "The ID of a room's first message at or after a time",
+    call=api.Call("message_at(room, time) -> ID", takes_address=True, only="python"),
     answers=api.answer(api.shape({"ID": api.ID | {"type": ["integer", "null"]}}), "For `around`"),
     errors=(400, 401, 403, 422, 503),
     description="If all messages are older, the ID is that of the last one. It is null if the room has no messages.",

@@ -50,6 +50,7 @@ async def _share(services: Services, request: Request) -> Response:
     "POST /login/shared",
     "takeSharedLogin",
     "Set the web client's cookie at this node's own name",
+    call=None,
     answers={"204": {"description": "The cookie is set"}},
     errors=(400, 401, 403, 503),
     description="`POST /login/share` redirects here.",

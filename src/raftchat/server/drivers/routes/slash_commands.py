@@ -44,6 +44,7 @@ class EphemeralPost(Shape):
     "GET /rooms/{room}/commands",
     "getCommands",
     "The slash commands of a room",
+    call=api.Call(takes_address=True, only="javascript"),
     answers=api.answer({"type": "array", "items": api.ref(SlashCommand)}, "In order of name"),
     errors=(400, 401, 403, 422, 503),
     description="For accounts. Those of the enabled bots that can read the room, connected or not.",
@@ -61,6 +62,7 @@ async def _get_commands(services: Services, request: Request) -> Response:
     "POST /rooms/{room}/commands",
     "runCommand",
     "Use a slash command",
+    call=api.Call("run_command(room, command, text='')", takes_address=True),
     answers={"202": {"description": "The bot has it", "headers": api.INDEX_HEADER}},
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
@@ -81,6 +83,7 @@ async def _run_command(services: Services, request: Request) -> Response:
     "POST /rooms/{room}/ephemeral",
     "postEphemeral",
     "Show a message to one person",
+    call=api.Call(takes_address=True),
     answers={"204": {"description": "It was sent to the person's open sockets, if any", "headers": api.INDEX_HEADER}},
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503),
     description="For bots. It comes as an `Ephemeral` frame of `/ws`, and is not stored. It counts for `--post-rate`.",

@@ -35,6 +35,7 @@ class Topic(Shape):
     "GET /rooms/{room}/topic",
     "getTopic",
     "The topic of a room",
+    call=api.Call("topic(room) -> Topic", only="python"),
     answers=api.answer(Topic, "The topic"),
     errors=(400, 401, 403, 404, 422, 503),
     parameters=api.CONSISTENCY,
@@ -49,6 +50,7 @@ async def _get_topic(services: Services, request: Request) -> Response:
     "PUT /rooms/{room}/topic",
     "putTopic",
     "Set or remove the topic of a room",
+    call=api.Call("set_topic(room, text: Topic) -> None"),
     answers=api.answer(Topic, "Committed"),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(

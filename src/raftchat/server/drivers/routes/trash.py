@@ -59,6 +59,7 @@ class TrashedRoom(Shape):
     "POST /rooms/{room}/trash",
     "trashRoom",
     "Delete a room so that it can be restored",
+    call=api.Call(is_repeatable=True),
     answers=api.COMMITTED,
     errors=_ERRORS,
     description=(
@@ -88,6 +89,7 @@ async def _trash_room(services: Services, request: Request) -> Response:
     "POST /rooms/{room}/restore",
     "restoreRoom",
     "Restore a room from the trash",
+    call=api.Call(is_repeatable=True),
     answers=api.COMMITTED,
     errors=_ERRORS,
     description=(

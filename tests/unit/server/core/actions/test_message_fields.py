@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from raftchat.chat.messages.message import MEMBERS
-from raftchat.client.types import Message
+from raftchat.client import Message
 from raftchat.server.drivers.routes.message_fields import served_schemas
 
 PLAIN = {"ID": 9, "PostedAt": "2026-01-01T00:00:00.000Z", "User": "zoe", "Message": "hello"}

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import runpy
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -17,14 +16,12 @@ from raftchat.server.core.feeds.frame import Frame
 from raftchat.server.core.http import api
 from raftchat.server.core.services.feature import FEATURES
 from raftchat.server.drivers.routing import declared_routes
-from tests.support.repository import ROOT
+from scripts.clients import protocol_types
 from tests.support.server.people import FAST
 from tests.support.server.team import NAME
 from tests.support.server.worker import running
 from tests.support.waiting import wait_for
 from tests.unit.server.social_team import People
-
-TYPES = ROOT / "scripts" / "protocol_types.py"
 
 
 class MarkedFrame(Frame):
@@ -142,15 +139,9 @@ def test_flag_schema_reference_and_type_follow_from_the_declaration(team: People
     assert {each["name"]: each["description"] for each in stream["parameters"]}["renames"] == "`true`: also `Renamed`."
     assert '| `{"RoomName":…,"Renamed":…}` | With `renames`: a topic changed. |' in stream["description"]
     assert document["components"]["schemas"]["RenamedFrame"]["required"] == ["RoomName", "Renamed"]
-    types = runpy.run_path(str(TYPES))["render"]()
+    types = protocol_types.render(document, [])
     assert "renames: {\n    Renamed: RenamedFrame;\n  };" in types
     assert "type RenamedFrame = {\n  RoomName: string;\n  Renamed: boolean;\n};" in types
-
-
-@pytest.mark.slow
-def test_types_are_up_to_date() -> None:
-    script = runpy.run_path(str(TYPES))
-    assert script["PATH"].read_text("utf-8") == script["render"](), "run `make reference`"
 
 
 class SecondTopicFrame(Frame):

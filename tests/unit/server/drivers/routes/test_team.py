@@ -111,13 +111,13 @@ def test_the_python_client_and_the_socket(door: Door) -> None:
     async def use() -> None:
         urls = [f"http://127.0.0.1:{door.worker.port}"]
         async with Client(urls, token=door.ada) as admin, Client(urls) as guest:
-            await admin.team.rename("Acme")
-            assert await guest.team.name() == "Acme"
-            invite = await admin.team.invite(uses=2)
-            await guest.team.register("bob", PASSWORD, invite=invite.url)
-            assert await admin.team.invites() == (replace(invite, url=None, used=1),)
-            await admin.team.revoke(invite.id)
-            assert await admin.team.invites() == ()
+            await admin.rename_team("Acme")
+            assert (await guest.team_profile()).name == "Acme"
+            invite = await admin.create_invite(uses=2)
+            await guest.register("bob", PASSWORD, invite=invite.url)
+            assert await admin.invites() == (replace(invite, url=None, used=1),)
+            await admin.revoke_invite(invite.id)
+            assert await admin.invites() == ()
 
     with door.socket(door.ada, "?team=true") as asking, door.socket(door.ada) as plain:
         assert json.loads(asking.recv(10)) == {"Team": {"Name": "", "Closed": True, "KeepOnDevices": True}}

@@ -52,6 +52,7 @@ class Certificates(Shape):
     "GET /team/nodes",
     "getNodeUrls",
     "The URLs of the nodes' own names",
+    call=None,
     answers=api.answer({"type": "array", "items": {"type": "string"}}, "By id"),
     errors=(401, 503),
     description="For clients that fail over. Empty without `--domain`, and for a single node. It needs no leader.",
@@ -83,6 +84,7 @@ async def _get_certificates(services: Services, request: Request) -> Response:
     "POST /team/certificates/order",
     "orderCertificates",
     "Order the certificates that are missing or due, now",
+    call=api.Call(is_repeatable=True),
     answers=api.COMMITTED,
     errors=(401, 403, 409, 503, 507),
     description=(
@@ -102,6 +104,7 @@ async def _order_certificates(services: Services, request: Request) -> Response:
     "POST /team/certificates/replace",
     "replaceCertificates",
     "Replace all certificates and their keys, now",
+    call=api.Call(is_repeatable=True),
     answers=api.COMMITTED,
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 503, 507),
     description=(

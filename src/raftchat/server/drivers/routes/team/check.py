@@ -16,6 +16,7 @@ from raftchat.server.jobs.reachability.watch import Reachability
     "GET /team/check",
     "checkPosting",
     "Whether a post would succeed on this node",
+    call=None,
     answers=api.answer({"type": "object"}, "It would", headers={}),
     errors=(401, 503),
     description=(

@@ -56,6 +56,7 @@ async def _get_rule(services: Services, request: Request) -> Response:
     "PUT /team/factors",
     "setFactorRule",
     "Require a second factor of administrators, of everybody, or of nobody",
+    call=api.Call("require_factor(required)"),
     answers=api.answer(FactorRuleStatus, "Committed"),
     errors=(400, 401, 403, 409, 413, 415, 422, 503, 507),
     description=(
@@ -84,6 +85,7 @@ async def _set_rule(services: Services, request: Request) -> Response:
     "DELETE /users/{user}/factors",
     "removeUsersFactors",
     "Remove all second factors of somebody who has lost their device",
+    call=api.Call("remove_factors(user)"),
     answers=api.COMMITTED,
     errors=(400, 401, 403, 404, 409, 503, 507),
     description=(

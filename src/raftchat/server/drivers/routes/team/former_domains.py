@@ -59,6 +59,7 @@ async def _get_former_domains(services: Services, request: Request) -> Response:
     "DELETE /team/former-domains/{domain}",
     "dropFormerDomain",
     "Stop serving and renewing a former domain and its nodes' names",
+    call=api.Call("drop_former_domain(name: domain)"),
     answers=api.COMMITTED,
     errors=(400, 401, 403, 404, 409, 503, 507),
     description=f"{api.ADMINISTRATORS} Refused until all running nodes serve the new domain.",

@@ -46,6 +46,7 @@ class Group(Shape):
     "GET /team/groups",
     "getGroups",
     "The team's groups",
+    call=api.Call(only="javascript"),
     answers=api.answer(api.array(Group), "In order of name"),
     errors=(400, 401, 403, 503),
     description="For every account. External people get an empty list.",
@@ -62,6 +63,7 @@ async def _get_groups(services: Services, request: Request) -> Response:
     "PUT /team/groups/{name}",
     "putGroup",
     "Create a group, or replace its people",
+    call=None,
     answers=api.answer(Group, "Committed"),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 503, 507),
     description=(
@@ -95,6 +97,7 @@ async def _put_group(services: Services, request: Request) -> Response:
     "DELETE /team/groups/{name}",
     "deleteGroup",
     "Remove a group",
+    call=None,
     answers=api.COMMITTED,
     errors=(400, 401, 403, 409, 503, 507),
     description=f"{api.ADMINISTRATORS} Earlier messages keep their mentions. 204 also if there is no such group.",

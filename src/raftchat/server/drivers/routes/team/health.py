@@ -44,6 +44,7 @@ async def _get_health(services: Services, request: Request) -> Response:
     "POST /team/health/dismiss",
     "dismissHealth",
     "Dismiss a hint or a problem that is intended",
+    call=api.Call("dismiss_health(code) -> None", is_repeatable=True),
     answers=api.answer(Dismissal, "Committed"),
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 503, 507),
     description=(

@@ -109,6 +109,7 @@ async def require_valid(services: Services, body: dict[str, Any]) -> Invite | No
     "POST /team/check",
     "checkLink",
     "Check a setup or invite link without using it",
+    call=api.Call(only="javascript"),
     answers=api.answer(LinkFacts, "The link is valid"),
     errors=(400, 401, 403, 413, 415, 422, 503),
     description="Also for guests with `--auth required`. It refuses a code as `POST /users` would.",

@@ -60,6 +60,7 @@ def waiting_accounts(services: Services) -> list[Account]:
     "POST /team/mail/links",
     "mailLinks",
     "Mail a personal link to everybody who cannot log in yet",
+    call=api.Call(is_repeatable=True, is_slow=True),
     answers=api.answer(MailedLinks, "Queued"),
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 503, 507),
     description=(

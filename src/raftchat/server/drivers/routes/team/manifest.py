@@ -39,6 +39,7 @@ class _Manifest:
         "GET /team/manifest",
         "getManifest",
         "The web client's manifest, by which browsers install it",
+        call=None,
         answers=api.answer({"type": "object"}, media_type=_MEDIA_TYPE),
         errors=(400, 401, 503),
         description=f"Needs no login. The icon is the team's logo, if that is a square of {_LOGO_MIN_PX} px or more.",

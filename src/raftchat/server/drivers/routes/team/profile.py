@@ -74,6 +74,7 @@ def _team(services: Services) -> Team:
     "GET /team/profile",
     "getTeam",
     "The team's name and logo, and whether it is closed",
+    call=api.Call("team_profile()"),
     answers=api.answer(Team),
     errors=(400, 401, 503),
     description="Also for guests with `--auth required`: the login page shows them.",
@@ -89,6 +90,7 @@ async def _get_team(services: Services, request: Request) -> Response:
     "PUT /team/profile",
     "nameTeam",
     "Name, close or open the team",
+    call=None,
     answers=api.answer(Team, "Committed"),
     errors=(400, 401, 403, 409, 413, 415, 422, 503, 507),
     description=(
@@ -118,6 +120,7 @@ async def _name_team(services: Services, request: Request) -> Response:
     "PUT /team/devices",
     "putKeepOnDevices",
     "Allow or forbid that the web client keeps recent messages on people's devices",
+    call=api.Call("set_keep_on_devices(keep: KeepOnDevices)"),
     answers=api.answer(Team, "Committed"),
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 503, 507),
     description=f"{api.ADMINISTRATORS} It is allowed at first. `GET /team/profile` has the current value.",

@@ -30,6 +30,7 @@ class SetupCode(Shape):
     "POST /team/setup",
     "setUpWithAccount",
     "Make one's own account the first administrator",
+    call=api.Call("set_up_team(setup)", only="javascript"),
     answers=api.COMMITTED,
     errors=(400, 401, 403, 409, 413, 415, 422, 503, 507),
     description=(

@@ -9,47 +9,54 @@ import json
 import re
 import textwrap
 from collections.abc import Iterable
-from pathlib import Path
-from typing import Any
+from functools import partial
 
-from raftchat.config import Config
 from raftchat.server.core.feeds.feed import declared_feeds
-from raftchat.server.drivers.openapi import document
 from raftchat.server.drivers.websocket.frames import FROM_NODE
 
-PATH = Path(__file__).resolve().parents[1] / "web" / "protocol.d.ts"
+from .calls import PlainCall
+from .forms import Json, name_of
+
 _HEAD = (
     "// The WebSocket's frames and REST's answers. `make reference` writes this file from the server's declarations.\n"
 )
 _ANSWERS = "/** By method, and by path with `{}` for each parameter. `null`: the answer has no body. */"
-_BODIES = ["MyRoomChange"]
+_BODIES = ["MyRoomChange", "RoomSettingsChange"]
 """The bodies of requests that a call of the client takes as they are."""
 _SIMPLE = {"string": "string", "integer": "number", "number": "number", "boolean": "boolean", "null": "null"}
 
-Json = dict[str, Any]
 
+def type_of(schema: Json, *, prefix: str = "", is_input: bool = False) -> str:
+    """Raises KeyError for a schema that says nothing, so that no field becomes `any` in silence.
 
-def _type_of(schema: Json) -> str:
-    """Raises KeyError for a schema that says nothing, so that no field becomes `any` in silence."""
+    `prefix`: of the names of other schemas. `is_input`: the value is an argument, so its arrays may be read-only.
+    """
+    inner = partial(type_of, prefix=prefix, is_input=is_input)
     if "$ref" in schema:
-        return str(schema["$ref"].rpartition("/")[2])
+        return prefix + name_of(schema)
     if "enum" in schema or "const" in schema:
         return " | ".join(map(json.dumps, schema.get("enum") or [schema["const"]]))
     if choices := schema.get("anyOf") or schema.get("oneOf"):
-        return _union(map(_type_of, choices))
+        return _union(map(inner, choices))
     kind = schema["type"]
     if isinstance(kind, list):
-        return _union(_type_of(schema | {"type": each}) for each in kind)
+        return _union(inner(schema | {"type": each}) for each in kind)
     if kind == "array":
-        item = _type_of(schema["items"])
-        return f"({item})[]" if " | " in item else f"{item}[]"
+        item = inner(schema["items"])
+        return "readonly " * is_input + (f"({item})[]" if " | " in item or "readonly" in item else f"{item}[]")
     if kind != "object":
         return _SIMPLE[kind]
     if "properties" not in schema:
-        values = schema.get("additionalProperties")
-        return f"Record<string, {_type_of(values) if values else 'unknown'}>"
+        if values := schema.get("additionalProperties"):
+            return f"Record<string, {inner(values)}>"
+        return "object" if is_input else "Record<string, unknown>"
     required = schema.get("required", ())
-    return _object({name + "?" * (name not in required): _type_of(each) for name, each in schema["properties"].items()})
+    return _object({name + "?" * (name not in required): inner(each) for name, each in schema["properties"].items()})
+
+
+def key_of(path: str) -> str:
+    """A route's key in `Answers`."""
+    return re.sub(r"{\w+}", "{}", path[1:])
 
 
 def _union(types: Iterable[str]) -> str:
@@ -74,12 +81,11 @@ def _answers(paths: Json) -> dict[str, dict[str, Json]]:
             if not all(bodies):
                 choices.append({"type": "null"})
             if choices:
-                by_method.setdefault(method.upper(), {})[re.sub(r"{\w+}", "{}", path[1:])] = {"anyOf": choices}
+                by_method.setdefault(method.upper(), {})[key_of(path)] = {"anyOf": choices}
     return dict(sorted(by_method.items()))
 
 
-def render() -> str:
-    api = document(Config())
+def render(api: Json, calls: list[PlainCall]) -> str:
     schemas, answers = api["components"]["schemas"], _answers(api["paths"])
     by_flag: dict[str, dict[str, list[str]]] = {}
     names = [frame.__name__ for frame in FROM_NODE]
@@ -87,21 +93,18 @@ def render() -> str:
         for frame in feed.frames:
             by_flag.setdefault(feed.flag, {}).setdefault(frame.name(), []).append(frame.__name__)
             names.append(frame.__name__)
-    names = list(dict.fromkeys(names + _referred(answers) + _BODIES))
+    arguments = [argument.schema for call in calls for argument in call.arguments]
+    names = list(dict.fromkeys(names + _referred([answers, arguments]) + _BODIES))
     for name in names:  # It grows by the schemas that these refer to.
         names += [each for each in dict.fromkeys(_referred(schemas[name])) if each not in names]
     feeds = {flag: _object({name: " | ".join(each) for name, each in of.items()}) for flag, of in by_flag.items()}
     routes = {
-        method: _object({json.dumps(path): _type_of(schema) for path, schema in of.items()})
+        method: _object({json.dumps(path): type_of(schema) for path, schema in of.items()})
         for method, of in answers.items()
     }
     tables = [
         f"/** By flag of `/ws`, and by name. */\nexport type Feeds = {_object(feeds)};\n",
         f"{_ANSWERS}\nexport type Answers = {_object(routes)};\n",
     ]
-    types = [f"export type {name} = {_type_of(schemas[name])};\n" for name in sorted(names)]
+    types = [f"export type {name} = {type_of(schemas[name])};\n" for name in sorted(names)]
     return "\n".join([_HEAD, *tables, *types])
-
-
-if __name__ == "__main__":
-    PATH.write_text(render(), "utf-8")

@@ -1,0 +1,95 @@
+"""Writes the plain calls of the JavaScript client: a table, from which `raftchat-call-table.js` makes the methods, and
+their types."""
+
+from __future__ import annotations
+
+import ast
+import json
+import re
+import textwrap
+
+from .calls import PlainCall
+from .forms import Field
+from .protocol_types import key_of, type_of
+from .python_source import wrapped
+
+_NOTICE = "`make reference` writes this file from the server's declarations."
+_ABOUT_KEY = "/** The idempotency key. By default it is random. */\nkey?: string;\n"
+
+
+def table(calls: list[PlainCall]) -> str:
+    rows = "".join(f"  {camel_case(call.name)}: {_row(call)},\n" for call in calls)
+    head = f'// The calls that are one request each. {_NOTICE}\n\nimport {{ classOf }} from "./raftchat-call-table.js";'
+    return f"{head}\n\nexport const PlainCalls = classOf({{\n{rows}}});\n"
+
+
+def declarations(calls: list[PlainCall]) -> str:
+    methods = textwrap.indent("\n".join(map(_overloads, calls)), "  ")
+    head = f'// The types of the plain calls. {_NOTICE}\n\nimport type * as api from "./protocol.js";'
+    return f"{head}\n\nexport class PlainCalls {{\n{methods}}}\n"
+
+
+def camel_case(name: str) -> str:
+    return re.sub("_(.?)", lambda found: found[1].upper(), name)
+
+
+def _name(argument: Field) -> str:
+    """Any ID is `id`, so that one `{ room, id }` fits all calls about a message."""
+    return "id" if argument.api_name in ("id", "ID") else camel_case(argument.name)
+
+
+def _row(call: PlainCall) -> str:
+    """A `Row` of raftchat-call-table.js."""
+    in_path = {each.api_name: _name(each) for each in call.arguments if each.place == "path"}
+    path = re.sub(r"{(\w+)}", lambda found: f"{{{in_path[found[1]]}}}", call.route.path[1:])
+    options = {
+        "positional": [_name(each) for each in call.arguments if each.is_positional],
+        "query": {_name(each): each.api_name for each in call.arguments if each.place == "query"},
+        "body": {_name(each): each.api_name for each in call.arguments if each.place == "body"},
+        "defaults": {
+            _name(each): ast.literal_eval(each.default) for each in call.arguments if each.default not in (None, "None")
+        },
+        "hasKey": call.has_key,
+        "takesAddress": call.declared.takes_address,
+    }
+    given = {name: value for name, value in options.items() if value}
+    text = json.dumps([call.route.method, path, *[given] * bool(given)])
+    return re.sub(r'"(\w+)":', r"\1:", text)
+
+
+def _is_needed(argument: Field) -> bool:
+    return argument.default is None and (argument.is_required or argument.is_positional)
+
+
+def _type(argument: Field) -> str:
+    kind = type_of(argument.schema, prefix="api.", is_input=True)
+    return f"Date | {kind}" if argument.is_time else kind
+
+
+def _overloads(call: PlainCall) -> str:
+    """The first arguments may be given by position, or by name like the others."""
+    positional = [each for each in call.arguments if each.is_positional]
+    named = [each for each in call.arguments if not each.is_positional]
+    first = [f"{_name(each)}{'?' * (not _is_needed(each))}: {_type(each)}" for each in positional]
+    forms = [first + _options(named, call.has_key)] + [_options(call.arguments, call.has_key)] * bool(positional)
+    result = f'Promise<api.Answers["{call.route.method}"]["{key_of(call.route.path)}"]>'
+    comment = _comment("\n\n".join(call.paragraphs))
+    return "".join(f"{comment}{camel_case(call.name)}({', '.join(form)}): {result};\n" for form in forms)
+
+
+def _options(arguments: list[Field], has_key: bool) -> list[str]:
+    """The parameter for these named arguments, if there are any."""
+    fields = "".join(
+        f"{_comment(each.description)}{_name(each)}{'?' * (not _is_needed(each))}: {_type(each)};\n"
+        for each in arguments
+    )
+    fields += _ABOUT_KEY * has_key
+    mark = "?" * (not any(map(_is_needed, arguments)))
+    return [f"options{mark}: {{\n{textwrap.indent(fields, '  ')}}}"] * bool(fields)
+
+
+def _comment(text: str) -> str:
+    lines = [part for line in text.replace("*/", "*\\/").splitlines() for part in wrapped(line, 110)]
+    if len(lines) > 1:
+        return "/**\n" + "".join(f" * {line}".rstrip() + "\n" for line in lines) + " */\n"
+    return "".join(f"/** {line} */\n" for line in lines)

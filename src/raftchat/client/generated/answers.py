@@ -1,0 +1,1423 @@
+"""The answers of the REST API.
+
+`make reference` writes this file from the server's declarations.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import (dataclass, field)
+from datetime import datetime
+from typing import Any
+from raftchat.client.answer_methods import (InviteMethods, MessageMethods, ProfileMethods)
+from raftchat.client.json_values import utc_text
+from raftchat.client.values import (File, Repeat, RequestUrls)
+
+
+__all__ = [
+    "Account",
+    "AssistantSettings",
+    "Bot",
+    "BotStatus",
+    "CallCredentials",
+    "CallSettings",
+    "DefaultRooms",
+    "Delivery",
+    "Device",
+    "FactorRule",
+    "Factors",
+    "Grant",
+    "Hook",
+    "HookPolicy",
+    "HookRequests",
+    "IceServer",
+    "InboxItem",
+    "Invite",
+    "LinkPreviewSettings",
+    "MailSettings",
+    "MailedInvites",
+    "MailedLinks",
+    "MemberRights",
+    "Message",
+    "MyMail",
+    "MyThread",
+    "OwnRights",
+    "Passkey",
+    "Profile",
+    "PushAnswer",
+    "PushService",
+    "PushSettings",
+    "Reaction",
+    "ResetLink",
+    "Room",
+    "RoomMember",
+    "RoomReminder",
+    "RoomSettings",
+    "Scheduled",
+    "Section",
+    "Session",
+    "Settings",
+    "SoleRoom",
+    "TeamProfile",
+    "TotpSecret",
+    "UnsentInvite",
+    "UserHook",
+]
+
+
+@dataclass(frozen=True, slots=True)
+class Account:
+    id: int
+    user: str
+    """At most 255 bytes of UTF-8."""
+    role: str
+    disabled: bool
+    created_at: datetime
+    until: datetime | None = None
+    """Only if an external account is disabled at a set time."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Account:
+        get: Any = value.get
+        return cls(
+            get("ID", 0),
+            get("User", ""),
+            get("Role", ""),
+            get("Disabled", False),
+            get("CreatedAt") and datetime.fromisoformat(value["CreatedAt"]),
+            None if get("Until") is None else datetime.fromisoformat(value["Until"]),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class AssistantSettings:
+    oauth: bool = False
+    """Whether assistants can log in by OAuth."""
+    url: str = field(default="", repr=False)
+    """What people give their assistant, by the address of this request."""
+    connected: int = 0
+    """How many assistants people have connected by OAuth."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> AssistantSettings:
+        get: Any = value.get
+        return cls(get("OAuth", False), get("URL", ""), get("Connected", 0))
+
+
+@dataclass(frozen=True, slots=True)
+class Bot:
+    id: int
+    """The ID of the bot's account."""
+    name: str
+    """At most 255 bytes of UTF-8."""
+    commands: tuple[str, ...]
+    disabled: bool
+    has_tokens: bool
+    """False after a restore, an import or a revocation."""
+    token: str | None = field(repr=False)
+    """For `Authorization: Bearer`. It is shown only once."""
+    app_token: str | None = field(repr=False)
+    """For Slack's Socket Mode. It is shown only once."""
+    subscriptions: tuple[str, ...] | None
+    """Missing if it gets all events."""
+    created_at: datetime
+    invited_only: bool = False
+    """It is only in the public rooms that it was added to, or has joined."""
+    reads_emails: bool = False
+    """Slack's API shows it everybody's e-mail address, and finds people by it."""
+    home: bool = False
+    assistant: bool = False
+    shortcuts: tuple[Mapping[str, Any], ...] = field(default=(), hash=False)
+    request_urls: RequestUrls | None = None
+    address: str | None = None
+    """Where its program reaches the chat, if that is stored."""
+    signing_secret: str | None = field(default=None, repr=False)
+    """Shown only once: with its first `RequestURLs`, and from then on with new tokens."""
+    warning: str | None = None
+    """What the `Manifest` did not set, or has removed."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Bot:
+        get: Any = value.get
+        return cls(
+            get("ID", 0),
+            get("Name", ""),
+            () if get("Commands") is None else tuple(value["Commands"]),
+            get("Disabled", False),
+            get("HasTokens", False),
+            get("Token"),
+            get("AppToken"),
+            None if get("Subscriptions") is None else tuple(value["Subscriptions"]),
+            get("CreatedAt") and datetime.fromisoformat(value["CreatedAt"]),
+            get("InvitedOnly", False),
+            get("ReadsEmails", False),
+            get("Home", False),
+            get("Assistant", False),
+            () if get("Shortcuts") is None else tuple(value["Shortcuts"]),
+            None if get("RequestURLs") is None else RequestUrls.from_json(value["RequestURLs"]),
+            get("Address"),
+            get("SigningSecret"),
+            get("Warning"),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class BotStatus:
+    connected: bool
+    """It has a socket of any kind, or took its last request by HTTP."""
+    waiting: int
+    """Events of Slack's API that it has not received. At most 1,000."""
+    unacknowledged: int
+    """Events that it has received, and will get again."""
+    refused: tuple[Mapping[str, Any], ...] = field(hash=False)
+    """The last 20 since this node started, newest first."""
+    sockets: Mapping[str, Any] = field(hash=False)
+    """Its open ones, on all nodes."""
+    warnings: tuple[str, ...] = ()
+    """Plain text, for example that it has two sockets, or lost events."""
+    http: Mapping[str, Any] | None = field(default=None, hash=False)
+    """If it has request URLs."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> BotStatus:
+        get: Any = value.get
+        return cls(
+            get("Connected", False),
+            get("Waiting", 0),
+            get("Unacknowledged", 0),
+            () if get("Refused") is None else tuple(value["Refused"]),
+            get("Sockets", {}),
+            () if get("Warnings") is None else tuple(value["Warnings"]),
+            get("HTTP"),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class CallCredentials:
+    ice_servers: tuple[IceServer, ...] = ()
+    relay_only: bool = False
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> CallCredentials:
+        get: Any = value.get
+        return cls(
+            () if get("IceServers") is None else tuple([IceServer.from_json(each) for each in value["IceServers"]]),
+            get("RelayOnly", False),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class CallSettings:
+    url: str = field(default="", repr=False)
+    """Of the meeting service, such as `https://meet.example.org/{id}`. Each call puts 128 random bits there. Empty:
+    there is none.
+    """
+    built_in: bool = False
+    """Up to 8 people can talk in the page itself."""
+    servers: tuple[str, ...] = ()
+    """STUN and TURN servers for built-in calls, such as `turn:turn.example.org:3478`."""
+    has_secret: bool = False
+    relay_only: bool = False
+    """Built-in calls go only through a TURN server, so participants do not learn each other's addresses."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> CallSettings:
+        get: Any = value.get
+        return cls(
+            get("URL", ""),
+            get("BuiltIn", False),
+            () if get("Servers") is None else tuple(value["Servers"]),
+            get("HasSecret", False),
+            get("RelayOnly", False),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class DefaultRooms:
+    rooms: tuple[str, ...] | None = None
+    """Public rooms. `null`: new people start in all public rooms. An empty list: in none."""
+    skipped: tuple[str, ...] = ()
+    """Those of `Rooms` that nobody joins now, because they are archived or deleted."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> DefaultRooms:
+        get: Any = value.get
+        return cls(
+            None if get("Rooms") is None else tuple(value["Rooms"]),
+            () if get("Skipped") is None else tuple(value["Skipped"]),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class Delivery:
+    message_id: int
+    """An index in the Raft log. IDs are unique, ascending and the same on all nodes."""
+    tried_at: datetime
+    attempts: int = 0
+    status: int | None = None
+    """The HTTP status of the last answer, if there was one."""
+    error: str | None = None
+    """Why the last attempt failed. null: the message was taken."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Delivery:
+        get: Any = value.get
+        return cls(
+            get("MessageID", 0),
+            get("TriedAt") and datetime.fromisoformat(value["TriedAt"]),
+            get("Attempts", 0),
+            get("Status"),
+            get("Error"),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class Device:
+    id: int
+    """An index in the Raft log. IDs are unique, ascending and the same on all nodes."""
+    service: str
+    """The origin of its endpoint. The rest is a secret."""
+    login: str
+    """The label of the login with which it ends."""
+    current: bool
+    """It belongs to the login of this request."""
+    created_at: datetime
+    tried_at: datetime | None = None
+    """Of the last push. null: there was none."""
+    error: str = ""
+    """Why that push failed. Empty if the service took it."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Device:
+        get: Any = value.get
+        return cls(
+            get("ID", 0),
+            get("Service", ""),
+            get("Login", ""),
+            get("Current", False),
+            get("CreatedAt") and datetime.fromisoformat(value["CreatedAt"]),
+            None if get("TriedAt") is None else datetime.fromisoformat(value["TriedAt"]),
+            get("Error", ""),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class FactorRule:
+    required: str = ""
+    """Who needs a second factor beside a password."""
+    missing: tuple[str, ...] = ()
+    """The enabled accounts that need one and have none, in order of name."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> FactorRule:
+        get: Any = value.get
+        return cls(get("Required", ""), () if get("Missing") is None else tuple(value["Missing"]))
+
+
+@dataclass(frozen=True, slots=True)
+class Factors:
+    totp: bool = False
+    passkeys: tuple[Passkey, ...] = ()
+    recovery_codes_left: int = 0
+    required: bool = False
+    """The team requires a factor of this account."""
+    has_password: bool = False
+    """False: the account uses only single sign-on, and can have no factor here."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Factors:
+        get: Any = value.get
+        return cls(
+            get("TOTP", False),
+            () if get("Passkeys") is None else tuple([Passkey.from_json(each) for each in value["Passkeys"]]),
+            get("RecoveryCodesLeft", 0),
+            get("Required", False),
+            get("HasPassword", False),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class Grant:
+    id: str = ""
+    """Its kind and a number, such as `token-17`."""
+    kind: str = ""
+    description: str = ""
+    """For people. Its wording may change."""
+    created_at: datetime | None = None
+    """null for a reset link, sign-on and mail."""
+    stopped_by: tuple[str, ...] = ()
+    """After these changes of the account it does not work."""
+    orphaned: bool = False
+    """Its maker is unknown or deleted, so it is listed with every administrator."""
+    suspended: bool = False
+    """A reset has suspended it. It works again once it is confirmed."""
+    suspended_by_reset: bool = False
+    """An administrator's reset suspends it, and does not end it."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Grant:
+        get: Any = value.get
+        return cls(
+            get("ID", ""),
+            get("Kind", ""),
+            get("Description", ""),
+            None if get("CreatedAt") is None else datetime.fromisoformat(value["CreatedAt"]),
+            () if get("StoppedBy") is None else tuple(value["StoppedBy"]),
+            get("Orphaned", False),
+            get("Suspended", False),
+            get("SuspendedByReset", False),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class Hook:
+    id: int
+    """An index in the Raft log. IDs are unique, ascending and the same on all nodes."""
+    label: str
+    """At most 255 bytes of UTF-8, without control or invisible characters."""
+    created_by: str | None
+    """null: a client on a node's machine."""
+    created_at: datetime
+    status: str = ""
+    """`active`: it works; `suspended`: its creator is disabled or external, cannot see the room, or must confirm it
+    or sign on again; `off`: hooks are off after a restore, or outgoing ones were turned off; `not_allowed`: its
+    origin was taken off the allow list; `stopped`: its receiver answered 410, or failed for days.
+    """
+    word: str = ''
+    """Outgoing: send only messages that begin with it, in any case."""
+    url: str | None = field(default=None, repr=False)
+    """Incoming: where to post. Its path works on every node."""
+    secret: str | None = field(default=None, repr=False)
+    """Outgoing: the key of the signatures."""
+    target: str | None = None
+    """Outgoing: the receiver's URL. Others than the creator get only its origin."""
+    deliveries: tuple[Delivery, ...] = ()
+    """Newest first."""
+    waits_for: int | None = None
+    """Outgoing: a streamed answer that must end first."""
+    requests: tuple[HookRequests, ...] = ()
+    """Incoming: the last requests to any node, newest first. They are lost when all nodes stop at once. A node that
+    was restarted or cut off gets them from the others.
+    """
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Hook:
+        get: Any = value.get
+        return cls(
+            get("ID", 0),
+            get("Label", ""),
+            get("CreatedBy"),
+            get("CreatedAt") and datetime.fromisoformat(value["CreatedAt"]),
+            get("Status", ""),
+            get("Word", ''),
+            get("URL"),
+            get("Secret"),
+            get("Target"),
+            () if get("Deliveries") is None else tuple([Delivery.from_json(each) for each in value["Deliveries"]]),
+            get("WaitsFor"),
+            () if get("Requests") is None else tuple([HookRequests.from_json(each) for each in value["Requests"]]),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class HookPolicy:
+    allowed: tuple[str, ...] = ()
+    """Origins of receivers (`https://bot.example.org`), at first none. A name that leads to an internal address also
+    needs that address or its network (10.0.0.0/24).
+    """
+    enabled: bool = False
+    """False after a restore. Turning it on skips unsent messages, and resumes incoming hooks."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> HookPolicy:
+        get: Any = value.get
+        return cls(() if get("Allowed") is None else tuple(value["Allowed"]), get("Enabled", False))
+
+
+@dataclass(frozen=True, slots=True)
+class HookRequests:
+    result: str
+    """`repeated`: it was posted before. `skipped`: a forge's event that is not shown."""
+    detail: str
+    """The format and the event, or why they were refused. It quotes no payload."""
+    count: int
+    last_at: datetime
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> HookRequests:
+        get: Any = value.get
+        return cls(
+            get("Result", ""),
+            get("Detail", ""),
+            get("Count", 0),
+            get("LastAt") and datetime.fromisoformat(value["LastAt"]),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class IceServer:
+    urls: tuple[str, ...] = ()
+    username: str = ''
+    """Of TURN servers."""
+    credential: str = field(default='', repr=False)
+    """It is valid for 60 minutes."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> IceServer:
+        get: Any = value.get
+        return cls(() if get("URLs") is None else tuple(value["URLs"]), get("Username", ''), get("Credential", ''))
+
+
+@dataclass(frozen=True, slots=True)
+class InboxItem:
+    room: str
+    """1 to 255 bytes of UTF-8, without control or invisible characters. Neither `.` nor `..`, and no `/`."""
+    message: Message
+    reason: str = ""
+    read: bool = False
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> InboxItem:
+        get: Any = value.get
+        return cls(
+            get("RoomName", ""),
+            get("Post") and Message.from_json(value["Post"]),
+            get("Reason", ""),
+            get("Read", False),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class Invite(InviteMethods):
+    id: int
+    """An index in the Raft log. IDs are unique, ascending and the same on all nodes."""
+    url: str | None = field(repr=False)
+    """It ends with the code."""
+    by: str
+    created_at: datetime
+    expires_at: datetime
+    uses: int | None = None
+    """null: no limit."""
+    used: int = 0
+    rooms: tuple[str, ...] = ()
+    state: str = ""
+    """`void`: its creator no longer administers."""
+    role: str | None = None
+    """Only for an invite for external people."""
+    until: datetime | None = None
+    """Only if an external account is disabled at a set time."""
+    mail: str | None = None
+    """The address to which it was mailed, until it is used."""
+    mail_waits: bool = False
+    """Only while the mail server has not taken its mail."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Invite:
+        get: Any = value.get
+        return cls(
+            get("ID", 0),
+            get("URL"),
+            get("By", ""),
+            get("CreatedAt") and datetime.fromisoformat(value["CreatedAt"]),
+            get("ExpiresAt") and datetime.fromisoformat(value["ExpiresAt"]),
+            get("Uses"),
+            get("Used", 0),
+            () if get("Rooms") is None else tuple(value["Rooms"]),
+            get("State", ""),
+            get("Role"),
+            None if get("Until") is None else datetime.fromisoformat(value["Until"]),
+            get("Mail"),
+            get("MailWaits", False),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class LinkPreviewSettings:
+    on: bool = False
+    """Whether links get previews. False at first, and after a restore or an import."""
+    allowed: tuple[str, ...] = ()
+    """Origins of the intranet (`https://wiki.example.org`), and the networks that their names lead to (10.0.0.0/24).
+    Every member can read the titles, descriptions and pictures there. The list of hooks does not count.
+    """
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> LinkPreviewSettings:
+        get: Any = value.get
+        return cls(get("On", False), () if get("Allowed") is None else tuple(value["Allowed"]))
+
+
+@dataclass(frozen=True, slots=True)
+class MailSettings:
+    url: str = field(default="", repr=False)
+    """Without the password. Empty: mail is not set up."""
+    needs_password: bool = False
+    """The server has a user whose password this node lacks, as after a restore."""
+    sender: str = ""
+    address: str = ""
+    on: bool = False
+    """False after a restore. Messages from while it is off are not mailed."""
+    texts: bool = False
+    """False: mails name only the writer and the room of a message."""
+    per_minute: int = 0
+    """The most mails in a minute. At first 60."""
+    waiting: int = 0
+    """The mails in the queue."""
+    sent_at: datetime | None = None
+    """When the server last took a mail."""
+    error: str = ""
+    """Why the last attempt since then failed, with the server's answer."""
+    failed_at: datetime | None = None
+    confirmed: int = 0
+    """The accounts with a confirmed address."""
+    without_link: int = 0
+    """The accounts to which `POST /team/mail/links` would mail a link."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> MailSettings:
+        get: Any = value.get
+        return cls(
+            get("URL", ""),
+            get("NeedsPassword", False),
+            get("From", ""),
+            get("Address", ""),
+            get("On", False),
+            get("Texts", False),
+            get("PerMinute", 0),
+            get("Waiting", 0),
+            None if get("SentAt") is None else datetime.fromisoformat(value["SentAt"]),
+            get("Error", ""),
+            None if get("FailedAt") is None else datetime.fromisoformat(value["FailedAt"]),
+            get("Confirmed", 0),
+            get("WithoutLink", 0),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class MailedInvites:
+    invites: tuple[Invite, ...] = ()
+    unsent: tuple[UnsentInvite, ...] = ()
+    is_delayed: bool = False
+    """The mail server takes no mail at present."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> MailedInvites:
+        get: Any = value.get
+        return cls(
+            () if get("Invites") is None else tuple([Invite.from_json(each) for each in value["Invites"]]),
+            () if get("Unsent") is None else tuple([UnsentInvite.from_json(each) for each in value["Unsent"]]),
+            get("IsDelayed", False),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class MailedLinks:
+    users: tuple[str, ...] = ()
+    """The accounts whose mail is queued."""
+    without_address: tuple[str, ...] = ()
+    """Those that cannot log in either, but have no address."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> MailedLinks:
+        get: Any = value.get
+        return cls(
+            () if get("Users") is None else tuple(value["Users"]),
+            () if get("WithoutAddress") is None else tuple(value["WithoutAddress"]),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class MemberRights:
+    rooms: bool = False
+    """The creator of a public room may retitle and archive it."""
+    invites: bool = False
+    """Members may invite people."""
+    emoji: bool = False
+    """Members may add emoji, and replace or remove their own."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> MemberRights:
+        get: Any = value.get
+        return cls(get("Rooms", False), get("Invites", False), get("Emoji", False))
+
+
+@dataclass(frozen=True, slots=True)
+class Message(MessageMethods):
+    id: int
+    """An index in the Raft log. IDs are unique, ascending and the same on all nodes."""
+    user: str
+    """1 to 255 bytes of UTF-8, without control or invisible characters. Empty only with `Gone`."""
+    text: str
+    """Empty only with `Files` or `Gone`."""
+    posted_at: datetime
+    edited_at: datetime | None = None
+    """Only of a message that was edited: the time of the last edit."""
+    replies: int = 0
+    """Only of a thread's first message. While a member of the cluster runs version 0.2, replies beyond 5,000,000
+    rows (see `conversation_full`) are posted but join no thread.
+    """
+    reply_to: int | None = None
+    """The message that this answers. It may be gone by now."""
+    thread: int | None = None
+    """Of a reply: the first message of its thread. It may be gone by now."""
+    thread_only: bool = False
+    """The web client shows this reply only in its thread, and it does not make its room unread."""
+    keep_unread: bool = False
+    """This reply did not mark its thread as read for its author."""
+    mentions: tuple[str, ...] = ()
+    """`here`, `all`, and the accounts that could read the room, if the text has them after `@`, in any case, outside
+    code, links, quotes and paths. `@channel` and `@everyone` are `all`. The first 100 `@` count. A group adds its
+    people, up to 48 KiB of names.
+    """
+    hook: Mapping[str, Any] | None = field(default=None, hash=False)
+    """An incoming hook posted the message. `Icon` is an emoji. `ID` is 0 after an import."""
+    scheduled: int | None = None
+    """The cluster posted it for this item of `/me/scheduled`."""
+    reminder: Mapping[str, Any] | None = field(default=None, hash=False)
+    """The saved message that this reminds of."""
+    call: str | None = None
+    """The URL of the meeting that it invites to. An edit removes it."""
+    built_in_call: Mapping[str, Any] | None = field(default=None, hash=False)
+    """The line of a call in the page. `Seconds` is missing if the cluster was down at its end."""
+    poll: Mapping[str, Any] | None = field(default=None, hash=False)
+    """A poll, which `Message` repeats as text. Its votes are the `Reactions` with these emoji."""
+    link_preview: Mapping[str, Any] | None = field(default=None, hash=False)
+    preview_requested: str | None = None
+    """The link whose preview its author asked for. It stays if the link has none."""
+    files: tuple[File, ...] = ()
+    """A file stays in this list after `MaxFileBytes` has removed its content."""
+    layout: tuple[Mapping[str, Any], ...] = field(default=(), hash=False)
+    fallback: bool = False
+    """`Layout` is shown in place of the text, not below it."""
+    source: str | None = None
+    """JSON: the blocks, attachments and metadata given to Slack's API."""
+    streaming: str | None = None
+    """A bot's streamed answer. While it is open, `Message` is only its beginning."""
+    assistant: Mapping[str, Any] | None = field(default=None, hash=False)
+    """It begins a conversation with an assistant. `Context` is the room that was open, or empty."""
+    by_assistant: bool = False
+    """An AI assistant posted it through `/mcp`, in the name of `User`. An edit keeps this."""
+    bot: bool = False
+    """A bot's account posted it. To avoid loops, a bot should not answer a message with `Bot` or `Hook`. Messages
+    from before version 0.6.0 lack it.
+    """
+    guest: bool = False
+    """It was posted without a login, in a team that had an administrator. `User` proves nothing."""
+    pinned: bool = False
+    """Only of a pinned message, and then true."""
+    last_reply_id: int | None = None
+    """Only with `Replies`."""
+    gone: str | None = None
+    """Only with `placeholders=true`: why this first message of a thread is gone. If retention removed it, `PostedAt`
+    is that of the room's oldest message.
+    """
+    reactions: tuple[Reaction, ...] = ()
+    """In order of each emoji's oldest reaction."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Message:
+        get: Any = value.get
+        return cls(
+            get("ID", 0),
+            get("User", ""),
+            get("Message", ""),
+            get("PostedAt") and datetime.fromisoformat(value["PostedAt"]),
+            None if get("EditedAt") is None else datetime.fromisoformat(value["EditedAt"]),
+            get("Replies", 0),
+            get("ReplyTo"),
+            get("Thread"),
+            get("ThreadOnly", False),
+            get("KeepUnread", False),
+            () if get("Mentions") is None else tuple(value["Mentions"]),
+            get("Hook"),
+            get("Scheduled"),
+            get("Reminder"),
+            get("Call"),
+            get("BuiltInCall"),
+            get("Poll"),
+            get("LinkPreview"),
+            get("PreviewRequested"),
+            () if get("Files") is None else tuple([File.from_json(each) for each in value["Files"]]),
+            () if get("Layout") is None else tuple(value["Layout"]),
+            get("Fallback", False),
+            get("Source"),
+            get("Streaming"),
+            get("Assistant"),
+            get("ByAssistant", False),
+            get("Bot", False),
+            get("Guest", False),
+            get("Pinned", False),
+            get("LastReplyID"),
+            get("Gone"),
+            () if get("Reactions") is None else tuple([Reaction.from_json(each) for each in value["Reactions"]]),
+        )
+
+    def to_json(self) -> dict[str, Any]:
+        """In the API's form."""
+        value: dict[str, Any] = {}
+        value["ID"] = self.id
+        value["User"] = self.user
+        value["Message"] = self.text
+        value["PostedAt"] = utc_text(self.posted_at)
+        if self.edited_at:
+            value["EditedAt"] = utc_text(self.edited_at)
+        if self.replies:
+            value["Replies"] = self.replies
+        if self.reply_to:
+            value["ReplyTo"] = self.reply_to
+        if self.thread:
+            value["Thread"] = self.thread
+        if self.thread_only:
+            value["ThreadOnly"] = self.thread_only
+        if self.keep_unread:
+            value["KeepUnread"] = self.keep_unread
+        if self.mentions:
+            value["Mentions"] = list(self.mentions)
+        if self.hook:
+            value["Hook"] = self.hook
+        if self.scheduled:
+            value["Scheduled"] = self.scheduled
+        if self.reminder:
+            value["Reminder"] = self.reminder
+        if self.call:
+            value["Call"] = self.call
+        if self.built_in_call:
+            value["BuiltInCall"] = self.built_in_call
+        if self.poll:
+            value["Poll"] = self.poll
+        if self.link_preview:
+            value["LinkPreview"] = self.link_preview
+        if self.preview_requested:
+            value["PreviewRequested"] = self.preview_requested
+        if self.files:
+            value["Files"] = [each.to_json() for each in self.files]
+        if self.layout:
+            value["Layout"] = list(self.layout)
+        if self.fallback:
+            value["Fallback"] = self.fallback
+        if self.source:
+            value["Source"] = self.source
+        if self.streaming:
+            value["Streaming"] = self.streaming
+        if self.assistant:
+            value["Assistant"] = self.assistant
+        if self.by_assistant:
+            value["ByAssistant"] = self.by_assistant
+        if self.bot:
+            value["Bot"] = self.bot
+        if self.guest:
+            value["Guest"] = self.guest
+        if self.pinned:
+            value["Pinned"] = self.pinned
+        if self.last_reply_id:
+            value["LastReplyID"] = self.last_reply_id
+        if self.gone:
+            value["Gone"] = self.gone
+        if self.reactions:
+            value["Reactions"] = [each.to_json() for each in self.reactions]
+        return value
+
+
+@dataclass(frozen=True, slots=True)
+class MyMail:
+    on: bool = False
+    """The chat sends mail."""
+    is_delayed: bool = False
+    """The mail server takes no mail at present."""
+    confirmed: str = ""
+    """The address that gets your mails. Empty: you get none."""
+    unconfirmed: str = ""
+    """The address whose link you have yet to open."""
+    suggested: str = ""
+    """The address in your profile. Confirming it needs no password."""
+    needs_password: bool = False
+    """Confirming another address needs your password."""
+    missed: bool = False
+    """Mentions and direct messages that stay unread are mailed."""
+    error: str = ""
+    """Why the last mail to you was given up."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> MyMail:
+        get: Any = value.get
+        return cls(
+            get("On", False),
+            get("IsDelayed", False),
+            get("Confirmed", ""),
+            get("Unconfirmed", ""),
+            get("Suggested", ""),
+            get("NeedsPassword", False),
+            get("Missed", False),
+            get("Error", ""),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class MyThread:
+    room: str = ""
+    id: int = 0
+    """Of its first message."""
+    following: bool = False
+    read_id: int = 0
+    unread: int = 0
+    """Replies of others that were not seen, here or in the room. At most 100."""
+    replies: int = 0
+    last_reply_at: datetime | None = None
+    """null without replies."""
+    people: tuple[str, ...] = ()
+    """The `User` of the newest replies, the latest first; at most 3."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> MyThread:
+        get: Any = value.get
+        return cls(
+            get("RoomName", ""),
+            get("ID", 0),
+            get("Following", False),
+            get("ReadID", 0),
+            get("Unread", 0),
+            get("Replies", 0),
+            None if get("LastReplyAt") is None else datetime.fromisoformat(value["LastReplyAt"]),
+            () if get("People") is None else tuple(value["People"]),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class OwnRights:
+    rooms: bool = False
+    """The creator of a public room may retitle and archive it."""
+    invites: bool = False
+    """Members may invite people."""
+    emoji: bool = False
+    """Members may add emoji, and replace or remove their own."""
+    own_rooms: tuple[str, ...] = ()
+    """The rooms that the account may retitle and archive as their creator."""
+    own_emoji: tuple[str, ...] = ()
+    """The emoji that it added as a member, and may replace or remove."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> OwnRights:
+        get: Any = value.get
+        return cls(
+            get("Rooms", False),
+            get("Invites", False),
+            get("Emoji", False),
+            () if get("OwnRooms") is None else tuple(value["OwnRooms"]),
+            () if get("OwnEmoji") is None else tuple(value["OwnEmoji"]),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class Passkey:
+    id: int
+    """An index in the Raft log. IDs are unique, ascending and the same on all nodes."""
+    label: str
+    site: str
+    """The host name at which it works, with the names of the nodes below it."""
+    created_at: datetime
+    used_at: datetime | None = None
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Passkey:
+        get: Any = value.get
+        return cls(
+            get("ID", 0),
+            get("Label", ""),
+            get("Site", ""),
+            get("CreatedAt") and datetime.fromisoformat(value["CreatedAt"]),
+            None if get("UsedAt") is None else datetime.fromisoformat(value["UsedAt"]),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class Profile(ProfileMethods):
+    """What is empty or false is left out."""
+
+    id: int = 0
+    """The account's. A message with a lower ID is of an earlier holder of the name."""
+    user: str = ""
+    """The name that logs in, is mentioned and signs a message."""
+    role: str = ""
+    display_name: str = ''
+    """Show it in place of `User`, but not for a message with `Hook` or `Guest`."""
+    title: str = ''
+    """What the person does."""
+    status: str = ''
+    """A short note, perhaps after an emoji."""
+    time_zone: str = ''
+    """An IANA name."""
+    email: str = ''
+    """Only for its owner and for administrators."""
+    status_until: datetime | None = None
+    """When the status ends."""
+    disabled: bool = False
+    """The person has left."""
+    bot: bool = False
+    """A program uses the account."""
+    ambiguous: bool = False
+    """The name could pass for another's, or for a program's: show `User` beside it."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Profile:
+        get: Any = value.get
+        return cls(
+            get("ID", 0),
+            get("User", ""),
+            get("Role", ""),
+            get("DisplayName", ''),
+            get("Title", ''),
+            get("Status", ''),
+            get("TimeZone", ''),
+            get("Email", ''),
+            None if get("StatusUntil") is None else datetime.fromisoformat(value["StatusUntil"]),
+            get("Disabled", False),
+            get("Bot", False),
+            get("Ambiguous", False),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class PushAnswer:
+    status: int = 0
+    """What the service answered. 0: nothing."""
+    error: str = ""
+    """Empty if it took the push."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> PushAnswer:
+        get: Any = value.get
+        return cls(get("Status", 0), get("Error", ""))
+
+
+@dataclass(frozen=True, slots=True)
+class PushService:
+    origin: str = ""
+    devices: int = 0
+    failing: int = 0
+    """The devices whose last push failed."""
+    error: str = ""
+    """The reason of the latest of these failures."""
+    failed_at: datetime | None = None
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> PushService:
+        get: Any = value.get
+        return cls(
+            get("Origin", ""),
+            get("Devices", 0),
+            get("Failing", 0),
+            get("Error", ""),
+            None if get("FailedAt") is None else datetime.fromisoformat(value["FailedAt"]),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class PushSettings:
+    key: str = ""
+    """The public VAPID key, for `applicationServerKey`. It never changes."""
+    on: bool = False
+    """False after a restore. Turning it on skips unsent messages."""
+    contact: str = ''
+    """The operator's address, for push services. Empty: the domain of the device's page."""
+    allowed: tuple[str, ...] = ()
+    """Origins of push services, as for outgoing hooks; a host may begin with `*.`. At first those of Apple, Google,
+    Microsoft and Mozilla.
+    """
+    services: tuple[PushService, ...] = ()
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> PushSettings:
+        get: Any = value.get
+        return cls(
+            get("Key", ""),
+            get("On", False),
+            get("Contact", ''),
+            () if get("Allowed") is None else tuple(value["Allowed"]),
+            () if get("Services") is None else tuple([PushService.from_json(each) for each in value["Services"]]),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class Reaction:
+    emoji: str = ""
+    users: tuple[str, ...] = ()
+    count: int = 0
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Reaction:
+        get: Any = value.get
+        return cls(get("Emoji", ""), () if get("Users") is None else tuple(value["Users"]), get("Count", 0))
+
+    def to_json(self) -> dict[str, Any]:
+        """In the API's form."""
+        value: dict[str, Any] = {}
+        value["Emoji"] = self.emoji
+        value["Users"] = list(self.users)
+        value["Count"] = self.count
+        return value
+
+
+@dataclass(frozen=True, slots=True)
+class ResetLink:
+    url: str = field(repr=False)
+    """It ends with the code."""
+    expires_at: datetime
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> ResetLink:
+        get: Any = value.get
+        return cls(get("URL", ""), get("ExpiresAt") and datetime.fromisoformat(value["ExpiresAt"]))
+
+
+@dataclass(frozen=True, slots=True)
+class Room:
+    name: str
+    """1 to 255 bytes of UTF-8, without control or invisible characters. Neither `.` nor `..`, and no `/`."""
+    messages: int
+    """0: none yet, or retention removed them."""
+    size_bytes: int
+    """In the log, headers included."""
+    first_id: int
+    """0: the room has no message."""
+    last_id: int
+    """0: a created or private room without posts."""
+    last_posted_at: datetime
+    """For a room without posts: when it was created."""
+    topic: str = ''
+    """Only if the room has one, and you may read it."""
+    direct: tuple[str, ...] = ()
+    """The people of a direct room."""
+    title: str = ''
+    """Only if the room has one, and you may read it."""
+    archived: bool = False
+    """`true` for an archived room."""
+    announcements: bool = False
+    """`true`: only owners and administrators post; others reply."""
+    external: bool = False
+    """`true` if an external person may read the room."""
+    retention: Mapping[str, Any] | None = field(default=None, hash=False)
+    notes: bool = False
+    """`true` for the direct room of one person."""
+    new: bool = False
+    """In your own list, `true` for 14 days after somebody else began the room, unless you joined or left it."""
+    done_id: int | None = None
+    """In your own list, the mark of `PUT /me/rooms/{room}/done`, while it is above `ReadID`."""
+    invited: bool = False
+    """In your own list, `true` if you have joined the room only by an unread message."""
+    closed: bool = False
+    """In your own list, `true` for a direct room from your `Joined: false` to its next message."""
+    private: bool = False
+    """`true` for a private room."""
+    role: str | None = None
+    """Your role in a private room. null: none."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Room:
+        get: Any = value.get
+        return cls(
+            get("Name", ""),
+            get("Messages", 0),
+            get("Bytes", 0),
+            get("FirstID", 0),
+            get("LastID", 0),
+            get("LastPostedAt") and datetime.fromisoformat(value["LastPostedAt"]),
+            get("Topic", ''),
+            () if get("Direct") is None else tuple(value["Direct"]),
+            get("Title", ''),
+            get("Archived", False),
+            get("Announcements", False),
+            get("External", False),
+            get("Retention"),
+            get("Notes", False),
+            get("New", False),
+            get("DoneID"),
+            get("Invited", False),
+            get("Closed", False),
+            get("Private", False),
+            get("Role"),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class RoomMember:
+    user: str
+    role: str
+    since: datetime
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> RoomMember:
+        get: Any = value.get
+        return cls(get("User", ""), get("Role", ""), get("Since") and datetime.fromisoformat(value["Since"]))
+
+
+@dataclass(frozen=True, slots=True)
+class RoomReminder:
+    id: int
+    user: str
+    """Who set it."""
+    at: datetime
+    """When it comes next."""
+    text: str = ""
+    repeat: Repeat | None = None
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> RoomReminder:
+        get: Any = value.get
+        return cls(
+            get("ID", 0),
+            get("User", ""),
+            get("At") and datetime.fromisoformat(value["At"]),
+            get("Message", ""),
+            None if get("Repeat") is None else Repeat.from_json(value["Repeat"]),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class RoomSettings:
+    room: str = ""
+    title: str = ""
+    """Shown instead of the name, which stays the room's address. Empty: none."""
+    archived: bool = False
+    """The room is read and searched, and its messages can be deleted. Posts, edits, reactions, pins and topics get
+    403 `room_archived`.
+    """
+    announcements: bool = False
+    """Only owners, administrators and their hooks can post (403 `announcements_only`). All may reply and react."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> RoomSettings:
+        get: Any = value.get
+        return cls(get("RoomName", ""), get("Title", ""), get("Archived", False), get("Announcements", False))
+
+
+@dataclass(frozen=True, slots=True)
+class Scheduled:
+    id: int
+    """An index in the Raft log. IDs are unique, ascending and the same on all nodes."""
+    kind: str
+    at: datetime
+    text: str = ""
+    room: str | None = None
+    """Where the message goes, or where the saved message is."""
+    saved_id: int | None = None
+    """The saved message that it reminds of."""
+    for_room: bool = False
+    """It is a reminder that is posted to `RoomName`."""
+    repeat: Repeat | None = None
+    reply_to: int | None = None
+    """The message that it will answer."""
+    thread_only: bool = False
+    files: tuple[File, ...] = ()
+    link_preview: Mapping[str, Any] | None = field(default=None, hash=False)
+    layout: tuple[Mapping[str, Any], ...] = field(default=(), hash=False)
+    fallback: bool = False
+    """`Layout` is shown in place of the text, not below it."""
+    source: str | None = None
+    """JSON: the blocks, attachments and metadata given to Slack's API."""
+    error: str | None = None
+    """The code of why it was not posted."""
+    error_detail: str | None = None
+    """The same in words."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Scheduled:
+        get: Any = value.get
+        return cls(
+            get("ID", 0),
+            get("Kind", ""),
+            get("At") and datetime.fromisoformat(value["At"]),
+            get("Message", ""),
+            get("RoomName"),
+            get("SavedID"),
+            get("ForRoom", False),
+            None if get("Repeat") is None else Repeat.from_json(value["Repeat"]),
+            get("ReplyTo"),
+            get("ThreadOnly", False),
+            () if get("Files") is None else tuple([File.from_json(each) for each in value["Files"]]),
+            get("LinkPreview"),
+            () if get("Layout") is None else tuple(value["Layout"]),
+            get("Fallback", False),
+            get("Source"),
+            get("Error"),
+            get("ErrorDetail"),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class Section:
+    id: int = 0
+    name: str = ""
+    collapsed: bool = False
+    rooms: tuple[str, ...] = ()
+    """The names of its rooms, also of those that were left or are in the trash."""
+    position: int = 0
+    """From 1, if `PUT /me/section-order` has given it one."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Section:
+        get: Any = value.get
+        return cls(
+            get("ID", 0),
+            get("Name", ""),
+            get("Collapsed", False),
+            () if get("Rooms") is None else tuple(value["Rooms"]),
+            get("Position", 0),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class Session:
+    id: int
+    kind: str
+    label: str
+    rooms: tuple[str, ...] | None
+    """Only these rooms. null: all."""
+    created_at: datetime
+    expires_at: datetime
+    current: bool = False
+    """The session of this request."""
+    read_only: bool = False
+    """The token changes nothing."""
+    created_by: str | None = None
+    """Only for a token that somebody else made. Empty: a deleted account, or a local client."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Session:
+        get: Any = value.get
+        return cls(
+            get("ID", 0),
+            get("Kind", ""),
+            get("Label", ""),
+            None if get("Rooms") is None else tuple(value["Rooms"]),
+            get("CreatedAt") and datetime.fromisoformat(value["CreatedAt"]),
+            get("ExpiresAt") and datetime.fromisoformat(value["ExpiresAt"]),
+            get("Current", False),
+            get("ReadOnly", False),
+            get("CreatedBy"),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class Settings:
+    time_zone: str = ''
+    """An IANA name, such as Europe/Berlin. Empty: none."""
+    quiet_from: str = ''
+    """Such as `19:00`, in `TimeZone` or else UTC. From then until `QuietTo`, nothing rings."""
+    quiet_to: str = ''
+    """If one of the two is empty, there are no quiet hours."""
+    paused_until: datetime | None = None
+    """Nothing rings before this time. null: no pause."""
+    quiet_days: tuple[str, ...] = ()
+    """Nothing rings on these days, in `TimeZone`. Answers leave it out if there are none."""
+    keywords: tuple[str, ...] = ()
+    """At most 50 words or phrases, of up to 50 characters and without commas. A later message that has one reaches
+    the account as `@all` would. Case and accents do not matter. Plurals and other forms count too, unless the
+    keyword stands in quotation marks.
+    """
+    notify: str = 'mentions'
+    """Which messages notify in rooms without their own choice, except direct ones. Default: `mentions`."""
+    name_in_muted: bool = False
+    """A mention by name reaches the account in muted rooms too."""
+    sound: str = 'system'
+    """The sound of notifications. Only an open page plays `chime`. Default: `system`."""
+    language: str = ''
+    """The language of the web client, pushes and notices, such as `de`. `/web/languages.json` lists those with a
+    translation. Empty, or any other: the browser's. Bots always get English.
+    """
+    browser_language: str = ''
+    """The language of pushes and notices without `Language`. The web client sets it to the browser's."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Settings:
+        get: Any = value.get
+        return cls(
+            get("TimeZone", ''),
+            get("QuietFrom", ''),
+            get("QuietTo", ''),
+            None if get("PausedUntil") is None else datetime.fromisoformat(value["PausedUntil"]),
+            () if get("QuietDays") is None else tuple(value["QuietDays"]),
+            () if get("Keywords") is None else tuple(value["Keywords"]),
+            get("Notify", 'mentions'),
+            get("NameInMuted", False),
+            get("Sound", 'system'),
+            get("Language", ''),
+            get("BrowserLanguage", ''),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class SoleRoom:
+    room: str = ""
+    messages: int = 0
+    direct: bool = False
+    """The account's notes, or a direct room whose other people were deleted."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> SoleRoom:
+        get: Any = value.get
+        return cls(get("RoomName", ""), get("Messages", 0), get("Direct", False))
+
+
+@dataclass(frozen=True, slots=True)
+class TeamProfile:
+    name: str = ""
+    closed: bool = False
+    """Only invited people get in: every node acts as with `--auth required`, whatever its own `--auth`."""
+    logo: str | None = None
+    """The hash of `/team/logo`."""
+    keep_on_devices: bool = False
+    """As set by `PUT /team/devices`, but false until all nodes are upgraded."""
+    mail: bool = False
+    """Only while the chat sends mail."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> TeamProfile:
+        get: Any = value.get
+        return cls(get("Name", ""), get("Closed", False), get("Logo"), get("KeepOnDevices", False), get("Mail", False))
+
+
+@dataclass(frozen=True, slots=True)
+class TotpSecret:
+    secret: str = field(default="", repr=False)
+    """In base32. Codes have 6 digits, last 30 seconds and use SHA-1."""
+    uri: str = field(default="", repr=False)
+    """`otpauth://…`, for authenticator apps."""
+    qr: tuple[str, ...] = field(default=(), repr=False)
+    """With `qr`: the rows of its QR code, `1` for dark, with its margin."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> TotpSecret:
+        get: Any = value.get
+        return cls(get("Secret", ""), get("URI", ""), () if get("QR") is None else tuple(value["QR"]))
+
+
+@dataclass(frozen=True, slots=True)
+class UnsentInvite:
+    mail: str = ""
+    code: str = field(default="", repr=False)
+    """As a problem's, such as `too_many_mails`."""
+    detail: str = ""
+    values: Mapping[str, Any] | None = field(default=None, hash=False)
+    """As a problem's."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> UnsentInvite:
+        get: Any = value.get
+        return cls(get("Mail", ""), get("Code", ""), get("Detail", ""), get("Values"))
+
+
+@dataclass(frozen=True, slots=True)
+class UserHook:
+    id: int = 0
+    """An index in the Raft log. IDs are unique, ascending and the same on all nodes."""
+    room: str = ""
+    label: str = ""
+    """At most 255 bytes of UTF-8, without control or invisible characters."""
+    target: str | None = None
+    """The origin of the receiver. null: an incoming hook."""
+    may_take: bool = False
+    """False in a private room that you are not a member of."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> UserHook:
+        get: Any = value.get
+        return cls(get("ID", 0), get("RoomName", ""), get("Label", ""), get("Target"), get("MayTake", False))

@@ -1,0 +1,1611 @@
+"""The calls of `SyncClient` that are one request each.
+
+`make reference` writes this file from the server's declarations.
+"""
+
+from __future__ import annotations
+
+from collections.abc import (Iterable, Mapping)
+from datetime import datetime
+from typing import (Any, Literal)
+from raftchat.client.generated.calls import PlainCalls
+from raftchat.client.loop_thread import LoopThread
+from raftchat.client.events import MyRoom
+from raftchat.client.generated.answers import (
+    Account,
+    AssistantSettings,
+    Bot,
+    BotStatus,
+    CallCredentials,
+    CallSettings,
+    DefaultRooms,
+    Device,
+    FactorRule,
+    Factors,
+    Hook,
+    HookPolicy,
+    LinkPreviewSettings,
+    MailSettings,
+    MailedLinks,
+    MemberRights,
+    Message,
+    MyMail,
+    MyThread,
+    OwnRights,
+    Profile,
+    PushAnswer,
+    PushSettings,
+    ResetLink,
+    RoomMember,
+    RoomReminder,
+    RoomSettings,
+    Section,
+    Settings,
+    SoleRoom,
+    TeamProfile,
+    TotpSecret,
+    UserHook,
+)
+
+
+class SyncPlainCalls:
+    _client: PlainCalls
+    _loop: LoopThread
+
+    def add_person(self, room: str, user: str) -> None:
+        """Add a colleague to a public room. `PUT /rooms/{room}/people/{user}`
+
+        For accounts. The colleague joins the room as if by choice, and can leave it. Private rooms have
+        `/rooms/{room}/members` instead (403 `room_private`). It counts for `--post-rate`. Only administrators add
+        an external person, who can then read the room's whole history.
+
+        - `user`: The account's name, in any case.
+        """
+        return self._loop.run(lambda: self._client.add_person(room=room, user=user))
+
+    def add_to_answer(
+        self,
+        room: str,
+        message_id: int,
+        text: str = '',
+        *,
+        end: bool | None = None,
+        layout: Iterable[Mapping[str, Any]] | None = None,
+        key: str | None = None,
+    ) -> None:
+        """Add a piece to a growing message, or end it. `POST /rooms/{room}/answers/{id}`
+
+        For the bot that began it, on any node. Send one piece at a time. Pieces do not count for `--post-rate`.
+        The end is one edit, without `EditedAt`. An answer that gets no piece for a minute ends as `interrupted`;
+        so does one whose nodes have mostly restarted since its last piece. While the bot has a socket of Slack's
+        Socket Mode, it has five minutes. No answer stays open for more than 30 minutes.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `message_id`: The message's ID.
+        - `text`: Markdown. It may be empty. All pieces together have the limits of a message.
+        - `end`: It is the last.
+        - `layout`: With `End`: shown below the text.
+        - `key`: after `Unknown`, repeat the call with that error's `key`, and it takes effect once.
+        """
+        return self._loop.run(lambda: self._client.add_to_answer(
+            room=room,
+            message_id=message_id,
+            text=text,
+            end=end,
+            layout=layout,
+            key=key,
+        ))
+
+    def assistant_settings(self) -> AssistantSettings:
+        """Whether assistants can log in by OAuth. `GET /team/assistants`
+
+        For administrators.
+        """
+        return self._loop.run(lambda: self._client.assistant_settings())
+
+    def audit_limit(self) -> int | None:
+        """How long the audit log keeps its records. `GET /team/audit-limit`
+
+        For administrators.
+        """
+        return self._loop.run(lambda: self._client.audit_limit())
+
+    def begin_mail_address(self, email: str, *, password: str | None = None) -> MyMail:
+        """Mail a link that confirms an address as yours. `POST /me/mail/address`
+
+        It needs a login. The link lasts a day. Until it is used, your present address stays.
+
+        - `password`: 8 characters to 1 KiB of UTF-8.
+        """
+        return self._loop.run(lambda: self._client.begin_mail_address(email=email, password=password))
+
+    def begin_totp(self, password: str, *, qr: bool | None = None) -> TotpSecret:
+        """Begin to set up an authenticator app. `POST /me/totp`
+
+        It needs a login and the password, which counts for `--login-attempts`. Nothing changes until `PUT
+        /me/totp`, within 60 minutes.
+
+        - `password`: 8 characters to 1 KiB of UTF-8.
+        - `qr`: `true`: also the QR code of `URI`.
+        """
+        return self._loop.run(lambda: self._client.begin_totp(password=password, qr=qr))
+
+    def bot_status(self, name: str) -> BotStatus:
+        """Whether a bot is connected, what waits for it, and its refused calls. `GET /team/bots/{user}/status`
+
+        For administrators.
+
+        - `name`: The account's name, in any case.
+        """
+        return self._loop.run(lambda: self._client.bot_status(name=name))
+
+    def bots(self) -> tuple[Bot, ...]:
+        """The bots in order of name, without their tokens. `GET /team/bots`
+
+        For administrators.
+        """
+        return self._loop.run(lambda: self._client.bots())
+
+    def bucket(self) -> Mapping[str, Any]:
+        """The state of the team's bucket for files. `GET /team/bucket`
+
+        For administrators.
+        """
+        return self._loop.run(lambda: self._client.bucket())
+
+    def call_credentials(self) -> CallCredentials:
+        """Get the STUN and TURN servers with credentials, to check them. `POST /team/calls/credentials`
+
+        For administrators. Participants get theirs by the frame `CallJoined`.
+        """
+        return self._loop.run(lambda: self._client.call_credentials())
+
+    def call_settings(self) -> CallSettings:
+        """The team's settings for calls. `GET /team/calls`
+
+        For administrators.
+        """
+        return self._loop.run(lambda: self._client.call_settings())
+
+    def certificates(self) -> Mapping[str, Any]:
+        """The certificates of `--domain`. `GET /team/certificates`
+
+        For administrators. A node without a leader answers from what it knows.
+        """
+        return self._loop.run(lambda: self._client.certificates())
+
+    def change_password(self, password: str, new_password: str) -> None:
+        """Change one's own password. `PUT /me/password`
+
+        All other logins of the account end. An API token may not do this. Wrong passwords count for
+        `--login-attempts`.
+
+        - `password`: 8 characters to 1 KiB of UTF-8.
+        - `new_password`: 8 characters to 1 KiB of UTF-8.
+        """
+        return self._loop.run(lambda: self._client.change_password(password=password, new_password=new_password))
+
+    def change_section(self, section_id: int, *, name: str | None = None, collapsed: bool | None = None) -> None:
+        """Rename, collapse or expand a section. `PATCH /me/sections/{id}`
+
+        Fields that are left out keep their values. The request counts for `--post-rate`.
+
+        - `section_id`: The section's ID.
+        - `name`: From 1 to 60 characters.
+        """
+        return self._loop.run(lambda: self._client.change_section(
+            section_id=section_id,
+            name=name,
+            collapsed=collapsed,
+        ))
+
+    def claim_bucket(self, *, force: bool | None = None) -> None:
+        """Make this cluster the one that writes to the bucket. `POST /team/bucket/claim`
+
+        For administrators. For a restored, recovered or copied cluster, after a move out, and after the bucket
+        has lost its marker. The former owner then only reads. `Force`: also while that one still runs.
+        """
+        return self._loop.run(lambda: self._client.claim_bucket(force=force))
+
+    def claim_notification(self, room: str, message_id: int, *, if_meant: bool | None = None) -> bool:
+        """Ask whether this device should notify of a message. `POST /me/notifications`
+
+        `Show` is true for the account's first request on any node, unless the message is read, gone or not for
+        this account. Running nodes remember the last 20,000 of these. During an election, two requests may both
+        be the first.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `message_id`: An index in the Raft log. IDs are unique, ascending and the same on all nodes.
+        - `if_meant`: `true`: only if a push would be sent for the message, given the account's settings and quiet
+        hours.
+        """
+        return self._loop.run(lambda: self._client.claim_notification(
+            room=room,
+            message_id=message_id,
+            if_meant=if_meant,
+        ))
+
+    def close_poll(self, room: str, message_id: int, *, closed: bool = True) -> None:
+        """Close a poll, or reopen it. `PUT /rooms/{room}/polls/{id}`
+
+        For its author, the room's owners and administrators. It is an edit that sets `Closed` in `Poll`. From
+        then on, to give or take back a vote answers `poll_closed`.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `message_id`: The message's ID.
+        - `closed`: `false` reopens the poll.
+        """
+        return self._loop.run(lambda: self._client.close_poll(room=room, message_id=message_id, closed=closed))
+
+    def confirm_grant(self, grant_id: str) -> None:
+        """Confirm a grant that a reset has suspended. `POST /team/grants/{id}/confirm`
+
+        It then works again. An API token may not do this. Members confirm their own hooks, passkeys, mail address
+        and sign-on, and administrators any grant.
+
+        - `grant_id`: The grant's ID.
+        """
+        return self._loop.run(lambda: self._client.confirm_grant(grant_id=grant_id))
+
+    def confirm_totp(self, code: str, *, keep_recovery_codes: bool = True) -> tuple[str, ...]:
+        """Turn the authenticator app on, with its first code. `PUT /me/totp`
+
+        It replaces an earlier app. The account's first factor ends its other logins. The account gets a direct
+        message about it. From then on `POST /login` needs `Code`. Each code works once. After 10 wrong ones in a
+        row, each further one waits longer, from a minute to an hour (429 `too_many_codes`).
+
+        - `keep_recovery_codes`: Unused recovery codes stay valid, and the answer then has no new ones. False
+        replaces them.
+        """
+        return self._loop.run(lambda: self._client.confirm_totp(code=code, keep_recovery_codes=keep_recovery_codes))
+
+    def create_hook(self, room: str, label: str = '', *, target: str | None = None, word: str | None = None) -> Hook:
+        """Create an incoming or outgoing hook. `POST /rooms/{room}/hooks`
+
+        For accounts that may write in the room, but not with an API token. A hook ends with its room, its
+        creator's account, or that account's membership. Limits: 500 a room, 5000 an account, 50,000 in all, 200
+        of them outgoing. For an outgoing hook, the leader posts `{"RoomName","Post"}` of each new message to
+        `Target`, in order, signed as Standard Webhooks. Without a 2xx in 15 s it repeats the message with the
+        same `webhook-id`, after 1 s to 300 s; later messages wait. 410, or 1,000 failures, stop the hook. Deleted
+        messages are not sent. All hooks together send at most 100 requests a second.
+
+        - `label`: At most 255 bytes of UTF-8, without control or invisible characters.
+        - `target`: The receiver's URL. Missing: an incoming hook.
+        - `word`: Outgoing: send only messages that begin with it, in any case.
+        """
+        return self._loop.run(lambda: self._client.create_hook(room=room, label=label, target=target, word=word))
+
+    def create_join_token(self, *, replace: int | None = None) -> Mapping[str, Any]:
+        """A token with which a server joins. `POST /raft/join-tokens`
+
+        For administrators. Not with an API token. It works once, within an hour, and while its maker is an
+        administrator. Whoever uses it gets the cluster key and all messages.
+
+        - `replace`: A member that is down. It is removed when the server joins with its id, unless it is up again
+        by then.
+        """
+        return self._loop.run(lambda: self._client.create_join_token(replace=replace))
+
+    def create_login_code(self, password: str) -> str:
+        """Create a code for one login where your passkey does not work. `POST /me/login-code`
+
+        It needs a login and the password, which counts for `--login-attempts`. The code works once as `Code` of
+        `POST /login`, within 10 minutes. It replaces an earlier one.
+
+        - `password`: 8 characters to 1 KiB of UTF-8.
+        """
+        return self._loop.run(lambda: self._client.create_login_code(password=password))
+
+    def create_reset_link(
+        self,
+        user: str,
+        *,
+        address: str | None = None,
+        expires_in: str | int | None = None,
+    ) -> ResetLink:
+        """Create a password reset link. `POST /users/{user}/reset-link`
+
+        For administrators. An API token may not do this. The link is shown only once, and begins as that of an
+        invite. The old password works until it is used. It ends with the account's next link or password, when
+        the account is disabled, when its creator is reset or stops being an administrator, and at a restore.
+
+        - `user`: The account's name, in any case.
+        - `address`: The URL of the web client, with which the link begins.
+        - `expires_in`: Missing: 7d.
+        """
+        return self._loop.run(lambda: self._client.create_reset_link(user=user, address=address, expires_in=expires_in))
+
+    def default_rooms(self) -> DefaultRooms:
+        """The rooms in which new people start. `GET /team/default-rooms`
+
+        For administrators. A room leaves the list when it becomes private or is removed for good.
+        """
+        return self._loop.run(lambda: self._client.default_rooms())
+
+    def delete(self, room: str, message_id: int) -> None:
+        """Delete a message. `DELETE /rooms/{room}/messages/{id}`
+
+        For its author, for owners of a private room, and for administrators. 204 also if there is no such
+        message. The message still counts for `MaxMessages` and `MaxBytes` until retention would have removed it.
+        The old text usually leaves each disk after three times `--delete-grace`. Like all removed text, it leaves
+        after 24 times that period at the latest. Backups keep it.
+
+        Deletions count towards `--post-rate`. Their number has no limit. Only while a member still runs version
+        0.2, its quotas hold: 409 `too_many_edits`, `too_many_own_changes` or `too_many_changes`.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `message_id`: The message's ID.
+        """
+        return self._loop.run(lambda: self._client.delete(room=room, message_id=message_id))
+
+    def delete_bot(self, name: str) -> None:
+        """Delete a bot. `DELETE /team/bots/{user}`
+
+        For administrators. Its name and its commands are free again. Its messages stay.
+
+        - `name`: The account's name, in any case.
+        """
+        return self._loop.run(lambda: self._client.delete_bot(name=name))
+
+    def delete_hook(self, room: str, hook_id: int) -> None:
+        """Remove a hook. `DELETE /rooms/{room}/hooks/{id}`
+
+        For its creator, the room's owners and administrators.
+        """
+        return self._loop.run(lambda: self._client.delete_hook(room=room, hook_id=hook_id))
+
+    def delete_room(self, room: str, *, dry_run: bool | None = None) -> Mapping[str, Any] | None:
+        """Remove a room and all its messages. `DELETE /rooms/{room}`
+
+        For administrators. Owners may remove their private room, too. The room's policy goes as well. 204 also if
+        there is no such room. A later room of this name has higher IDs. WebSockets that watch it stay open. The
+        name of a private room stays private: posts are refused until somebody creates the room again, or an
+        administrator makes it public.
+
+        - `dry_run`: `true`: change nothing, and show what would be removed now. Owners see only what their room's
+        policy removes.
+        """
+        return self._loop.run(lambda: self._client.delete_room(room=room, dry_run=dry_run))
+
+    def delete_scheduled(self, id: int) -> None:
+        """Delete a scheduled message or a reminder. `DELETE /me/scheduled/{id}`
+
+        After 204 it will not be posted.
+        """
+        return self._loop.run(lambda: self._client.delete_scheduled(id=id))
+
+    def delete_section(self, section_id: int) -> None:
+        """Remove a section. `DELETE /me/sections/{id}`
+
+        The account stays in the section's rooms. 204 also if there is no such section.
+
+        - `section_id`: The section's ID.
+        """
+        return self._loop.run(lambda: self._client.delete_section(section_id=section_id))
+
+    def delete_user(self, user: str, *, delete_rooms: bool | None = None) -> None:
+        """Delete an account. `DELETE /users/{user}`
+
+        For administrators. An API token cannot do this to an administrator. The name is free again. Messages stay
+        under the name but belong to nobody: later owners of the name cannot edit them. The account leaves its
+        private rooms. Rooms without another member are removed (`GET /users/{user}/sole-rooms`). `GET
+        /users/{user}/grants` tells what else stops, and what goes on working.
+
+        - `user`: The account's name, in any case.
+        - `delete_rooms`: `true`: also if that erases private rooms with messages, which otherwise gets 409
+        `has_sole_rooms`. The account's notes and direct rooms need no such consent.
+        """
+        return self._loop.run(lambda: self._client.delete_user(user=user, delete_rooms=delete_rooms))
+
+    def delete_user_messages(self, user: str) -> None:
+        """Disable an account and delete all its messages. `DELETE /users/{user}/messages`
+
+        For administrators. For spam. It covers all rooms, private ones too, and what the account's hooks posted.
+        The answer comes at once. The leader then deletes, and a new leader continues. `GET /users/{user}` has
+        `DeletingMessages` until it is done. It cannot be stopped or undone. An API token cannot do this to an
+        administrator.
+
+        - `user`: The account's name, in any case.
+        """
+        return self._loop.run(lambda: self._client.delete_user_messages(user=user))
+
+    def demote_node(self, node_id: int, *, force: bool | None = None) -> None:
+        """A voter becomes a learner. `POST /raft/{id}/demote`
+
+        For administrators. A leader hands over first.
+
+        - `node_id`: The member's number.
+        - `force`: Go ahead although the other voters lack files. Those that only this member has may be lost.
+        """
+        return self._loop.run(lambda: self._client.demote_node(node_id=node_id, force=force))
+
+    def devices(self) -> tuple[Device, ...]:
+        """The devices that get the account's pushes. `GET /me/devices`"""
+        return self._loop.run(lambda: self._client.devices())
+
+    def disable_user(self, user: str) -> None:
+        """Disable an account. `POST /users/{user}/disable`
+
+        For administrators. All its sessions end, it cannot log in, and its hooks are suspended. `GET
+        /users/{user}/grants` tells what else stops, and what goes on working.
+
+        - `user`: The account's name, in any case.
+        """
+        return self._loop.run(lambda: self._client.disable_user(user=user))
+
+    def dismiss_health(
+        self,
+        code: Literal["backups_on_same_disk", "backups_outlive_files", "bucket_versioned", "calls_failing", "clock_not_synchronized", "history_ended", "metrics_public", "no_alarm", "off_since_restore", "offsite_ended", "offsite_lacks_files", "paused_since_recover", "proxy_misconfigured"],
+    ) -> None:
+        """Dismiss a hint or a problem that is intended. `POST /team/health/dismiss`
+
+        For administrators. It holds for all of them, until the next restore, and turns nothing on. Only
+        `paused_since_recover` has an effect: retention and the trash remove messages again.
+        """
+        return self._loop.run(lambda: self._client.dismiss_health(code=code))
+
+    def dns(self) -> Mapping[str, Any]:
+        """The DNS records of `--domain`, and which to add, change or delete. `GET /team/dns`
+
+        For administrators. It makes the check of health at once, and needs no leader. That takes some seconds if
+        an address is silent, and up to a minute if DNS is.
+        """
+        return self._loop.run(lambda: self._client.dns())
+
+    def drop_former_domain(self, name: str) -> None:
+        """Stop serving and renewing a former domain and its nodes' names. `DELETE /team/former-domains/{domain}`
+
+        For administrators. Refused until all running nodes serve the new domain.
+
+        - `name`: A `Name` from `GET /team/former-domains`.
+        """
+        return self._loop.run(lambda: self._client.drop_former_domain(name=name))
+
+    def enable_user(self, user: str) -> None:
+        """Enable an account. `POST /users/{user}/enable`
+
+        For administrators. It can log in again. An API token cannot do this to an administrator.
+
+        - `user`: The account's name, in any case.
+        """
+        return self._loop.run(lambda: self._client.enable_user(user=user))
+
+    def factor_rule(self) -> FactorRule:
+        """Of whom the team requires a second factor. `GET /team/factors`
+
+        For administrators.
+        """
+        return self._loop.run(lambda: self._client.factor_rule())
+
+    def factors(self) -> Factors:
+        """Your second factors. `GET /me/factors`"""
+        return self._loop.run(lambda: self._client.factors())
+
+    def find_people(self, contains: str = '', limit: int = 100) -> tuple[Profile, ...]:
+        """Find people by a part of their name, display name or title. `GET /me/people`
+
+        For every account. Disabled accounts are left out. External people find those in their rooms.
+
+        - `contains`: Only accounts whose name, display name or title contains this, in any case and with any
+        accents.
+        - `limit`: How many at most. More than 1000 means 1000.
+        """
+        return self._loop.run(lambda: self._client.find_people(contains=contains, limit=limit))
+
+    def forgot_password(self, user: str) -> None:
+        """Ask for a reset link by mail. `POST /login/forgot`
+
+        Only a confirmed address gets the link, which lasts a day. An account that must use single sign-on gets a
+        mail that says so. An account gets at most 5 such mails a day, and no new link within 5 minutes. A client
+        can ask 10 times at once, and then once a minute.
+
+        - `user`: An account's name, or its confirmed address.
+        """
+        return self._loop.run(lambda: self._client.forgot_password(user=user))
+
+    def former_domains(self) -> tuple[Mapping[str, Any], ...]:
+        """The former values of `--domain` that are still served, and who uses them. `GET /team/former-domains`
+
+        For administrators. A node without a leader answers from what it knows.
+        """
+        return self._loop.run(lambda: self._client.former_domains())
+
+    def health(self) -> Mapping[str, Any]:
+        """Whether the cluster is healthy, and what to do if not. `GET /team/health`
+
+        Open until there is an administrator, then for administrators. The status is 200 whatever the verdict. A
+        node without a leader answers from what it knows.
+        """
+        return self._loop.run(lambda: self._client.health())
+
+    def hook_policy(self) -> HookPolicy:
+        """Whether outgoing hooks send, and where they may. `GET /hooks/outgoing`
+
+        For administrators.
+        """
+        return self._loop.run(lambda: self._client.hook_policy())
+
+    def inbox_count(self, *, collapse: bool | None = None) -> int:
+        """How many messages of the inbox are unread. `GET /me/inbox/count`
+
+        It covers the messages up to `X-Raft-Index`.
+
+        - `collapse`: `true`: a thread counts once, as in the web client's badge.
+        """
+        return self._loop.run(lambda: self._client.inbox_count(collapse=collapse))
+
+    def link_preview_settings(self) -> LinkPreviewSettings:
+        """Whether links get previews, and which internal ones. `GET /team/link-previews`
+
+        For administrators.
+        """
+        return self._loop.run(lambda: self._client.link_preview_settings())
+
+    def list_hooks(self, room: str) -> tuple[Hook, ...]:
+        """A room's hooks, with their last deliveries or requests. `GET /rooms/{room}/hooks`
+
+        For accounts that see the room, and for administrators who would if it were not in the trash.
+        """
+        return self._loop.run(lambda: self._client.list_hooks(room=room))
+
+    def mail_links(self, *, language: str | None = None, dry_run: bool | None = None) -> MailedLinks:
+        """Mail a personal link to everybody who cannot log in yet. `POST /team/mail/links`
+
+        For administrators. An API token may not do this. Each enabled account without a password or single
+        sign-on gets a reset link for 30 days at the address in its profile, unless a mailed one is still valid.
+        So the request can be repeated. You get a direct message about each address that is refused.
+
+        - `language`: Of the mails, such as `de`. Missing: your own language.
+        - `dry_run`: Only say who would get a mail.
+        """
+        return self._loop.run(lambda: self._client.mail_links(language=language, dry_run=dry_run))
+
+    def mail_settings(self) -> MailSettings:
+        """The mail server, and how sending goes. `GET /team/mail`
+
+        For administrators.
+        """
+        return self._loop.run(lambda: self._client.mail_settings())
+
+    def mark_all_read(self, *, up_to: int | None = None) -> None:
+        """Mark everything as read, in all rooms and threads. `POST /me/read`
+
+        Not with a token that is limited to rooms. It counts for `--post-rate`.
+
+        - `up_to`: Only up to this ID, such as the `X-Raft-Index` of a list.
+        """
+        return self._loop.run(lambda: self._client.mark_all_read(up_to=up_to))
+
+    def mark_done(self, room: str, done_id: int) -> None:
+        """Mark a room's items in the inbox as done, and leave the room unread. `PUT /me/rooms/{room}/done`
+
+        They count as read in the inbox, and leave the room's `Mentions`. Replies with `ThreadOnly` are not
+        affected. It counts for `--post-rate`.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `done_id`: The ID of the last message that is done. A lower one undoes the mark.
+        """
+        return self._loop.run(lambda: self._client.mark_done(room=room, done_id=done_id))
+
+    def me(self) -> Account:
+        """The account and the session of the token. `GET /me`"""
+        return self._loop.run(lambda: self._client.me())
+
+    def member(self, room: str, user: str) -> RoomMember:
+        """One member of a private room. `GET /rooms/{room}/members/{user}`
+
+        An account that is not in the room: 404 `not_a_member`.
+
+        - `user`: The account's name, in any case.
+        """
+        return self._loop.run(lambda: self._client.member(room=room, user=user))
+
+    def member_rights(self) -> MemberRights:
+        """What members may do. `GET /team/member-rights`
+
+        For administrators. All switches are off at first.
+        """
+        return self._loop.run(lambda: self._client.member_rights())
+
+    def members(self, room: str) -> tuple[RoomMember, ...]:
+        """The members of a private room. `GET /rooms/{room}/members`
+
+        For its members and for administrators. For others there is no such room. Administrators can also do this
+        while the room is in the trash.
+        """
+        return self._loop.run(lambda: self._client.members(room=room))
+
+    def message(self, room: str, message_id: int) -> Message:
+        """One message. `GET /rooms/{room}/messages/{id}`
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `message_id`: The message's ID.
+        """
+        return self._loop.run(lambda: self._client.message(room=room, message_id=message_id))
+
+    def message_at(self, room: str, time: datetime) -> int | None:
+        """The ID of a room's first message at or after a time. `GET /rooms/{room}/at`
+
+        If all messages are older, the ID is that of the last one. It is null if the room has no messages.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `time`: With its offset from UTC.
+        """
+        return self._loop.run(lambda: self._client.message_at(room=room, time=time))
+
+    def move_out_of_bucket(self, *, force: bool | None = None) -> None:
+        """Let all nodes keep all files again. `POST /team/bucket/move-out`
+
+        For administrators. The nodes fetch the files in the background. A cluster that only reads the bucket may
+        do so too. `Force`: also if a disk is too small, or the bucket cannot be read now.
+        """
+        return self._loop.run(lambda: self._client.move_out_of_bucket(force=force))
+
+    def my_mail(self) -> MyMail:
+        """Your mail address and settings. `GET /me/mail`"""
+        return self._loop.run(lambda: self._client.my_mail())
+
+    def my_rights(self) -> OwnRights:
+        """What the team's switches for members let the account do. `GET /me/rights`
+
+        For external people and bots, all are off. Administrators may do all of it either way.
+        """
+        return self._loop.run(lambda: self._client.my_rights())
+
+    def node(self, node_id: int) -> Mapping[str, Any]:
+        """One member. `GET /raft/{id}`
+
+        Open until there is an administrator, then for administrators. The node asks the others, for at most
+        500ms, for what only they know.
+
+        - `node_id`: The member's number.
+        """
+        return self._loop.run(lambda: self._client.node(node_id=node_id))
+
+    def open_bot_home(self, bot: str) -> None:
+        """Ask a bot for its home. `POST /me/bots/{user}/home`
+
+        It comes as a `View` frame. It waits for the bot, and is never kept for later: 409 `bot_offline` or
+        `bot_silent`. A repeated request counts again. It counts for `--post-rate`.
+
+        - `bot`: The account's name, in any case.
+        """
+        return self._loop.run(lambda: self._client.open_bot_home(bot=bot))
+
+    def order_certificates(self) -> None:
+        """Order the certificates that are missing or due, now. `POST /team/certificates/order`
+
+        For administrators. It ends the pause after a restore, and those after failed attempts. Let's Encrypt
+        allows five failures an hour for a name.
+        """
+        return self._loop.run(lambda: self._client.order_certificates())
+
+    def order_sections(self, section_ids: Iterable[int]) -> None:
+        """Put the sections in an order. `PUT /me/section-order`
+
+        It sets their `Position`. Sections that are left out lose theirs, and the page shows them last, by name.
+        The request counts for `--post-rate`.
+
+        - `section_ids`: The IDs of sections, from top to bottom. Unknown ones are skipped.
+        """
+        return self._loop.run(lambda: self._client.order_sections(section_ids=section_ids))
+
+    def pictures(self, *, limits: bool | None = None) -> Mapping[str, Any]:
+        """The hashes of the logo and of all avatars. `GET /team/pictures`
+
+        `GET /files/{hash}/{name}` serves them, under any name.
+
+        - `limits`: `true`: adds `Thumbnails`, and leaves `Avatars` empty.
+        """
+        return self._loop.run(lambda: self._client.pictures(limits=limits))
+
+    def pins(self, room: str) -> tuple[Message, ...]:
+        """The pinned messages of a room, oldest first. `GET /rooms/{room}/pins`
+
+        `room` may be an address, such as `@bob` or `#general`.
+        """
+        return self._loop.run(lambda: self._client.pins(room=room))
+
+    def post_ephemeral(self, room: str, user: str, text: str, *, thread: int | None = None) -> None:
+        """Show a message to one person. `POST /rooms/{room}/ephemeral`
+
+        For bots. It comes as an `Ephemeral` frame of `/ws`, and is not stored. It counts for `--post-rate`.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `user`: The account that sees it. It must be able to read the room.
+        - `text`: Markdown, with the limits of a message.
+        - `thread`: A message of the thread in which it should appear.
+        """
+        return self._loop.run(lambda: self._client.post_ephemeral(room=room, user=user, text=text, thread=thread))
+
+    def profile(self) -> Profile:
+        """The account's profile. `GET /me/profile`"""
+        return self._loop.run(lambda: self._client.profile())
+
+    def promote_node(self, node_id: int) -> None:
+        """A learner becomes a voter. `POST /raft/{id}/promote`
+
+        For administrators.
+
+        - `node_id`: The member's number.
+        """
+        return self._loop.run(lambda: self._client.promote_node(node_id=node_id))
+
+    def push_settings(self) -> PushSettings:
+        """The key with which a browser subscribes to pushes. `GET /team/push`
+
+        For accounts. Only administrators get `Contact`, `Allowed` and `Services`.
+        """
+        return self._loop.run(lambda: self._client.push_settings())
+
+    def remove_avatar(self, user: str) -> None:
+        """Remove an account's avatar. `DELETE /users/{user}/avatar`
+
+        For administrators.
+
+        - `user`: The account's name, in any case.
+        """
+        return self._loop.run(lambda: self._client.remove_avatar(user=user))
+
+    def remove_device(self, device_id: int) -> None:
+        """Stop the pushes to a device. `DELETE /me/devices/{id}`
+
+        204 also if the account has no such device.
+
+        - `device_id`: Of the device.
+        """
+        return self._loop.run(lambda: self._client.remove_device(device_id=device_id))
+
+    def remove_factors(self, user: str) -> None:
+        """Remove all second factors of somebody who has lost their device. `DELETE /users/{user}/factors`
+
+        For administrators. An API token may not do this. The account's logins end, and its password alone lets it
+        in again. It gets a direct message about it.
+
+        - `user`: The account's name, in any case.
+        """
+        return self._loop.run(lambda: self._client.remove_factors(user=user))
+
+    def remove_link_preview(self, room: str, message_id: int) -> None:
+        """Remove the preview of a link from a message. `DELETE /rooms/{room}/messages/{id}/link-preview`
+
+        Only the author may. It counts as an edit, unless the preview has not come yet. The answer is 204 also if
+        there was no preview.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `message_id`: The message's ID.
+        """
+        return self._loop.run(lambda: self._client.remove_link_preview(room=room, message_id=message_id))
+
+    def remove_mail_address(self) -> MyMail:
+        """Remove your confirmed address, and so get no mail at all. `DELETE /me/mail/address`
+
+        It needs a login. The address is told.
+        """
+        return self._loop.run(lambda: self._client.remove_mail_address())
+
+    def remove_mail_server(self) -> None:
+        """Remove the mail server, with its password and the mails that wait. `DELETE /team/mail`
+
+        For administrators. An API token may not do this, because the mail server sees reset links. People's
+        addresses stay confirmed.
+        """
+        return self._loop.run(lambda: self._client.remove_mail_server())
+
+    def remove_member(self, room: str, user: str) -> None:
+        """Remove an account from a private room, or leave it. `DELETE /rooms/{room}/members/{user}`
+
+        For owners of the room and for administrators; else 403 `owner_only`. Everybody may leave, except the last
+        owner. Within a second, all nodes stop showing the room to the former member. Administrators can also do
+        this while the room is in the trash.
+
+        - `user`: The account's name, in any case.
+        """
+        return self._loop.run(lambda: self._client.remove_member(room=room, user=user))
+
+    def remove_node(self, node_id: int, *, force: bool | None = None) -> None:
+        """Remove a member. `DELETE /raft/{id}`
+
+        For administrators. The node ends with exit code 0, and does not start again as that member. A leader
+        hands over first.
+
+        - `node_id`: The member's number.
+        - `force`: Go ahead although the other voters lack files. Those that only this member has may be lost.
+        """
+        return self._loop.run(lambda: self._client.remove_node(node_id=node_id, force=force))
+
+    def remove_passkey(self, passkey_id: int, password: str) -> None:
+        """Remove a passkey. `DELETE /me/passkeys/{id}`
+
+        It needs a login and the password, which counts for `--login-attempts`. Recovery codes end with the last
+        factor. The account gets a direct message about it.
+
+        - `passkey_id`: The passkey's ID.
+        - `password`: 8 characters to 1 KiB of UTF-8.
+        """
+        return self._loop.run(lambda: self._client.remove_passkey(passkey_id=passkey_id, password=password))
+
+    def remove_person(self, room: str, user: str) -> None:
+        """Take a public room away from an external person or a bot. `DELETE /rooms/{room}/people/{user}`
+
+        For administrators. Also for a room in the trash. Other people leave by themselves (409 `not_external`).
+
+        - `user`: The account's name, in any case.
+        """
+        return self._loop.run(lambda: self._client.remove_person(room=room, user=user))
+
+    def remove_totp(self, password: str) -> None:
+        """Turn the authenticator app off. `DELETE /me/totp`
+
+        It needs a login and the password, which counts for `--login-attempts`. Recovery codes end with the last
+        factor. The account gets a direct message about it.
+
+        - `password`: 8 characters to 1 KiB of UTF-8.
+        """
+        return self._loop.run(lambda: self._client.remove_totp(password=password))
+
+    def renew_bot_tokens(self, name: str) -> Bot:
+        """Replace both tokens of a bot, and its signing secret if it has one. `POST /team/bots/{user}/tokens`
+
+        For administrators. An API token may not do this. The tokens are shown only once, and do not expire. The
+        old ones end at once, and their sockets are closed.
+
+        - `name`: The account's name, in any case.
+        """
+        return self._loop.run(lambda: self._client.renew_bot_tokens(name=name))
+
+    def replace_certificates(self, *, revoke: bool | None = None) -> None:
+        """Replace all certificates and their keys, now. `POST /team/certificates/replace`
+
+        For administrators. The leader orders them after the answer, and `GET /team/certificates` shows how far it
+        is. Without `Revoke`, the old ones stay valid until they expire. It also ends the pause after a restore.
+        Let's Encrypt issues five certificates a week for a name.
+
+        - `revoke`: For stolen keys: also change the ACME account, and revoke each certificate once it is
+        replaced.
+        """
+        return self._loop.run(lambda: self._client.replace_certificates(revoke=revoke))
+
+    def replace_recovery_codes(self, password: str) -> tuple[str, ...]:
+        """Replace your recovery codes. `POST /me/recovery-codes`
+
+        It needs a login and the password, which counts for `--login-attempts`. The account gets a direct message
+        about it.
+
+        - `password`: 8 characters to 1 KiB of UTF-8.
+        """
+        return self._loop.run(lambda: self._client.replace_recovery_codes(password=password))
+
+    def require_factor(self, required: Literal["administrators", "everybody", "nobody"]) -> FactorRule:
+        """Require a second factor of administrators, of everybody, or of nobody. `PUT /team/factors`
+
+        For administrators. An API token may not do this. It holds at once: until such an account has a factor,
+        its logins by password can only set one up (403 `factor_required`). API tokens, bots and logins by single
+        sign-on go on working.
+
+        - `required`: Who needs a second factor beside a password.
+        """
+        return self._loop.run(lambda: self._client.require_factor(required=required))
+
+    def restore_room(self, room: str) -> None:
+        """Restore a room from the trash. `POST /rooms/{room}/restore`
+
+        For administrators. It has its messages, members, settings and hooks again. 204 also if the room exists
+        outside the trash.
+        """
+        return self._loop.run(lambda: self._client.restore_room(room=room))
+
+    def retry_hook(self, room: str, hook_id: int) -> None:
+        """Retry a failing or stopped hook now. `POST /rooms/{room}/hooks/{id}/retry`
+
+        For its creator, the room's owners and administrators.
+        """
+        return self._loop.run(lambda: self._client.retry_hook(room=room, hook_id=hook_id))
+
+    def revoke_grant(self, grant_id: str) -> None:
+        """Revoke a grant. `DELETE /team/grants/{id}`
+
+        An API token may not do this. Members revoke their own tokens, hooks, invites and sign-on. Administrators
+        revoke any grant, also after its maker was deleted. A bot loses its tokens or its request URLs, and an
+        account is disabled.
+
+        - `grant_id`: The grant's ID.
+        """
+        return self._loop.run(lambda: self._client.revoke_grant(grant_id=grant_id))
+
+    def revoke_invite(self, invite_id: int) -> None:
+        """Revoke an invite. `DELETE /invites/{id}`
+
+        For administrators. With `Invites` of `/team/member-rights`, also for members and their own invites.
+
+        - `invite_id`: The invite's ID.
+        """
+        return self._loop.run(lambda: self._client.revoke_invite(invite_id=invite_id))
+
+    def room_reminders(self, room: str) -> tuple[RoomReminder, ...]:
+        """The reminders that a room will get. `GET /rooms/{room}/reminders`
+
+        For accounts that may read the room, except external people. A reminder is left out while whoever set it
+        may not post there.
+
+        `room` may be an address, such as `@bob` or `#general`.
+        """
+        return self._loop.run(lambda: self._client.room_reminders(room=room))
+
+    def room_settings(self, room: str) -> RoomSettings:
+        """The title of a room, and whether it is archived or for announcements. `GET /rooms/{room}/settings`"""
+        return self._loop.run(lambda: self._client.room_settings(room=room))
+
+    def run_command(
+        self,
+        room: str,
+        command: str,
+        text: str = '',
+        *,
+        thread: int | None = None,
+        trigger: str | None = None,
+    ) -> None:
+        """Use a slash command. `POST /rooms/{room}/commands`
+
+        For accounts. Nothing is posted, and the text is not stored. The bot may answer with a message, or with an
+        `Ephemeral` frame of `/ws`. A repeated request runs the command again. It counts for `--post-rate`.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `command`: With its slash: `/deploy`.
+        - `text`: What was typed after it. It has the limits of a message, but may be empty.
+        - `thread`: A message of the thread in which the bot's answers should appear.
+        - `trigger`: A random name. A form that the bot opens in return comes as a `View` frame with this
+        `Trigger`.
+        """
+        return self._loop.run(lambda: self._client.run_command(
+            room=room,
+            command=command,
+            text=text,
+            thread=thread,
+            trigger=trigger,
+        ))
+
+    def save(self, room: str, message_id: int, *, remind_at: datetime | Literal[""] | None = None) -> None:
+        """Save a message for later. `PUT /me/saved/{room}/{id}`
+
+        It stays on the list until it is removed, or the account may no longer read it. Repeating it changes
+        nothing. It counts for `--post-rate`. The body is optional.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `message_id`: The message's ID.
+        - `remind_at`: Then a direct message reminds you of it. Such as `2030-12-01T09:00:00Z`. Without an offset,
+        it is in the account's `TimeZone`; there, an hour that daylight saving skips counts as the next, and one
+        that it repeats as the first. null removes the reminder. An empty text is sent as null.
+        """
+        return self._loop.run(lambda: self._client.save(room=room, message_id=message_id, remind_at=remind_at))
+
+    def saved_in(self, room: str) -> tuple[int, ...]:
+        """Which messages of a room the account has saved. `GET /me/saved/{room}`
+
+        `room` may be an address, such as `@bob` or `#general`.
+        """
+        return self._loop.run(lambda: self._client.saved_in(room=room))
+
+    def sections(self) -> tuple[Section, ...]:
+        """The sections into which the account has sorted its rooms. `GET /me/sections`
+
+        `Section` in `PUT /me/rooms/{room}` creates one. It stays until it is removed, also without rooms.
+        """
+        return self._loop.run(lambda: self._client.sections())
+
+    def set_active(self, active: bool) -> None:
+        """Report whether the person is active in this tab. `PUT /me/activity`
+
+        It holds for 90 s, and is not stored. While it holds for one of the account's logins, a message is pushed
+        only if it stays unread for 60 s.
+        """
+        return self._loop.run(lambda: self._client.set_active(active=active))
+
+    def set_assistant_settings(self, oauth: bool) -> AssistantSettings:
+        """Turn OAuth for assistants on or off. `PUT /team/assistants`
+
+        For administrators. While it is on, `/.well-known/oauth-authorization-server` lists OAuth's endpoints.
+        Turning it off disconnects all assistants that have logged in that way.
+
+        - `oauth`: Whether assistants can log in by OAuth.
+        """
+        return self._loop.run(lambda: self._client.set_assistant_settings(oauth=oauth))
+
+    def set_audit_limit(self, max_days: int | None) -> None:
+        """Set how long the audit log keeps its records. `PUT /team/audit-limit`
+
+        For administrators. Older records are removed soon afterwards, and do not come back.
+
+        - `max_days`: Records that are older than this many days are removed. `null`: they stay.
+        """
+        return self._loop.run(lambda: self._client.set_audit_limit(max_days=max_days))
+
+    def set_calls(
+        self,
+        *,
+        url: str | None = None,
+        built_in: bool | None = None,
+        servers: Iterable[str] | None = None,
+        secret: str | None = None,
+        relay_only: bool | None = None,
+    ) -> CallSettings:
+        """Choose the team's meeting service, or set up built-in calls. `PUT /team/calls`
+
+        For administrators. What is left out stays as it is. The service must open a meeting for any new name, as
+        Jitsi Meet does.
+
+        - `url`: Of the meeting service, such as `https://meet.example.org/{id}`. Each call puts 128 random bits
+        there. Empty: there is none.
+        - `built_in`: Up to 8 people can talk in the page itself.
+        - `servers`: STUN and TURN servers for built-in calls, such as `turn:turn.example.org:3478`.
+        - `secret`: coturn's `static-auth-secret`. No answer, backup or export has it.
+        - `relay_only`: Built-in calls go only through a TURN server, so participants do not learn each other's
+        addresses.
+        """
+        return self._loop.run(lambda: self._client.set_calls(
+            url=url,
+            built_in=built_in,
+            servers=servers,
+            secret=secret,
+            relay_only=relay_only,
+        ))
+
+    def set_default_rooms(self, rooms: Iterable[str] | None) -> DefaultRooms:
+        """Choose the rooms in which new people start. `PUT /team/default-rooms`
+
+        For administrators. It applies to accounts that are created afterwards, and to external people who become
+        members. They also join the rooms of their invite. Bots and existing members keep their rooms.
+
+        - `rooms`: Public rooms. `null`: new people start in all public rooms. An empty list: in none.
+        """
+        return self._loop.run(lambda: self._client.set_default_rooms(rooms=rooms))
+
+    def set_hook_policy(self, *, enabled: bool | None = None, allowed: Iterable[str] | None = None) -> HookPolicy:
+        """Replace the allow list, or turn outgoing hooks on or off. `PUT /hooks/outgoing`
+
+        For administrators. Fields that are left out keep their values.
+
+        - `enabled`: False after a restore. Turning it on skips unsent messages, and resumes incoming hooks.
+        - `allowed`: Origins of receivers (`https://bot.example.org`), at first none. A name that leads to an
+        internal address also needs that address or its network (10.0.0.0/24).
+        """
+        return self._loop.run(lambda: self._client.set_hook_policy(enabled=enabled, allowed=allowed))
+
+    def set_keep_on_devices(self, keep: bool) -> TeamProfile:
+        """Allow or forbid that the web client keeps recent messages on people's devices. `PUT /team/devices`
+
+        For administrators. It is allowed at first. `GET /team/profile` has the current value.
+
+        - `keep`: The web client may keep recent messages on people's devices.
+        """
+        return self._loop.run(lambda: self._client.set_keep_on_devices(keep=keep))
+
+    def set_link_preview_settings(
+        self,
+        *,
+        on: bool | None = None,
+        allowed: Iterable[str] | None = None,
+    ) -> LinkPreviewSettings:
+        """Turn previews of links on or off, or allow internal sites. `PUT /team/link-previews`
+
+        For administrators. Fields that are left out keep their values. Messages keep their previews, but those
+        that were only fetched so far can no longer be posted.
+
+        - `on`: Whether links get previews. False at first, and after a restore or an import.
+        - `allowed`: Origins of the intranet (`https://wiki.example.org`), and the networks that their names lead
+        to (10.0.0.0/24). Every member can read the titles, descriptions and pictures there. The list of hooks
+        does not count.
+        """
+        return self._loop.run(lambda: self._client.set_link_preview_settings(on=on, allowed=allowed))
+
+    def set_mail_settings(
+        self,
+        *,
+        sender: str | None = None,
+        url: str | None = None,
+        password: str | None = None,
+        address: str | None = None,
+        on: bool | None = None,
+        texts: bool | None = None,
+        per_minute: int | None = None,
+    ) -> MailSettings:
+        """Set the mail server, or change how it is used. `PUT /team/mail`
+
+        For administrators. An API token may not do this, because the mail server sees reset links. The first
+        request needs `URL` and `From`, and turns mail on. Later, fields that are left out keep their values. The
+        password is kept outside the log, so no backup or export has it.
+
+        - `sender`: The sender's address. Its name is the team's.
+        - `url`: `smtp://user:password@host:587`, which needs STARTTLS except to loopback, or `smtps://…:465`.
+        Another server or user needs the password again.
+        - `password`: In place of one in `URL`, and not percent-encoded.
+        - `address`: The web client's URL, for links. At first that of `--domain`, `--public-urls` or this
+        request.
+        - `on`: False after a restore. Messages from while it is off are not mailed.
+        - `texts`: False: mails name only the writer and the room of a message.
+        - `per_minute`: The most mails in a minute. At first 60.
+        """
+        return self._loop.run(lambda: self._client.set_mail_settings(
+            sender=sender,
+            url=url,
+            password=password,
+            address=address,
+            on=on,
+            texts=texts,
+            per_minute=per_minute,
+        ))
+
+    def set_member_rights(
+        self,
+        *,
+        rooms: bool | None = None,
+        invites: bool | None = None,
+        emoji: bool | None = None,
+    ) -> MemberRights:
+        """Let members change their rooms, invite people, or add emoji. `PUT /team/member-rights`
+
+        For administrators. Fields that are left out keep their values. An API token may not turn on `Invites`,
+        because it may not invite.
+
+        - `invites`: `false` also revokes all invites of members.
+        """
+        return self._loop.run(lambda: self._client.set_member_rights(rooms=rooms, invites=invites, emoji=emoji))
+
+    def set_my_mail(self, missed: bool) -> MyMail:
+        """Turn mails about what you missed on or off. `PUT /me/mail`
+
+        - `missed`: Mentions and direct messages that stay unread are mailed.
+        """
+        return self._loop.run(lambda: self._client.set_my_mail(missed=missed))
+
+    def set_my_room(
+        self,
+        room: str,
+        *,
+        back: bool | None = None,
+        joined: bool | None = None,
+        starred: bool | None = None,
+        notify: Literal["all", "mentions", "nothing"] | None = None,
+        read_id: int | None = None,
+        section: str | None = None,
+    ) -> MyRoom:
+        """Join, leave, star or mute a room, move it to a section, or mark it as read. `PUT /me/rooms/{room}`
+
+        Fields that are left out keep their values. A `ReadID` above the room's `LastID` means `LastID`. Requests
+        with only a `ReadID` share one log entry per second and node, so they may wait that long; the others count
+        for `--post-rate`. A record ends with its room, its account, or the membership in a private room. Their
+        number has no limit. Only while a member runs version 0.2, an account has at most 10,000 records, and the
+        cluster 250,000 (409 `too_many_records`).
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `back`: `true`: accept a `ReadID` below the stored one, which marks messages as unread.
+        - `joined`: Members of a private room have always joined it.
+        - `notify`: Which messages cause a notification. A room that is set to `Notify` of `/me/settings` follows
+        that.
+        - `read_id`: Messages up to this ID are read. Initially, messages older than the account count as read.
+        - `section`: The name of the account's section that has the room, of at most 60 characters. A new name
+        creates a section, and an empty one takes the room out. Sockets hear of it with `sections=true`.
+        """
+        return self._loop.run(lambda: self._client.set_my_room(
+            room=room,
+            back=back,
+            joined=joined,
+            starred=starred,
+            notify=notify,
+            read_id=read_id,
+            section=section,
+        ))
+
+    def set_password(self, user: str, password: str) -> None:
+        """Set the password of an account. `PUT /users/{user}/password`
+
+        For administrators. All its sessions end. From feature level 7 on, its other grants are suspended. `GET
+        /users/{user}/grants` tells what else stops, and what goes on working. An API token cannot do this to an
+        administrator.
+
+        - `user`: The account's name, in any case.
+        - `password`: 8 characters to 1 KiB of UTF-8.
+        """
+        return self._loop.run(lambda: self._client.set_password(user=user, password=password))
+
+    def set_push_settings(
+        self,
+        *,
+        on: bool | None = None,
+        contact: str | None = None,
+        allowed: Iterable[str] | None = None,
+    ) -> PushSettings:
+        """Turn pushes on or off, or set their contact and the allowed services. `PUT /team/push`
+
+        For administrators. Fields that are left out keep their values.
+
+        - `on`: False after a restore. Turning it on skips unsent messages.
+        - `contact`: The operator's address, for push services. Empty: the domain of the device's page.
+        - `allowed`: Origins of push services, as for outgoing hooks; a host may begin with `*.`. At first those
+        of Apple, Google, Microsoft and Mozilla.
+        """
+        return self._loop.run(lambda: self._client.set_push_settings(on=on, contact=contact, allowed=allowed))
+
+    def set_room_settings(
+        self,
+        room: str,
+        *,
+        title: str | None = None,
+        archived: bool | None = None,
+        announcements: bool | None = None,
+    ) -> RoomSettings:
+        """Give a room a title, archive it, or keep it for announcements. `PUT /rooms/{room}/settings`
+
+        For administrators, and for the owners of a private room. Fields that are left out keep their values. From
+        the answer on, no node takes a post that the settings forbid. A direct room has no settings (403
+        `room_direct`). They end with their room, or when a private room becomes public. A member may set `Title`
+        and `Archived` of the `OwnRooms` in `GET /me/rights`.
+
+        - `title`: Shown instead of the name, which stays the room's address. Empty: none.
+        - `archived`: The room is read and searched, and its messages can be deleted. Posts, edits, reactions,
+        pins and topics get 403 `room_archived`.
+        - `announcements`: Only owners, administrators and their hooks can post (403 `announcements_only`). All
+        may reply and react.
+        """
+        return self._loop.run(lambda: self._client.set_room_settings(
+            room=room,
+            title=title,
+            archived=archived,
+            announcements=announcements,
+        ))
+
+    def set_settings(
+        self,
+        *,
+        time_zone: str | None = None,
+        quiet_from: str | None = None,
+        quiet_to: str | None = None,
+        paused_until: datetime | Literal[""] | None = None,
+        quiet_days: Iterable[Literal["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"]] | None = None,
+        keywords: Iterable[str] | None = None,
+        notify: Literal["all", "mentions", "nothing"] | None = None,
+        name_in_muted: bool | None = None,
+        sound: Literal["chime", "none", "system"] | None = None,
+        language: str | None = None,
+        browser_language: str | None = None,
+    ) -> Settings:
+        """Change the account's settings. `PUT /me/settings`
+
+        Fields that are left out keep their values. Other accounts see only the time zone.
+
+        - `time_zone`: An IANA name, such as Europe/Berlin. Empty: none.
+        - `quiet_from`: Such as `19:00`, in `TimeZone` or else UTC. From then until `QuietTo`, nothing rings.
+        - `quiet_to`: If one of the two is empty, there are no quiet hours.
+        - `paused_until`: Nothing rings before this time. null: no pause. An empty text is sent as null.
+        - `quiet_days`: Nothing rings on these days, in `TimeZone`. Answers leave it out if there are none.
+        - `keywords`: At most 50 words or phrases, of up to 50 characters and without commas. A later message that
+        has one reaches the account as `@all` would. Case and accents do not matter. Plurals and other forms count
+        too, unless the keyword stands in quotation marks.
+        - `notify`: Which messages notify in rooms without their own choice, except direct ones. Default:
+        `mentions`.
+        - `name_in_muted`: A mention by name reaches the account in muted rooms too.
+        - `sound`: The sound of notifications. Only an open page plays `chime`. Default: `system`.
+        - `language`: The language of the web client, pushes and notices, such as `de`. `/web/languages.json`
+        lists those with a translation. Empty, or any other: the browser's. Bots always get English.
+        - `browser_language`: The language of pushes and notices without `Language`. The web client sets it to the
+        browser's.
+        """
+        return self._loop.run(lambda: self._client.set_settings(
+            time_zone=time_zone,
+            quiet_from=quiet_from,
+            quiet_to=quiet_to,
+            paused_until=paused_until,
+            quiet_days=quiet_days,
+            keywords=keywords,
+            notify=notify,
+            name_in_muted=name_in_muted,
+            sound=sound,
+            language=language,
+            browser_language=browser_language,
+        ))
+
+    def set_thread(
+        self,
+        room: str,
+        message_id: int,
+        *,
+        back: bool | None = None,
+        following: bool | None = None,
+        read_id: int | None = None,
+    ) -> MyThread:
+        """Follow a thread, leave it, or mark its replies as read or unread. `PUT /me/threads/{room}/{id}`
+
+        `id` is any message of the thread. Fields that are left out keep their values. An account follows a thread
+        by itself when it has written or is mentioned in the first message or in a reply. `Following` and `back`
+        count for `--post-rate`.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `message_id`: The message's ID.
+        - `back`: `true`: follow the replies above `ReadID`, and mark them as unread.
+        - `following`: Following begins with the next reply.
+        - `read_id`: Replies up to this ID are read. A lower one needs `back`.
+        """
+        return self._loop.run(lambda: self._client.set_thread(
+            room=room,
+            message_id=message_id,
+            back=back,
+            following=following,
+            read_id=read_id,
+        ))
+
+    def set_time_back(self) -> None:
+        """Set the chat's time back to that of the servers' clocks. `POST /team/time/set-back`
+
+        For administrators. For the health problem `log_time_ahead`, and only if the clocks are right: later dates
+        of accounts, members, invites and logins are moved back for good.
+        """
+        return self._loop.run(lambda: self._client.set_time_back())
+
+    def set_topic(self, room: str, text: str) -> None:
+        """Set or remove the topic of a room. `PUT /rooms/{room}/topic`
+
+        For every account that may post there. The topic ends with its room, or when a private room becomes
+        public.
+
+        - `text`: One line of at most 1,000 bytes of UTF-8. Empty: none.
+        """
+        return self._loop.run(lambda: self._client.set_topic(room=room, text=text))
+
+    def set_writing_marks(self, marks: Literal["markdown", "slack"]) -> None:
+        """Choose Markdown's or Slack's marks for the web client. `PUT /me/writing`
+
+        Texts in the API are Markdown with either choice.
+
+        - `marks`: With `slack`, the web client converts `*bold*` and `~struck~` to Markdown.
+        """
+        return self._loop.run(lambda: self._client.set_writing_marks(marks=marks))
+
+    def settings(self) -> Settings:
+        """The account's settings. `GET /me/settings`
+
+        `Keywords`, `Notify`, `NameInMuted`, `Sound` and the languages are left out at their defaults.
+        """
+        return self._loop.run(lambda: self._client.settings())
+
+    def sole_rooms(self, user: str) -> tuple[SoleRoom, ...]:
+        """The private rooms whose only member is this account. `GET /users/{user}/sole-rooms`
+
+        For administrators. Deleting the account removes them with their messages, also from the trash.
+
+        - `user`: The account's name, in any case.
+        """
+        return self._loop.run(lambda: self._client.sole_rooms(user=user))
+
+    def start_answer(
+        self,
+        room: str,
+        text: str = '',
+        *,
+        reply_to: int | None = None,
+        thread_only: bool | None = None,
+        require_thread: bool | None = None,
+        key: str | None = None,
+    ) -> int:
+        """Begin a message that grows. `POST /rooms/{room}/answers`
+
+        For bots. It posts a message whose `Streaming` is `open`, and notifies as any other. Sockets with
+        `answers=true` get its further text. A bot has at most 100 open answers.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `text`: Markdown. It may be empty. All pieces together have the limits of a message.
+        - `reply_to`: An index in the Raft log. IDs are unique, ascending and the same on all nodes.
+        - `require_thread`: Refuses a `ReplyTo` that is 0, empty or false. One whose message is gone is always
+        refused.
+        - `key`: after `Unknown`, repeat the call with that error's `key`, and it takes effect once.
+        """
+        return self._loop.run(lambda: self._client.start_answer(
+            room=room,
+            text=text,
+            reply_to=reply_to,
+            thread_only=thread_only,
+            require_thread=require_thread,
+            key=key,
+        ))
+
+    def start_call(self, room: str, *, key: str | None = None) -> str:
+        """Start a call. `POST /rooms/{room}/calls`
+
+        For accounts. It posts a message whose `Call` is a new meeting's URL. In a direct room, that rings.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `key`: after `Unknown`, repeat the call with that error's `key`, and it takes effect once.
+        """
+        return self._loop.run(lambda: self._client.start_call(room=room, key=key))
+
+    def status(self) -> Mapping[str, Any]:
+        """The members, and what this node knows of them. `GET /raft`
+
+        Open until there is an administrator, then for administrators. The node asks the others, for at most
+        500ms, for what only they know.
+        """
+        return self._loop.run(lambda: self._client.status())
+
+    def stop_room_reminder(self, room: str, id: int) -> None:
+        """Stop a room's reminder. `DELETE /rooms/{room}/reminders/{id}`
+
+        For accounts that may post in the room, except external people. Whoever set it is told who stopped it, and
+        keeps it with the `Error` `stopped`. Your own is deleted.
+
+        `room` may be an address, such as `@bob` or `#general`.
+        """
+        return self._loop.run(lambda: self._client.stop_room_reminder(room=room, id=id))
+
+    def take_over_hook(self, user: str, hook_id: int) -> None:
+        """Make a hook of this account your own. `POST /users/{user}/hooks/{id}/take-over`
+
+        For administrators. An API token may not do this. In a private room, you must be a member. The hook keeps
+        its URL and its secret, which its creator may still know.
+
+        - `user`: The account's name, in any case.
+        """
+        return self._loop.run(lambda: self._client.take_over_hook(user=user, hook_id=hook_id))
+
+    def team_profile(self) -> TeamProfile:
+        """The team's name and logo, and whether it is closed. `GET /team/profile`
+
+        Also for guests with `--auth required`: the login page shows them.
+        """
+        return self._loop.run(lambda: self._client.team_profile())
+
+    def test_device(self, device_id: int) -> PushAnswer:
+        """Push a test to a device, and tell what its service answered. `POST /me/devices/{id}/test`
+
+        At most once in 2 s, also in quiet hours. 404 and 410 remove the device.
+
+        - `device_id`: Of the device.
+        """
+        return self._loop.run(lambda: self._client.test_device(device_id=device_id))
+
+    def test_mail(self, to: str | None = None) -> str:
+        """Send a test mail, and wait for the mail server's answer. `POST /team/mail/test`
+
+        For administrators. An API token may not do this, because the mail server sees reset links. The node that
+        is asked sends it. A failure is 409 `mail_not_sent`, with the reason.
+
+        - `to`: Missing: your own address.
+        """
+        return self._loop.run(lambda: self._client.test_mail(to=to))
+
+    def topic(self, room: str) -> str:
+        """The topic of a room. `GET /rooms/{room}/topic`"""
+        return self._loop.run(lambda: self._client.topic(room=room))
+
+    def transfer_leadership(self, to: int | None = None) -> None:
+        """Hand leadership over. `POST /raft/transfer`
+
+        For administrators. `{"To":2}` names the voter. With `{}`, or without a body, it is the most up-to-date
+        voter.
+
+        - `to`: 0: the most up-to-date voter.
+        """
+        return self._loop.run(lambda: self._client.transfer_leadership(to=to))
+
+    def trash(self) -> tuple[Mapping[str, Any], ...]:
+        """The deleted rooms that can be restored. `GET /team/trash`
+
+        For administrators.
+        """
+        return self._loop.run(lambda: self._client.trash())
+
+    def trash_room(self, room: str) -> None:
+        """Delete a room so that it can be restored. `POST /rooms/{room}/trash`
+
+        For administrators. Owners may delete their private room, too. For 7 days, the room is hidden from
+        everybody, and posts to its name get 403 `room_in_trash`. Retention still applies to it. Then it is
+        removed as by `DELETE /rooms/{room}`, which also removes it from the trash at once. Not for direct rooms.
+        """
+        return self._loop.run(lambda: self._client.trash_room(room=room))
+
+    def typing(self, room: str) -> None:
+        """Tell the readers of a room that you are typing. `POST /rooms/{room}/typing`
+
+        For accounts. The request is ignored within 3 s of your last one, and if you cannot see such a room.
+
+        `room` may be an address, such as `@bob` or `#general`.
+        """
+        return self._loop.run(lambda: self._client.typing(room=room))
+
+    def unlink_user(self, user: str) -> None:
+        """Unlink an account from its single sign-on identity. `DELETE /users/{user}/sign-on`
+
+        For administrators. An API token may not do this. Its logins through the provider end. If that person
+        signs on again, they get a new account, unless this one is external.
+
+        - `user`: The account's name, in any case.
+        """
+        return self._loop.run(lambda: self._client.unlink_user(user=user))
+
+    def unpin(self, room: str, message_id: int) -> None:
+        """Unpin a message. `DELETE /rooms/{room}/pins/{id}`
+
+        For every account that may write in the room. Repeating it changes nothing. It counts for `--post-rate`.
+        204 also if there is no such message.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `message_id`: The message's ID.
+        """
+        return self._loop.run(lambda: self._client.unpin(room=room, message_id=message_id))
+
+    def unsave(self, room: str, message_id: int) -> None:
+        """Remove a message from the saved list. `DELETE /me/saved/{room}/{id}`
+
+        204 also if it was not saved.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `message_id`: The message's ID.
+        """
+        return self._loop.run(lambda: self._client.unsave(room=room, message_id=message_id))
+
+    def use_shortcut(
+        self,
+        bot: str,
+        name: str,
+        *,
+        message_id: int | None = None,
+        room: str | None = None,
+        trigger: str | None = None,
+    ) -> None:
+        """Use a bot's shortcut. `POST /me/bots/{user}/shortcuts`
+
+        The `Bots` frame lists them. It waits for the bot, and is never kept for later: 409 `bot_offline` or
+        `bot_silent`. A repeated request counts again. It counts for `--post-rate`.
+
+        `room` may be an address, such as `@bob` or `#general`.
+
+        - `bot`: The account's name, in any case.
+        - `message_id`: An index in the Raft log. IDs are unique, ascending and the same on all nodes.
+        - `room`: With `ID`, for a shortcut on messages.
+        - `trigger`: A random name. A form that the bot opens in return comes as a `View` frame with this
+        `Trigger`.
+        """
+        return self._loop.run(lambda: self._client.use_shortcut(
+            bot=bot,
+            name=name,
+            message_id=message_id,
+            room=room,
+            trigger=trigger,
+        ))
+
+    def user(self, user: str) -> Account:
+        """One account. `GET /users/{user}`
+
+        For administrators.
+
+        - `user`: The account's name, in any case.
+        """
+        return self._loop.run(lambda: self._client.user(user=user))
+
+    def user_hooks(self, user: str) -> tuple[UserHook, ...]:
+        """The hooks of an account, in all rooms. `GET /users/{user}/hooks`
+
+        For administrators. They are suspended while the account is disabled, and end when it is deleted.
+
+        - `user`: The account's name, in any case.
+        """
+        return self._loop.run(lambda: self._client.user_hooks(user=user))
+
+    def writing_marks(self) -> str:
+        """Which marks the account types in the web client. `GET /me/writing`"""
+        return self._loop.run(lambda: self._client.writing_marks())
