@@ -35,12 +35,14 @@ import { mountSignOn } from "./sign-on/index.js";
 import { attention } from "./state/attention.js";
 import { Engine } from "./state/engine.js";
 import { keepLoginAlive } from "./state/keep-alive.js";
+import { migrateStorage } from "./state/migration.js";
 import { mountBrand } from "./team/brand.js";
 import { closeOverlaysOnBack } from "./ui/back.js";
 import { mountVoice } from "./voice/index.js";
 
 const base = new URL("./", document.baseURI);
 const settings = JSON.parse(document.querySelector('meta[name="settings"]')?.content || "{}");
+migrateStorage();
 attention.watch(window);
 const engine = new Engine(base, window);
 const { store, session, chat, saved } = engine;

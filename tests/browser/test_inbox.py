@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime, timedelta
 from typing import Any
@@ -13,10 +12,9 @@ from playwright.sync_api import Page, expect
 
 from tests.browser.looks import assert_accessible
 from tests.browser.messages import Colleague, as_ada, choose, row
-from tests.support import released
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import choose_for_room, open_room, received_frames, room_link, show_sidebar, visit
-from tests.support.nodes.cluster import Cluster, Node
+from tests.support.browser.page import choose_for_room, open_room, received_frames, room_link, show_sidebar
+from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import device, register
 from tests.support.nodes.posting import post_all
 from tests.support.plain import NO_TLS
@@ -222,36 +220,3 @@ def test_a_phone_shows_direct_messages_first_and_what_is_unread_below(new_contex
     expect(page.locator("#rooms .name")).to_have_text(["Ben", "general", "room-19"])
     page.get_by_role("button", name="Rooms", exact=True, expanded=False).press("Enter")
     expect(page.locator("#rooms a")).to_have_count(22)
-
-
-@pytest.mark.deep
-@pytest.mark.timeout(600)
-def test_beside_released_nodes_a_threads_reply_is_an_ordinary_one(
-    new_context: NewContext, new_cluster: Callable[..., Cluster]
-) -> None:
-    cluster = new_cluster(3)
-    new, *older = cluster.nodes
-    for node in older:
-        node.command = [*released.SECOND.command(), *node.command[1:]]
-    for node in cluster:
-        node.command = [*node.command, "--public-urls", ",".join(each.url for each in cluster)]
-    cluster.start()
-    asked = new.must_post("general", "Lunch?")
-    page = as_ada(visit(new_context().pages[0], new), new)
-    # The inbox's code comes from the page's own node.
-    page.click("#to-inbox")
-    expect(page.get_by_text("Nothing new for you")).to_be_visible()
-    open_room(page, "general")
-    choose(row(page, asked), "Reply in thread")
-    field, room = page.locator("#thread-message"), page.locator("#log [data-id] .text")
-    field.press_sequentially("At noon\n")
-    expect(room).to_have_text(["Lunch?", "At noon"])
-
-    new.kill()
-    page.wait_for_selector('#state[data-state="live"][data-other="true"]', timeout=60_000)
-    field.press_sequentially("Or later\n")
-    expect(room).to_have_text(["Lunch?", "At noon", "Or later"])
-    expect(page.locator(".pending")).to_have_count(0)
-    assert [each.get("ReplyTo") for each in older[0].history("general")] == [None, asked, asked]
-    page.click("#to-inbox")
-    expect(page.locator("#inbox-page")).to_contain_text("once all servers are upgraded")

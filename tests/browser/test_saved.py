@@ -1,4 +1,4 @@
-"""Saved messages on the page: the action, the mark and the list, in several tabs and beside an older node."""
+"""Saved messages on the page: the action, the mark and the list, in several tabs."""
 
 from __future__ import annotations
 
@@ -11,14 +11,11 @@ from playwright.sync_api import Locator, Page, expect
 
 from tests.browser.looks import assert_accessible
 from tests.browser.messages import Colleague, as_ada, choose, row
-from tests.support import released
 from tests.support.browser.fixtures import NewContext
-from tests.support.browser.page import enter, open_room, show_sidebar, visit
+from tests.support.browser.page import open_room, show_sidebar
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import device, register
 from tests.support.waiting import wait_for
-
-UPGRADE = "This will work once all servers are upgraded."
 
 
 def mark(message: Locator) -> Locator:
@@ -167,35 +164,3 @@ def test_the_page_learns_of_saves_that_it_missed_while_its_node_was_down(
     expect(texts).to_have_text(["for later"])
     open_room(page, "general")
     expect(row(page, id).locator(".saved-mark")).to_be_attached()
-
-
-@pytest.mark.deep
-@pytest.mark.timeout(600)
-def test_with_older_nodes_the_page_works_and_says_that_saving_needs_the_upgrade(
-    new_context: NewContext, new_cluster: Callable[..., Cluster]
-) -> None:
-    cluster = new_cluster(3)
-    new, *older = cluster.nodes
-    for node in older:
-        node.command = [*released.SECOND.command(), *node.command[1:]]
-    for node in cluster:
-        node.command = [*node.command, "--public-urls", ",".join(each.url for each in cluster)]
-    cluster.start()
-    page = as_ada(visit(new_context().pages[0], new), new)
-
-    def try_to_save(text: str, listed: str) -> None:
-        enter(page, text)
-        message = page.locator("#log [data-id]", has_text=text)
-        expect(message).to_be_visible(timeout=60_000)
-        expect(page.locator("#room-page")).not_to_contain_text(UPGRADE)
-        choose(message, "Save for later")
-        expect(page.locator("#room-page")).to_contain_text(UPGRADE)
-        expect(page.locator(".saved-mark")).to_have_count(0)
-        open_saved(page)
-        expect(page.locator("#later-page")).to_contain_text(listed)
-        open_room(page, "general")
-
-    try_to_save("at the new node", "Nothing saved yet")
-    new.kill()
-    expect(page.locator("#state-text")).to_contain_text("on another server", timeout=60_000)
-    try_to_save("at an older node", UPGRADE)

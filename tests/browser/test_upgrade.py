@@ -1,37 +1,69 @@
-"""The page in a cluster that still has a node of version 0.1.0, which would halt at a read mark."""
+"""During an upgrade, the page goes on at a node of the last release."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
 
 import pytest
-from playwright.sync_api import expect
+from playwright.sync_api import WebSocket, expect
 
+from raftchat.client import SyncClient
 from tests.support import released
-from tests.support.browser.page import create_room, enter, log_in, open_room, room_link
-from tests.support.nodes.people import register
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import log_in
+from tests.support.nodes.cluster import Cluster
+from tests.support.nodes.people import register, token_of
 from tests.support.waiting import wait_for
 
-pytestmark = [pytest.mark.deep, pytest.mark.timeout(600)]
+pytestmark = pytest.mark.deep
 
 
-def test_marks_wait_in_the_browser_until_the_last_node_is_upgraded(new_context, new_cluster):
+def test_page_gets_its_frames_from_a_new_node_and_from_one_of_the_last_release(
+    new_context: NewContext, new_cluster: Callable[..., Cluster]
+) -> None:
     cluster = new_cluster(3)
-    new, old = cluster[1], cluster[3]
-    upgraded, old.command = old.command, [*released.FIRST.command(), *old.command[1:]]
+    new, *older = cluster.nodes
+    for node in older:
+        node.command = [*released.LATEST.command(), *node.command[1:]]
+    for node in cluster:
+        node.command = [*node.command, "--public-urls", ",".join(each.url for each in cluster)]
     cluster.start()
-    register(new, "zoe")
-    page = new_context().pages[0]
-    log_in(page, new, "zoe")
-    create_room(page, "plans")
-    enter(page, "hello")
-    wait_for("posted", lambda: old.texts("plans") == ["hello"], 30)
-    last = old.must_post("ops", "news")
-    expect(room_link(page, "ops")).to_have_attribute("data-unread", "1")
-    open_room(page, "ops")
-    expect(room_link(page, "ops")).not_to_have_attribute("data-unread", "1")
-    open_room(page, "plans")
-    assert old.texts("ops") == ["news"]
+    for user in ("Ada", "Ben"):
+        register(new, user)
+    page, used = new_context().pages[0], set[str]()
 
-    assert old.stop() == 0
-    old.command = upgraded
-    old.start()
-    wait_for("the level rises", lambda: new.get("/raft").json()["FeatureLevel"] > 1, 60)
-    page.reload()
-    wait_for("marked", lambda: page.request.get(f"{new.url}/me/rooms?prefix=ops").json()[0]["ReadID"] == last, 30)
+    def watch(socket: WebSocket) -> None:
+        for event in ("framesent", "framereceived"):
+            socket.on(event, lambda frame: used.update(json.loads(frame)))
+
+    page.on("websocket", watch)
+    page.on("request", lambda request: request.method == "PUT" and "/me/rooms/" in request.url and used.add("PUT"))
+    urls = [node.url for node in older]
+    with (
+        SyncClient(urls, token=token_of(new, "Ben")) as ben,
+        SyncClient(urls, token=token_of(new, "Ada")) as ada,
+        ben.stream(presence=True),
+    ):
+        room = ben.direct("Ada")
+        ben.post(room, "hello")
+
+        def talk(text: str, emoji: str) -> set[str]:
+            """The kinds of frames and requests that a message and a reaction cause."""
+            posted = ben.post(room, text).id
+            message = page.locator(f'#log [data-id="{posted}"]')
+            expect(message).to_be_visible(timeout=60_000)
+            page.mouse.click(700, 200)  # Only a page that is in use marks.
+            ben.react(room, posted, emoji)
+            expect(message.locator(".reaction")).to_have_text([f"{emoji} 1"])
+            wait_for("read", lambda: page.wait_for_timeout(50) or next(ada.my_rooms()).read_id == posted, 30)
+            expect(page.get_by_role("link", name="Ben, online")).to_be_visible(timeout=30_000)
+            return used & {"Present", "Reacted", "Read", "Presence", "Changed", "PUT"}
+
+        log_in(page, new, "Ada")
+        page.get_by_role("link", name="Ben").click()
+        assert talk("at the new node", "👍") == {"Present", "Reacted", "Read"}
+        new.kill()
+        used.clear()
+        expect(page.locator("#state-text")).to_contain_text("on another server", timeout=60_000)
+        assert talk("at an older node", "🎉") == {"Present", "Reacted", "Read"}

@@ -62,8 +62,6 @@ test("a text is posted only after a fresh list lacks its command", async () => {
   assert.equal(await commands.run(OPS, "/roll"), true);
   chat.commands = () => Promise.reject(new Error("offline"));
   await assert.rejects(commands.run(OPS, "/secret 1234"), /offline/);
-  chat.commands = () => Promise.reject(Object.assign(new Error("an older node"), { status: 404 }));
-  assert.equal(await commands.run(OPS, "/shrug"), false);
 });
 
 test("the client takes a 202 without a body as success", async () => {

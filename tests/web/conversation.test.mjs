@@ -110,13 +110,6 @@ test("a thread takes only its replies, and reading it leaves the room unread", a
   assert.deepEqual(rows.map(({ key, quotes }) => (quotes ? `${key}>${quotes}` : key)), ["m1", "replies", "m3", "m4>3"]);
 });
 
-test("an older node's whole room is not shown as a thread", async () => {
-  const thread = (await room(2)).session.openTimeline("r", 0, 1);
-  await settled();
-  assert.deepEqual(thread.window.messages, []);
-  assert.match(thread.problem, /upgraded/);
-});
-
 test("a quote from outside the window follows edits and deletions, and goes with the right to read", async () => {
   const { chat, store, session } = await room(100);
   const { quotes } = store.timeline;

@@ -130,11 +130,6 @@ export class FakeChat {
     return { messages: all.slice(from, to), hasOlder: from > 0, hasNewer: to < all.length, index: this.index };
   }
 
-  // As an older node answers.
-  async myRooms() {
-    throw Object.assign(new Error("not found"), { status: 404, code: "not_found" });
-  }
-
   async rooms({ after = "", prefix = "", limit = 1000 } = {}) {
     const names = [...this.there.keys()].sort().filter((name) => name > after && name.startsWith(prefix));
     const rooms = names.slice(0, limit).map((Name) => {

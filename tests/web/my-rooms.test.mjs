@@ -5,6 +5,7 @@ import { afterEach, beforeEach, mock, test } from "node:test";
 
 import { Problem, RaftChat } from "../../web/raftchat.js";
 import { mentions } from "../../web/state/mentions.js";
+import { migrateStorage } from "../../web/state/migration.js";
 import { ReadMarks } from "../../web/state/read-marks.js";
 import { Session } from "../../web/state/session.js";
 import { write } from "../../web/state/storage.js";
@@ -69,6 +70,7 @@ class Cluster extends FakeChat {
 }
 
 async function tab(chat, account = ZOE) {
+  migrateStorage();
   const store = new Store();
   const session = new Session(store, chat, new ReadMarks(), () => {});
   const identified = Promise.resolve().then(() => account && session.accountChanged(account));
@@ -167,15 +169,10 @@ test("the released page's marks are carried over once, for their account and epo
   }
 });
 
-test("marks and stars stay in the browser until the cluster is upgraded; a refused change is undone", async () => {
-  const chat = Object.assign(new Cluster("a"), { myRooms: FakeChat.prototype.myRooms });
-  const { session } = await tab(chat);
-  await session.setRoom("a", { Starred: true });
-  await session.markRead("a");
-  assert.deepEqual([(await tab(chat)).store.rooms.get("a").starred, chat.records.size], [true, 0]);
-  delete chat.myRooms;
+test("a refused change is undone", async () => {
+  const chat = new Cluster("a");
   const later = await tab(chat);
-  assert.deepEqual(chat.records.get("a"), { Starred: true, ReadID: 3 });
+  await later.session.setRoom("a", { Starred: true });
   chat.refusal = new Problem("no", { status: 403 });
   await assert.rejects(later.session.setRoom("a", { Starred: false }), chat.refusal);
   assert.equal(later.store.rooms.get("a").starred, true);

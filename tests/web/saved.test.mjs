@@ -68,19 +68,13 @@ test("a save shows without a frame, but does not undo a later change from anothe
   assert.deepEqual(marked(), [1]);
 });
 
-for (const [status, code, words] of [
-  [503, "upgrade_pending", /once all servers are upgraded/],
-  [404, "not_found", /once all servers are upgraded/],
-  [404, "message_not_found", /no longer exists/],
-]) {
-  test(`a save that is refused with ${code} says why at once and marks nothing`, async () => {
-    const { saved, answer, marked } = page();
-    await answer(200, []);
-    const [why] = await Promise.all([saved.set("ops", 1, true), answer(status, { code })]);
-    assert.match(why, words);
-    assert.deepEqual(marked(), []);
-  });
-}
+test("a save that is refused says why at once and marks nothing", async () => {
+  const { saved, answer, marked } = page();
+  await answer(200, []);
+  const [why] = await Promise.all([saved.set("ops", 1, true), answer(404, { code: "message_not_found" })]);
+  assert.match(why, /no longer exists/);
+  assert.deepEqual(marked(), []);
+});
 
 test("a list that is read again keeps as many pages as were shown", async () => {
   const ids = Array.from({ length: 70 }, (_, n) => 70 - n);

@@ -28,7 +28,7 @@ for (const next of [null, { ID: 8, User: "bob", Role: "member" }]) {
   test(`of the private rooms of whoever was here, ${next ? "the next one" : "a guest"} sees nothing, not even their names`, async () => {
     const { chat, store, session, listed } = page("public", "board");
     const rooms = chat.rooms.bind(chat);
-    chat.rooms = async (query) => {
+    chat.myRooms = async (query) => {
       const found = await rooms(query);
       return { ...found, rooms: found.rooms.map((room) => (room.Name === "board" ? { ...room, Role: "owner" } : room)) };
     };
@@ -37,7 +37,7 @@ for (const next of [null, { ID: 8, User: "bob", Role: "member" }]) {
     await session.open("board");
     assert.deepEqual([listed(), store.timeline.window.messages.length], [["board", "public"], 1]);
     // What is asked for anew may take its time.
-    chat.rooms = () => new Promise(() => {});
+    chat.rooms = chat.myRooms = () => new Promise(() => {});
     session.accountChanged(next);
     assert.deepEqual([listed(), store.timeline.window.messages.length], [["public"], 0]);
   });

@@ -1,6 +1,7 @@
 // What the browser keeps for pages of several clusters that are one origin, each below a path of its own.
 
 import assert from "node:assert/strict";
+import { registerHooks } from "node:module";
 import { beforeEach, test } from "node:test";
 
 const stored = {};
@@ -13,9 +14,23 @@ globalThis.localStorage = Object.defineProperties(stored, {
   removeItem: { value: (name) => delete stored[name], ...hidden },
 });
 
+// A module's query passes to its imports, so each load of a page has modules of its own.
+registerHooks({
+  resolve(specifier, context, next) {
+    const found = next(specifier, context);
+    return { ...found, url: found.url + new URL(context.parentURL).search };
+  },
+});
+
+let loads = 0;
+
 async function pageAt(pathname) {
   globalThis.location = { pathname };
-  return import(`../../web/state/storage.js?${pathname}`);
+  loads += 1;
+  const modules = ["storage", "migration", "outbox"].map((name) => import(`../../web/state/${name}.js?${loads}`));
+  const page = Object.assign({}, ...(await Promise.all(modules)));
+  page.migrateStorage();
+  return page;
 }
 
 beforeEach(() => Object.keys(stored).forEach((name) => delete stored[name]));
@@ -42,8 +57,7 @@ test("each keeps its own, and takes along copies of harmless settings alone", as
   root.write("user", "cleo");
   assert.deepEqual([here.read("user", ""), there.read("user", ""), root.read("user", "")], ["ada", "bob", "cleo"]);
   assert.equal(stored[there.storedAs("user")], '"bob"');
-  globalThis.location = { pathname: "/here/" };
-  const reloaded = await import("../../web/state/storage.js?reloaded");
+  const reloaded = await pageAt("/here/");
   assert.deepEqual([reloaded.read("user", ""), stored["raft-chat.user"], stored["another.user"]], ["ada", '"cleo"', "x"]);
 });
 
@@ -51,16 +65,14 @@ test("what a page at / has claimed is no other's", async () => {
   Object.assign(stored, RELEASED);
   const below = await pageAt("/below/");
   assert.deepEqual(below.unclaimed("outbox."), [LEFT]);
-  globalThis.location = { pathname: "/" };
-  const root = await import("../../web/state/storage.js?claims");
+  const root = await pageAt("/");
   assert.deepEqual([below.unclaimed("outbox."), root.unclaimed("outbox.")], [[], []]);
   assert.deepEqual(root.read("outbox.k1", null), LEFT);
 });
 
 test("a message for nobody knows which cluster is offered once, never sent by itself, and stays where it was", async () => {
   Object.assign(stored, RELEASED);
-  globalThis.location = { pathname: "/b/" };
-  const { StoredOutbox } = await import("../../web/state/outbox.js");
+  const { StoredOutbox } = await pageAt("/b/");
   const outbox = new StoredOutbox("t2");
   assert.deepEqual(outbox.load(), []);
   assert.deepEqual(await outbox.orphans(async () => true), [], "its tab is open, and sends it");
@@ -74,8 +86,7 @@ test("a message for nobody knows which cluster is offered once, never sent by it
 
 test("so is one of the tab itself, as after a reload", async () => {
   Object.assign(stored, RELEASED);
-  globalThis.location = { pathname: "/b/" };
-  const { StoredOutbox } = await import("../../web/state/outbox.js");
+  const { StoredOutbox } = await pageAt("/b/");
   const [offered] = await new StoredOutbox("t1").orphans(async () => true);
   assert.deepEqual([offered.key, offered.state], ["k1", "failed"]);
 });

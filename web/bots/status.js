@@ -30,8 +30,8 @@ const HTTP_STATES = {
 
 const httpStateText = (/** @type {string} */ state) => HTTP_STATES[state] ?? tc("state of a bot", "Not called by HTTP");
 
-/** An older server counts none. @param {BotStatus} status */
-const socketsOf = ({ Sockets }) => Object.values(Sockets ?? {}).reduce((sum, count) => sum + count, 0);
+/** @param {BotStatus} status */
+const socketsOf = ({ Sockets }) => Object.values(Sockets).reduce((sum, count) => sum + count, 0);
 
 /** Whether its request URLs are the only way to it. @param {BotStatus} status */
 const isByHTTP = (status) => Boolean(status.HTTP) && !socketsOf(status);

@@ -55,11 +55,10 @@ const problemView = ({ Code, Detail, Remedy, Since, Dismissible }, dismiss) => h
 </li>`;
 
 /**
- * Shows whether public access was checked. Shows nothing for a blocked address, which is listed among the problems,
- * or for an older server, which sends no `access`.
- * @param {Health["PublicAccess"] | undefined} access
+ * Shows whether public access was checked. Shows nothing for a blocked address, which is listed among the problems.
+ * @param {Health["PublicAccess"]} access
  */
-const accessView = (access) => access && access.State !== "blocked" && html`<li id="public-access">
+const accessView = (access) => access.State !== "blocked" && html`<li id="public-access">
   <strong>${access.State === "confirmed" ? t("The servers reach the chat's public addresses.") : t("Access from outside has not been checked.")}</strong>
   <span lang="en" dir="ltr">${withServers(access.Detail)}</span>
   ${access.LastVisitor && html`<small>${t("Last visitor from outside: {time}", { time: momentText(new Date(access.LastVisitor)) })}</small>`}

@@ -110,8 +110,8 @@ export class ClusterPage {
   #app;
   #draw;
   /**
-   * @type {{ status?: Status, health?: import("./health.js").Health | null,
-   *   domains?: import("../protocol.js").FormerDomain[] | null, problem?: any }} `problem`: the last refresh failed.
+   * @type {{ status?: Status, health?: import("./health.js").Health,
+   *   domains?: import("../protocol.js").FormerDomain[], problem?: any }} `problem`: the last refresh failed.
    */
   #found = {};
   #turn = 0;
@@ -150,8 +150,7 @@ export class ClusterPage {
     const turn = ++this.#turn;
     if (!document.hidden) {
       const { chat } = this.#app;
-      const unlessOld = (/** @type {{ status?: number }} */ problem) => (problem.status === 404 ? null : Promise.reject(problem));
-      const found = await Promise.all([chat.status(), chat.health().catch(unlessOld), chat.formerDomains().catch(unlessOld)]).then(
+      const found = await Promise.all([chat.status(), chat.health(), chat.formerDomains()]).then(
         ([status, health, domains]) => ({ status, health, domains }),
         (problem) => ({ ...this.#found, problem }),
       );
@@ -184,9 +183,9 @@ export class ClusterPage {
     });
   }
 
-  /** @param {Member} node @param {Status} status */
-  #row(node, status) {
-    return serverCard(node, this.#found.health ?? null, {
+  /** @param {Member} node @param {Status} status @param {import("./health.js").Health} health */
+  #row(node, status, health) {
+    return serverCard(node, health, {
       role: roleText(node),
       state: html`
         <span class="tag ${!isConnected(node, status) && "bad"}">${contactText(node, status)}</span>
@@ -198,20 +197,20 @@ export class ClusterPage {
   }
 
   view() {
-    const { status, problem } = this.#found;
+    const { status, health, problem } = this.#found;
     if (problem && isRefusal(problem)) return refusalView("cluster", problem);
     return html`
       <p class="status-line bad" id="cluster-stale" role="status">
         ${problem && sentences(/* Translators: Said of what the page shows. */ t("Not up to date."), errorText(problem))}
       </p>
-      ${status ? this.#statusView(status) : html`<p class="help">${t("Loading…")}</p>`}
+      ${status && health ? this.#statusView(status, health) : html`<p class="help">${t("Loading…")}</p>`}
     `;
   }
 
-  /** @param {Status} status */
-  #statusView(status) {
+  /** @param {Status} status @param {import("./health.js").Health} health */
+  #statusView(status, health) {
     return html`<div id="cluster-open">
-      ${this.#found.health && healthView(this.#found.health, (code) => this.#dismiss(code))}
+      ${healthView(health, (code) => this.#dismiss(code))}
       ${this.#dismissal.status()}
       ${factsView(status)}
       <section>
@@ -221,11 +220,11 @@ export class ClusterPage {
           : t("Each server has a full copy. More than half of those that vote must be up. Commands and logs call them nodes.")}</p>
         ${this.#form.status()}
         <ul class="servers" id="members" aria-label=${t("Servers")}>
-          ${keyed(status.Members, (/** @type {Member} */ { ID }) => ID, (/** @type {Member} */ node) => this.#row(node, status))}
+          ${keyed(status.Members, (/** @type {Member} */ { ID }) => ID, (/** @type {Member} */ node) => this.#row(node, status, health))}
         </ul>
       </section>
       ${this.#formerDomains.view(this.#found.domains ?? [])}
-      ${this.#found.health && this.#adding.view(this.#found.health)}
+      ${this.#adding.view(health)}
     </div>`;
   }
 }

@@ -21,17 +21,17 @@ function diskView({ ID, Disk }) {
 
 /**
  * @param {Member} member
- * @param {Health | null} health null: the node that answers is too old to tell.
+ * @param {Health} health
  * @param {{ role: string, state: unknown, menu: unknown }} parts
  */
 export function serverCard(member, health, { role, state, menu }) {
-  const backup = health?.Backups.find(({ Node }) => Node === member.ID);
-  const hasProblem = health?.Problems.some(({ Node }) => Node === member.ID);
+  const backup = health.Backups.find(({ Node }) => Node === member.ID);
+  const hasProblem = health.Problems.some(({ Node }) => Node === member.ID);
   return html`<li class="server ${hasProblem && "troubled"}">
     <header>${icon("server")}<h3>${t("Server {id}", { id: member.ID })}<small>${role}</small></h3>${menu}</header>
     <small><bdi>${member.URL}</bdi></small>
     <div>${state}</div>
     ${diskView(member)}
-    ${health && html`<small>${backup ? t("Last backup: {time}", { time: momentText(new Date(backup.Time)) }) : t("No backup")}</small>`}
+    <small>${backup ? t("Last backup: {time}", { time: momentText(new Date(backup.Time)) }) : t("No backup")}</small>
   </li>`;
 }

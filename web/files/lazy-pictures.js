@@ -16,6 +16,5 @@ export function lazyPictures(app) {
   return {
     examine: async (/** @type {Blob} */ blob) => (await loadPreviews())?.examine(blob),
     shrink: async (/** @type {Blob} */ preview) => (await loadPreviews())?.thumbnailOf(preview),
-    takesThumbnails: async () => (await loadPreviews())?.takesThumbnails(app.chat),
   };
 }

@@ -36,12 +36,3 @@ export async function thumbnailOf(preview) {
   }
   return withDecoded("img", preview, shrink).catch(() => null);
 }
-
-/**
- * Whether a post may name a thumbnail, which it may not during an upgrade. Without an answer, a photo goes without one.
- * @param {import("../app.js").Chat} chat @returns {Promise<boolean>}
- */
-export const takesThumbnails = (chat) =>
-  chat.request("team/pictures", { limits: true })
-    .then(async (answer) => Boolean((await /** @type {Response} */ (answer).json()).Thumbnails))
-    .catch(() => false);

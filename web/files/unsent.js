@@ -40,13 +40,13 @@ export class UnsentFiles {
   #unstoredDrafts = new Map(); // what localStorage refused
 
   // blobs: StoredBlobs. The functions are those of lazy-pictures.js.
-  constructor(store, chat, blobs, { examine, shrink, takesThumbnails }) {
+  constructor(store, chat, blobs, { examine, shrink }) {
     [this.#store, this.#chat, this.#blobs] = [store, chat, blobs];
     // A decoded photo takes 50 MB and more.
     const [decoding, sending] = [limiter(1), limiter(UPLOADS_AT_ONCE)];
     this.#io = {
       examine: (blob) => decoding(() => examine(blob)),
-      shrink: async (preview) => (await takesThumbnails()) && decoding(() => shrink(preview)),
+      shrink: (preview) => decoding(() => shrink(preview)),
       upload: (blob, options) => sending(() => {
         options.signal.throwIfAborted();
         return chat.upload(blob, options);

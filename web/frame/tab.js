@@ -2,8 +2,8 @@
 
 import { badgeText, isMuted } from "./rooms.js";
 
-// The inbox, and all messages of the rooms that are set to notify of them. Guests and older nodes have no inbox, so
-// the rooms count mentions and direct messages too.
+// The inbox, and all messages of the rooms that are set to notify of them. Guests have no inbox, so the rooms
+// count mentions and direct messages too.
 export function urgentCount(store) {
   let sum = store.quietCount;
   for (const [name, room] of store.rooms) {

@@ -2,7 +2,6 @@
 
 import { roomIcon } from "../frame/parts.js";
 import { newText, partnerOf, roomOf, titleOf } from "../frame/rooms.js";
-import { isUnsupported } from "../state/room-changes.js";
 import { isDirect } from "../state/room-settings.js";
 import { excerpt } from "../text/excerpt.js";
 import { t, tx } from "../text/i18n.js";
@@ -85,13 +84,7 @@ export class Card {
     if (this.isWhole || (unread <= items.length && !some)) return { text: t("Marked as read."), undo: this.#markRead(last) };
     const text = t("Done. The room stays unread.");
     if (!items.length) return { text };
-    try {
-      await inbox.markDone(room, last);
-    } catch (/** @type {any} */ problem) {
-      if (!isUnsupported(problem)) throw problem;
-      // The cluster has an older node.
-      return { text: t("Marked the room as read up to here."), undo: this.#markRead(last) };
-    }
+    await inbox.markDone(room, last);
     // The room's new record may come later than this answer.
     const show = (/** @type {boolean} */ Read) => items.forEach((item) => Object.assign(item, { Read }));
     show(true);

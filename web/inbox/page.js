@@ -2,7 +2,6 @@
 
 import { NEXT_UNREAD_KEYS, nextPlace, goToNextUnread } from "../room/next-unread.js";
 import { coalesced } from "../state/coalesce.js";
-import { isUnsupported } from "../state/room-changes.js";
 import { t, tc, tn, tx } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { soon } from "../ui/element.js";
@@ -98,7 +97,7 @@ export class InboxPage {
 
   /** @param {any} problem */
   #fail(problem) {
-    this.#error = errorText(isUnsupported(problem) ? { code: "upgrade_pending" } : problem);
+    this.#error = errorText(problem);
     this.#draw();
   }
 

@@ -47,12 +47,7 @@ export class LanguagePage {
     const { store, chat } = this.#app;
     const keepHere = () => setCookie("", chosen);
     if (!store.account || store.barred) return keepHere();
-    try {
-      await chat.setSettings({ language: chosen });
-    } catch (problem) {
-      if (/** @type {{ code?: string }} */ (problem).code === "upgrade_pending") return keepHere();
-      throw problem;
-    }
+    await chat.setSettings({ language: chosen });
     if (chosen) return setCookie(chosen);
     keepHere();
     // It replaces what another browser has reported.

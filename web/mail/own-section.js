@@ -40,13 +40,12 @@ export class OwnMail {
   }
 
   async enter() {
-    const [{ chat, store }, load] = [this.#app, ++this.#loads];
+    const [{ chat }, load] = [this.#app, ++this.#loads];
     try {
       const own = await chat.myMail();
       if (load === this.#loads) this.#own = own;
     } catch (problem) {
-      // An older node has neither mail nor this route.
-      if (load === this.#loads && store.team.Mail) this.#actions.fail(problem);
+      if (load === this.#loads) this.#actions.fail(problem);
     }
     this.#draw();
   }

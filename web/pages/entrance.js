@@ -16,7 +16,6 @@ import { closedChoice } from "../team/closed.js";
 
 const TEAM = { name: "team", label: t("Team name"), maxlength: 60, autocomplete: "organization" };
 const OWN_NAME = { ...NAME, label: t("Your name"), autocomplete: "username", hint: t("Others see it, and you log in with it.") };
-const TOO_OLD = t("A team can be closed once all servers are upgraded. Upgrade them first, or clear this box.");
 
 const isDeadLink = (problem) => /^(setup|invite)_/.test(problem?.code);
 
@@ -183,9 +182,9 @@ export class SetupPage extends LinkPage {
       : t("You become the administrator. Then you get a link to invite the others.");
   }
 
-  choices({ MayClose }) {
+  choices() {
     const { nodeAuth } = this.app.store;
-    const closed = closedChoice({ id: "setup-closed", closed: true, nodeAuth, warning: MayClose ? "" : TOO_OLD });
+    const closed = closedChoice({ id: "setup-closed", closed: true, nodeAuth });
     return [closed, ...slots.setupQuestions.items.map((question) => question.view())];
   }
 

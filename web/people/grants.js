@@ -30,7 +30,7 @@ export const lossView = (title, lines) => lines.length > 0 && html`<div class="l
  * @param {App} app @param {string} user @param {Grant["StoppedBy"][number]} change
  */
 export async function foresee(app, user, change, title = /* Translators: A list of tokens and links that will stop working follows. */ t("This also stops:")) {
-  /** @type {Grant[] | null} An older node cannot list them, and the change must work all the same. */
+  /** @type {Grant[] | null} The change must work even if they cannot be listed. */
   const before = await app.chat.grants({ user, language }).catch(() => null);
   // leaver.js lists the hooks.
   const stopped = before?.filter(({ Kind, StoppedBy }) => (Kind !== "hook" || change === "reset") && StoppedBy.includes(change));

@@ -22,7 +22,7 @@ function hookView({ ID, RoomName, Label, Target, MayTake }) {
 
 /** The choice of hooks, and `take`, which comes first so that they miss no post. @param {Chat} chat @param {string} user */
 async function hookChoice(chat, user) {
-  /** @type {Hook[] | null} An older node cannot list them, and disabling must work all the same. */
+  /** @type {Hook[] | null} Disabling must work even if they cannot be listed. */
   const hooks = await chat.userHooks(user).catch(() => null);
   const view = html`
     ${hooks?.length ? html`<fieldset id="leaver-hooks">

@@ -30,7 +30,7 @@ export function mountPolls(app) {
   slots.messageBodies.add((message, tabIndex, actions) => pollView(message, tabIndex, actions, votes));
   slots.messageActions.add((room, { ID: id, Poll, ...message }) => {
     const closed = !Poll?.Closed;
-    const run = () => chat.closePoll({ room, id, closed }).catch((problem) => app.notice(errorText(problem.code === "not_found" ? { code: "upgrade_pending" } : problem)));
+    const run = () => chat.closePoll({ room, id, closed }).catch((problem) => app.notice(errorText(problem)));
     // Whoever may delete a poll may close it.
     const { account, auth, name, rooms } = store;
     const may = Poll && account && !rooms.get(room)?.archived && messageRights({ account, auth, name, rooms, room, guestAdmin: "" }, { ID: id, ...message }).delete;

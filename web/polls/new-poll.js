@@ -93,8 +93,7 @@ export class NewPoll {
     await postInThread(this.#app.chat, poll).catch((problem) => {
       if (problem.code === "key_reused") throw new Error(t("An earlier attempt got through. Delete that poll if you want another."));
       if (problem.code === "message_not_found") throw new Error(notSentText(problem));
-      // Older nodes do not have the route.
-      throw problem.code === "not_found" ? new Error(errorText({ code: "upgrade_pending" })) : problem;
+      throw problem;
     });
     this.#entered = null;
     done();

@@ -124,9 +124,7 @@ export class NotificationsPage {
     const save = async (/** @type {Record<string, string>} */ { from, to, ...ticked }) => {
       if (!from !== !to) return form.reject({ [from ? "to" : "from"]: t("Enter a time.") });
       if (from && from === to) return form.reject({ to: t("The end must differ from the start.") });
-      const days = /** @type {typeof QuietDays} */ (Object.keys(ticked));
-      // A cluster with an older node takes hours, but no days.
-      const quietDays = String(days) === String(QuietDays) ? undefined : days;
+      const quietDays = /** @type {typeof QuietDays} */ (Object.keys(ticked));
       const change = { quietFrom: from, quietTo: to, quietDays, timeZone: TimeZone ? undefined : zone };
       await form.run(() => quiet.change(change), t("Your quiet hours and days were saved."));
     };

@@ -153,7 +153,7 @@ export class SideView {
       <div class="beside-body"></div>`;
   }
 
-  // Guests and older nodes have no following.
+  // Guests have no following.
   #followButton() {
     const { threads } = this.#app;
     const following = this.shown in LISTS ? undefined : threads.follows(this.shown);

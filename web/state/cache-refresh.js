@@ -91,7 +91,7 @@ export class CacheRefresh {
       if (cached?.fingerprint) query.append("known", cached.fingerprint);
     }
     if (!query.has("room")) return;
-    const response = await this.#chat.request(`me/pages?${query}`).catch((problem) => this.#withoutRoute(problem, query));
+    const response = await this.#chat.request(`me/pages?${query}`);
     const parts = /** @type {Record<string, Part>} */ (await response.json());
     let hasFailed = false;
     for (const [room, { status, headers, body }] of Object.entries(parts)) {
@@ -106,12 +106,6 @@ export class CacheRefresh {
     }
     if (hasFailed) throw new Error(/* untranslated */ "some rooms could not be read");
     this.#after(0);
-  }
-
-  /** An older node cannot confirm the rooms, so they are dropped. @param {any} problem @param {URLSearchParams} query @returns {never} */
-  #withoutRoute(problem, query) {
-    if (problem.status === 404) for (const room of query.getAll("room")) this.#session.cache.forget(room);
-    throw problem;
   }
 
   /** Fetches the page at which the room will open, unless its tail has that. @param {string} room */

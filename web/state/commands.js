@@ -115,8 +115,7 @@ export class Commands {
   /** @param {string} room @returns {Promise<Command[]>} */
   #of(room) {
     if (this.#known && this.#isKnown(room)) return this.#known.list;
-    const list = this.#chat.commands(room).catch((/** @type {{ status?: number }} */ problem) => {
-      if (problem.status === 404) return []; // An older node.
+    const list = this.#chat.commands(room).catch((problem) => {
       this.#known = null;
       throw problem;
     });

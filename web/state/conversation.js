@@ -30,11 +30,7 @@ export class Conversation {
   }
 
   save(room, id, on) {
-    const refused = (problem) => {
-      // Older nodes do not have the route. An upgrade takes longer than the retries last.
-      throw ["not_found", "upgrade_pending"].includes(problem.code) ? { code: "upgrade_pending" } : problem;
-    };
-    return this.#enqueue(room, id, () => this.#chat[on ? "save" : "unsave"]({ room, id }).catch(refused));
+    return this.#enqueue(room, id, () => this.#chat[on ? "save" : "unsave"]({ room, id }));
   }
 
   // The room's pinned messages, newest first. Throws Problem.

@@ -84,11 +84,7 @@ export class Finder {
     const turn = this.#turn;
     this.#correct = null;
     const page = this.#widening(before, count);
-    const failed = (problem) => {
-      // Older nodes take /search for the name of a room.
-      const text = errorText(problem.status === 404 ? { code: "upgrade_pending" } : problem);
-      return { results: count ? this.results : [], next: this.next, problem: text };
-    };
+    const failed = (problem) => ({ results: count ? this.results : [], next: this.next, problem: errorText(problem) });
     const [people, { results, next, problem = "", widened = this.widened }] = await Promise.all([asked, page.catch(failed)]);
     if (turn !== this.#turn) return;
     Object.assign(this, { people, results: [...earlier, ...results], next, problem, widened, busy: false });

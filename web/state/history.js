@@ -1,6 +1,5 @@
 // Loads a timeline's messages: the first page, more at either end, and what was missed. Does not know the document.
 
-import { Problem } from "../raftchat.js";
 import { t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { Placeholders } from "./placeholders.js";
@@ -56,15 +55,10 @@ export class History {
     return this.#timeline.thread ? read(cursor, limit) : roomPage(read, cursor, limit);
   }
 
-  async #page(room, cursor, limit) {
+  #page(room, cursor, limit) {
     const { thread } = this.#timeline;
     const query = thread ? { ...cursor, thread } : cursor;
-    const page = await this.#read((freshness) => this.#chat.messages(room, { ...query, ...freshness, placeholders: true }, limit));
-    // An older node ignores `thread`, and answers with the whole room.
-    if (thread && page.messages.some(({ ID, Thread = ID }) => Thread !== thread)) {
-      throw new Problem(t("This server has no threads."), { status: 409, code: "upgrade_pending" });
-    }
-    return page;
+    return this.#read((freshness) => this.#chat.messages(room, { ...query, ...freshness, placeholders: true }, limit));
   }
 
   // One message of the timeline, or null if it is gone. Throws Problem.

@@ -5,7 +5,6 @@
 import { coalesced } from "./coalesce.js";
 import { isMentioned } from "./mentions.js";
 import { followPreferences, hasKeyword, isSilenced, preferencesOf } from "./preferences.js";
-import { isUnsupported } from "./room-changes.js";
 import { isDirect, isNoteToSelf } from "./room-settings.js";
 
 const COUNT_MAX = 100; // as on the server
@@ -37,7 +36,6 @@ export class Inbox {
   /** @type {Set<string>} */
   #muted = new Set();
   #hasMore = false;
-  #isSupported = true;
   #isAsked = false; // for this account
   #turn = 0;
   #dueAt = Infinity;
@@ -123,7 +121,7 @@ export class Inbox {
     const [store, chat] = [this.#store, this.#chat];
     chat.on("message", (room, message) => {
       const item = { room, message, isFollowed: Boolean(this.#threads.follows(message.Thread)) };
-      if (!this.#isSupported || !this.#belongs(item)) return;
+      if (!this.#belongs(item)) return;
       this.#items.set(message.ID, item);
       this.#update(true);
     });
@@ -265,22 +263,20 @@ export class Inbox {
     this.#noteAsked();
     const deleted = (this.#deleted = new Set());
     const page = await this.#fetch().catch((problem) => {
-      this.#isSupported = !isUnsupported(problem);
-      if (problem.passing && this.#isSupported) this.#want(SPREAD_MS);
+      if (problem.passing) this.#want(SPREAD_MS);
       return null;
     });
     this.#deleted = null;
-    if (turn !== this.#turn || (!page && this.#isSupported)) return;
+    if (turn !== this.#turn || !page) return;
     /** @type {Item[]} */
-    const listed = (page?.results ?? []).map(({ RoomName, Post, Reason }) => ({
+    const listed = page.results.map(({ RoomName, Post, Reason }) => ({
       room: RoomName, message: Post, reason: Reason, isFollowed: Reason === "reply" || Boolean(Post.ThreadOnly),
       passedMute: (store.rooms.get(RoomName)?.notify ?? "nothing") === "nothing",
     }));
     for (const { room } of listed) store.changed("shown", room);
-    const later = [...this.#items.values()].filter(({ message }) => page && message.ID > page.index);
+    const later = [...this.#items.values()].filter(({ message }) => message.ID > page.index);
     this.#items = new Map([...listed.reverse(), ...later].map((item) => [item.message.ID, item]));
-    this.#hasMore = Boolean(page?.next);
-    this.#isSupported = page !== null;
+    this.#hasMore = Boolean(page.next);
     this.#update(true, ({ message }) => deleted.has(message.ID));
   }
 

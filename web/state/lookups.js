@@ -1,7 +1,6 @@
 // Lookups that take more than one call of the client, or that the page shows in another order than a node's.
 
 import { byUser } from "../text/names.js";
-import { matching } from "../text/search.js";
 
 /** @typedef {import("../app.js").Chat} Chat */
 
@@ -21,11 +20,10 @@ export const roomMembers = async (chat, room) => (await chat.members(room)).sort
 export async function findUsers(chat, text, limit, signal) {
   const query = { limit: PAGE_MAX, contains: text || undefined };
   let page = await chat.users(query);
-  // Older nodes ignore `contains`, so the pages are filtered here too.
-  const users = matching(page.users, text);
+  const users = [...page.users];
   while (page.more && users.length < limit && !signal?.aborted) {
     page = await chat.users({ ...query, after: page.users.at(-1)?.User });
-    users.push(...matching(page.users, text));
+    users.push(...page.users);
   }
   // Only the server knows which account a name in look-alike letters collides with.
   if (text && !users.length && !signal?.aborted) await chat.user(text).then((user) => users.push(user), () => {});

@@ -9,7 +9,7 @@ export const addresses = (mentioned, name) => ["here", "all", name.toLowerCase()
 export const mentions = (text, name, quotesToo = false) =>
   Boolean(text?.includes("@")) && markMentions(parsed(text), [name], quotesToo).length > 0;
 
-// The server lists the mentioned accounts. byText: there is no such list for this user, a guest or an older node's.
+// The server lists the mentioned accounts. byText: there is no such list for this user, who is a guest.
 // Groups reach only those who have joined the room.
 export function isMentioned({ Mentions = [], Message, Hook }, name, byText = false, hasJoined = true) {
   const isMeant = (each) => addresses(each, name) && (hasJoined || !GROUPS.has(each));

@@ -5,7 +5,8 @@
 
 import { t } from "../text/i18n.js";
 import { coalesced } from "./coalesce.js";
-import { names, read, unclaimed, write } from "./storage.js";
+import { unclaimed } from "./migration.js";
+import { names, read, write } from "./storage.js";
 
 const PREFIX = "outbox.";
 const ORPHAN_MS = 30_000;

@@ -86,7 +86,6 @@ export class PeopleFeed {
     if (!account) return;
     this.#meanwhile = [];
     const list = await this.#chat.allPeople().catch((problem) => {
-      // An older node has no such list. Then the page shows `User`.
       if (problem.passing) this.#retry = setTimeout(this.#load, RETRY_MS);
       return null;
     });

@@ -1,8 +1,6 @@
-// Read marks that the browser keeps for all its tabs: a guest's, and an account's on older nodes.
+// Read marks that the browser keeps for all its tabs. They are a guest's: an account's are on the cluster.
 
 import { read, readText, write } from "./storage.js";
-
-const INHERITED = "inherited";
 
 export class ReadMarks {
   #name;
@@ -17,21 +15,10 @@ export class ReadMarks {
     this.#name = name;
     this.#max = max;
     this.refresh();
-    // Set aside on the first run. Later marks may be a guest's, who must not mark an account's rooms as read.
-    if (readText(INHERITED) === null) write(INHERITED, { ...read(name, {}), owner: read("owner", 0) });
   }
 
   get epoch() {
     return this.#epoch;
-  }
-
-  // What an earlier version of the page stored: { epoch, from, rooms }, or null. It is handed out once: to the account
-  // that used that page, or else to the first that asks.
-  inherit(account) {
-    const old = read(INHERITED, {});
-    if (!old.rooms || (old.owner && old.owner !== account)) return null;
-    write(INHERITED, {});
-    return old;
   }
 
   // Whether `upTo` means anything yet.

@@ -9,10 +9,6 @@ const RETRY_MAX_MS = 30_000;
 const QUICK_RETRIES = 8; // enough for an election
 const ROOMS_MAX = 2000;
 
-// The node, or the cluster, is too old for /me/rooms.
-export const isUnsupported = ({ status, code }) =>
-  code === "upgrade_pending" || (status === 404 && code !== "room_not_found");
-
 export class RoomChanges {
   #name;
   #chat;
@@ -111,7 +107,7 @@ export class RoomChanges {
     const end = (answer, problem) => {
       if (this.#sending.get(room) !== request) return null;
       this.#sending.delete(room);
-      if (problem && (problem.passing || problem.status === 401 || isUnsupported(problem))) return this.#sendLater();
+      if (problem && (problem.passing || problem.status === 401)) return this.#sendLater();
       this.#failures = 0;
       this.refresh();
       this.#remove(room, change);

@@ -57,8 +57,7 @@ export class RoomFiles {
     const { results = [], next = null, problem } = await this.#read().catch((problem) => ({ problem }));
     if (generation !== this.#generation) return;
     this.loading = false;
-    // Older nodes do not have the route.
-    this.problem = problem ? errorText(problem.code === "not_found" ? { code: "upgrade_pending" } : problem) : "";
+    this.problem = problem ? errorText(problem) : "";
     if (!problem) [this.#next, this.hasMore] = [next, next !== null];
     this.#merge(results);
   }

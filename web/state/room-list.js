@@ -3,7 +3,6 @@
 import { backoffMs } from "../raftchat-request.js";
 import { asciiPunctuated } from "../text/names.js";
 import { takeExpired } from "./retention.js";
-import { isUnsupported } from "./room-changes.js";
 import { takeSettings } from "./room-settings.js";
 
 const RETRY_MS = 2000;
@@ -106,20 +105,13 @@ export class RoomList {
   }
 
   #ask(query, isAccount) {
-    return this.#read(async (freshness) => {
-      try {
-        if (isAccount) return { ...(await this.#chat.myRooms({ ...query, ...freshness })), isShared: true };
-      } catch (problem) {
-        if (!isUnsupported(problem)) throw problem;
-      }
-      return this.#chat.rooms({ ...query, ...freshness });
-    });
+    return this.#read(async (freshness) =>
+      isAccount ? { ...(await this.#chat.myRooms({ ...query, ...freshness })), isShared: true } : this.#chat.rooms({ ...query, ...freshness }));
   }
 
   // Only the rooms on screen hear what retention removes, so a visible page reloads the list now and then.
   refresh() {
-    const awaitsUpgrade = this.#store.account && !this.#unread.isShared;
-    if (!this.#store.barred && (awaitsUpgrade || this.#now() - this.#loadedAt >= AGE_MAX_MS)) this.load();
+    if (!this.#store.barred && this.#now() - this.#loadedAt >= AGE_MAX_MS) this.load();
   }
 
   // count: how many rooms the pages before had.

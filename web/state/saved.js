@@ -98,8 +98,8 @@ export class Saved {
     this.#isAsked = true;
     this.#meanwhile = [];
     const ids = await this.#chat.savedIn(room).catch((problem) => {
-      // Other refusals leave nothing to mark: the room has no message yet, or the node is too old to save any.
-      if (problem.passing && problem.code !== "upgrade_pending") this.#retry = setTimeout(this.#load, RETRY_MS);
+      // Other refusals leave nothing to mark: the room has no message yet.
+      if (problem.passing) this.#retry = setTimeout(this.#load, RETRY_MS);
       return null;
     });
     const changes = this.#meanwhile;

@@ -6,7 +6,6 @@ import { Conversation } from "./conversation.js";
 import { History } from "./history.js";
 import { cleanName, resolveName } from "../text/names.js";
 import { Recount } from "./recount.js";
-import { isUnsupported } from "./room-changes.js";
 import { reader } from "./reading.js";
 import { RoomCache } from "./room-cache.js";
 import { RoomList } from "./room-list.js";
@@ -20,8 +19,6 @@ const NEWS_MS = 15 * 60_000; // older messages cause no notification
 
 // How to change a refused reply in a thread so that it can be sent, if there is a way.
 function fallbackOf({ problem, replyTo, thread }) {
-  // Until all nodes are upgraded, it goes as an ordinary reply.
-  if (problem?.code === "upgrade_pending") return { threadOnly: false };
   // The reply that it answers was deleted meanwhile, so it answers the thread's first message.
   return problem?.code === "message_not_found" && thread && replyTo !== thread && { replyTo: thread };
 }
@@ -477,13 +474,9 @@ export class Session {
     }
   }
 
-  // Makes a public room. On older nodes it exists only with its first message. Throws Problem.
+  // Makes a public room. Throws Problem.
   async createRoom(name) {
-    try {
-      await this.#chat.createRoom(name);
-    } catch (problem) {
-      if (!isUnsupported(problem) && problem.code !== "private_missing") throw problem;
-    }
+    await this.#chat.createRoom(name);
     this.#store.noteRoom(name);
     this.#store.changed("rooms");
     await this.#list.lookUp(name);
@@ -493,8 +486,6 @@ export class Session {
   recordChanged(record, index) {
     this.#list.note(record, index);
     this.#store.changed("rooms");
-    // The cluster has been upgraded since the list was read.
-    if (!this.#unread.isShared) this.#reloadRooms();
   }
 
   async loadRooms() {

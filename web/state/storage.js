@@ -2,8 +2,7 @@
 
 // Behind a proxy, several clusters can share an origin under different paths. Each has its own keys.
 const path = (globalThis.location?.pathname ?? "/").replace(/[^/]*$/, "");
-const EVERYWHERE = "raft-chat.";
-const PREFIX = path === "/" ? EVERYWHERE : `raft-chat${path}.`;
+const PREFIX = path === "/" ? "raft-chat." : `raft-chat${path}.`;
 
 // The full key, as storage events and locks need it.
 export const storedAs = (name) => PREFIX + name;
@@ -58,36 +57,6 @@ export function names(prefix) {
   try {
     const namesIn = (storage, start) => keysIn(storage).filter((key) => key.startsWith(start + prefix)).map((key) => key.slice(start.length));
     return [...new Set([...namesIn(localStorage, PREFIX), ...namesIn(globalThis.sessionStorage, IN_TAB)])];
-  } catch {
-    return [];
-  }
-}
-
-// Released pages used one prefix for all paths. A page at "/" keeps it, and stores this claim.
-const CLAIM = "root";
-const SETTINGS = ["user", "notify", "rooms.order"];
-const textOfAll = (name) => localStorage.getItem(EVERYWHERE + name);
-
-if (PREFIX === EVERYWHERE) {
-  write(CLAIM, true);
-} else if (!read("moved", false) && write("moved", true)) {
-  // Copied, not moved: another cluster may still use them.
-  for (const name of SETTINGS) {
-    try {
-      const text = textOfAll(name);
-      if (text !== null && readText(name) === null) localStorage.setItem(PREFIX + name, text);
-    } catch {
-      // It is full: this cluster begins without.
-    }
-  }
-}
-
-// Values that released pages left for an unknown cluster. They are not removed.
-export function unclaimed(prefix) {
-  try {
-    if (PREFIX === EVERYWHERE || textOfAll(CLAIM) !== null) return [];
-    const found = Object.keys(localStorage).filter((name) => name.startsWith(EVERYWHERE + prefix));
-    return found.map((name) => JSON.parse(localStorage.getItem(name))).filter(Boolean);
   } catch {
     return [];
   }

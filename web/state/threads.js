@@ -2,7 +2,6 @@
 // shows. A summary is read once and then follows the stream. The store's topic "threads" tells of each change.
 
 import { coalesced } from "./coalesce.js";
-import { isUnsupported } from "./room-changes.js";
 
 const IDS_MAX = 100; // in one request
 const PEOPLE_MAX = 3;
@@ -49,7 +48,6 @@ export class Threads {
   #turn = 0; // rises when answers under way become worthless
   #readBefore = 0;
   #isRoomRead = false;
-  #isSupported = true;
   #load = coalesced(() => this.#readWanted());
   #send = coalesced(() => this.#sendMarks());
 
@@ -68,7 +66,7 @@ export class Threads {
     chat.on("hello", () => {
       // A resumed stream does not repeat what other devices did.
       if (!isFirst) this.#doubt(() => true);
-      [isFirst, this.#isSupported] = [false, true];
+      isFirst = false;
     });
     chat.on("message", (room, message) => {
       if (room !== store.room || !message.Thread) return;
@@ -202,7 +200,7 @@ export class Threads {
   }
 
   #missing() {
-    if (!this.#store.account || !this.#isSupported) return [];
+    if (!this.#store.account) return [];
     return this.#wanted.filter(({ ID, Replies }) => {
       if (!Replies) return false;
       const known = this.#known.get(ID);
@@ -235,8 +233,7 @@ export class Threads {
       threads.forEach((thread, n) => this.#take({ thread, index, isSettled, askedAt: firsts[n].Replies }));
       this.#store.changed("threads");
       return threads;
-    } catch (problem) {
-      if (isUnsupported(/** @type {any} */ (problem))) this.#isSupported = false;
+    } catch {
       return null;
     }
   }
@@ -267,8 +264,7 @@ export class Threads {
     for (const [root, mark] of [...this.#unsent]) {
       if (!this.#unsent.has(root)) continue;
       const problem = await this.#put(mark.room, root, { readId: mark.readID }).catch((failure) => failure);
-      const isKept = problem?.passing && !isUnsupported(problem);
-      if (!isKept && this.#unsent.get(root) === mark) this.#unsent.delete(root);
+      if (!problem?.passing && this.#unsent.get(root) === mark) this.#unsent.delete(root);
     }
     await pause(MARK_PAUSE_MS);
     if (this.#unsent.size) this.#send();

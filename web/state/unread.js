@@ -1,9 +1,10 @@
 // The rooms as the user has them: read marks, unread counts, stars. Derives them into `store.rooms`.
 //
-// An account's marks are on the cluster, which also counts. For guests, and where the nodes are too old, the browser
-// keeps the marks and the page counts. Does not know how messages get here, or the document.
+// An account's marks are on the cluster, which also counts. For guests, the browser keeps the marks and the page
+// counts. Does not know how messages get here, or the document.
 
 import { isMentioned } from "./mentions.js";
+import { takeOldMarks } from "./migration.js";
 import { hasKeyword } from "./preferences.js";
 import { RoomChanges } from "./room-changes.js";
 import { read, write } from "./storage.js";
@@ -43,7 +44,7 @@ export class Unread {
     return this.#tallies.get(room);
   }
 
-  // The browser's marks outlast a logout, so they name a room that guests do not see only if the cluster cannot keep its mark.
+  // The browser's marks outlast a logout, so they must not name a room that guests do not see.
   #marksFor(name) {
     return this.isShared && (this.#store.auth === "required" || this.#store.rooms.get(name)?.role) ? null : this.#marks;
   }
@@ -266,7 +267,7 @@ export class Unread {
   // Gives the account the marks that an earlier version of the page kept in this browser. Needs the whole room list.
   carryOver() {
     const { account, rooms } = this.#store;
-    const old = this.isShared && this.#marks.inherit(account.ID);
+    const old = this.isShared && takeOldMarks(account.ID);
     if (!old) return;
     // If that turns out not to be the cluster's epoch, the marks are dropped unsent.
     if (!this.#chat.epoch) this.#changes.setEpoch(old.epoch);

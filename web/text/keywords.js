@@ -3,15 +3,12 @@
 import { wordsOf } from "./folding.js";
 import { substringFinder } from "./substrings.js";
 
-/** The pattern of a keyword while some nodes do not know forms. Folding drops signs, so "C++" needs a literal. @param {string} text */
-const exact = (text) => ({ Phrases: [wordsOf(text).trim()], Literal: /^[-#$.@]|[#+]$/.test(text) ? text.toLowerCase() : "" });
-
 /**
  * Returns a function that tells whether a message has one of the keywords.
  * @param {import("../protocol.js").Keyword[]} keywords
  */
 export function keywordTest(keywords) {
-  const patterns = keywords.flatMap(({ Text, After, Patterns = [exact(Text)] }) =>
+  const patterns = keywords.flatMap(({ After, Patterns = [] }) =>
     Patterns.flatMap(({ Phrases, Literal: literal }) => Phrases.map((phrase) => ({ After, words: ` ${phrase} `, literal }))));
   const findWords = substringFinder(patterns.map(({ words }) => words));
   const findLiterals = substringFinder(patterns.map(({ literal }) => literal));

@@ -17,7 +17,7 @@ export class PersonField {
   #suggest;
   #draw;
 
-  // `suggest(text)` resolves to names. If it fails, as on older nodes, a full name still works.
+  // `suggest(text)` resolves to names. If it fails, a full name still works.
   constructor(suggest, draw) {
     this.#suggest = suggest;
     this.#draw = draw;
