@@ -23,6 +23,7 @@ from raftchat import config
 from raftchat.cli import main
 from raftchat.cli.serve import serve
 from raftchat.cli.settings import ENVIRONMENT
+from raftchat.client import Client
 from raftchat.common.units import format_duration
 from raftchat.server.core.http.problems import KINDS
 from raftchat.server.core.monitoring import metrics
@@ -85,6 +86,7 @@ def pages() -> dict[str, str]:
         "routes.md": ("Routes", routes(spec)),
         "bodies.md": ("Bodies", bodies(spec)),
         "websocket.md": ("WebSocket frames", websocket(spec)),
+        "calls.md": ("Calls of the clients", calls()),
         "errors.md": ("Errors", errors()),
         "commands.md": ("Commands", commands()),
         "options.md": ("Options of a node", node_options()),
@@ -276,6 +278,23 @@ def errors() -> Iterator[str]:
             others = ", ".join(f"`{name}`" for name in values)
             causes[code, cause] = [f"`{code}`", f"`{cause}`", others, detail or KINDS[code].meaning]
     yield from table("`code`", "`cause`", "other values", "`detail`, for example", rows=sorted(causes.values()))
+
+
+def calls() -> Iterator[str]:
+    yield (
+        "These are the methods of `Client` and `SyncClient`, with their positional arguments and their keywords."
+        " `help(SyncClient.post)` says more. The [JavaScript client](../programs/clients.md#javascript) has them in"
+        " camel case."
+    )
+    rows = []
+    for name, method in inspect.getmembers(Client, inspect.isfunction):
+        if not name.startswith("_"):
+            _, *given = inspect.signature(method).parameters.values()
+            first = ["*" * (one.kind is one.VAR_POSITIONAL) + one.name for one in given if one.kind < one.KEYWORD_ONLY]
+            keywords = [f"`{one.name}`" for one in given if one.kind is one.KEYWORD_ONLY]
+            summary = " ".join(inspect.cleandoc(method.__doc__).partition("\n\n")[0].split())
+            rows.append([f"`{name}({', '.join(first)})`", ", ".join(keywords), summary])
+    yield from table("call", "keywords", "does", rows=rows)
 
 
 def commands() -> Iterator[str]:

@@ -109,7 +109,7 @@ class AccountCalls(PlainCalls):
         return Account.from_json((await self._request("POST", "/users", json=body)).json())
 
     async def set_role(self, user: str, role: str, *, until: datetime | Literal["never"] | None = None) -> None:
-        """`admin`, `member` or `external`. For administrators.
+        """Give an account the role `admin`, `member` or `external`. For administrators.
 
         An external account is disabled at `until`. Without that, it keeps the end that it has.
         """
@@ -128,8 +128,9 @@ class AccountCalls(PlainCalls):
         user: str | None = None,
         status_until: datetime | None = None,
     ) -> Profile:
-        """None leaves a text as it is, and an empty one removes it. `user` and `email` are for administrators.
+        """Change a profile. None leaves a text as it is, and an empty one removes it.
 
+        `user` and `email` are for administrators.
         Your own status is removed at `status_until`. A new one without that has no end.
         """
         if status_until is not None and user is not None:
@@ -154,8 +155,9 @@ class AccountCalls(PlainCalls):
         await self._request("PUT", "/me/mail/address", json={"Code": code_in(link)})
 
     async def add_device(self, subscription: Mapping[str, Any], *, page: str | None = None) -> Device:
-        """`subscription`: a browser's `PushSubscription` as JSON. `page`: the web client's address, which a tap opens.
+        """Have your pushes sent to a browser, whose `PushSubscription` is given as JSON.
 
+        `page`: the web client's address, which a tap opens.
         The device ends with this client's login or token.
         """
         body = {**subscription, **only_given({"Page": page})}

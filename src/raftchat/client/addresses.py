@@ -1,7 +1,7 @@
 """Finds the room that `@bob` or `#general` means. JavaScript twin: `web/raftchat-addresses.js`.
 
-A node takes the name in a path literally.
-Nothing is cached, so an address follows a login, and the creation or removal of a room.
+A node takes the name in a path literally. Nothing is cached, so an address follows a login, and the creation or removal
+of a room.
 """
 
 from __future__ import annotations

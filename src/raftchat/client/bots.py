@@ -26,8 +26,9 @@ class BotCalls(PlainCalls):
         address: str | None = None,
         subscriptions: Sequence[str] | Literal["all"] | None = None,
     ) -> Bot:
-        """`commands`: such as "/deploy". `manifest`: of a Slack app. `invited_only`: it begins in no room.
+        """Create a bot, and return it with its tokens.
 
+        `commands`: such as "/deploy". `manifest`: of a Slack app. `invited_only`: it begins in no room.
         After Unknown, the bot may exist: then `renew_bot_tokens` gives its tokens.
         """
         listed = names(commands) if commands or manifest is None else None

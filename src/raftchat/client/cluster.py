@@ -27,7 +27,7 @@ class ClusterCalls(PlainCalls):
     async def set_retention(
         self, policy: Mapping[str, Any], *, room: str | None = None, dry_run: bool = False
     ) -> Mapping[str, Any]:
-        """Set limits, as with `{"MaxAge": "30d"}`. The others stay, and None removes one.
+        """Set limits of retention, as with `{"MaxAge": "30d"}`. The others stay, and None removes one.
 
         Returns the policy, or with `dry_run` what it would remove.
         """
@@ -35,7 +35,7 @@ class ClusterCalls(PlainCalls):
         return dict(response.json())
 
     async def delete_retention(self, *, room: str | None = None, dry_run: bool = False) -> Mapping[str, Any] | None:
-        """Remove the policy. `dry_run` only returns what would be removed without it."""
+        """Remove a retention policy. `dry_run` only returns what would be removed without it."""
         response = await self._request("DELETE", _retention_path(room), params={"dry_run": dry_run})
         return dict(response.json()) if dry_run else None
 

@@ -84,19 +84,19 @@ class FileCalls(PlainCalls):
             yield Message.from_json(value)
 
     async def set_avatar(self, picture: bytes | None) -> None:
-        """A PNG, JPEG, GIF or WebP. None removes it."""
+        """Set your picture: a PNG, JPEG, GIF or WebP. None removes it."""
         await self._set_picture("/me/avatar", picture)
 
     async def logo(self) -> bytes:
-        """Raises Refused if the team has none."""
+        """The team's logo. Raises Refused if it has none."""
         return (await self._request("GET", "/team/logo")).content
 
     async def set_logo(self, picture: bytes | None) -> None:
-        """Like `set_avatar`, for administrators."""
+        """Set the team's logo, like `set_avatar`. For administrators."""
         await self._set_picture("/team/logo", picture)
 
     async def set_emoji(self, name: str, picture: bytes | None) -> None:
-        """A PNG, JPEG, GIF or WebP. None removes it. For administrators."""
+        """Set the team's emoji `:name:`: a PNG, JPEG, GIF or WebP. None removes it. For administrators."""
         await self._request("DELETE" if picture is None else "PUT", f"/team/emoji/{segment(name)}", content=picture)
 
     async def _set_picture(self, path: str, picture: bytes | None) -> None:

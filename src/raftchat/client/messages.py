@@ -187,9 +187,11 @@ class MessageCalls(PlainCalls):
             raise
 
     async def unreact(self, room: str, message_id: int, emoji: str) -> None:
+        """Take your reaction back."""
         await self.react(room, message_id, emoji, on=False)
 
     async def pin(self, room: str, message_id: int, *, on: bool = True) -> None:
+        """Pin a message, or unpin it."""
         await self._request("PUT" if on else "DELETE", f"{await self._room_path(room)}/pins/{int(message_id)}")
 
     async def fetch_link_preview(self, url: str) -> FetchedPreview:

@@ -17,6 +17,7 @@ from raftchat.client.paths import segment
 
 class TeamCalls(PlainCalls):
     async def rename_team(self, name: str) -> None:
+        """Give the team a name. For administrators."""
         await self._request("PUT", "/team/profile", json={"Name": name})
 
     async def set_closed(self, closed: bool) -> None:
@@ -61,8 +62,9 @@ class TeamCalls(PlainCalls):
         external: bool = False,
         until: datetime | None = None,
     ) -> Invite:
-        """`expires_in`: seconds, or a text such as "30d". A retry may leave another invite whose link nobody has.
+        """Create an invite link. A retry may leave another invite whose link nobody has.
 
+        `expires_in`: seconds, or a text such as "30d".
         `external`: its accounts see only `rooms`, and are disabled at `until`. Without `uses`, an invite for external
         people or a private room works once.
         """
@@ -87,7 +89,7 @@ class TeamCalls(PlainCalls):
         return MailedInvites.from_json(await self._call("POST", "/invites", body=body, idempotent=False, is_slow=True))
 
     async def invites(self) -> tuple[Invite, ...]:
-        """Newest first."""
+        """The invite links, newest first."""
         return tuple(map(Invite.from_json, (await self._request("GET", "/invites", params={"list": True})).json()))
 
     async def groups(self) -> dict[str, tuple[str, ...]]:
@@ -108,7 +110,7 @@ class TeamCalls(PlainCalls):
         return (await self.call_settings()).url
 
     async def set_call_service(self, url: str) -> None:
-        """Such as `https://meet.example.org/{id}`. For administrators."""
+        """Set the meeting service, such as `https://meet.example.org/{id}`. For administrators."""
         await self.set_calls(url=url)
 
 

@@ -104,8 +104,3 @@ def test_the_javascript_client_has_the_same_calls() -> None:
         console.log(missing.map(([name]) => name).join(" "));"""
     missing = subprocess.check_output([NODEJS, "--input-type=module", "-e", code], cwd=ROOT, text=True)
     assert set(missing.split()) == NOT_IN_JAVASCRIPT.keys()
-
-
-def test_the_manual_names_every_call() -> None:
-    page = (ROOT / "docs/programs/clients.md").read_text()
-    assert set(re.findall(r"`(\w+)", page)) >= CALLS

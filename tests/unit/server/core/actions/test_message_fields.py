@@ -32,6 +32,4 @@ def test_every_served_schema_is_of_a_member() -> None:
 @pytest.mark.parametrize("name", MEMBERS)
 def test_the_python_client_keeps_every_member(name: str) -> None:
     served = PLAIN | {name: EXAMPLES.get(name, EXAMPLES[MEMBERS[name]])}
-    assert Message.from_json(served).to_json() == served, (
-        f"add {name} to `Message`, its `from_json` and its `to_json` in src/raftchat/client/types.py"
-    )
+    assert Message.from_json(served).to_json() == served, "run `make reference`"
