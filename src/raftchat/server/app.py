@@ -51,6 +51,9 @@ from raftchat.server.jobs.reachability.watch import Reachability
 _FAULT = "raftchat.fault"
 """Key in the scope: the unexpected error that the request was answered for."""
 
+_WHY_NO_LEADER = (b"/raft", b"/team/health")
+"""A new cluster reaches its feature level only with a leader. Until then, these say what keeps it from having one."""
+
 
 class App:
     def __init__(self, services: Services, web: Traversable, health: Probes) -> None:
@@ -117,7 +120,8 @@ class App:
             if access is not Access.STATELESS:
                 # An incoming hook waits for a leader itself, so that its log tells if there was none.
                 is_hook = access is Access.SECRET_URL and path.startswith(b"/hooks/")
-                await self._services.wait_started(to_change=to_change and not is_hook)
+                if to_change or not (self._services.replica.awaits_level and path in _WHY_NO_LEADER):
+                    await self._services.wait_started(to_change=to_change and not is_hook)
                 credential = await self._authenticate(scope, access, to_change=to_change)
         except Exception as error:
             await self._answer(send, self._problem_of(scope, error))

@@ -152,7 +152,8 @@ def live(day: Day) -> None:
     day.ask("ada", "DELETE /rooms/vault/members/bob")
     day.ask("ada", "PUT /rooms/vault/settings", Announcements=True)
     for thread in (0, root):
-        signal = json.dumps(["ephemeral", 0, day.account("bob"), "hall", "bot", TEXT, thread]).encode()
+        message = {"RoomName": "hall", "User": "bot", "Text": TEXT} | ({"Thread": thread} if thread else {})
+        signal = json.dumps(["ephemeral message", 0, day.account("bob"), message]).encode()
         day.worker.call(lambda signal=signal: day.worker.raft.send(encode_signal(signal)))
         day.note("a bot shows a message to bob")
     day.ask("bob", "PUT /me/profile", DisplayName="Bob B.")

@@ -32,3 +32,9 @@ def test_worker_answers_as_a_starting_node_until_the_level_is_raised(old_worker)
     worker.call(lambda: (worker.raft.append(_log.pack(*raise_level(FEATURE_LEVEL_OLDEST))), worker.raft.commit()))
     worker.wait_serving()
     assert worker.texts("a") == ["from before"]
+
+
+def test_status_and_health_tell_why_a_worker_waits_for_the_level(old_worker):
+    assert old_worker.client.get("/raft").json()["ID"] == 1
+    assert "Problems" in old_worker.client.get("/team/health").json()
+    assert old_worker.client.post("/raft/transfer").json()["code"] == "not_ready"

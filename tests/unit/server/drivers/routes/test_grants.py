@@ -17,6 +17,7 @@ from raftchat.chat.events import Restored
 from raftchat.chat.hooks.commands import allow_targets
 from raftchat.chat.state import ChatState
 from raftchat.cli import main
+from raftchat.config import FEATURE_LEVEL
 from tests.support.server.sign_on import Office, code_of, opened
 from tests.support.server.upgrades import before_upgrade
 
@@ -95,9 +96,12 @@ class Team:
         return working
 
 
+BEFORE_RESETS_SUSPEND = pytest.mark.parametrize("team", [6], indirect=True)
+
+
 @pytest.fixture
-def team(tmp_path: Path) -> Iterator[Team]:
-    with opened(tmp_path, leader_wait_max_ms=500) as office:
+def team(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Team]:
+    with opened(tmp_path, level=getattr(request, "param", FEATURE_LEVEL), leader_wait_max_ms=500) as office:
         yield Team(office)
 
 
@@ -113,16 +117,17 @@ ALL = OF_PERSON | {"own", "root's", "invite", "link"}
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("change", "act", "left"),
+    ("team", "change", "act", "left"),
     [
-        ("password", lambda t: t.ann.put("/me/password", json={"Password": PASSWORD, "NewPassword": PASSWORD}), ALL),
-        ("reset", lambda t: t.root.put("/users/ann/password", json={"Password": PASSWORD}), OF_PERSON),
-        ("reset", reset_by_link, OF_PERSON),
-        ("demote", lambda t: t.root.put("/users/ann/role", json={"Role": "member"}), OF_PERSON | {"own"}),
-        ("disable", lambda t: t.root.post("/users/ann/disable"), OF_TEAM),
-        ("disable", lambda t: t.root.delete("/users/ann/messages"), OF_TEAM),
-        ("delete", lambda t: t.root.delete("/users/ann"), OF_TEAM),
+        (7, "password", lambda t: t.ann.put("/me/password", json={"Password": PASSWORD, "NewPassword": PASSWORD}), ALL),
+        (6, "reset", lambda t: t.root.put("/users/ann/password", json={"Password": PASSWORD}), OF_PERSON),
+        (6, "reset", reset_by_link, OF_PERSON),
+        (7, "demote", lambda t: t.root.put("/users/ann/role", json={"Role": "member"}), OF_PERSON | {"own"}),
+        (7, "disable", lambda t: t.root.post("/users/ann/disable"), OF_TEAM),
+        (7, "disable", lambda t: t.root.delete("/users/ann/messages"), OF_TEAM),
+        (7, "delete", lambda t: t.root.delete("/users/ann"), OF_TEAM),
     ],
+    indirect=["team"],
 )
 def test_each_grant_ends_or_is_listed(team: Team, change: str, act: Any, left: set[str]) -> None:
     working = team.make_everything()
@@ -272,6 +277,7 @@ def test_what_is_older_than_the_audit_log_is_listed_without_a_maker(team: Team) 
 
 
 @pytest.mark.slow
+@BEFORE_RESETS_SUSPEND
 def test_reset_command_prints_the_line_that_ends_the_rest(team: Team, tmp_path: Path) -> None:
     working = team.make_everything()
     (tmp_path / "new").write_text(PASSWORD)
@@ -296,6 +302,7 @@ def test_one_step_spares_what_a_deleted_administrator_made(team: Team) -> None:
 
 
 @pytest.mark.slow
+@BEFORE_RESETS_SUSPEND
 def test_enable_command_lists_the_sign_on_that_comes_back(team: Team) -> None:
     """A stolen account is disabled first, and a reset does not list the sign-on of a disabled one."""
     working = team.make_everything()
@@ -344,6 +351,7 @@ def test_deleting_a_go_between_does_not_hide_whom_it_let_in(team: Team, order: t
 
 
 @pytest.mark.slow
+@BEFORE_RESETS_SUSPEND
 def test_reset_link_lists_the_sign_on_of_an_account_without_a_password(team: Team) -> None:
     stolen = team.office.person("zoe", preferred_username="zoe")
     assert team.office.sign_on(stolen, "thief", {"Purpose": "link"}).status_code == 303

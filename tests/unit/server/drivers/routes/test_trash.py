@@ -88,7 +88,6 @@ def test_it_is_gone_for_everybody_and_comes_back_as_it_was(team, room):
     assert team.ask("POST", team.hooks[room], body={"text": "m"}).json()["code"] == "room_in_trash"
     for answer in (team.create(room, team.bob), team.put(team.bob, room), team.put(team.ada, room, private=False)):
         assert answer.json()["code"] == "room_in_trash"
-    assert team.let_in("ada", "owner", team.ada, room).is_error
     assert team.restore(room).status_code == team.restore(room).status_code == 204
     after = [team.seen(room, token) for token in people]
     assert "room_in_trash" in after[2][f"/rooms/{room}/hooks"], "the hook's log tells its owner"

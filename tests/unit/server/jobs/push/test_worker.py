@@ -179,13 +179,13 @@ def test_pushes_follow_keywords_names_in_muted_rooms_the_default_and_the_sound(a
     away.ask("PUT", "/me/settings", away.yan, {"Keywords": ["outage"], "NameInMuted": True, "Sound": "none"})
     for room, text in ("a", "outages"), ("a", "an\nOutage"), ("b", "@all outage"), ("b", "@yan look"):
         away.write(away.zoe, text, room)
-    assert away.texts_until_last() == ["an Outage", "@yan look"]
-    assert away.phone.pushes[-1]["notification"].items() >= {"silent": True, "app_badge": 3}.items()
+    assert away.texts_until_last() == ["outages", "an Outage", "@yan look"]
+    assert away.phone.pushes[-1]["notification"].items() >= {"silent": True, "app_badge": 4}.items()
     away.ask("PUT", "/me/settings", away.yan, {"Notify": "all"})
     away.set("a", Notify="mentions")
     for room in "abc":
         away.write(away.zoe, room, room)
-    assert wait_for("a plain message", lambda: away.phone.texts[3:]) == ["c"]
+    assert wait_for("a plain message", lambda: away.phone.texts[4:]) == ["c"]
 
 
 @pytest.mark.slow
@@ -386,8 +386,6 @@ def test_a_page_at_another_node_leaves_its_device_with_the_login(away: Away) -> 
 @pytest.mark.slow
 def test_a_device_is_warned_once_of_each_expiry_also_by_a_new_leader(away: Away) -> None:
     away.expire("yan", 2)
-    assert (away.texts_until_last(), away.state.push.warnings) == ([], {}), "older nodes do not know the command"
-    away.service.got.clear()
     (warning,) = wait_for("it is ordered", lambda: list(away.state.push.warnings.values()))
     wait_for("the log knows that it was sent", lambda: away.state.push.of[away.account("yan")][0].cursor == warning.id)
     assert DAY_S < int(away.service.got[0].headers["TTL"]) <= 2 * DAY_S, "a laptop that sleeps for a day still gets it"

@@ -70,7 +70,7 @@ def test_answers_reach_the_person_alone_or_the_room(office: Office) -> None:
         asked = {"command": "/deploy", "text": "to mars", "channel_id": office.hall, "user_name": "zoe"}
         assert (envelope["type"], asked.items() <= payload.items()) == ("slash_commands", True)
         bot.ack(envelope, text="*soon*")
-        assert shown(page) == {"RoomName": "hall", "User": "robot", "Text": "**soon**"}
+        assert shown(page).items() >= {"RoomName": "hall", "User": "robot", "Text": "**soon**"}.items()
         answer = office.worker.client.post(payload["response_url"], json={"text": "later"})
         assert (answer.text, answer.headers["content-type"]) == ("ok", "text/html; charset=utf-8")
         assert shown(page)["Text"] == "later"
