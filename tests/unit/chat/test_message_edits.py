@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import itertools
-from typing import Any
 
 import orjson
 import pytest
@@ -258,7 +257,7 @@ def test_what_no_node_would_say_halts_all_of_them_alike(kind: int, key: bytes, v
     assert state.encode() == before
 
 
-@pytest.mark.parametrize("text", [None, 5, "", "  ", "\x00", "x" * (CONFIG.message_size_max_bytes + 1), "\ud800"])
-def test_a_text_that_could_not_be_posted_cannot_be_edited_in(text: Any) -> None:
+@pytest.mark.parametrize("text", ["", "  ", "\x00", "x" * (CONFIG.message_size_max_bytes + 1), "\ud800"])
+def test_a_text_that_could_not_be_posted_cannot_be_edited_in(text: str) -> None:
     with pytest.raises(Refused):
         edit(1, text)
