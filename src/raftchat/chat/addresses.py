@@ -80,7 +80,8 @@ def _normal(entry: str, wildcards: bool) -> str:
         pass
     raise Refused(
         "allowed_invalid",
-        f"{entry[:80]!r} is neither an origin without a path ({{example}}) nor a network (10.0.0.0/24).",
+        "{entry} is neither an origin without a path ({example}) nor a network (10.0.0.0/24).",
+        entry=repr(entry[:80]),
         example="https://bot.example.org",
     )
 

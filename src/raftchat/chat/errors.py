@@ -18,12 +18,12 @@ ErrorValue = str | int | float
 
 
 def filled(template: str, values: dict[str, ErrorValue]) -> str:
-    """Replace each value's `{name}` or `{name:,}`. Other braces stay, because a template may quote what was sent."""
+    """Replace each value's `{name}`, and a number's `{name:,}`. Other braces stay: a client may have sent them."""
     if not values:
         return template
-    return re.sub(
-        r"\{(\w+)(:,)?\}", lambda found: found[0].format_map(values) if found[1] in values else found[0], template
-    )
+    shown = {f"{{{name}}}": str(value) for name, value in values.items()}
+    shown |= {f"{{{name}:,}}": f"{value:,}" for name, value in values.items() if not isinstance(value, str)}
+    return re.sub(r"\{[\w:,]+\}", lambda found: shown.get(found[0], found[0]), template)
 
 
 class Refused(ValueError):

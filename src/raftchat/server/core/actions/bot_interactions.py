@@ -217,7 +217,10 @@ async def _tell(services: Services, bot: Bot, given: Interaction, holder: int) -
     match reaction.outcome:
         case "offline" if reaction.detail:
             raise Problem(
-                "bot_offline", f"{bot.account.name} {reaction.detail}, and did not get this.", cause="bot_unreachable"
+                "bot_offline",
+                f"{{bot}} {reaction.detail}, and did not get this.",
+                cause="bot_unreachable",
+                bot=bot.account.name,
             )
         case "failed":
             raise Problem("bot_failed", f"{bot.account.name} {reaction.detail}. It may or may not have acted.")
@@ -229,7 +232,10 @@ async def _tell(services: Services, bot: Bot, given: Interaction, holder: int) -
                 bot.session, f"{given.operation} {given.name}".rstrip(), "not_responding", why
             )
             raise Problem(
-                "bot_offline", f"{bot.account.name} does not respond, and did not get this.", cause="bot_unreachable"
+                "bot_offline",
+                "{bot} does not respond, and did not get this.",
+                cause="bot_unreachable",
+                bot=bot.account.name,
             )
         case "silent":
             raise Problem("bot_silent", f"{bot.account.name} gave no answer in time. It may or may not have acted.")

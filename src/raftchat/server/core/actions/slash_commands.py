@@ -153,9 +153,13 @@ def offline(services: Services, bot: Bot) -> Problem:
     if bot.id in services.replica.state.bot_endpoints.by_bot:
         return Problem(
             "bot_offline",
-            f"{bot.account.name} is not connected. Administrators see why in its status.",
+            "{bot} is not connected. Administrators see why in its status.",
             cause="bot_unreachable",
+            bot=bot.account.name,
         )
     return Problem(
-        "bot_offline", f"{bot.account.name} is not connected. Try again when its program runs.", cause="bot_unreachable"
+        "bot_offline",
+        "{bot} is not connected. Try again when its program runs.",
+        cause="bot_unreachable",
+        bot=bot.account.name,
     )

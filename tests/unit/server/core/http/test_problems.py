@@ -37,7 +37,7 @@ def test_values_of_a_kind_go_only_with_its_own_detail() -> None:
     assert "values" not in json.loads(Problem("too_many_tokens", "Too many logins.").body())
 
 
-@pytest.mark.parametrize("sent", ["{option}", "{", "{0}", "{option.__class__}", "{option:9999}", "\\1"])
+@pytest.mark.parametrize("sent", ["{option}", "{", "{0}", "{option.__class__}", "{option:9999}", "{example:,}", "\\1"])
 def test_braces_in_what_was_sent_stay_as_they_are(sent: str) -> None:
     problem = refused_body(Refused("options_invalid", "“{option}” is there twice.", option=f"a {sent}"))
     assert (problem.detail, problem.values) == (f"“a {sent}” is there twice.", {"option": f"a {sent}"})
