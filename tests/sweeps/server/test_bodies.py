@@ -208,23 +208,23 @@ def test_what_is_no_json_in_utf8_is_told_for_what_it_is(house: House, route: tup
     first = next(iter(BODIES[route]))
     for encoding in ("latin-1", "utf-16", "utf-16-le", "utf-16-be", "utf-32"):
         answer = house.ask(route, to_bytes(body, encoding))
-        if route[1].startswith("/hooks/{id}/{secret}"):
-            assert answer.text == "ok", "an alert is posted in whatever encoding its script has"
+        if route[1].startswith("/hooks/{id}/{secret}") and encoding in ("latin-1", "utf-16"):
+            assert answer.text == "ok", "a wrong letter must not cost an alert"
         else:
             assert "UTF-8" in told(answer, 400, "invalid_json")
     form = told(house.ask(route, httpx2.QueryParams({first: PASSWORD}).__str__().encode()), 400, "invalid_json")
-    assert f'is a form; send JSON, as {{"{first}":"…"}}' in form
+    assert "not a form" in form
     parts = httpx2.Request("POST", "http://x", files={first: (None, PASSWORD)})
     several = house.ask(route, parts.read(), **{"Content-Type": parts.headers["content-type"]})
     if route == ("post", "/rooms/{room}"):
         assert several.status_code == 201, "a post may be a form, for its files"
     else:
-        assert f'is a form; send JSON, as {{"{first}":"…"}}' in told(several, 400, "invalid_json")
+        assert "not a form" in told(several, 400, "invalid_json")
     packed = gzip.compress(to_bytes(body))
     refused = house.ask(route, packed, **{"Content-Encoding": "gzip"})
     assert "(gzip)" in told(refused, 415, "body_encoded")
     assert refused.headers["accept-encoding"] == "identity"
-    assert "gzip" in told(house.ask(route, packed), 400, "invalid_json")
+    assert "not JSON" in told(house.ask(route, packed), 400, "invalid_json")
     if PATHS[route[1]][route[0]]["requestBody"]["required"]:
         assert "JSON" in told(house.ask(route, b" \r\n"), 400, "invalid_json")
 
@@ -276,14 +276,12 @@ FORM = b"Content-Type: application/x-www-form-urlencoded"
         (MARK, "empty"),
         (GOOD.encode("latin-1"), "UTF-8"),
         (GOOD.encode("utf-16"), "UTF-8"),
-        (b"Message=hello&User=zoe", '{"Message":"…","User":"…"}'),
-        (b"Message=a+b%21", '{"Message":"…"}'),
+        (b"Message=hello&User=zoe", "not a form"),
         (b"%7B%22Message%22%3A%22hello%22%7D", "--data-binary"),
         (b"'{Message:", "shell"),
         (b"{Message:hello,User:zoe}", "shell"),
         (rb"{\"Message\":\"hello\"}", "shell"),
         (b"{'Message': 'hello', 'User': 'zoe'}", "double quotes"),
-        (b"[object Object]", "JSON.stringify"),
         (b"hello", "not JSON"),
     ],
 )

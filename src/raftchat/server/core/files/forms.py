@@ -3,32 +3,27 @@
 from __future__ import annotations
 
 import re
-from collections import deque
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from typing import NamedTuple
 
-from python_multipart.multipart import MultipartParser, parse_options_header
+from python_multipart.multipart import parse_options_header
 from starlette.types import Receive, Scope
 
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import UNNAMED, checked_name
 from raftchat.server.core.access.origins import header_of
-from raftchat.server.core.files.dispositions import disposition_of
+from raftchat.server.core.files.form_parts import PartHeaders, Parts, disposition_of
 from raftchat.server.core.files.receiving import IncomingFile, IncomingFiles, receiving
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.unknown_names import dropped_restriction, unknown_member
 from raftchat.server.core.services.services import Services
 
-_PARTS_MAX = 100
-_HEADER_MAX_BYTES = 8192
 _TEXT_FIELDS = frozenset(("Message", "User", "ReplyTo", "ThreadOnly"))
 _FILE_FIELD = re.compile(r"|(file|attachment)s?[0-9]*(\[[0-9]*\])?", re.IGNORECASE)
 """A part without a file name is a file all the same if it has such a name, or none."""
 _FIELD_TYPES = frozenset((b"", b"text/plain", b"application/json"))
 """Or if it has another type than these. The remaining parts are ignored, like unknown members of JSON."""
-
-_PartHeaders = dict[bytes, bytes]
 
 
 def form_boundary(scope: Scope) -> bytes | None:
@@ -37,45 +32,6 @@ def form_boundary(scope: Scope) -> bytes | None:
     if not content_type.lower().startswith(b"multipart/form-data"):
         return None
     return parse_options_header(content_type)[1].get(b"boundary") or None
-
-
-class _Parts:
-    """Turns the parser's callbacks into a queue: a part's headers, then its data, then None."""
-
-    def __init__(self, boundary: bytes) -> None:
-        self.events: deque[_PartHeaders | bytes | None] = deque()
-        self.is_complete = False
-        self._count = 0
-        self._headers: _PartHeaders = {}
-        self._name, self._value = bytearray(), bytearray()
-        self.parser = MultipartParser(
-            boundary,
-            {
-                "on_header_field": lambda data, start, end: self._name.extend(data[start:end]),
-                "on_header_value": lambda data, start, end: self._value.extend(data[start:end]),
-                "on_header_end": self._header_ends,
-                "on_headers_finished": self._headers_end,
-                "on_part_data": lambda data, start, end: self.events.append(data[start:end]),
-                "on_part_end": lambda: self.events.append(None),
-                "on_end": self._ends,
-            },
-        )
-
-    def _header_ends(self) -> None:
-        if len(self._value) > _HEADER_MAX_BYTES:  # Older versions of the parser have no limit.
-            raise ValueError("a header of a part is too long")
-        self._headers[bytes(self._name).lower()] = bytes(self._value)
-        self._name, self._value = bytearray(), bytearray()
-
-    def _headers_end(self) -> None:
-        self._count += 1
-        if self._count > _PARTS_MAX:
-            raise ValueError(f"it has more than {_PARTS_MAX} parts")
-        self.events.append(self._headers)
-        self._headers = {}
-
-    def _ends(self) -> None:
-        self.is_complete = True
 
 
 async def read_form(upload: IncomingFiles, boundary: bytes, files_max: int, text_max_bytes: int) -> dict[str, str]:
@@ -130,7 +86,7 @@ class _Form:
     def __init__(self, upload: IncomingFiles, boundary: bytes, files_max: int, *, is_list: bool = False) -> None:
         self.fields: dict[str, bytearray] = {}
         self._upload = upload
-        self._parts = _Parts(boundary)
+        self._parts = Parts(boundary)
         self._files_max = files_max
         self._is_list = is_list
         self._part: IncomingFile | _Form | _UnnamedFile | bytearray = bytearray()
@@ -153,8 +109,8 @@ class _Form:
         if not self._parts.is_complete:
             raise ValueError("it ends before its last boundary")
 
-    def _begin_part(self, headers: _PartHeaders) -> IncomingFile | _Form | _UnnamedFile | bytearray:
-        field, file_name = disposition_of(headers.get(b"content-disposition", b""), self._upload.user_agent)
+    def _begin_part(self, headers: PartHeaders) -> IncomingFile | _Form | _UnnamedFile | bytearray:
+        field, file_name = disposition_of(headers)
         content_type = headers.get(b"content-type", b"")
         if file_name:
             return self._begin_file(file_name, content_type)

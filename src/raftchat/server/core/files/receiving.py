@@ -105,7 +105,6 @@ class IncomingFiles:
     def __init__(self, services: Services, scope: Scope, receive: Receive, max_bytes: int) -> None:
         self.files: list[IncomingFile] = []
         self.content_type = (header_of(scope, b"content-type") or b"").decode("latin-1")
-        self.user_agent = header_of(scope, b"user-agent") or b""
         self._services = services
         self._scope = scope
         self._receive = receive

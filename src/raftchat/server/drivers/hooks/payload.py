@@ -7,27 +7,24 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator
 from contextlib import suppress
 from typing import Any
-from urllib.parse import unquote_to_bytes
+from urllib.parse import parse_qsl, unquote_to_bytes
+
+import webencodings
 
 from raftchat.chat.errors import Refused
+from raftchat.server.core.files.form_parts import whole_form
 from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.problems import Problem, refused_body
 from raftchat.server.core.http.unknown_names import RESTRICTIONS, dropped_restriction
 from raftchat.server.drivers.hooks.formats.discord import FILES
 
 _FORM = re.compile(rb"(?:\w++=[^&]*+&){0,100}?payload=")
-_BOUNDARY = re.compile(rb"--[^\r\n]{1,70}(?=\r\n)")
-_PART_NAME = re.compile(rb'; *name=(?:"payload"|payload\b)')
-_PARTS_MAX = 100
-_FIELD_NAME = re.compile(rb'; *+name="?(\w{1,40})')
-_FILE_NAME = re.compile(rb'; *+filename="([^"\r\n]{1,255})')
+_BOUNDARY = re.compile(rb"--([^\r\n]{1,70})\r\n")
+_FIELDS_MAX = 200
 _DISCORD_FORM = re.compile(rb"(?:\w++=[^&]*+&){0,99}?(?:content|payload_json)=")
 _DISCORD_FIELDS = ("content", "username", "avatar_url")
-_WINDOWS_1252 = {0xDC00 + byte: bytes([byte]).decode("cp1252", "replace") for byte in range(128, 256)}
-"""For bytes that are not UTF-8, as `surrogateescape` leaves them."""
 _TOKEN = re.compile(
     r"""(?P<quote>["'])(?P<string>(?:(?!(?P=quote))[^\\]|\\.)*+)(?P<closed>(?P=quote))?"""
     r"|(?P<name>\w++)(?P<colon>\s*+:)?|,(?=\s*+[}\]])",
@@ -41,27 +38,43 @@ _AFTER_TEXT = re.compile(rf'"\s*+(?:,\s*+{_SETTING}\s*+){{0,6}}\}}\s*+\Z')
 
 def payload_of(body: bytes) -> dict[str, Any]:
     """Content-Type is ignored, because curl calls every body a form. Raises Problem."""
-    boundary = _BOUNDARY.match(body)
     if form := _FORM.match(body):
         body = body[form.end() :]
         # `curl -d 'payload={"text":"1+1 & more"}'` does not encode the field.
         if not (b'"' in body and body.rstrip().endswith(b"}")):
             body = unquote_to_bytes(body.partition(b"&")[0].replace(b"+", b" "))
-    elif boundary:  # As of `curl -F`.
-        parts = [part.partition(b"\r\n\r\n")[::2] for part in body.split(b"\r\n" + boundary[0], _PARTS_MAX)]
-        if (field := next((content for head, content in parts if _PART_NAME.search(head)), None)) is not None:
-            body = field
-        elif message := _discord_message(*_fields_and_files(parts)):
-            return message
-    elif _DISCORD_FORM.match(body):
-        return _discord_message(dict(_pairs(body)), [])
-    try:
         return _object_of(body)
-    except Problem as problem:
-        if problem.code == "invalid_json" and boundary and not body.startswith(boundary[0]):  # The form has that part.
+    fields, files = _form_of(body)
+    if "payload" in fields:  # As of `curl -F`.
+        try:
+            return _object_of(fields["payload"])
+        except Problem as problem:
+            if problem.code != "invalid_json":
+                raise
             advice = "The form needs JSON in `payload`. curl -F cuts it at a semicolon: use --form-string."
             raise Problem(problem.code, advice) from None
-        raise
+    if "payload_json" in fields:
+        message = _object_of(fields["payload_json"])
+    elif "content" in fields:
+        message = {name: fields.get(name, b"").decode(errors="replace") for name in _DISCORD_FIELDS}
+    else:
+        return _object_of(body)
+    return message | {FILES: [{"name": name} for name in files]}
+
+
+def _form_of(body: bytes) -> tuple[dict[str, bytes], list[str]]:
+    """The values by name, and the names of the files. Empty if the body is no form. Raises Problem."""
+    try:
+        if boundary := _BOUNDARY.match(body):
+            parts = whole_form(body, boundary[1])
+            files = [names.file_name for names, _ in parts if names.file_name]
+            return {names.field: bytes(content) for names, content in parts}, files
+        if _DISCORD_FORM.match(body):
+            pairs = parse_qsl(body, keep_blank_values=True, max_num_fields=_FIELDS_MAX)
+            return {name.decode(errors="replace"): value for name, value in pairs}, []
+    except ValueError as error:
+        raise Problem("invalid_json", f"The body is neither JSON nor a form: {str(error)[:200]}.") from None
+    return {}, []
 
 
 def _object_of(body: bytes) -> dict[str, Any]:
@@ -76,33 +89,10 @@ def _object_of(body: bytes) -> dict[str, Any]:
     return payload
 
 
-def _fields_and_files(parts: list[tuple[bytes, bytes]]) -> tuple[dict[bytes, bytes], list[bytes]]:
-    """Of a multipart form, its values by name, and the names of its files."""
-    files = [found[1] for head, _ in parts if (found := _FILE_NAME.search(head))]
-    return {found[1]: content for head, content in parts if (found := _FIELD_NAME.search(head))}, files
-
-
-def _pairs(form: bytes) -> Iterator[tuple[bytes, bytes]]:
-    for pair in form.split(b"&", _PARTS_MAX):
-        name, _, value = pair.partition(b"=")
-        yield name, unquote_to_bytes(value.replace(b"+", b" "))
-
-
-def _discord_message(fields: dict[bytes, bytes], files: list[bytes]) -> dict[str, Any]:
-    """Return the message of a form for Discord, from `payload_json` or from its fields. Empty for any other form."""
-    if b"payload_json" in fields:
-        message = _object_of(fields[b"payload_json"])
-    elif b"content" in fields:
-        message = {name: fields.get(name.encode(), b"").decode(errors="replace") for name in _DISCORD_FIELDS}
-    else:
-        return {}
-    return message | {FILES: [{"name": name.decode(errors="replace")} for name in files]}
-
-
 def _mended(body: bytes) -> Any:
     """None if it remains no JSON."""
-    encoding = json.detect_encoding(body)
-    text = body.decode(encoding, "surrogateescape" if "8" in encoding else "replace").translate(_WINDOWS_1252)
+    # A log that a script has cut within a letter, or wrote in another encoding, must not cost the alert.
+    text, _ = webencodings.decode(body, "utf-8", "replace")
     for mend in (_with_usual_tokens, _with_quotes_escaped):
         with suppress(ValueError, RecursionError):
             # Unlike orjson, this takes line breaks and other control characters inside strings.

@@ -6,6 +6,7 @@ to `/metrics`.
 
 from __future__ import annotations
 
+from codecs import BOM_UTF8
 from contextlib import suppress
 from typing import Annotated, Any, ClassVar
 
@@ -34,7 +35,7 @@ from raftchat.server.core.files.storing import require_complete, require_copied
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.body import read_body
-from raftchat.server.core.http.json_body import json_of, why_not_utf8, without_bom
+from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.problems import KINDS, Problem, failed_change
 from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.http.shape import Rule, Shape, parse
@@ -198,11 +199,10 @@ async def _add_member(services: Services, request: Request) -> Response:
     if role not in (None, "learner", "voter"):
         raise Problem("invalid_query", "role must be learner or voter.")
     body = await read_body(request.scope, request.receive, services.config.body_size_max_bytes)
-    body = without_bom(body)
+    body = body.removeprefix(BOM_UTF8)
     if not body.strip() or len(body) > URL_SIZE_MAX_BYTES or not body.isascii() or b"\0" in body:
-        foreign = why_not_utf8(body)
-        hint = "The body is the new member's peer URL, as {example}"
-        raise Problem("url_invalid", f"{hint}. {foreign}." if foreign else f"{hint}.", example="http://10.0.0.4:12379")
+        hint = "The body is the new member's peer URL, as {example}. Send it in UTF-8."
+        raise Problem("url_invalid", hint, example="http://10.0.0.4:12379")
     try:
         url = parse_peer_url(body.decode("ascii"))
     except ValueError as error:

@@ -16,13 +16,12 @@ import pytest
 from raftchat.chat.files.attachments import attachment, shortened_name
 from raftchat.client import Client, Refused
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES
-from raftchat.server.core.files.dispositions import disposition_of
+from raftchat.server.core.files.form_parts import disposition_of
 from tests.support.rest import bearer
 from tests.support.server.files import UPLOAD_MAX_BYTES, Archive, running_archive
 from tests.support.server.worker import read_answer
 
 FORM = {"Content-Type": "multipart/form-data; boundary=B"}
-AIOHTTP = b"Python/3.11 aiohttp/3.13.2"
 MANY_BYTES = 40 << 20
 """More than the limit, than the kernel's buffers, and than a node reads of other refused bodies."""
 
@@ -57,10 +56,8 @@ def files_of(archive: Archive, *parts: bytes) -> list[tuple[str, int]]:
     ("parameters", "name"),
     [
         (b"filename=\"=?utf-8?B?w5xiZXJzaWNodC50eHQ=?=\"; filename*=utf-8''%C3%9Cbersicht.txt", "Übersicht.txt"),
-        (b'filename="=?utf-8?B?w5xiZXJzaWNodC50eHQ=?="', "Übersicht.txt"),
-        (b'filename="=?ISO-8859-1?Q?gr=FCn_1?= =?utf-8?B?LnR4dA==?="', "grün 1.txt"),
         (b"filename*=UTF-8''%E6%97%A5%20a%3B%2522.txt", "日 a;%22.txt"),
-        (b"FILENAME*=iso-8859-1'de'gr%FCn.txt; filename=gruen.txt", "grün.txt"),
+        (b"FILENAME*=utf-8'de'gr%C3%BCn.txt; filename=gruen.txt", "grün.txt"),
         (b"filename*0*=utf-8''gr%C3; filename*1*=%BCn.txt", "grün.txt"),
         (b"filename*=\"utf-8''gr%C3%BCn.txt\"", "grün.txt"),
         (b"filename*=unheard-of''gr%C3%BCn.txt", "grün.txt"),
@@ -69,22 +66,13 @@ def files_of(archive: Archive, *parts: bytes) -> list[tuple[str, int]]:
         (b"filename*=utf-8''; filename=a.txt", "a.txt"),
         (b"filename=\"a; filename*=utf-8''b\"", "a; filename*=utf-8''b"),
         ('filename="grün %22à%22%0A"'.encode(), 'grün "à"\n'),
-        (b'filename="gr\xfcn \x80.txt"', "grün €.txt"),
+        (b'filename="gr\xfcn \x80.txt"', "gr\ufffdn \ufffd.txt"),
         (b'filename="C:\\Users\\ann\\a.txt"', "a.txt"),
         (b'filename="a%20b%C3%BC.txt"', "a%20b%C3%BC.txt"),
-        (b'filename="why =?utf-8?B?w5w=?= is shown.txt"', "why =?utf-8?B?w5w=?= is shown.txt"),
-        (b'filename="=?utf-8?B?w?="', "=?utf-8?B?w?="),
     ],
 )
 def test_a_name_is_read_as_its_sender_meant_it(parameters: bytes, name: str) -> None:
-    assert disposition_of(b"form-data; name=file; " + parameters, b"curl/8") == ("file", name)
-
-
-@pytest.mark.parametrize(
-    ("sent", "name"), [("%C3%9C%20%2522.txt", "Ü %22.txt"), ("5% of Ü", "5% of Ü"), ("%FF", "%FF")]
-)
-def test_names_from_aiohttp_are_percent_decoded_if_it_encoded_them(sent: str, name: str) -> None:
-    assert disposition_of(f'form-data; name="file"; filename="{sent}"'.encode(), AIOHTTP).file_name == name
+    assert disposition_of({b"content-disposition": b"form-data; name=file; " + parameters}) == ("file", name)
 
 
 @pytest.mark.parametrize(

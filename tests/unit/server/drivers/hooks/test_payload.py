@@ -22,10 +22,10 @@ from raftchat.server.drivers.hooks.payload import payload_of
         (b'{text: "it\'s: 1", mrkdwn: false}', "it's: 1"),
         (b'{"text":"cannot open "a.txt": gone"}', 'cannot open "a.txt": gone'),
         (b'{"username":"cron","text":"got {"a":"b","c":"d"}\n", "icon_emoji":":x:"}', 'got {"a":"b","c":"d"}\n'),
-        ('{"text":"größe €"}'.encode("cp1252"), "größe €"),
+        ('{"text":"grün"}'.encode("cp1252"), "gr\ufffdn"),
         ('{"text":"größe"}'.encode("utf-16"), "größe"),
         ('\ufeff{"text":"größe\n"}'.encode(), "größe\n"),
-        (b'{"text":"\xc3\xbc cut \xc3"}', "ü cut Ã"),
+        (b'{"text":"\xc3\xbc cut \xc3"}', "ü cut \ufffd"),
         (rb'{"text":"cut \ud83d"}', "cut \ud83d"),
     ],
 )
@@ -39,8 +39,23 @@ def test_the_payload_may_be_a_part_of_a_form(filename: str | None) -> None:
     assert payload_of(httpx2.Request("POST", "/", files=parts).read()) == {"text": "1+1\r\n\r\n--ü"}
 
 
+def test_form_for_discord_may_have_letters_that_are_not_encoded() -> None:
+    payload = payload_of("username=J%C3%BCrg&content=grün+1%2B1&avatar_url=".encode())
+    assert (payload["username"], payload["content"]) == ("Jürg", "grün 1+1")
+
+
 @pytest.mark.parametrize(
-    "body", [b"", b"disk full", b'{"text":"cut', b'{"text":"a"', b"\x1f\x8b\x08\0\0", b"[" * 5000, b'{"a":"b"c"}']
+    "body",
+    [
+        b"--- disk full\r\nsince noon",
+        b"",
+        b"disk full",
+        b'{"text":"cut',
+        b'{"text":"a"',
+        b"\x1f\x8b\x08\0\0",
+        b"[" * 5000,
+        b'{"a":"b"c"}',
+    ],
 )
 def test_what_could_only_be_guessed_is_refused(body: bytes) -> None:
     with pytest.raises(Problem) as refused:

@@ -122,7 +122,7 @@ def test_the_log_tells_what_was_skipped_and_refused_and_quotes_nothing(office: O
     assert office.hooks()[0]["Requests"] == []
     send(office, url, ISSUE)
     assert [send(office, url, github("star", "created")).status_code for _ in range(2)] == [202, 202]
-    assert "hunter2" in office.worker.client.post(url, content="hunter2=").text
+    assert office.worker.client.post(url, content="hunter2=").status_code == 400
     assert office.ask("POST", url + "0", body={}).status_code == 404
     office.ask("POST", url, body={"password": "hunter2"})
     assert log_of(office, 5) == [
