@@ -9,17 +9,16 @@ import json
 import os
 import re
 import stat
+import unicodedata
 import zipfile
 import zlib
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
-from itertools import chain
 from pathlib import Path
 from typing import IO, Any
 
 import orjson
 
-from raftchat.import_export.garbled_names import composed, garbled
 from raftchat.import_export.model import BadExport, Item, Part, checked
 
 IMPORTABLE = (
@@ -42,8 +41,6 @@ _METADATA = re.compile(r"(?:^|/)(?:\._[^/]*$|\.DS_Store$|\.git/)")
 """What macOS and Git add to a folder."""
 _NOT_BLANK = re.compile(r"\S")
 _PART_CHARACTERS = 1 << 20
-_UTF8_NAME = 0x800
-"""The flag of a ZIP entry whose name is declared as UTF-8."""
 
 
 class Archive:
@@ -61,14 +58,18 @@ class Archive:
             raise BadExport(f"{path} is not a regular file: save the export first")
         elif zipfile.is_zipfile(path):
             try:
-                self._zip = zipfile.ZipFile(path)
-            except (UnicodeError, NotImplementedError) as error:
+                self._zip = zipfile.ZipFile(path, metadata_encoding="utf-8")  # Slack does not declare it.
+            except UnicodeError:
+                raise BadExport(
+                    f"{path} has file names that are not UTF-8; import the original ZIP, or {_UNPACK}"
+                ) from None
+            except NotImplementedError as error:
                 raise BadExport(f"{path}: {error}; {_UNPACK}") from None
             entries = [entry for entry in self._zip.infolist() if not entry.filename.endswith("/")]
             if sum(entry.compress_size for entry in entries) > os.path.getsize(path):
                 self._zip.close()
                 raise BadExport(f"{path} is damaged: its files overlap; download it again")
-            self._files = {_name_of(entry): (entry.filename, entry.file_size) for entry in entries}
+            self._files = {composed(one.filename.replace("\\", "/")): (one.filename, one.file_size) for one in entries}
         elif path.lower().endswith(".zip"):
             raise BadExport(f"{path} is not a whole ZIP file: download it again")
         else:
@@ -84,9 +85,9 @@ class Archive:
         return name in self._files
 
     def find(self, folder: str, path: str) -> str | None:
-        """The name of the file that a record refers to, even if a ZIP program garbled it."""
-        names = (os.path.normpath(os.path.join(folder, one)) for one in chain([composed(path)], garbled(path)))
-        return next((name for name in names if name in self._files), None)
+        """The name of the file that a record refers to. None if the export lacks it."""
+        name = os.path.normpath(os.path.join(folder, composed(path)))
+        return name if name in self._files else None
 
     def size_of(self, name: str) -> int:
         return self._files[name][1]
@@ -231,9 +232,6 @@ def _decoded(data: bytes | str) -> Any:
         raise ValueError("it is nested too deeply") from None
 
 
-def _name_of(entry: zipfile.ZipInfo) -> str:
-    name = entry.filename
-    if not entry.flag_bits & _UTF8_NAME:
-        with contextlib.suppress(UnicodeError):  # Many programs write UTF-8 without saying so.
-            name = name.encode("cp437").decode()
-    return composed(name.replace("\\", "/"))
+def composed(name: str) -> str:
+    """macOS stores the letters of file names decomposed."""
+    return unicodedata.normalize("NFC", name)

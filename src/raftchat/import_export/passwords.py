@@ -13,6 +13,7 @@ import secrets
 import unicodedata
 from collections import defaultdict
 from collections.abc import Collection, Iterable
+from contextlib import suppress
 from typing import NamedTuple
 
 from argon2 import PasswordHasher
@@ -21,18 +22,11 @@ from raftchat.chat.accounts.names import looks
 from raftchat.common import text_files
 from raftchat.config import NAME_SIZE_MAX_BYTES, Config
 from raftchat.import_export.model import BadExport
+from raftchat.import_export.tables import SEPARATORS, Row, is_comment, read_table
 
-_NAME_TITLES = {"name", "user", "username", "login", "account", "benutzer", "benutzername"}
-_PASSWORD_TITLES = {"password", "firstpassword", "initialpassword", "pass", "passwd", "pw", "pwd", "passwort"}
-_SEPARATORS = {",": "a comma", ";": "a semicolon", "\t": "a tab"}
-"""The first line chooses one for the whole file."""
-_SEPARATOR = re.compile(r'(?:"[^"]*"|[^",;\t])*+(?:\s*(?=[,;]))?([,;\t])')
-_CELL = {
-    separator: re.compile(rf'[^\S{separator}]*+(?:"((?:[^"]|"")*+)"[^\S{separator}]*|(?!")([^{separator}]*))')
-    for separator in _SEPARATORS
-}
-"""Python's `csv` does not tell whether a cell had quotes, and only then do the spaces around a password count."""
-_OTHER_QUOTES = re.compile("['‘‚“„«].*['’‘”“»]")
+_NAME_TITLES = ("user", "username", "user name", "login", "account", "name")
+_PASSWORD_TITLES = ("password", "first password", "initial password")
+_IN_QUOTES = re.compile("[\"'‘‚“„«].*[\"'’‘”“»]")
 _LINES_NAMED_MAX = 20
 
 
@@ -47,70 +41,48 @@ class _Line(NamedTuple):
     password: str
 
 
-class _Columns(NamedTuple):
-    """As a line of titles gives them."""
-
-    name: int
-    password: int
-    width: int
-
-
 class FirstPasswords:
     def __init__(self, path: str, config: Config) -> None:
         """Reads the file if it exists, so that all nodes can import the same passwords. Raises BadExport, OSError."""
         self._path, self._config = path, config
         self._hasher = PasswordHasher(config.password_passes, config.password_memory_kib, parallelism=1)
         os.close(private_opener(path, os.O_CREAT | os.O_RDONLY))
-        try:
-            self._text = text_files.read(path)
-        except text_files.Unreadable as error:
-            raise BadExport(str(error)) from None
-        self._separator = ","
-        self._columns: _Columns | None = None
+        self._table = read_table(path, _NAME_TITLES, _PASSWORD_TITLES)
         self._lines: dict[str, list[_Line]] = defaultdict(list)
         """By `looks` of the name."""
         self._used: set[int] = set()
         self._new: dict[str, str] = {}
         faults: dict[str, list[int]] = defaultdict(list)
-        for number, line in enumerate(self._text.split("\n"), 1):
+        for row in (row for row in self._table.heading if not is_comment(row.text)):
+            with suppress(ValueError):
+                self._parse(row)
+                faults["it stands above the line of titles; move or remove it"].append(row.number)
+        for row in (row for row in self._table.rows if not is_comment(row.text)):
             try:
-                if self._read(number, line):
-                    faults.clear()  # A spreadsheet may have a heading above its titles.
+                line = self._parse(row)
+                self._lines[_key(line.name)].append(line)
             except ValueError as error:
-                faults[str(error)].append(number)
+                faults[str(error)].append(row.number)
         if faults:
             raise BadExport("; ".join(self._naming(numbers, why) for why, numbers in faults.items()))
 
-    def _read(self, number: int, line: str) -> bool:
-        """Returns whether it is the line of titles. Raises ValueError."""
-        if not line.replace('"', "").strip(",;\t \xa0") or line.lstrip().startswith("#") or line.startswith("sep="):
-            return False
-        if not self._lines and not self._columns and (found := _SEPARATOR.match(line.strip())):
-            self._separator = found[1]
-        cells = _cells(line, self._separator)
-        titles = [re.sub("[ _-]", "", cell.lower()) for cell, _ in cells]
-        columns = [
-            [at for at, title in enumerate(titles) if title in known] for known in (_NAME_TITLES, _PASSWORD_TITLES)
-        ]
-        if all(columns) and not self._lines and not self._columns:
-            name_at = next((at for at in columns[0] if titles[at] != "name"), columns[0][0])
-            self._columns = _Columns(name_at, columns[1][0], len(cells))
-            return True
-        filled = [cell for cell in cells if cell[0]]
-        if self._columns and not any(cell for cell, _ in cells[self._columns.width :]):
-            filled = [cells[at] for at in (self._columns.name, self._columns.password) if at < len(cells)]
-        elif len(filled) > 2:
+    def _parse(self, row: Row) -> _Line:
+        """Raises ValueError."""
+        table, cells = self._table, [cell for cell in row.cells if cell.strip()]
+        if table.columns and not "".join(row.cells[table.width :]).strip():
+            cells = [row.cell(column) for column in table.columns]
+        elif len(cells) > 2:
             raise ValueError('expected only a name and a password; put a password with a comma in "quotes"')
-        least, most = self._config.password_size_min_characters, self._config.password_size_max_bytes
-        if len(filled) != 2 or len(filled[1][0]) < least or len(filled[0][0]) > NAME_SIZE_MAX_BYTES:
-            raise ValueError(f"expected a name, {_SEPARATORS[self._separator]}, and {least} characters or more")
-        (name, _), (password, is_quoted) = filled
-        if len(password.encode()) > most:
-            raise ValueError(f"a password has at most {most} bytes")
-        if not is_quoted and _OTHER_QUOTES.fullmatch(password):
+        name, password = cells if len(cells) == 2 else ("", "")
+        # Only within quotes do the spaces around a password count, and `csv` does not tell whether a cell had any.
+        if _in_quotes(password) not in row.text and _IN_QUOTES.fullmatch(password := password.strip()):
             raise ValueError('remove the quotes around the password, or put it in "straight double quotes"')
-        self._lines[_key(name)].append(_Line(number, name, unicodedata.normalize("NFC", password)))
-        return False
+        least, most = self._config.password_size_min_characters, self._config.password_size_max_bytes
+        if len(password) < least or len(name) > NAME_SIZE_MAX_BYTES:
+            raise ValueError(f"expected a name, {SEPARATORS[table.separator]}, and {least} characters or more")
+        if len(password.encode()) > most or "\n" in password:
+            raise ValueError(f"a password is one line of at most {most} bytes")
+        return _Line(row.number, name.strip(), unicodedata.normalize("NFC", password))
 
     def hash_of(
         self, name: str, former_name: str, people: Collection[str], seed: bytes, *, invents: bool = True
@@ -150,13 +122,13 @@ class FirstPasswords:
         """Add the random passwords below the user's own lines."""
         if not self._new:
             return
-        columns = self._columns or _Columns(0, 1, 2)
-        text = self._text.removesuffix("\n") + "\n" if self._text else ""
+        table = self._table
+        text = table.text.removesuffix("\n") + "\n" if table.text else ""
         for name, password in self._new.items():
-            cells = {columns.name: _quoted(name), columns.password: password}
-            text += self._separator.join(cells.get(at, "") for at in range(columns.width)) + "\n"
+            cells = dict(zip(table.columns or (0, 1), (_as_cell(name), password), strict=True))
+            text += table.separator.join(cells.get(at, "") for at in range(table.width or 2)) + "\n"
         # Without the byte order mark, Excel would garble the letters that the user typed.
-        text_files.write_private(self._path, text if self._text.isascii() else "\ufeff" + text)
+        text_files.write_private(self._path, text if table.text.isascii() else "\ufeff" + text)
 
     def _naming(self, numbers: list[int], why: str) -> str:
         named = ", ".join(map(str, numbers[:_LINES_NAMED_MAX]))
@@ -164,21 +136,13 @@ class FirstPasswords:
         return f"{self._path}, {'line' if len(numbers) == 1 else 'lines'} {named}{more}: {why}"
 
 
-def _cells(line: str, separator: str) -> list[tuple[str, bool]]:
-    """Each with whether it had quotes. Raises ValueError."""
-    cells, at = [], 0
-    while at <= len(line):
-        found = _CELL[separator].match(line, at)
-        if found is None or line[found.end() : found.end() + 1] not in ("", separator):
-            raise ValueError('a quote is not closed; within "quotes", write a quote twice')
-        cells.append((found[2].strip(), False) if found[1] is None else (found[1].replace('""', '"'), True))
-        at = found.end() + 1
-    return cells
-
-
 def _key(name: str) -> str:
     return looks(name[:NAME_SIZE_MAX_BYTES].strip().removeprefix("@"))
 
 
-def _quoted(name: str) -> str:
-    return '"' + name.replace('"', '""') + '"' if re.search('[",;]|^#|^sep=', name) else name
+def _as_cell(name: str) -> str:
+    return _in_quotes(name) if re.search('[",;]|^#|^sep=', name) else name
+
+
+def _in_quotes(cell: str) -> str:
+    return '"' + cell.replace('"', '""') + '"'

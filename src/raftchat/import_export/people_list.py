@@ -13,7 +13,6 @@ import os
 import secrets
 import time
 from contextlib import suppress
-from itertools import takewhile
 
 from raftchat.chat.accounts import reset_links
 from raftchat.chat.accounts.accounts import Account
@@ -23,6 +22,7 @@ from raftchat.common import text_files
 from raftchat.common.spreadsheet import as_cell
 from raftchat.import_export.model import BadExport
 from raftchat.import_export.passwords import private_opener
+from raftchat.import_export.tables import Table, read_table
 
 log = logging.getLogger(__name__)
 
@@ -41,39 +41,26 @@ class PeopleList:
         self._changed_links = 0
         self._rows: list[tuple[str, ...]] = []
         if os.path.exists(path):
-            try:
-                self._read(text_files.read(path))
-            except (text_files.Unreadable, csv.Error) as error:
-                raise BadExport(f"{path} is no list of people: {error}") from None
+            self._read(read_table(path, ("user",), ("link",)))
 
-    def _read(self, text: str) -> None:
-        if not text.strip():
+    def _read(self, table: Table) -> None:
+        if not table.text.strip():
             return
         self._has_content = True
-        lines = io.StringIO(text).readlines()
-        start, delimiter, titles = self._titles(lines)
-        rows = csv.reader(lines[start:], delimiter=delimiter, skipinitialspace=True)
-        for cells in rows:
-            row, number = dict(zip(titles, cells, strict=False)), start + rows.line_num
+        if not table.columns or any(_IN_LINK in row.text for row in table.heading):
+            raise BadExport(
+                f"{self._path} exists, and is no list of people from an import, which has the titles User and Link at "
+                "its top; choose another name"
+            )
+        for row in table.rows:
+            user, link = (row.cell(column).strip() for column in table.columns)
             try:
-                if link := row.get("link", "").strip():
-                    self._take(number, looks(row.get("user", "")), link)
-                elif any(_IN_LINK in cell for cell in cells):
+                if link:
+                    self._take(row.number, looks(user), link)
+                elif _IN_LINK in row.text:
                     raise ValueError("the link is not in the column Link")
             except ValueError as error:
-                raise BadExport(f"{self._path}, line {number}: {error}") from None
-
-    def _titles(self, lines: list[str]) -> tuple[int, str, list[str]]:
-        """The number of the line of titles, its delimiter, and the titles. A heading may stand above it."""
-        for number, line in enumerate(takewhile(lambda line: _IN_LINK not in line, lines), 1):
-            for delimiter in ",;\t":
-                titles = [looks(cell) for cell in next(csv.reader([line], delimiter=delimiter, skipinitialspace=True))]
-                if {"user", "link"} <= set(titles):
-                    return number, delimiter, titles
-        raise BadExport(
-            f"{self._path} exists, and is no list of people from an import, which has the titles User and Link at its "
-            "top; choose another name"
-        )
+                raise BadExport(f"{self._path}, line {row.number}: {error}") from None
 
     def _take(self, number: int, user: str, link: str) -> None:
         """Raises ValueError."""

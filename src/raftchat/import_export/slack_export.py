@@ -16,9 +16,8 @@ from collections.abc import Callable, Iterator, Sequence
 from functools import cached_property
 from typing import Any
 
-from raftchat.import_export.archive import IMPORTABLE, Archive
+from raftchat.import_export.archive import IMPORTABLE, Archive, composed
 from raftchat.import_export.fields import in_lower_case
-from raftchat.import_export.garbled_names import composed, garbled
 from raftchat.import_export.model import MALFORMED, BadExport, printable
 
 KINDS = {"channels.json": "public", "groups.json": "private", "dms.json": "direct", "mpims.json": "direct"}
@@ -63,6 +62,21 @@ class SlackExport:
                 self.days.append(name)
                 continue
             self.others.append(name)
+        self._refuse_garbled_folders()
+
+    def _refuse_garbled_folders(self) -> None:
+        """Raise BadExport if a ZIP program has garbled a folder's name. Its messages would miss their room."""
+        folders = {os.path.basename(os.path.dirname(day)) for day in self.days if not self.file_of(day)}
+        found = {self._folders.get(folder) for folder in folders}
+        lacking = [name for name, id in self._folders.items() if id not in found and not name.isascii()]
+        # `unzip` without a locale writes ñ as #U00f1.
+        odd = sorted(name for name in folders - self._folders.keys() if not name.isascii() or "#U" in name)
+        if lacking and odd:
+            raise BadExport(
+                f"{self.archive.path}: the folder {printable(odd[0])} belongs to no channel, and the channel "
+                f"{printable(lacking[0])} has no folder. Unpacking may have garbled the names: import Slack's own ZIP, "
+                "or give the folder its channel's name (a name in ASCII, if it has no channel)"
+            )
 
     def _list(self, name: str) -> list[dict[str, Any]]:
         name = os.path.join(self.root, name)
@@ -100,14 +114,9 @@ class SlackExport:
         return self._folders.get(os.path.basename(os.path.dirname(day)))
 
     @cached_property
-    def _folders(self) -> dict[str, str | None]:
+    def _folders(self) -> dict[str, str]:
         names = [(composed(str(room.get("name") or room["id"])), room["id"]) for room, _ in self.rooms]
-        guessed: dict[str, str | None] = {}
-        for name, id in names:
-            for folder in garbled(name):
-                # Messages must not reach another conversation, so a folder that fits two belongs to neither.
-                guessed[folder] = id if guessed.get(folder, id) == id else None
-        return {**guessed, **{id: id for _, id in names}, **dict(names)}
+        return {id: id for _, id in names} | dict(names)
 
     @cached_property
     def _team(self) -> str:

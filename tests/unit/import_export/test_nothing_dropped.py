@@ -1,13 +1,15 @@
 """What an export holds comes along, or the report names it."""
 
 import os
+from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
 
 from raftchat.cli import output
 from raftchat.cli.import_ import import_
-from tests.support.storage.exports import GENERAL, USERS, Outcome, lines, said, slack, ts, write_zip
+from raftchat.import_export.model import BadExport
+from tests.support.storage.exports import GENERAL, USERS, Outcome, imported, lines, said, slack, ts, write_zip
 from tests.unit.import_export.mattermost import line, post
 
 PNG = b"\x89PNG\r\n\x1a\n" + bytes(20)
@@ -33,25 +35,35 @@ def test_files_and_avatars_in_the_archive_come_along_and_spare_ones_are_named(tm
     assert spare == ["general/attachments/F9-spare.txt", "usergroups.json"]
 
 
-def test_folders_with_garbled_names_are_found(tmp_path):
-    folders = {
-        "größe": "gr├╢├ƒe",
-        "büro": "bÃ¼ro",
-        "café": "caf√©",
-        "общий": "╨╛╨▒╤Й╨╕╨╣",
-        "año": "a#U00f1o",
-        "日本": "日本".encode("cp932").decode("cp437"),
-        "tür": os.fsdecode(b"t\x81r"),
-        "é1": "é1".encode().decode("cp850"),
-    }
-    lines(tmp_path / "users.json", USERS)
-    lines(tmp_path / "channels.json", [{"id": f"C{at}", "name": name} for at, name in enumerate(folders)])
-    for at, folder in enumerate([*folders.values(), os.fsdecode(b"\xff")]):
-        (tmp_path / folder).mkdir()
-        lines(tmp_path / folder / "1.json", [said(at, "hi")])
-    out = Outcome(tmp_path.with_name(tmp_path.name + "-new"), ("slack", str(tmp_path)))
-    assert out.column("RoomName") == [*folders, "?"]
-    assert [out.rooms[name]["Kind"] for name in out.column("RoomName")] == ["public"] * len(folders) + ["private"]
+@pytest.mark.parametrize("folder", ["gr├╢├ƒe", "grÃ¶ÃŸe", "gr#U00f6#U00dfe", os.fsdecode(b"gr\x94\xe1e")], ids=ascii)
+def test_garbled_folder_stops_the_import_until_it_is_renamed(tmp_path, folder):
+    export = tmp_path / "export"
+    for at, name in enumerate((folder, "?ü")):
+        (export / name).mkdir(parents=True)
+        lines(export / name / "1.json", [said(at, "hi")])
+    lines(export / "users.json", USERS)
+    lines(export / "channels.json", [{"id": "C1", "name": "größe"}])
+    with pytest.raises(BadExport, match="the channel größe has no folder.*garbled the names"):
+        imported(tmp_path / "refused", ("slack", str(export)))
+    (export / folder).rename(export / "gro\u0308ße")
+    out = Outcome(tmp_path, ("slack", str(export)))
+    assert [(name, out.rooms[name]["Kind"]) for name in out.column("RoomName")] == [
+        ("größe", "public"),
+        ("?ü", "private"),
+    ]
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "cp437"])
+def test_names_that_a_zip_does_not_declare_must_be_utf_8(tmp_path, encoding):
+    name = "größe".encode(encoding)
+    more = {"channels.json": [{"id": "C2", "name": "größe"}], f"{'#' * len(name)}/1.json": [said(1, "hi")]}
+    _, path = source = slack(tmp_path, more=more)
+    Path(path).write_bytes(Path(path).read_bytes().replace(b"#" * len(name), name))
+    if encoding == "utf-8":
+        assert Outcome(tmp_path, source).column("RoomName") == ["größe"]
+    else:
+        with pytest.raises(BadExport, match="has file names that are not UTF-8"):
+            imported(tmp_path / "refused", source)
 
 
 def test_the_workspaces_of_an_organisation_come_along(tmp_path):
@@ -113,7 +125,7 @@ def test_the_report_names_what_slack_has_and_a_room_has_not(tmp_path):
 def test_mattermosts_names_descriptions_and_files_are_kept_or_named(tmp_path):
     said = post(1, "hi", flagged_by=["zoe"], props={"card": "details"}, attachments=[{"path": "größe.txt"}])
     (tmp_path / "x/data").mkdir(parents=True)
-    (tmp_path / "x/data/gr├╢├ƒe.txt").write_text("42")
+    (tmp_path / "x/data/gro\u0308ße.txt").write_text("42")
     (tmp_path / "x/data/spare.txt").write_text("?")
     lines(
         tmp_path / "x/import.jsonl",
@@ -129,6 +141,19 @@ def test_mattermosts_names_descriptions_and_files_are_kept_or_named(tmp_path):
     assert (out.column("Message"), out.bytes_of(out.messages[0]["Files"][0])) == (["hi\n\ndetails"], b"42")
     named = sorted(one.split("\t")[1] for one in out.report.splitlines())
     assert named == ["South", "a: Up there", "data/spare.txt"]
+
+
+def test_mattermost_file_with_a_garbled_name_is_reported_as_missing(tmp_path):
+    (tmp_path / "x/data").mkdir(parents=True)
+    (tmp_path / "x/data/gr├╢├ƒe.txt").write_text("42")
+    lines(
+        tmp_path / "x/import.jsonl",
+        line("channel", team="a", name="ops", type="O"),
+        line("post", team="a", channel="ops", **post(1, "hi", attachments=[{"path": "größe.txt"}])),
+    )
+    report = Outcome(tmp_path, ("mattermost", str(tmp_path / "x"))).report
+    assert "it is not in the export\tgröße.txt" in report
+    assert "data/gr├╢├ƒe.txt" in report
 
 
 def plain(user, day):

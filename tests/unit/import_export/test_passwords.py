@@ -29,9 +29,10 @@ def has(passwords, name, password, former=None, people=()):
         " @bob ,\xa0correct horse \r\n\r\n",
         "bob;correct horse;;\n;;;\n",
         "bob\t\tcorrect horse",
-        "bob\t,\tcorrect horse",
+        "bob,\tcorrect horse",
         "\tbob,correct horse",
-        '"bob" , "correct horse" ',
+        '"bob", "correct horse" ',
+        'user,password,note\nbob,correct horse,"on leave,\r\nuntil May"',
         "# for Monday\nbob,correct horse\nBOB,correct horse",
         "sep=;\nUser name;Password\nbob;correct horse",
         "Team list,,\n\nname,password,\nbob,correct horse,",
@@ -64,7 +65,7 @@ def test_a_password_keeps_its_signs(tmp_path, typed, password):
         ("bob correct horse", "a comma"),
         ("bob,  horse  ", "8 characters"),
         ("bob,correct, horse", "only a name and a password"),
-        ('bob,"correct horse', "not closed"),
+        ('bob,\t"correct horse"', "remove the quotes"),
         ("bob,“correct horse”", "remove the quotes"),
         ("bob," + "horse" * 300, "at most 1024 bytes"),
         ("bbo,correct horse", "nobody in the exports"),
@@ -74,6 +75,22 @@ def test_a_password_keeps_its_signs(tmp_path, typed, password):
 def test_unclear_lines_are_named_and_not_quoted(tmp_path, typed, why):
     with pytest.raises(BadExport, match=f"lines 1, 3: .*{why}") as raised:
         read(tmp_path, f"{typed}\n\n{typed}\n").unused(["bob"])
+    assert "horse" not in str(raised.value).replace(str(tmp_path), "")
+
+
+@pytest.mark.parametrize(
+    ("content", "why"),
+    [
+        ('ada,another horse\nbob,"correct horse\neve,third horse', "line 2: a quote is not closed"),
+        ('"bob" , correct horse', "line 1: a quote is not closed, or something follows it"),
+        ('bob,"correct horse\neve,third horse"', "line 1: a password is one line"),
+        ("bob,correct horse\nname,password\n", "line 1: it stands above the line of titles"),
+        ("name;password\r\nzoë;correct horse".encode("cp1252"), "save it as UTF-8 .line 2"),
+    ],
+)
+def test_file_that_could_be_misread_is_refused_with_its_line(tmp_path, content, why):
+    with pytest.raises(BadExport, match=why) as raised:
+        read(tmp_path, content)
     assert "horse" not in str(raised.value).replace(str(tmp_path), "")
 
 

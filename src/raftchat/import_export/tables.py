@@ -1,0 +1,86 @@
+"""Reads a list of people as CSV, as somebody has typed it or a spreadsheet has saved it.
+
+Commas, semicolons or tabs separate the cells, and a heading may stand above the titles. No error quotes a line, since
+it may hold a password or a link that opens an account.
+"""
+
+from __future__ import annotations
+
+import csv
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from raftchat.chat.accounts.names import looks
+from raftchat.common import text_files
+from raftchat.import_export.model import BadExport
+
+SEPARATORS = {",": "a comma", ";": "a semicolon", "\t": "a tab"}
+
+
+class Row(NamedTuple):
+    number: int
+    """Of its first line."""
+    cells: list[str]
+    text: str
+
+    def cell(self, column: int) -> str:
+        return self.cells[column] if column < len(self.cells) else ""
+
+
+class Table(NamedTuple):
+    text: str
+    separator: str
+    columns: list[int]
+    """Where the wanted titles are. Empty if no line has them all."""
+    width: int
+    """How many titles there are."""
+    heading: list[Row]
+    """The rows above the titles."""
+    rows: list[Row]
+
+
+def read_table(path: str, *wanted: Sequence[str]) -> Table:
+    """`wanted`: the titles that each needed column may have, the best first. Skips empty rows. Raises BadExport.
+
+    The line of titles decides the separator. Without one, it is the first separator of the first row.
+    """
+    try:
+        text = text_files.read(path)
+    except text_files.Unreadable as error:
+        raise BadExport(str(error)) from None
+    # Excel hides a first line such as `sep=;`.
+    lines = ["\n" if line.startswith("sep=") else line.rstrip(" ") + "\n" for line in text.split("\n")]
+    for number, line in enumerate(lines, 1):
+        for separator in SEPARATORS:
+            titles = [looks(cell) for cell in _cells(line, separator)]
+            columns = [next((titles.index(name) for name in names if name in titles), -1) for names in wanted]
+            if -1 not in columns:
+                rows = list(_rows(path, lines, separator))
+                heading, below = (
+                    [row for row in rows if row.number < number],
+                    [row for row in rows if row.number > number],
+                )
+                return Table(text, separator, columns, len(titles), heading, below)
+    first = next((line.strip() for line in lines if line.strip() and not is_comment(line)), "")
+    separator = min(SEPARATORS, key=lambda each: len(_cells(first, each)[0]))
+    return Table(text, separator, [], 0, [], list(_rows(path, lines, separator)))
+
+
+def is_comment(line: str) -> bool:
+    return line.lstrip().startswith("#")
+
+
+def _cells(line: str, separator: str) -> list[str]:
+    return next(csv.reader([line[: csv.field_size_limit()]], delimiter=separator, skipinitialspace=True)) or [""]
+
+
+def _rows(path: str, lines: list[str], separator: str) -> Iterator[Row]:
+    reader, start = csv.reader(lines, delimiter=separator, skipinitialspace=True, strict=True), 0
+    try:
+        for cells in reader:
+            if any(cell.strip() for cell in cells):
+                yield Row(start + 1, cells, "".join(lines[start : reader.line_num]))
+            start = reader.line_num
+    except csv.Error:
+        why = 'a quote is not closed, or something follows it; within "quotes", write a quote twice'
+        raise BadExport(f"{path}, line {start + 1}: {why}") from None
