@@ -479,6 +479,8 @@ def with_remedy(detail: str, code: str, cause: str = "", retryable: bool = False
         return f"{detail.partition(':')[0].rstrip('.')}: {_LOG_IN}"
     if code == "code_required":
         return "This account has a second factor: give --code. With only a passkey, get a code in the web client."
+    if code == "login_failed":
+        detail += " An administrator can make a link that sets a new one: `raft-chat user reset-link NAME`."
     if code == "factor_required":
         detail += " Or run `raft-chat factor add-app`."
     if code == "access_ended":

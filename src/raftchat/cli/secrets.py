@@ -5,7 +5,6 @@ A password comes from a hidden prompt or a file. A token goes to stdout, or to a
 
 from __future__ import annotations
 
-import codecs
 import os
 import sys
 from collections.abc import Callable
@@ -14,7 +13,6 @@ from typing import Any, BinaryIO, cast
 import click
 
 from raftchat.cli import output
-from raftchat.cli.api import RequestFailed
 from raftchat.cli.param_types import GivenPath
 from raftchat.common import text_files
 
@@ -49,32 +47,6 @@ def read_password(path: str | None, *, prompt: str = "Password", confirm: bool =
     if confirm and line != line.strip():
         output.echo(f"Note: the password begins or ends with a space, as the first line of {name} does.", err=True)
     return line
-
-
-def try_password[T](path: str | None, password: str, ask: Callable[[str], T]) -> T:
-    """Call `ask(password)`. If the login fails, retry with the file's byte order mark in front. Raises RequestFailed.
-
-    Earlier versions took the mark as part of the password, and created accounts with it.
-    """
-    try:
-        return ask(password)
-    except RequestFailed as error:
-        if error.code != "login_failed" or path is None or not _has_bom(path):
-            raise
-    answer = ask(codecs.BOM_UTF8.decode() + password)
-    output.echo(
-        f"Note: this account's password begins with an invisible character, the byte order mark of {path}, and cannot "
-        "be typed. Change it: raft-chat user password",
-        err=True,
-    )
-    return answer
-
-
-def _has_bom(path: str) -> bool:
-    if not os.path.isfile(path):
-        return False  # A pipe cannot be read twice.
-    with open(path, "rb") as file:
-        return file.read(len(codecs.BOM_UTF8)) == codecs.BOM_UTF8
 
 
 _WRITTEN = ("rct_", "SLACK_API_URL=", "SLACK_BOT_TOKEN=", "SLACK_APP_TOKEN=", "SLACK_SIGNING_SECRET=")

@@ -11,7 +11,7 @@ import click
 from raftchat.cli import api, lookalikes, output
 from raftchat.cli.api import example
 from raftchat.cli.param_types import Lifetime, Number
-from raftchat.cli.secrets import check_out, out_option, password_option, read_password, try_password, write_token
+from raftchat.cli.secrets import check_out, out_option, password_option, read_password, write_token
 from raftchat.console import terminal
 
 EPILOG = """
@@ -67,25 +67,25 @@ def login(url: str, name: str, password_file: str | None, code: str | None, out:
     """
     check_out(out)
     password = read_password(password_file)
-
-    def send(password: str) -> Any:
-        # Send no token: the current one may be invalid, or its file may be the one that is written here.
-        body = {"User": name, "Password": password} | ({"Code": code} if code else {})
-        try:
-            return api.send(url, "/login", "POST", body, as_guest=True)
-        except api.RequestFailed as error:
-            if error.code != "code_required" or not sys.stdin.isatty():
-                raise
-        body["Code"] = click.prompt("Code of your authenticator app, or a recovery code", err=True)
-        return api.send(url, "/login", "POST", body, as_guest=True)
-
+    body = {"User": name, "Password": password} | ({"Code": code} if code else {})
     with api.exit_on_error():
-        answer = _with_token(url, try_password(password_file, password, send))
+        answer = _with_token(url, _log_in(url, body))
     write_token(answer["Token"], out)
     used = "" if out is None else f" Commands use it by RAFTCHAT_TOKEN_FILE={out}."
     output.echo(f"Logged in as {answer['User']} until {answer['ExpiresAt']}.{used}", err=True)
     if answer.get("FactorRequired"):
         output.echo("The team requires a second factor. Set one up first: raft-chat factor add-app", err=True)
+
+
+def _log_in(url: str, body: dict[str, Any]) -> Any:
+    # Send no token: the current one may be invalid, or its file may be the one that `login` writes.
+    try:
+        return api.send(url, "/login", "POST", body, as_guest=True)
+    except api.RequestFailed as error:
+        if error.code != "code_required" or not sys.stdin.isatty():
+            raise
+    code = click.prompt("Code of your authenticator app, or a recovery code", err=True)
+    return api.send(url, "/login", "POST", body | {"Code": code}, as_guest=True)
 
 
 @token.command(epilog=example("raft-chat token logout"))

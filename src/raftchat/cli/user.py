@@ -13,7 +13,7 @@ from raftchat.cli import api, grants, lookalikes, output, team
 from raftchat.cli.api import example
 from raftchat.cli.consent import require_consent
 from raftchat.cli.param_types import Lifetime
-from raftchat.cli.secrets import password_option, read_password, try_password
+from raftchat.cli.secrets import password_option, read_password
 from raftchat.cli.until import NEVER, end_text, until_option
 from raftchat.config import Config
 from raftchat.console import terminal
@@ -412,7 +412,5 @@ def password(url: str, password_file: str | None, new_password_file: str | None)
     old = read_password(password_file, prompt="Old password")
     new = read_password(new_password_file, prompt="New password", confirm=True)
     with api.exit_on_error(), grants.reported(url, None, "password"):
-        try_password(
-            password_file, old, lambda old: api.send(url, "/me/password", "PUT", {"Password": old, "NewPassword": new})
-        )
+        api.send(url, "/me/password", "PUT", {"Password": old, "NewPassword": new})
         click.echo("The password is changed.")

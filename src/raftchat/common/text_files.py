@@ -1,12 +1,11 @@
 """Reads and writes the user's text files: passwords, tokens, keys, certificates and settings.
 
-Byte order marks, UTF-16 and line ends of other systems all give the same text. For other formats, the error names the
-format. Errors never quote a file's content.
+A file is UTF-8, or UTF-16 if a byte order mark says so, with the line ends of any system. Errors never quote a file's
+content.
 """
 
 from __future__ import annotations
 
-import codecs
 import contextlib
 import errno
 import os
@@ -16,24 +15,13 @@ import tempfile
 from itertools import count, filterfalse
 from typing import BinaryIO
 
+import webencodings
+
 from raftchat.common import permissions
 
 SIZE_MAX_BYTES = 16 << 20
 """Bundles of certificate authorities are the largest such files, at under 1 MiB."""
-# UTF-32 first: its mark begins with that of UTF-16.
-_MARKS = {
-    codecs.BOM_UTF32_LE: "utf-32-le",
-    codecs.BOM_UTF32_BE: "utf-32-be",
-    codecs.BOM_UTF8: "utf-8",
-    codecs.BOM_UTF16_LE: "utf-16-le",
-    codecs.BOM_UTF16_BE: "utf-16-be",
-}
-_MARK = "\ufeff"
-_OTHERS = {
-    b"{\\rtf1": "a rich text document",
-    b"PK\x03\x04": "a zip archive or an office document",
-    b"%PDF-1": "a PDF document",
-}
+_LINE_MAX_BYTES = 64 << 10
 
 
 class Unreadable(Exception):
@@ -54,10 +42,14 @@ def read(path: str) -> str:
 
 def read_line(file: BinaryIO, name: str) -> str:
     """Read one line, without its line end. Reads no further, as the file may be an open pipe. Raises Unreadable."""
-    data = file.readline(SIZE_MAX_BYTES + 1)
-    if data.endswith(b"\n") and _encoding(data[:-1]) == "utf-16-le":
-        data += file.read(1)  # The second byte of the line's end.
-    return decode(data, name).partition("\n")[0]
+    data, decoder = bytearray(), webencodings.IncrementalDecoder("utf-8")
+    while byte := file.read(1):
+        data += byte
+        if len(data) > _LINE_MAX_BYTES:
+            raise Unreadable(f"{name} has a line of more than {_LINE_MAX_BYTES >> 10} KiB: is it the right file?")
+        if "\n" in decoder.decode(byte):
+            break
+    return decode(bytes(data), name).partition("\n")[0]
 
 
 def decode(data: bytes, name: str, *, any_comments: bool = False) -> str:
@@ -67,36 +59,18 @@ def decode(data: bytes, name: str, *, any_comments: bool = False) -> str:
     """
     if len(data) > SIZE_MAX_BYTES:
         raise Unreadable(f"{name} is larger than {SIZE_MAX_BYTES >> 20} MiB: is it the right file?")
-    for beginning, what in _OTHERS.items():
-        if data.startswith(beginning):
-            raise Unreadable(f"{name} is {what}: save it as plain text")
-    encoding = _encoding(data)
+    refusal = f"{name} is not plain text in UTF-8: save it as UTF-8"
     try:
-        text = data.decode(encoding, "replace" if any_comments else "strict")
+        text, _ = webencodings.decode(data, "utf-8", "replace" if any_comments else "strict")
     except UnicodeDecodeError as error:
-        if encoding != "utf-8" or b"\0" in data:
-            raise Unreadable(f"{name} is no text") from None
-        line = data.count(b"\n", 0, error.start) + 1
-        raise Unreadable(
-            f"{name} is not UTF-8: line {line} has a character of another encoding, such as Windows-1252; save the "
-            "file as UTF-8"
-        ) from None
+        line = error.object.count(b"\n", 0, error.start) + 1
+        raise Unreadable(f"{refusal} (line {line} has a character of another encoding)") from None
+    # UTF-16 without a mark and TextEdit's rich text are valid UTF-8, and would pass for a password.
+    if "\0" in text or text.startswith("{\\rtf"):
+        raise Unreadable(refusal)
     lines = text.replace("\r\n", "\n").replace("\r", "\n").split("\n")
     # Concatenated files have a byte order mark at the start of each part.
-    return "\n".join(line.lstrip(_MARK) for line in lines)
-
-
-def _encoding(data: bytes) -> str:
-    for mark, encoding in _MARKS.items():
-        if data.startswith(mark):
-            return encoding
-    if len(data) % 2 == 0:
-        for encoding, high in (("utf-16-le", data[1::2]), ("utf-16-be", data[::2])):
-            # The higher byte of most scripts is a control character in UTF-8, and UTF-8 has no NUL beside a line's end.
-            controls = sum(byte < 0x20 and byte not in b"\t\n\r" for byte in high)
-            if 2 * controls > len(high) or "\n" in data.decode(encoding, "replace"):
-                return encoding
-    return "utf-8"
+    return "\n".join(line.lstrip("\ufeff") for line in lines)
 
 
 def write_private(path: str, text: str) -> None:

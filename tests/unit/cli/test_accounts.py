@@ -251,7 +251,7 @@ def test_a_token_for_a_link_goes_into_the_file_that_it_leads_to(tmp_path: Path) 
     assert stat.S_IMODE(target.stat().st_mode) == 0o600
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-le"])
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
 def test_password_and_token_files_may_be_saved_by_windows(operator: Operator, encoding: str) -> None:
     """What such a file gives is what its owner types elsewhere."""
     operator.password_file.write_bytes(f"{PASSWORD}\r\n".encode(encoding))
@@ -267,7 +267,7 @@ def test_a_password_of_standard_input_may_be_saved_by_windows(operator: Operator
     files = ["--password-file", "-", "--new-password-file", "-"]
     operator.with_password("user", "add", "dora")
     operator.login("dora")
-    both = f"{PASSWORD}\r\nanother horse\r\n".encode("utf-16")
+    both = f"{PASSWORD}\r\n".encode("utf-16") + "another horse\r\n".encode("utf-16")
     result = CliRunner(env=operator.environment).invoke(main, ["user", "password", *files], input=both)
     assert result.exit_code == 0, result.output
     login(operator.worker, "dora", "another horse")
@@ -280,16 +280,14 @@ def test_spaces_around_a_password_are_a_part_of_it_and_it_is_said(operator: Oper
     login(operator.worker, "dora", f" {PASSWORD}  ")
 
 
-def test_who_has_a_password_with_the_mark_of_its_file_logs_in_by_that_file_and_changes_it(operator: Operator) -> None:
-    """Until now the mark was taken for a part of the password."""
+def test_owner_of_a_password_that_was_stored_with_a_byte_order_mark_is_told_the_remedy(operator: Operator) -> None:
     assert register(operator.worker, "dora", Password=f"\ufeff{PASSWORD}").status_code == 201
     operator.password_file.write_bytes(PASSWORD.encode("utf-8-sig"))
-    operator.login("dora")
     result = operator.run("token", "login", "dora", "--password-file", str(operator.password_file))
-    assert "begins with an invisible character" in result.stderr
-    (operator.directory / "new").write_text("another horse\n")
-    operator.with_password("user", "password", "--new-password-file", str(operator.directory / "new"))
-    login(operator.worker, "dora", "another horse")
+    assert (result.exit_code, "`raft-chat user reset-link NAME`" in result.stderr) == (1, True)
+    code = operator.done("user", "reset-link", "dora").strip().rpartition("/")[2]
+    assert operator.worker.client.post("/login/reset", json={"Code": code, "Password": PASSWORD}).is_success
+    operator.login("dora")
 
 
 def test_a_token_of_a_pipe_is_read_once_for_all_pages(operator: Operator, monkeypatch: pytest.MonkeyPatch) -> None:

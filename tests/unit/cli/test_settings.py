@@ -44,7 +44,7 @@ def of_file(text: str | bytes, directory: Path) -> tuple[dict[str, Any], str]:
     return parsed("--config", str(path))
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
 @pytest.mark.parametrize("end", ["\n", "\r\n", " \r\n\r\n"])
 def test_a_file_gives_the_same_settings_however_it_was_saved(encoding: str, end: str, tmp_path: Path) -> None:
     lines = ["port = 12380", 'cluster = "http://127.0.0.1:12379"', 'data-dir = "zoë"']
@@ -102,7 +102,8 @@ def test_an_option_is_known_by_each_spelling_and_so_is_its_value(
         ('data-dir = "a"\ndata_dir = "b"', "line 1 is the same option as 'data_dir' in {}, line 2"),
         ("[node]\nport = 1", "take out the line [node]"),
         ("prot = 1", "no option 'prot' (did you mean 'port'?); there are cluster,"),
-        ("host = 'zoë'".encode("cp1252"), "{} is not UTF-8: line 1 has a character of another encoding"),
+        ("host = 'zoë'".encode("cp1252"), "save it as UTF-8 (line 1 has a character of another encoding)"),
+        ("port = 1".encode("utf-16-le"), "{} is not plain text in UTF-8"),
     ],
 )
 def test_what_is_wrong_is_named_with_its_line_and_what_it_should_be(

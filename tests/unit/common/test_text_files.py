@@ -13,8 +13,7 @@ import pytest
 from raftchat.common.text_files import Unreadable, decode, read, read_line
 
 TEXTS = ["correct horse\n", "pässwörd €5 “x”\n", "пароль на русском\n", "סיסמה ארוכה\n", "パスワード secret\n"]
-ENCODINGS = ["utf-8", "utf-8-sig", "utf-16", "utf-32"]
-"""All that begin with a mark, and UTF-8 without one."""
+ENCODINGS = ["utf-8", "utf-8-sig", "utf-16"]
 
 
 @pytest.mark.parametrize("text", TEXTS)
@@ -25,15 +24,12 @@ def test_the_same_text_comes_of_each_way_to_save_it(text: str, end: str, encodin
 
 
 @pytest.mark.parametrize("text", TEXTS)
-@pytest.mark.parametrize("end", ["\n", "\r\n"])
-@pytest.mark.parametrize("encoding", ["utf-16-le", "utf-16-be"])
-def test_utf_16_is_recognised_without_a_mark(text: str, end: str, encoding: str) -> None:
-    assert decode(text.replace("\n", end).encode(encoding), "x") == text
-
-
-def test_utf_16_without_a_mark_or_a_line_end_is_recognised_in_scripts_of_letters() -> None:
-    for text in TEXTS[:4]:
-        assert decode(text.strip().encode("utf-16-le"), "x") == text.strip()
+@pytest.mark.parametrize("encoding", ["utf-16-le", "utf-16-be", "utf-32"])
+def test_utf_16_without_a_mark_and_utf_32_are_refused(text: str, encoding: str) -> None:
+    with pytest.raises(Unreadable, match="x is not plain text in UTF-8: save it as UTF-8"):
+        decode(text.encode(encoding), "x")
+    with pytest.raises(Unreadable, match="save it as UTF-8"):
+        read_line(io.BytesIO(text.encode(encoding)), "x")
 
 
 @pytest.mark.parametrize(
@@ -50,12 +46,12 @@ def test_files_that_were_joined_have_no_marks_inside() -> None:
 @pytest.mark.parametrize(
     ("data", "words"),
     [
-        ("one\npässwörd".encode("cp1252"), "pw is not UTF-8: line 2 has a character of another encoding"),
-        ("пароль".encode("cp1251"), "pw is not UTF-8: line 1"),
-        (b"\xff\xfe\x00\xd8", "pw is no text"),
-        (b"\x89PNG\r\n\x1a\n\x00\x00", "pw is no text"),
-        (b"{\\rtf1\\ansi correct horse}", "pw is a rich text document: save it as plain text"),
-        (b"PK\x03\x04word", "office document"),
+        ("one\npässwörd".encode("cp1252"), "(line 2 has a character of another encoding)"),
+        ("пароль".encode("cp1251"), "(line 1 has"),
+        (b"\xff\xfe\x00\xd8", "save it as UTF-8"),
+        (b"\x89PNG\r\n\x1a\n\x00\x00", "pw is not plain text"),
+        (b"{\\rtf1\\ansi correct horse}", "pw is not plain text"),
+        (b"PK\x03\x04\x14\x00word", "pw is not plain text"),
     ],
 )
 def test_a_file_that_is_something_else_is_named_with_the_cause_and_without_its_text(data: bytes, words: str) -> None:
@@ -69,11 +65,15 @@ def test_comments_may_be_of_another_encoding_where_only_ascii_counts() -> None:
     assert decode("# für\nab".encode("cp1252"), "x", any_comments=True).split("\n")[1] == "ab"
 
 
-@pytest.mark.parametrize("encoding", [*ENCODINGS[:3], "utf-16-le", "utf-16-be"])
+@pytest.mark.parametrize("encoding", ENCODINGS)
 def test_lines_are_taken_one_by_one(encoding: str) -> None:
     """A second password may follow on standard input."""
-    file = io.BytesIO("old one\r\nnew one\n".encode(encoding))
+    file = io.BytesIO("old one\r\n".encode(encoding) + "new one\n".encode(encoding))
     assert [read_line(file, "x"), read_line(file, "x"), read_line(file, "x")] == ["old one", "new one", ""]
+
+
+def test_utf_16_line_does_not_end_at_a_letter_with_the_byte_of_a_line_feed() -> None:
+    assert read_line(io.BytesIO("secret 上海 2027\r\n".encode("utf-16")), "x") == "secret 上海 2027"
 
 
 def test_a_line_is_read_before_the_pipe_is_closed() -> None:
@@ -86,7 +86,7 @@ def test_a_line_is_read_before_the_pipe_is_closed() -> None:
 def test_a_file_without_an_end_is_refused() -> None:
     with pytest.raises(Unreadable, match="/dev/zero is larger than 16 MiB"):
         read("/dev/zero")
-    with open("/dev/zero", "rb") as file, pytest.raises(Unreadable, match="larger than 16 MiB"):
+    with open("/dev/zero", "rb") as file, pytest.raises(Unreadable, match="a line of more than 64 KiB"):
         read_line(file, "x")
 
 

@@ -130,7 +130,7 @@ def test_files_for_clients_are_tried_before_they_are_used(authority: Authority) 
         server_context(own.cert, own.key)
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-le"])
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
 def test_files_that_windows_saved_are_used_like_others(authority: Authority, encoding: str) -> None:
     own = authority.issue()
     end = expiry(own.cert)

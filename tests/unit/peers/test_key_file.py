@@ -28,7 +28,7 @@ def test_the_first_is_used_and_all_are_accepted(tmp_path: Path) -> None:
     assert keys.proved(ClusterKey(bytes.fromhex(TWO)).prove(b"r", b"w"), b"r", b"w") is not None
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-le", "cp1252"])
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "cp1252"])
 def test_a_file_that_windows_saved_has_the_same_keys(tmp_path: Path, encoding: str) -> None:
     """Also if it was put behind another one, and whatever a comment is written in."""
     data = f"# für alle\r\n{ONE}  \r\n\r\n".encode(encoding)
