@@ -43,7 +43,7 @@ def test_garbled_folder_stops_the_import_until_it_is_renamed(tmp_path, folder):
         lines(export / name / "1.json", [said(at, "hi")])
     lines(export / "users.json", USERS)
     lines(export / "channels.json", [{"id": "C1", "name": "größe"}])
-    with pytest.raises(BadExport, match="the channel größe has no folder.*garbled the names"):
+    with pytest.raises(BadExport, match=r"the channel größe has no folder.*garbled the names"):
         imported(tmp_path / "refused", ("slack", str(export)))
     (export / folder).rename(export / "gro\u0308ße")
     out = Outcome(tmp_path, ("slack", str(export)))
