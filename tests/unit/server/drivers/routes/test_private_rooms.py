@@ -330,9 +330,9 @@ def test_an_owner_plans_for_the_own_room_alone_and_keeps_nothing_longer_than_the
     assert house.ask("PUT", "/retention", root, {"MaxAge": "10d", "MaxMessages": 1}).status_code == 200
     told = house.ask("PUT", f"/rooms/{NAME}/retention?dry_run=true", house.zoe, {"MaxAge": "9d"}).json()
     assert {room["Name"] for room in told["Rooms"]} <= {NAME}
-    problem(
-        house.ask("PUT", f"/rooms/{NAME}/retention", house.zoe, {"MaxAge": "11d"}), 403, "admin_only", retryable=False
-    )
+    longer = house.ask("PUT", f"/rooms/{NAME}/retention", house.zoe, {"MaxAge": "11d"})
+    problem(longer, 403, "admin_only", retryable=False)
+    assert longer.json()["values"] == {"cause": "longer_than_cluster"}
     mine = f"/rooms/{NAME}/retention"
     assert house.ask("PUT", mine, house.zoe, {"MaxAge": "9d"}).json()["Effective"]["MaxAge"] == 9 * DAY_S
     # What the cluster keeps later holds for it as well,
