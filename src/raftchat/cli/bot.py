@@ -68,10 +68,9 @@ def _read_manifest(ctx: click.Context, param: click.Parameter, path: str | None)
         return None if path is None else json.loads(text_files.read(path))
     except text_files.Unreadable as error:
         raise click.BadParameter(str(error)) from None
-    except ValueError, RecursionError:
-        raise click.BadParameter(
-            "this is not JSON; Slack's page of the app shows the manifest in that form too"
-        ) from None
+    except (ValueError, RecursionError) as error:
+        advice = "Slack's page of the app shows the manifest in that form too"
+        raise click.BadParameter(f"this is not JSON ({error}); {advice}") from None
 
 
 manifest_option = click.option(

@@ -1,7 +1,7 @@
 """Discovery of the nodes on this machine, through abstract Unix sockets.
 
 Each node listens on a socket whose name contains its HTTP port. All users in the network namespace see the name, and it
-disappears however the process ends (unix(7)). Nodes of older versions have no such socket.
+disappears however the process ends (unix(7)).
 
 Any user can create such a name, and a discovered node receives tokens and passwords. So a name can only point to a
 loopback address, and the listener's user id comes from the kernel.

@@ -38,6 +38,10 @@ class GivenPath(click.Path):
             self.fail("it is empty: does it come from a variable that is not set?", param, ctx)
         if value.endswith("\r") and not os.path.lexists(value):
             self.fail("it ends with a carriage return: save the file that sets it with Unix line ends", param, ctx)
+        try:
+            os.fsencode(value)
+        except UnicodeEncodeError:
+            self.fail("it has a letter that the locale's encoding lacks: set PYTHONUTF8=1", param, ctx)
         path = expand_home(value)
         if self.readable and path != "-" and (error := self._permission_error(path)) is not None:
             self.fail(text_files.explain(path, error), param, ctx)

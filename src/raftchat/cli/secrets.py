@@ -44,8 +44,8 @@ def read_password(path: str | None, *, prompt: str = "Password", confirm: bool =
         raise click.UsageError(f"the {what}'s file {error}") from None
     if not line:
         raise click.UsageError(f"the first line of {name} is empty: it should be the {what}")
-    if confirm and line != line.strip():
-        output.echo(f"Note: the password begins or ends with a space, as the first line of {name} does.", err=True)
+    if line != line.strip():  # `echo secret > file` on Windows adds a space.
+        output.echo(f"Note: the {what} begins or ends with a space, as the first line of {name} does.", err=True)
     return line
 
 

@@ -35,6 +35,8 @@ def has(passwords, name, password, former=None, people=()):
         'user,password,note\nbob,correct horse,"on leave,\r\nuntil May"',
         "# for Monday\nbob,correct horse\nBOB,correct horse",
         "sep=;\nUser name;Password\nbob;correct horse",
+        "\ufeffExported:,2026-03-04,by ada\r\n\r\n NAME , Password \r\n,\r\nbob,correct horse\r",
+        '"name";"password"\r"bob";"correct horse"\r',
         "Team list,,\n\nname,password,\nbob,correct horse,",
         ",Password,Name,Login\n1,correct horse,Bob Stone,bob",
         "name\tpassword\r\nbob\tcorrect horse\r\n".encode("utf-16"),
