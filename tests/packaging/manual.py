@@ -39,8 +39,8 @@ echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >~/.ssh/known_hosts
 
 
 def section(heading: str) -> str:
-    """The text up to the next heading, from the one page that has this heading."""
-    (text,) = filter(None, (page.read_text().partition(f"# {heading}\n")[2] for page in ROOT.glob("docs/*/*.md")))
+    """The text up to the next heading, from the one page for administrators that has this heading."""
+    (text,) = filter(None, (page.read_text().partition(f"# {heading}\n")[2] for page in ROOT.glob("docs/admin/*.md")))
     return text.split("\n##")[0]
 
 

@@ -1,0 +1,65 @@
+"""docs/admin/one-server.md, typed from top to bottom on a server with systemd: `make wheels-test`.
+
+`test_manual.py` types its recipe for restic, which needs a second machine.
+"""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import pytest
+
+from tests.packaging import debs
+from tests.packaging.manual import URL, grow, lines, on_the_internet, section, start_team
+from tests.packaging.roots import Visitor
+from tests.packaging.upgrading import DONE, NEXT, Team, at_once, program, upgrade
+from tests.support.waiting import wait_for
+
+pytestmark = [pytest.mark.wheels, pytest.mark.timeout(3600)]
+
+
+def test_one_page_leads_from_an_empty_server_through_a_restore_and_an_upgrade(tmp_path: Path) -> None:
+    with on_the_internet(tmp_path, count=2) as (net, servers):
+        server, machine = servers[0], net.machines[0]
+        start_team(net, server)
+        (team := Team(net, 1)).post()
+
+        (code,) = re.findall(rf"{URL}/#//\w+/(\S+)", server.type(lines("Invite people")))
+        team.ask("POST", "/users", json={"User": "bob", "Password": "battery staple", "Invite": code})
+        promote, link, disable, reset = re.findall(r"`(raft-chat .*)`", section("Manage accounts"))
+        assert URL in server.type(f"{promote}\n{link}\n{disable}")
+        password = Visitor.ACCOUNT["Password"]
+        server.type(f"echo '{password}' | {reset.replace('alice', Visitor.ACCOUNT['User'])} --password-file -")
+        assert server.type(lines("Backups")).split()[-1] == "latest"
+        wait_for("the hint", lambda: "backups_on_same_disk" in server.type("raft-chat status"), 90, 1)
+
+        def log_in() -> None:
+            net.token = ""
+            wait_for("HTTPS", lambda: net.is_served(machine), 120, 0.5)
+            net.token = team.ask("POST", "/login", json=Visitor.ACCOUNT).json()["Token"]
+
+        log_in()
+        team.ask("GET", "/team/check")
+        team.ask("POST", "/rooms/ops", json={"Message": "after the backup"})
+        restore = lines("Restore a backup")
+        server.type(restore.splitlines()[1].replace("--installed", "--data-dir drill"))
+        assert "raft-chat certificate order" in " ".join(server.type(restore).split())
+        server.type("ls /var/lib/raft-chat.old/identity")
+        log_in()
+        team.check_history()
+
+        with team.posting():
+            assert DONE in upgrade(debs.repacked(tmp_path, NEXT), server)[0]
+        assert f"/versions/{NEXT}-" in program(server)
+        (backup,) = server.type("ls -d /var/backups/raft-chat/before-upgrade-*/latest").split()
+        server.type("systemctl stop raft-chat\nmv /var/lib/raft-chat moved")
+        at_once(lines("Going back"), server)
+        server.type(restore.replace("/var/backups/raft-chat/latest", backup))
+        assert f"/versions/{NEXT}-" not in program(server)
+        log_in()
+        assert team.ask("GET", "/rooms/ops").json()[0]["Message"] == "0"
+
+        server.type("raft-chat certificate order")
+        grow(net, servers)
+        assert " voter " in server.type("raft-chat status --wait")
