@@ -4,6 +4,10 @@ npm pack pdfjs-dist@latest && tar xzf pdfjs-dist-*.tgz && python scripts/vendor_
 
 The files are unchanged, and their licences are in the archive. The new version goes into `web/reader/libraries.js`.
 The archive of pdf.js also gets `web/reader/polyfills.js`, and a script that starts its worker with them.
+
+The page draws PDFs itself, because Chrome on Android shows none inside a page. It uses pdf.js (Apache-2.0) without the
+part that runs a document's scripts, Papa Parse (MIT) for CSV, and jschardet (0BSD) for text that is not Unicode. pdf.js
+supports fewer browsers than the page, so try a new version in the oldest ones, and extend the polyfills.
 """
 
 from __future__ import annotations

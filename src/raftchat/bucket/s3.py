@@ -1,7 +1,8 @@
 """A minimal S3 client: get, put, list and delete. botocore signs them, and urllib3 sends them.
 
 botocore's own client is not used: it looks for profiles, endpoints and credentials in the environment, the home
-directory and a cloud's metadata service, and cannot take the node's TLS context.
+directory and a cloud's metadata service, and cannot take the node's TLS context. It would also take 29 MB in the Raft
+process, which alone has the keys.
 """
 
 from __future__ import annotations

@@ -3,6 +3,9 @@
 A worker checks a write against its own state, which may lag. So from feature level 6 on, a record's `meta` ends with
 its principal (docs/dev/log-format.md). If the right has ended by then, a post is applied as deleted, a command has no
 effect, and the writer gets the refusal. These rules must never be stricter than a worker's on the same state.
+
+A round to the leader before each post would cost far more, and still leave a gap. Refusing the batches that were
+checked before the last change of any right would starve a slow follower in a busy team.
 """
 
 from __future__ import annotations

@@ -2,6 +2,8 @@
 
 A socket's name contains the address of its node's HTTP port. Any user can create such a name, so a socket counts only
 if its user also listens on that port. A command thus tells it nothing that it would not have sent there by HTTP.
+
+A command must run inside the node's container to find the socket. Otherwise it asks over HTTP, as a guest.
 """
 
 from __future__ import annotations

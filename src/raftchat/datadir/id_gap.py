@@ -2,6 +2,9 @@
 
 Only streams know of epochs. Without this gap, a program that polls with `after` would skip new messages, and a reply,
 edit or read mark that waits in a client could meet another message than it meant.
+
+A restore that knows of later gaps skips as many more. Its first server chooses that with the epoch, and the cluster id
+hashes it, so members that disagree refuse each other.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""Translates the server's own texts. `scripts/catalogs.py` finds them by the names of these methods."""
+"""Translates the server's own texts. `scripts/catalogs.py` finds them by the names of these methods.
+
+Nodes read the `.po` files themselves, at a language's first use, so there is no compiled copy that could be stale.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""Finds people's keywords in texts: whole folded words (`folding.py`), in the forms of `keyword_patterns.py`."""
+"""Finds people's keywords in texts: whole folded words (`folding.py`), in the forms of `keyword_patterns.py`.
+
+Keywords are matched when a message is read, by the leader, each worker and the page. So a message holds no trace of
+them, and the fast path does not know them. A keyword counts only in later messages, which keeps a worker's findings
+valid and the inbox from flooding.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,10 @@
 
 The variants of a word are a rule, not a list, so their number needs no limit. All words here are folded unless they
 are called `typed`. The minimum lengths, in letters, keep short words from matching half of the dictionary.
+
+Variants are decided at search time, because messages have no known language, and stems in the index would tie its
+format to a version of Snowball. A suggested spelling comes from the results of a search that allows typos, and never
+from the index's terms, which include those of hidden rooms and deleted messages.
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 
 Paths are matched before percent-decoding, so `/rooms/a%2Fb` is one segment and `/rooms/a/b` two. `/rooms/{room}`
 bypasses Starlette, which serves all other paths. Does not know what the routes do.
+
+A read-only token is refused here for every method that may change something. MCP and Slack's API also read by `POST`,
+so they rely on `admit`.
 """
 
 from __future__ import annotations

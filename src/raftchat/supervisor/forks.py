@@ -4,6 +4,9 @@ They are forked before the supervisor has a key, a lock, a port, a thread or an 
 socket, for its module and its descriptors. From then on it is like a child that `ipc/child.py` has started.
 
 Later children are new interpreters: the package may have been upgraded, and a fork would mix two versions.
+
+Imports take nine tenths of a start's CPU time. The forks share Python's hash seed, but no random generator. Add up
+their memory by PSS, because RSS counts the shared modules in each of them.
 """
 
 from __future__ import annotations

@@ -1,6 +1,9 @@
 """Applies runs of replies between random commands, one by one and in batches, and compares the rows with a model.
 
 The state that takes batches adopts the other's files late, as a worker does. Such a file may end inside a batch.
+
+So a batch must write the same rows as its replies would one by one, even those that the next reply removes. Otherwise a
+file that ends between the write and the removal would bring the row back.
 """
 
 from __future__ import annotations

@@ -11,6 +11,9 @@ A refresh token is in one of three lists:
 | `used` | was replaced | for `USED_AGE_MS` after its first use |
 
 Most spare tokens lost a race, and nobody has them. But one may belong to a process that has slept since.
+
+A thief's chain looks like a second process, and a new network like a laptop that has moved. So neither raises an alert,
+and the person is shown the networks instead.
 """
 
 from __future__ import annotations

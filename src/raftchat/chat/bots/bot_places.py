@@ -9,6 +9,9 @@ have them, because compaction drops their entries, and an entry does not tell wh
 text. Only bots that have connected once, or had a URL for events, have a place, so other clusters keep nothing.
 
 The limits below are not settings: nodes with different values would diverge.
+
+Events are rendered when they are sent, so they obey erasure and the rights of that moment. Compaction does not wait for
+a bot, since that would put off erasure.
 """
 
 from __future__ import annotations

@@ -1,6 +1,8 @@
 """A *layout*: the blocks of a bot's message or form, with their buttons, menus and fields.
 
 Texts are Markdown, and labels are plain text. Whatever a person chooses or types is a list of strings.
+
+Slack's blocks are converted to a layout, and are kept beside it only to be given back.
 """
 
 from __future__ import annotations

@@ -3,6 +3,9 @@
 It is the only entry that may be older than the one before it. Messages keep their dates, so whoever searches the log by
 time orders entries by `TimeCorrections.ordered_ms`. Only an administrator causes the entry. Version 0.6.0
 also wrote it by itself, and marked it as uncertain if the clocks might have been behind.
+
+A node cannot tell a log that is ahead from clocks that are behind, even by the gaps in the log, since a chat may have
+been quiet or stopped.
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 
 Each option has an emoji, and a vote is a reaction with that emoji. So polls have no state of their own.
 To close or reopen a poll is the only edit that it can get.
+
+In a single-choice poll, a vote's entry also names the options that it takes back, so the log's order decides between
+two devices. A vote names an index at which the poll was open, and the state refuses it after a later edit.
 """
 
 from __future__ import annotations

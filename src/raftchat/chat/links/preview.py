@@ -1,4 +1,7 @@
-"""The member `LinkPreview` of a message: its shape and its limits."""
+"""The member `LinkPreview` of a message: its shape and its limits.
+
+Its picture is a file of the message, but not among the `Files`, which programs take for attachments.
+"""
 
 from __future__ import annotations
 

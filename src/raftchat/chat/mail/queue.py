@@ -2,6 +2,9 @@
 
 A mail names what it is about, and is written only when it is sent. So it holds no message, and one whose reason has
 gone meanwhile is dropped. It stays until the log has its outcome, so a new leader loses none, and may repeat a few.
+
+The code of a mail's link is derived from a secret outside the log, so a new leader sends the same link, and no backup
+has it.
 """
 
 from __future__ import annotations

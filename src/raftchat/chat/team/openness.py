@@ -3,6 +3,9 @@
 From feature level 7 on, the entry that makes the first administrator closes the team, and disables the accounts that
 have registered themselves until then, unless the team was opened for them. The entry that raises the level closes an
 older team that never chose.
+
+Once there is an administrator, a guest's write first catches up with the leader, so a node that lags lets no guest in.
+Before that, guests' posts do not wait, and the log refuses those that follow the closing.
 """
 
 from __future__ import annotations

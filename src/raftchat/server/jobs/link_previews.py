@@ -1,6 +1,8 @@
 """On the leader: fetches the links of the messages that wait for a preview, and adds the cards.
 
 The waiting messages are chat state (`chat/links/requests.py`), so a new leader goes on where the old one stopped.
+
+A card is stored as an edit and served as none, so the message's segment is rewritten, as after any edit.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""Makes the people of a thread's first message follow it, when the first reply is about to be posted."""
+"""Makes the people of a thread's first message follow it, when the first reply is about to be posted.
+
+The state cannot read that message, so the worker sends its author and mentions ahead of the reply, as a command.
+"""
 
 from __future__ import annotations
 

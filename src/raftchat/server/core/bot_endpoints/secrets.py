@@ -1,6 +1,8 @@
 """Keeps the secrets of bots, mail and TURN servers on every node, but out of the log, backups and exports.
 
 The log has each secret's hash. A node that lacks a secret asks the others for it, by a signal.
+
+The cluster key could not seal them instead, because that key is optional and can be replaced.
 """
 
 from __future__ import annotations

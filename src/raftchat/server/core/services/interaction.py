@@ -2,6 +2,10 @@
 
 Forms and ephemeral messages are not in the log. The person's page gets each with a sealed *offer*, and sends that back
 with a click. So any node can tell what the bot has offered, and to whom.
+
+The seal's key comes from the hash of the bot's token. With a backup, a person could therefore send a bot values that
+its form lacks, but only in their own name. The worker with the bot's socket pings the bot and asks whether the person
+still waits, so no frozen process delivers a click later.
 """
 
 from __future__ import annotations

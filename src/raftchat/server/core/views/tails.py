@@ -3,6 +3,9 @@
 A tail belongs to no account, so everybody who counts in a room shares one reading of the log. It is read from the
 segments' author indexes or records, only as far back as somebody asks, and never while posts are applied. It is a
 cache: any tail can be dropped at any time.
+
+Author indexes exist because a quiet room's last 1,000 messages lie all over the log, so that reading them is bound by
+page faults. Tails that were saved to disk would be outdated by an edit, a new account or a restore.
 """
 
 from __future__ import annotations

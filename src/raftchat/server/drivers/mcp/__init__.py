@@ -11,4 +11,6 @@ It keeps no state, so any node answers any request. `server/drivers/routes/mcp.p
 | `reading`, `files`, `writing` | the tools |
 | `room_names` | what `@name` and `#name` mean |
 | `bounds` | what a model is shown of messages, and how much |
+
+The official SDK would add 13 packages for five methods, so only the tests use it, as a client.
 """

@@ -9,4 +9,6 @@ A worker keeps nothing between the steps, and the first entry in the log is a pe
 | `authorization` | the request that a person is asked to consent to |
 | `tokens` | codes, access tokens and refresh tokens |
 | `endpoints` | HTTP: metadata and the endpoints for clients. The page's requests are in `routes/assistants.py` |
+
+No OAuth library is used: the work is in spending a code once across nodes, which a library leaves to its user.
 """

@@ -2,6 +2,9 @@
 
 The ID needs no signature. Anybody may register anything, so a forged ID is only another client. What protects people
 is that a code goes only to a URI of the ID, whose host or private scheme the consent page shows.
+
+Nothing is stored so that strangers cannot fill the log. MCP prefers Client ID Metadata Documents, but a node would have
+to fetch a URL that a stranger names, and a client without a website could not connect.
 """
 
 from __future__ import annotations

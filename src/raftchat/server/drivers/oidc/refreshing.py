@@ -4,6 +4,9 @@ A failure ends no login. It only leaves the login to expire, so a mistake at the
 A token is used also without a login. If its person is no longer admitted, the account lapses (`lapses.py`), and if
 that lasts until the last confirmation has run out, it is disabled. A refused token may merely have expired, so that
 disables the account only with `--oidc-disable-leavers`.
+
+The leader renews logins because the page is closed when a phone needs its pushes. A provider may replace a token at
+each use, so the new one is committed first. If the leader dies in between, that person has to sign on again.
 """
 
 from __future__ import annotations

@@ -4,6 +4,9 @@
 its cache (`web/state/cache-refresh.js`). Each comes from an ordinary GET with the client's headers, which passes
 through the whole application. So these routes check no rights themselves, and change nothing. They are no part of the
 API.
+
+Putting the first data into the HTML would save a round trip. But the server does not see the room in the address's
+fragment, and service workers keep the HTML.
 """
 
 from __future__ import annotations

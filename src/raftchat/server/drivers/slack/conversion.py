@@ -1,6 +1,8 @@
 """Turns a Slack payload into a message. Incoming hooks, the Web API and the answers to commands all use it.
 
 The beginning of a long alert is worth more than a refusal that nobody reads, so nothing is refused here.
+
+The mentions are returned beside the text, since they may stand in a part that is hidden or cut off.
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 
 The page names its catalog, so that it loads beside the main script, and the service worker keeps it with the rest.
 That catalog has only the texts of the first load. It names a second one, which is loaded beside the first chunk.
+
+The server picks the language, so the catalog costs no round trip, and English no request. The catalog runs before the
+modules, so their constants can be translated. The price is a reload when the language changes.
 """
 
 from __future__ import annotations

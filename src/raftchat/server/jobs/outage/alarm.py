@@ -2,6 +2,9 @@
 
 Each is told once of an outage. Nodes that reach each other share by signals whom they have told, and only one
 of them pushes at a time. The end is an ordinary notice, which also leaves a record for those who have no device.
+
+Who was told is kept in the file `outage`, whose space is reserved beforehand. A node stays silent if it knows that the
+rest of the cluster works, because the leader then posts a notice.
 """
 
 from __future__ import annotations
