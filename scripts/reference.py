@@ -29,6 +29,8 @@ from raftchat.server.core.http.problems import KINDS
 from raftchat.server.core.monitoring import metrics
 from raftchat.server.drivers.openapi import document
 from raftchat.server.drivers.routing import declared_routes
+from raftchat.server.jobs.health.checks import CODES
+from raftchat.server.jobs.health.hints import HINT_CODES
 
 FOLDER = Path(__file__).resolve().parents[1] / "docs" / "reference"
 SOCKET = "/ws"
@@ -91,6 +93,7 @@ def pages() -> dict[str, str]:
         "commands.md": ("Commands", commands()),
         "options.md": ("Options of a node", node_options()),
         "limits.md": ("Limits", limits()),
+        "health.md": ("Health", health()),
         "metrics.md": ("Metrics", table("metric", "type", "meaning", rows=metric_rows())),
     }
     links = " · ".join(f"[{title}]({name})" for name, (title, _) in parts.items())
@@ -262,6 +265,13 @@ def _fields(shape: Json, before: str = "") -> Iterator[list[str]]:
         ]
         yield from _fields(field, f"{before}{name}.")
         yield from _fields(field.get("items", {}), f"{before}{name}[].")
+
+
+def health() -> Iterator[str]:
+    yield "`raft-chat status` shows each of these with its remedy. [Limits](limits.md#health) has the thresholds."
+    for heading, meanings in (("Problems", CODES), ("Hints", HINT_CODES)):
+        yield from ("", f"## {heading}")
+        yield from table("`code`", "meaning", rows=[(f"`{code}`", text) for code, text in meanings.items()])
 
 
 def errors() -> Iterator[str]:

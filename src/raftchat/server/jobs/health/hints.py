@@ -17,25 +17,32 @@ DISMISSIBLE_RULE = Rule("Whether `POST /team/health/dismiss` takes its code.")
 _ROUND_TRIPS_MIN, _ROUND_TRIPS_ADVISED = 10, 12
 """The election timeout, in round trips. The advice has a margin, so that the hint does not come back."""
 _ROOMS_CHECKED, _ROOMS_NAMED = 1000, 10
+HINT_CODES = {
+    "no_backup": "No member has a backup.",
+    "backups_on_same_disk": "A single server's backups are on the disk of its data, and none was copied lately.",
+    "no_notices": "Nobody can be told of problems.",
+    "no_alarm": "Nobody would be told of an outage.",
+    "options_differ": "Members differ in options that should be equal.",
+    "proxy_misconfigured": "An administrator came through a proxy that does not fit `--trusted-proxies`.",
+    "restart_needed": "A member runs a Python or OpenSSL that was updated since.",
+    "clock_not_synchronized": "No time service keeps any member's clock.",
+    "metrics_public": "A public URL serves `/metrics`.",
+    "election_timeout_short": f"`--election-timeout` is less than {_ROUND_TRIPS_MIN} round trips between two voters.",
+    "old_upgrade_backup": f"A backup from before an upgrade is over {UPGRADE_BACKUP_OLD_DAYS} days old.",
+    "room_is_person": "A public room is named `@` and an account.",
+    "calls_failing": "Participants of a built-in call could not connect within the last day.",
+    "bucket_versioned": "The bucket keeps deleted files as former versions.",
+    "offsite_lacks_files": "The copies of `--after-backup` lack the bucket's files.",
+}
+
+
+def code_rule(meanings: dict[str, str]) -> Rule:
+    """Describe the field that holds the code of a problem or a hint."""
+    return Rule(" ".join(["Later versions may add more.", *(f"`{code}`: {text}" for code, text in meanings.items())]))
 
 
 class HealthHint(Shape):
-    code: Annotated[
-        str,
-        Rule(
-            "`no_backup`; `backups_on_same_disk`: a single server has no copy elsewhere; `no_notices`: nobody can be"
-            " told of problems; `no_alarm`: nobody would be told of an outage; `options_differ`: members differ in"
-            " options that should be equal; `proxy_misconfigured`: a proxy does not fit `--trusted-proxies`;"
-            " `restart_needed`: a member runs a Python or OpenSSL that was updated since;"
-            " `clock_not_synchronized`: no time service keeps any member's clock; `metrics_public`: a public URL serves"
-            " `/metrics`; `election_timeout_short`: the voters are too far apart for `--election-timeout`;"
-            " `old_upgrade_backup`: a member keeps an old backup from before an upgrade; `room_is_person`: a public"
-            " room is named `@` and an account; `calls_failing`: participants of a built-in call could not connect"
-            " within the last day; `bucket_versioned`: the bucket keeps deleted files as former versions;"
-            " `offsite_lacks_files`: the copies of `--after-backup` lack the bucket's files."
-            " Later versions may add more."
-        ),
-    ]
+    code: Annotated[str, code_rule(HINT_CODES)]
     detail: str
     remedy: str
     dismissible: Annotated[bool, DISMISSIBLE_RULE]

@@ -21,18 +21,17 @@ from raftchat.server.jobs.health.checks import CODES, findings
 from raftchat.server.jobs.health.checks.histories import HISTORY_ENDED
 from raftchat.server.jobs.health.facts import Facts, Finding
 from raftchat.server.jobs.health.first_seen import FirstSeen
-from raftchat.server.jobs.health.hints import DISMISSIBLE_RULE, HealthHint, hints
+from raftchat.server.jobs.health.hints import DISMISSIBLE_RULE, HealthHint, code_rule, hints
 from raftchat.server.jobs.health.members import ClusterStatus, Member
 from raftchat.server.jobs.outgoing.hook_status import hook_status
 from raftchat.server.jobs.reachability.summary import PublicAccess, summary
 from raftchat.server.jobs.reachability.watch import Reachability
 
 Verdict = Literal["ok", "warning", "critical"]
-_CODES = " ".join(f"`{code}`: {meaning}" for code, meaning in CODES.items())
 
 
 class HealthProblem(Shape):
-    code: Annotated[str, Rule(f"Later versions may add more. {_CODES}")]
+    code: Annotated[str, code_rule(CODES)]
     node: Annotated[int | None, Rule("The member that it concerns; null: the whole cluster.")]
     since: Annotated[str, Rule("When it was first seen.")]
     detail: Annotated[str, Rule("Plain text.")]

@@ -638,7 +638,7 @@ def test_the_cluster_is_called_healthy_only_with_the_end_of_its_last_problem(tea
 
 
 def test_the_reference_has_every_code():
-    manual = (ROOT / "docs/reference/bodies.md").read_text("utf-8")
+    manual = (ROOT / "docs/reference/health.md").read_text("utf-8")
     assert [code for code in CODES if f"`{code}`" not in manual] == []
 
 
