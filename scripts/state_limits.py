@@ -123,26 +123,6 @@ SIZES = {
     "mail.settings.PER_MINUTE_MAX": "mails in a minute that a team can allow",
     "retention.policy.POLICY_MAX": "milliseconds, bytes or items in a retention policy",
 }
-OLD = {
-    "messages.edit_quotas.EDITS_MAX": "edits of one message; an account and the cluster have limits too",
-    "conversation.store.ROWS_MAX": "rows of reactions (one each), pins and replies (two each)",
-    "conversation.store.ROWS_FOR_REACTIONS_MAX": "such rows, for a new reaction",
-    "conversation.store.OLD_PINS_MAX": "pins in one room",
-    "conversation.store.OLD_REACTIONS_PER_MESSAGE_MAX": "reactions to one message",
-    "files.references.REFERENCES_MAX": "files and previews in messages",
-    "files.state.AVATARS_MAX": "avatars",
-    "rooms.my_rooms.RECORDS_MAX": "records of rooms, such as read marks",
-    "rooms.my_rooms.OWN_RECORDS_MAX": "such records of one account",
-    "rooms.access.ROOMS_MAX": "private and direct rooms",
-    "rooms.access.MEMBERS_MAX": "members in all of them",
-    "rooms.access.OLD_MADE_MAX": "private rooms that one account made",
-    "rooms.direct.OLD_OPENED_MAX": "direct rooms that one account opened",
-    "rooms.topics.TOPICS_MAX": "rooms that have a topic, or had one",
-    "team.invite.OLD_INVITES_MAX": "invites that are valid at a time",
-    "hooks.registry.OLD_HOOKS_MAX": "hooks",
-    "hooks.registry.OLD_OWN_HOOKS_MAX": "hooks of one account",
-    "hooks.registry.OLD_ROOM_HOOKS_MAX": "hooks of one room",
-}
 SECTIONS = [
     (
         "What a team can have",
@@ -153,11 +133,6 @@ SECTIONS = [
     ),
     ("Where the newest are kept", "These refuse nothing: a further one replaces the oldest.", NEWEST),
     ("Sizes of values", "A larger value is refused.", SIZES),
-    (
-        "During an upgrade from version 0.2",
-        "The limits of version 0.2 hold until every member runs a newer one, and the feature level rises to 3.",
-        OLD,
-    ),
 ]
 """Heading, introduction and limits."""
 INTERNAL = {
@@ -177,10 +152,10 @@ def value_of(limit: str) -> int:
 
 
 def in_the_code() -> set[str]:
-    """The public constants in `raftchat.chat` with `_MAX` in their name."""
+    """The public constants in `raftchat.chat` with `_MAX` in their name, except those of earlier releases."""
     root, found = Path(raftchat.chat.__file__).parent, set()
     for path in (*root.rglob("*.py"), *root.rglob("*.pyx")):
         module = ".".join(path.relative_to(root).with_suffix("").parts)
         for names in re.findall(r"^([A-Z_][A-Z_0-9, ]*)(?::[^=\n]+)? = ", path.read_text("utf-8"), re.MULTILINE):
             found |= {f"{module}.{name}" for name in names.split(", ") if "_MAX" in name and name[0] != "_"}
-    return found
+    return {limit for limit in found if not limit.startswith("migrations.")}

@@ -10,9 +10,10 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from raftchat.chat.accounts import account_commands as accounts
-from raftchat.chat.accounts.account_commands import GRANTORS_LEVEL, LOOPBACK, By, Role, SessionKind
+from raftchat.chat.accounts.account_commands import LOOPBACK, By, Role, SessionKind
 from raftchat.chat.accounts.reset_links import RevokeLink, create_link
 from raftchat.chat.commands import Command, remove_room
+from raftchat.chat.migrations import rules
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.access_commands import RoomRole
 from tests.support.chat.identity_commands import about_externals, about_factors, about_suspensions
@@ -138,7 +139,7 @@ class AccountClient(Client):
             accounts.set_password(account, "reset hash", if_password=None, by=by),
         ]
         states = (node.maintenance.state for node in self._simulation.up())
-        if state := next((state for state in states if state.level >= GRANTORS_LEVEL), None):
+        if state := next((state for state in states if rules.GRANTORS.holds(state)), None):
             # The team is open, so only a disabled account becomes external.
             identity = about_externals(self._random, state, account, by, self._any_room())
             commands += self._random.sample(identity + about_factors(self._random, state, account, by), 4)

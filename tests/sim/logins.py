@@ -8,6 +8,7 @@ from raftchat.chat.accounts import renewals, sign_on
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role
 from raftchat.chat.accounts.reset_links import NewLogin
 from raftchat.chat.commands import Command
+from raftchat.chat.migrations import rules
 from raftchat.chat.state import ChatState
 
 
@@ -25,7 +26,7 @@ def about_logins(random: Random, state: ChatState, session: tuple[int, int]) -> 
             renewals.Drop(account, renewal.revision).command(),
             sign_on.unlink(account, By(LOCAL_ADMIN, "::1")),
         )
-        if state.level >= renewals.LEAVERS_LEVEL and random.random() < 0.05:
+        if rules.RENEWALS_OUTLAST_LOGINS.holds(state) and random.random() < 0.05:
             return [renewals.Suspend(account, renewal.revision).command()]
         return random.choices(commands, (3, 4, 1, 1))
     if random.random() < 0.3:

@@ -8,8 +8,9 @@ from unittest.mock import patch
 
 import pytest
 
-from raftchat.chat import apply, keyspaces, vacuum
+from raftchat.chat import apply, vacuum
 from raftchat.chat.apply import advance
+from raftchat.chat.migrations import rules
 from raftchat.chat.rooms._posts import apply_plain_posts
 from raftchat.chat.state import ChatState
 from tests.support.chat.full_story import OPERATIONS, FullStory, operation
@@ -36,7 +37,7 @@ def restarted(state, random):
     """As a process loads it from a snapshot, perhaps after the table was flushed and some of its files were merged."""
     if random.random() < 0.2:
         return ChatState.decode(state.encode())
-    if state.level >= keyspaces.LEVEL and random.random() < 0.5:
+    if rules.ROWS_IN_TABLE.holds(state) and random.random() < 0.5:
         table, index = state.table, state.applied_index
         kept = random.randint(0, min(4, len(table.runs)))
         table.adopt([*table.runs[:kept], file_of(table, kept, len(table.runs) + 1, index)], index)

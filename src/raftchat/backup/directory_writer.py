@@ -22,10 +22,10 @@ from raftchat.backup.segment_repair import Gap
 from raftchat.backup.spill import advance_spilling, settle, spill
 from raftchat.backup.table_repair import LostKeys
 from raftchat.chat.apply import apply_runs
-from raftchat.chat.cluster.takeovers import SAFEGUARDS_LEVEL
 from raftchat.chat.errors import NewerState
 from raftchat.chat.events import Restored, Restoring
 from raftchat.chat.messages.keys import META_SIZE_BYTES, Keys
+from raftchat.chat.migrations import rules
 from raftchat.chat.state import ChatState
 from raftchat.common.units import format_size
 from raftchat.config import Config
@@ -173,7 +173,7 @@ class DirectoryWriter:
     def _choose_gap(self, state: ChatState) -> None:
         cluster, last_index = self._cluster, self._candidate.last_index
         # Skip no IDs in an older backup: another server may restore it with that version, and the logs must match.
-        if state.level < SAFEGUARDS_LEVEL or cluster.is_import:
+        if not rules.SAFEGUARDS_AFTER_LOSS.holds(state) or cluster.is_import:
             return
         self.skipped_ids = id_gap.gap_after(last_index, cluster.ids_above)
         if id_gap.gap_after(last_index, cluster.used_id) > self.skipped_ids:

@@ -5,8 +5,8 @@ from __future__ import annotations
 import os
 from collections.abc import Sequence
 
-from raftchat.chat import keyspaces
 from raftchat.chat.apply import Source, advance
+from raftchat.chat.migrations import rules
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.datadir import table_files
@@ -28,7 +28,7 @@ def advance_spilling(state: ChatState, source: Source, last_index: int, director
 def spill(state: ChatState, directory: str) -> None:
     """If the changes in memory are many, move them into a file in `directory`. Raises OSError, CorruptLog."""
     table = state.table
-    if state.level >= keyspaces.LEVEL and table.memory_bytes > MEMORY_MAX_BYTES:
+    if rules.ROWS_IN_TABLE.holds(state) and table.memory_bytes > MEMORY_MAX_BYTES:
         start = merge_start([*(run.size_bytes for run in table.runs), table.memory_bytes])
         _merge_from(len(table.runs) if start is None else start, state, directory)
 
@@ -39,7 +39,7 @@ def settle(state: ChatState, directory: str) -> None:
     Removed rows are left behind, and every page that still counts is checked.
     """
     table = state.table
-    if state.level >= keyspaces.LEVEL and (table.runs or table.memory_bytes > Config().table_memory_max_bytes):
+    if rules.ROWS_IN_TABLE.holds(state) and (table.runs or table.memory_bytes > Config().table_memory_max_bytes):
         _merge_from(0, state, directory)
 
 

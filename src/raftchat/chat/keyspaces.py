@@ -4,13 +4,6 @@ from __future__ import annotations
 
 from enum import IntEnum, unique
 
-LEVEL = 3
-"""From this feature level on, snapshots keep the rows as a table, and nothing limits their number.
-
-Below it, a snapshot has them in the form that older versions read, and the limits of those versions hold: nodes that
-refused different commands would diverge.
-"""
-
 
 @unique
 class Space(IntEnum):

@@ -90,13 +90,11 @@ class Part:
     """A subclass is false while it has nothing to put into a snapshot."""
 
     member: ClassVar[str] = ""
-    version: ClassVar[int] = 1
-    """The lowest format of the encoded state that has the member. From feature level 3 on, the level tells that."""
     unaffected_by: ClassVar[tuple[type, ...]] = ()
     kinds: ClassVar[dict[int, CommandKind]]
     handlers: ClassVar[dict[type, Handle[Any, Any]]]
     has_old_limits = True
-    """Below feature level 3, the limits of version 0.2 hold: nodes that refused different commands would diverge."""
+    """Whether the entries are still those of feature levels 1 and 2 (`migrations/old_limits.py`)."""
 
     def __init_subclass__(cls) -> None:
         if cls.__module__ == __name__:
@@ -115,7 +113,7 @@ class Part:
         self._journal = journal
 
     def limit(self, present: int, *, old: int) -> int:
-        """The value in force of a limit that feature level 3 raises."""
+        """The value in force of a limit that was lower once."""
         return old if self.has_old_limits else present
 
     def messages(self) -> Iterable[tuple[int, bytes]]:
@@ -139,12 +137,8 @@ class Part:
         """Its share of a snapshot's JSON."""
         return {self.member: self.to_json()} if self.member and self else {}
 
-    def packed_rows(self) -> Iterable[bytes]:
-        """Bytes that follow the JSON below feature level 3. Only one part can have any."""
-        return ()
-
-    def load_members(self, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
-        """The inverse of `members` and `packed_rows`. Raises like `load`."""
+    def load_members(self, document: Mapping[str, Any], state: ChatState) -> None:
+        """The inverse of `members`. Raises like `load`."""
         if self.member in document:
             self.load(document[self.member], state)
 
@@ -153,7 +147,7 @@ class TablePart(Part):
     """A part whose data grows with a team's age. It keeps that as rows of the state's table (`keyspaces.py`).
 
     The rows must depend on the applied entries alone, and not on the snapshot that a process started from: processes
-    share the table's files. Below feature level 3, `to_json` and `load` still cover the rows, as older versions expect.
+    share the table's files.
     """
 
     spaces: ClassVar[range]
@@ -163,17 +157,21 @@ class TablePart(Part):
         super().__init__(journal)
         self._dead = dead
 
-    def end_limits(self) -> None:
-        """The cluster has reached feature level 3, so the number of rows is no longer limited."""
-
     def salvage(self, state: ChatState, source: SalvageSource) -> str:
         """Refill its emptied keyspaces from what a damaged table has left. Returns what is lost, for the user."""
         raise NotImplementedError
 
     def summary(self) -> Any:
-        """The value of `member` from feature level 3 on: all but the rows. None leaves the member out."""
+        """The value of `member`: all but the rows. None leaves the member out."""
         return None
 
     def load_summary(self, value: Any, state: ChatState) -> None:
         """The inverse of `summary`. The table is loaded. Raises like `load`."""
         raise NotImplementedError
+
+    def members(self) -> dict[str, Any]:
+        return {self.member: summary} if self and (summary := self.summary()) is not None else {}
+
+    def load_members(self, document: Mapping[str, Any], state: ChatState) -> None:
+        if self.member in document:
+            self.load_summary(document[self.member], state)

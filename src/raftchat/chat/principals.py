@@ -22,6 +22,7 @@ from raftchat.chat.accounts.logins import is_suspended, lacks_factor, login_of
 from raftchat.chat.commands import KIND_POST
 from raftchat.chat.entries import Entry
 from raftchat.chat.messages.keys import META_SIZE_BYTES
+from raftchat.chat.migrations import rules
 from raftchat.chat.rooms._posts import are_rightful
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.rooms.expired_rooms import is_awaited, is_missing_in_closed_team
@@ -29,7 +30,6 @@ from raftchat.chat.rooms.expired_rooms import is_awaited, is_missing_in_closed_t
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
-LEVEL = 6
 _KIND_BITS = 3
 _CACHED_MAX = 100_000
 
@@ -49,8 +49,8 @@ class Kind(IntEnum):
 
 
 def encode(state: ChatState, kind: Kind, id: int = 0) -> bytes:
-    """Return a principal as the end of a record's `meta`. It is empty while an older node is a member."""
-    return (id << _KIND_BITS | kind).to_bytes(8, "little").rstrip(b"\0") if state.level >= LEVEL else b""
+    """Return a principal as the end of a record's `meta`."""
+    return (id << _KIND_BITS | kind).to_bytes(8, "little").rstrip(b"\0") if rules.PRINCIPALS.holds(state) else b""
 
 
 def of_guest(state: ChatState, *, may_use_any_name: bool) -> bytes:

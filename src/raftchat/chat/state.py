@@ -13,7 +13,6 @@ from typing import Any
 import msgspec
 import xxhash
 
-from raftchat.chat import keyspaces
 from raftchat.chat.accounts.accounts import Accounts
 from raftchat.chat.accounts.alerts import Alerts
 from raftchat.chat.accounts.assistants import Assistants
@@ -72,6 +71,8 @@ from raftchat.chat.mail.settings import MailSettings
 from raftchat.chat.messages.message_edits import Changes
 from raftchat.chat.messages.orphans import Orphans
 from raftchat.chat.messages.saved import Saved
+from raftchat.chat.migrations import old_limits, old_snapshots, rules
+from raftchat.chat.migrations.steps import Migrations
 from raftchat.chat.part import Handle, Part, TablePart
 from raftchat.chat.principals import ValidPrincipals
 from raftchat.chat.retention.policies import Policies
@@ -103,8 +104,7 @@ from raftchat.table.layers import Run
 from raftchat.table.table import Table
 
 VERSION = 6
-"""The newest format of the encoded state. The lowest that the parts allow is written, for older programs."""
-_VERSION_WITH_TABLE = 6
+"""The format of the encoded state. `migrations/old_snapshots.py` has the earlier ones."""
 _REFUSALS_MAX = 100_000
 """More commands than a worker applies between two checks of their results."""
 
@@ -189,6 +189,7 @@ class ChatState:
     lapses: Lapses
     openness: Openness
     due_notices: DueNotices
+    migrations: Migrations
 
     def __init__(self) -> None:
         self.applied_index = 0
@@ -227,12 +228,6 @@ class ChatState:
         """Have the parts handle an event (`events.py`)."""
         for name, handle in _HANDLERS.get(type(event), ()):
             handle(getattr(self, name), self, event)
-
-    def follow_level(self) -> None:
-        for part in self.parts():
-            part.has_old_limits = self.level < keyspaces.LEVEL
-            if isinstance(part, TablePart) and self.level >= keyspaces.LEVEL:
-                part.end_limits()
 
     def refusal(self, index: int) -> str | None:
         """Why a recently applied command had no effect; None if it succeeded."""
@@ -295,21 +290,18 @@ class ChatState:
         return b"".join(self._pieces(whole))
 
     def _pieces(self, whole: bool) -> Iterator[bytes]:
-        parts, has_table = self.parts(), self.level >= keyspaces.LEVEL
+        has_table = rules.ROWS_IN_TABLE.holds(self)
         document: dict[str, Any] = {
-            "Version": _VERSION_WITH_TABLE if has_table else max(part.version if part else 1 for part in parts),
+            "Version": VERSION if has_table else old_snapshots.version(self),
             "AppliedIndex": self.applied_index,
             "AppliedTime": self.applied_time_ms,
         }
         if self.table.runs and not whole:
             document["TableFiles"] = len(self.table.runs)
-        for part in parts:
-            if not (has_table and isinstance(part, TablePart)):
-                document |= part.members()
-            elif part and (summary := part.summary()) is not None:
-                document[part.member] = summary
+        for part in self.parts():
+            document |= part.members() if has_table else old_snapshots.members(part, self)
         yield dumps(document)
-        rows = self.table.packed(whole=whole) if has_table else (one for part in parts for one in part.packed_rows())
+        rows = self.table.packed(whole=whole) if has_table else old_snapshots.packed_rows(self)
         for number, piece in enumerate(rows):
             yield piece if number else b"\n" + piece
 
@@ -338,17 +330,17 @@ class ChatState:
         if document.get("TableFiles", 0) != len(runs):
             raise ValueError("not a chat state: the files of its table are missing")
         self.table.index = self.applied_index
-        if has_table := document["Version"] >= _VERSION_WITH_TABLE:
+        if has_table := document["Version"] > old_snapshots.LAST_VERSION:
             self.table.use(runs)
             self.table.load(rows)
         for part in (self.rooms, self.feature_level, self.vacuum) if only_rooms and has_table else self.parts():
-            if not (has_table and isinstance(part, TablePart)):
-                part.load_members(document, rows, self)
-            elif part.member in document:
-                part.load_summary(document[part.member], self)
-        if has_table and self.level < keyspaces.LEVEL:
+            if has_table:
+                part.load_members(document, self)
+            else:
+                old_snapshots.load_members(part, document, rows, self)
+        if has_table and not rules.ROWS_IN_TABLE.holds(self):
             raise ValueError("not a chat state: it has a table, but not its feature level")
-        self.follow_level()
+        old_limits.follow_level(self)
 
     def copy(self) -> ChatState:
         """It shares the table's files."""

@@ -26,6 +26,7 @@ from raftchat.chat.events import (
     VacuumMessages,
 )
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Natural, Positive, Value
 
@@ -33,8 +34,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_VACUUM = 66
-LEVEL = 4
-"""Below it, the first step has no bound, as in the versions before."""
 FIRST_STEP_ROWS = 2_000
 """Not a setting: nodes with different values would diverge."""
 _ROOM_ROWS = 10
@@ -79,12 +78,12 @@ class Vacuum(Part):
         self._follow_old_versions(state)
 
     def _follow_old_versions(self, state: ChatState) -> None:
-        if state.level < LEVEL:
+        if not rules.VACUUM_IN_STEPS.holds(state):
             self.step(state, self.first_budget(state))
 
     def first_budget(self, state: ChatState) -> Budget:
         """For the entry that causes the work."""
-        return Budget(FIRST_STEP_ROWS if state.level >= LEVEL else sys.maxsize)
+        return Budget(FIRST_STEP_ROWS if rules.VACUUM_IN_STEPS.holds(state) else sys.maxsize)
 
     @command(KIND_VACUUM, may_change_rights=False)
     def _apply(self, state: ChatState, entry: Entry) -> None:

@@ -16,7 +16,7 @@ import click
 from raftchat.backup.bucket_files import uses_bucket
 from raftchat.backup.directory_writer import segment_size_of
 from raftchat.backup.recency import Recency, recency_of
-from raftchat.chat.cluster.takeovers import SAFEGUARDS_LEVEL
+from raftchat.chat.migrations import rules
 from raftchat.cli import output, stopped_node, systemd
 from raftchat.cli.dns import echo_steps
 from raftchat.cli.node_options import DEFAULT_PORT
@@ -150,7 +150,7 @@ def _recover(
     if not is_service:
         with stopped_node.locked(data_dir):
             pass  # A running node is refused now, and not after the wait.
-    elif stopped_node.service_lacks_level(SAFEGUARDS_LEVEL):
+    elif stopped_node.service_lacks_level(rules.SAFEGUARDS_AFTER_LOSS.since_level):
         _refuse(
             "The service still runs an older version, which could not read the result. Run `systemctl stop raft-chat`, "
             f"finish the upgrade (`{package_commands().resume}`), and repeat this command."

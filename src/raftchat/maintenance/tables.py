@@ -15,7 +15,7 @@ from math import inf
 from msgspec import Struct
 
 from raftchat._log import CorruptLog
-from raftchat.chat import keyspaces
+from raftchat.chat.migrations import rules
 from raftchat.chat.state import ChatState
 from raftchat.config import MIB, Config
 from raftchat.datadir import table_files
@@ -96,7 +96,7 @@ class Tables:
 
     def is_overdue(self, state: ChatState) -> bool:
         """Whether so much has changed that a snapshot should not wait for a full segment."""
-        return state.level >= keyspaces.LEVEL and state.table.writes - self._writes >= self._config.table_changes_max
+        return rules.ROWS_IN_TABLE.holds(state) and state.table.writes - self._writes >= self._config.table_changes_max
 
     def is_crowded(self, state: ChatState) -> bool:
         """Whether changes that can wait should do so until the next snapshot has emptied the memory."""
@@ -119,9 +119,9 @@ class Tables:
         is_due = table.memory_bytes > (0 if self._flushes_removals else self._config.table_memory_max_bytes)
         # If the file cannot be written, `_is_purge_due` asks for further snapshots.
         self._flushes_removals = False
-        if state.level >= keyspaces.LEVEL:
+        if rules.ROWS_IN_TABLE.holds(state):
             self._writes = table.writes
-        if is_due and state.level >= keyspaces.LEVEL and len(runs) < RUNS_MAX and self._retries.may_try("table"):
+        if is_due and rules.ROWS_IN_TABLE.holds(state) and len(runs) < RUNS_MAX and self._retries.may_try("table"):
             with self._retries.attempt("table"):
                 writer = self._files.begin_table(index, "new")
                 try:

@@ -111,7 +111,7 @@ def rest_since(state: ChatState, before: Rest, now: Rest) -> Rest:
 def _part(state: ChatState, name: str) -> object:
     part = getattr(state, name)
     if name == "files":  # It also holds what its process follows.
-        return (dumps(part.to_json()), part.references.files, part.references.size_bytes) if part else None
+        return dumps(part.summary()) if part else None
     if name == "policies":
         return part.cluster, part.cluster_was_set, dict(part.rooms)
     # Mostly there is nothing.

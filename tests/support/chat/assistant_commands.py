@@ -1,6 +1,7 @@
 """Random commands about assistants, for the simulator and for random logs."""
 
-from raftchat.chat.accounts.assistants import CHAINS_LEVEL, EndReplayed, GiveConsent, IssueTokens, SetOAuth, Tokens
+from raftchat.chat.accounts.assistants import EndReplayed, GiveConsent, IssueTokens, SetOAuth, Tokens
+from raftchat.chat.migrations import rules
 
 
 def about_assistants(random, state, login, by):
@@ -18,7 +19,7 @@ def about_assistants(random, state, login, by):
         earlier = [each.digest for tokens in known.live[1:] for each in tokens[:2]]
         for spent in (known.unspent, known.unspent, known.code, *earlier):
             tokens = Tokens(digest(), digest(), digest())
-            network = f"10.0.{tokens.access.count('0')}.0/24" if state.level >= CHAINS_LEVEL else ""
+            network = f"10.0.{tokens.access.count('0')}.0/24" if rules.REFRESH_CHAINS.holds(state) else ""
             commands.append(IssueTokens(spent, tokens, network, session=(session.account.id, session.id)).command())
         commands.append(EndReplayed("::1", session=(session.account.id, session.id)).command())
     return commands

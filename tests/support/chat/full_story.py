@@ -26,7 +26,7 @@ from raftchat.chat.bots import answers, bot_endpoints, bot_passes, bot_places, b
 from raftchat.chat.bots.options import Options
 from raftchat.chat.cluster import dismissals, domain, domain_names, health, join_tokens, restart_turns
 from raftchat.chat.cluster.due_notices import Told, Topic
-from raftchat.chat.cluster.feature_level import CLOSING_LEVEL, FIRST, KNOWN, raise_level
+from raftchat.chat.cluster.feature_level import FIRST, KNOWN, raise_level
 from raftchat.chat.cluster.offsite import NoteOffsite
 from raftchat.chat.cluster.takeovers import TakeOver
 from raftchat.chat.cluster.time_corrections import KIND_SET_TIME_BACK, SetTimeBack
@@ -40,6 +40,7 @@ from raftchat.chat.links import requests as preview_requests
 from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.chat.messages import orphans, saved
 from raftchat.chat.messages.message import encode_post
+from raftchat.chat.migrations import rules
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms import direct, sections, trash
@@ -89,7 +90,11 @@ class FullStory(Story):
         self._weights = defaultdict(lambda: random.choice((0.02, 1, 1, 1, 1, 1, 2, 3)))
         is_upgraded = random.random() < 0.5
         for level in range(FIRST + 1, KNOWN + 1) if is_upgraded else [KNOWN]:
-            asked = random.choice((None, None, False, False, True)) if level >= CLOSING_LEVEL else None
+            asked = (
+                random.choice((None, None, False, False, True))
+                if level >= rules.CLOSED_BY_DEFAULT.since_level
+                else None
+            )
             delayed[random.randrange(count // 2) if is_upgraded else 0].append(
                 raise_level(level, "setup", closed=asked)
             )
@@ -373,7 +378,7 @@ class FullStory(Story):
                 for each in (team.code_digest(code), *state.reset_links.links)
             ),
             sign_on.Import(self.account, URL, pick("1234")).command(),
-            *[reset_links.RevokeLink(linked, *self.by).command()] * (state.level >= accounts.GRANTORS_LEVEL),
+            *[reset_links.RevokeLink(linked, *self.by).command()] * (rules.GRANTORS.holds(state)),
         ]
 
     def _assistants(self):
@@ -395,13 +400,13 @@ class FullStory(Story):
         logins = state.sign_on.identities[linked].logins[-2:] if linked in state.sign_on.identities else ()
         session = pick((*[(linked, self._one_of(logins))] * 3, (self.account, self.session)))
         token = renewals.Token(self._digest(), state.applied_time_ms + 100)
-        tells_admins = state.level >= sign_on.EXTERNALS_LEVEL and pick((True, False))
+        tells_admins = rules.EXTERNALS_BARRED_FROM_SIGN_ON.holds(state) and pick((True, False))
         invite = pick([None, *state.team.invites]) if tells_admins else None
         holder = self._one_of(state.renewals.by_account)
         renewal = holder, state.renewals.by_account[holder].revision if holder in state.renewals.by_account else 1
         return [
             sign_on.LogIn(person, sign_on.NewAccount(name, tuple(names.guards(name))), tells_admins, invite).command(),
-            *([sign_on.Bar([self._digest()]).command()] if state.level >= sign_on.EXTERNALS_LEVEL else ()),
+            *([sign_on.Bar([self._digest()]).command()] if rules.EXTERNALS_BARRED_FROM_SIGN_ON.holds(state) else ()),
             sign_on.Continue(person, False, pick((True, False)), session=session).command(),
             *(renewals.Use(pick((200, 9 * DAY_MS)), each, session=session).command() for each in (None, token, token)),
             renewals.Rotate(*renewal, token).command(),
@@ -409,7 +414,7 @@ class FullStory(Story):
                 *renewal, state.applied_time_ms + 2 * DAY_MS, pick(("", name)), "a@example.org", role
             ).command(),
             renewals.Drop(*renewal).command(),
-            *([renewals.Suspend(*renewal).command()] if state.level >= renewals.LEAVERS_LEVEL else ()),
+            *([renewals.Suspend(*renewal).command()] if rules.RENEWALS_OUTLAST_LOGINS.holds(state) else ()),
         ]
 
     def _push(self):
@@ -442,14 +447,14 @@ class FullStory(Story):
         pick, state, name = self.random.choice, self.state, self.random.choice(("raft-chat", "u1"))
         notice, now_ms = pick((state.health.notice.id, self.log.last_index)), state.applied_time_ms
         problems = [health.OpenProblem(pick("ab"), pick((0, 1)), now_ms, TEXT, False) for _ in range(pick((0, 1, 3)))]
-        texts = [TEXT, *[[health.Paragraph("warning", {"detail": TEXT})]] * (state.level >= health.PARAGRAPHS_LEVEL)]
-        codes = [code for code in dismissals.DISMISSIBLE if dismissals.level_for(code) <= max(state.level, 5)]
+        texts = [TEXT, *[[health.Paragraph("warning", {"detail": TEXT})]] * (rules.NOTICES_AS_PARAGRAPHS.holds(state))]
+        codes = list(dismissals.DISMISSIBLE)
         return [
             health.CreateSender(name, names.guards(name)).command(),
             health.Announce(notice, pick(texts), problems, pick((True, False))).command(),
             *[TakeOver(1, pick((1, 2)), 3, self.log.last_index, now_ms).command()] * (state.level >= 5),
             health.Delivered(notice or 1).command(),
-            *[Told([pick(list(Topic))]).command()] * (state.level >= CLOSING_LEVEL),
+            *[Told([pick(list(Topic))]).command()] * (rules.CLOSED_BY_DEFAULT.holds(state)),
             health.NoteBackup(pick((1, 2)), health.GoodBackup(now_ms, self.log.last_index)).command(),
             *[dismissals.Dismiss(self.by.account, pick(codes)).command()] * (state.level >= 5),
             *[NoteOffsite(pick(([], [1, 2])), pick(([], [3]))).command()] * (state.level >= 5),

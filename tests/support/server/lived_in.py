@@ -30,6 +30,7 @@ from raftchat.chat.files.attachments import attachment
 from raftchat.chat.hooks.commands import create_hook
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.messages.saved import save
+from raftchat.chat.migrations import rules
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.direct import new_key, open_direct
@@ -125,7 +126,7 @@ class RandomTeam(Team):
         self.ids["ci"] = self.sessions["ci"] = self.do(bots.create_bot("ci", [], tokens, ADMIN, options))
         self.do(SetPolicy(LOCAL_ADMIN, on=random.random() < 0.5, allowed=["https://push.example.org"]).command())
         self.do(set_retention(b"", Policy(max_age_ms=9000 * DAY_MS)))
-        if level >= member_rights.LEVEL:
+        if level >= rules.ROOM_CREATORS.since_level:
             self.do(member_rights.SetSwitches(LOCAL_ADMIN, rooms=True, invites=seed % 3 == 0).command())
         for name in ("dan", "fay"):
             self.register(name)

@@ -21,7 +21,8 @@ import orjson
 import uvloop
 
 from raftchat import _log
-from raftchat.chat.cluster.feature_level import CLOSING_LEVEL, KIND_LEVEL, raise_level
+from raftchat.chat.cluster.feature_level import KIND_LEVEL, raise_level
+from raftchat.chat.migrations import rules
 from raftchat.chat.rooms.my_rooms import create_room
 from raftchat.chat.state import ChatState
 from raftchat.config import FEATURE_LEVEL, Config
@@ -40,7 +41,7 @@ def lenient_pack(config: Config) -> Callable[..., bytes]:
     """`_log.pack`, but a raise of the feature level says what a leader with this explicit `--auth` would ask for."""
 
     def pack(kind: int, key: bytes, value: bytes, *more: Any, **named: Any) -> bytes:
-        if kind == KIND_LEVEL and (given := orjson.loads(value)).get("Level", 0) >= CLOSING_LEVEL:
+        if kind == KIND_LEVEL and (given := orjson.loads(value)).get("Level", 0) >= rules.CLOSED_BY_DEFAULT.since_level:
             value = orjson.dumps({"Closed": config.auth == "required"} | given)
         return _log.pack(kind, key, value, *more, **named)
 

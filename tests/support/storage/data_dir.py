@@ -12,10 +12,10 @@ from raftchat import _log
 from raftchat.backup.directory_writer import NewCluster
 from raftchat.backup.restore import Restored, restore
 from raftchat.backup.verify import verify
-from raftchat.chat import keyspaces
 from raftchat.chat.apply import advance
 from raftchat.chat.commands import KIND_POST, KIND_REMOVE_ROOM
 from raftchat.chat.messages.keys import Keys, meta_of
+from raftchat.chat.migrations import rules
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.datadir import hard_state, identity, segment_files, snapshot, table_files
@@ -107,7 +107,7 @@ class DataDir:
     def _flush(self, state: ChatState) -> None:
         """From feature level 3 on, each snapshot adds a file to the table."""
         table, index = state.table, state.applied_index
-        if state.level >= keyspaces.LEVEL and table.memory_bytes:
+        if rules.ROWS_IN_TABLE.holds(state) and table.memory_bytes:
             pieces = table.file(len(table.runs), len(table.runs) + 1, index, state.applied_time_ms)
             table.adopt((*table.runs, table_files.write(str(self.path / "snapshots"), index, pieces)), index)
 

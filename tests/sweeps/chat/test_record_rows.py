@@ -14,7 +14,7 @@ from raftchat.chat.attention.threads import BeginThread, mark_thread
 from raftchat.chat.commands import KIND_POST, Command, remove_room
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.messages.message import encode_post
-from raftchat.chat.rooms import my_rooms
+from raftchat.chat.migrations import old_limits
 from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.chat.state import ChatState
 from raftchat.table.keyspace import Keyspace
@@ -134,8 +134,8 @@ def test_retention_drops_a_thread_with_its_last_reply() -> None:
 
 
 def test_nothing_limits_the_records_from_feature_level_3_on(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(my_rooms, "OWN_RECORDS_MAX", 0)
-    monkeypatch.setattr(my_rooms, "RECORDS_MAX", 0)
+    monkeypatch.setattr(old_limits, "OWN_RECORDS_MAX", 0)
+    monkeypatch.setattr(old_limits, "RECORDS_MAX", 0)
     story = TableStory(0)
     account = story.apply(account_commands.register("u0", "hash"))
     session = story.apply(account_commands.begin_session(account, bytes(32), next(iter(SessionKind)), lifetime_ms=200))

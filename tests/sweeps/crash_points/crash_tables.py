@@ -9,10 +9,10 @@ from dataclasses import replace
 from pathlib import Path
 
 from raftchat import _log
-from raftchat.chat import keyspaces
 from raftchat.chat.apply import advance
 from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import Command, delete_message, edit_message
+from raftchat.chat.migrations import rules
 from raftchat.chat.state import ChatState
 from raftchat.datadir import segment_files, snapshot
 from raftchat.datadir.table_files import names_of
@@ -90,7 +90,7 @@ class _WithRows(DataDir):
 def with_files(path: Path) -> _WithRows:
     """Two snapshots. The newer one names the file of the older one, and another."""
     data = _WithRows(path)
-    data.command(raise_level(keyspaces.LEVEL))
+    data.command(raise_level(rules.ROWS_IN_TABLE.since_level))
     for _ in range(2):
         data.talk("a")
         upkeep = _Upkeep(path)

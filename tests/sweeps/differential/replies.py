@@ -15,12 +15,13 @@ import orjson
 
 from raftchat.chat.apply import advance
 from raftchat.chat.attention.thread_rows import NO_PLACE, Place, Thread, bound_ahead
-from raftchat.chat.attention.threads import KEEP_UNREAD_LEVEL, PlacesChanged, accounts_in
+from raftchat.chat.attention.threads import PlacesChanged, accounts_in
 from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.conversation.store import Changed
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.messages.message import members_of
+from raftchat.chat.migrations import rules
 from raftchat.chat.state import ChatState
 from raftchat.table.keyspace import Keyspace
 from tests.support.chat.random_story import ROOMS
@@ -40,7 +41,7 @@ def _after_reply(state: ChatState, key: bytes, reply: int, fields: dict[str, Any
     if reply > thread.listed_at:
         thread = thread._replace(listed_at=bound_ahead(root, reply))
     author, mentioned = accounts_in(state, reply, fields)
-    keeps_unread = state.level >= KEEP_UNREAD_LEVEL and ("KeepUnread" in members or "Scheduled" in members)
+    keeps_unread = rules.REPLIES_KEEP_UNREAD.holds(state) and ("KeepUnread" in members or "Scheduled" in members)
     for account in (author, *mentioned, *state.directs.people.get(key, ())):
         if account in state.accounts.by_id and state.may_read(account, key):
             old = places.get(account, NO_PLACE)
@@ -113,7 +114,7 @@ def fuzz(seed: int) -> Counter[str]:
     story = _Story(seed)
     random = story.random
     for step in range(200):
-        story.apply(raise_level(KEEP_UNREAD_LEVEL) if step == 100 else story.next())
+        story.apply(raise_level(rules.REPLIES_KEEP_UNREAD.since_level) if step == 100 else story.next())
         if random.random() < 0.1 and (posts := [post for key in ROOMS for post in story.log.posts(key)]):
             roots = random.choices(random.choice((posts, posts[:3], posts[-3:])), k=random.choice((1, 2, 8)))
             for root in random.choices(roots, k=random.randrange(40)):

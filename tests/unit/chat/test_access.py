@@ -15,8 +15,9 @@ from raftchat.chat.accounts.accounts import AccountChanged
 from raftchat.chat.apply import advance
 from raftchat.chat.audit.audit import Audited
 from raftchat.chat.errors import BadCommand
+from raftchat.chat.migrations import old_limits
 from raftchat.chat.retention.policy import Policy
-from raftchat.chat.rooms import access, access_commands
+from raftchat.chat.rooms import access_commands
 from raftchat.chat.rooms.access_commands import KIND_ACCESS, RoomRole
 from raftchat.chat.state import ChatState
 from tests.support.chat.account_story import HERE, Story
@@ -174,9 +175,9 @@ def test_retention_takes_the_room_and_leaves_its_members() -> None:
 
 
 def test_limits_hold_and_what_is_given_up_makes_room(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(access, "OLD_MADE_MAX", 2)
-    monkeypatch.setattr(access, "ROOMS_MAX", 3)
-    monkeypatch.setattr(access, "MEMBERS_MAX", 4)
+    monkeypatch.setattr(old_limits, "PRIVATE_ROOMS_MADE_MAX", 2)
+    monkeypatch.setattr(old_limits, "PRIVATE_ROOMS_MAX", 3)
+    monkeypatch.setattr(old_limits, "MEMBERS_MAX", 4)
     story = AttemptEvent()
     story.done(access_commands.make_private(b"s", by(story.zoe)))
     assert story.do(access_commands.make_private(b"t", by(story.zoe)))[1] == "too_many_private_rooms"

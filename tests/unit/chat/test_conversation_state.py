@@ -18,6 +18,7 @@ from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION, is_emoj
 from raftchat.chat.conversation.store import Changed
 from raftchat.chat.events import MessagesRemoved
 from raftchat.chat.keyspaces import Space
+from raftchat.chat.migrations import old_limits
 from raftchat.chat.state import ChatState
 from raftchat.table.keyspace import Keyspace
 from raftchat.table.table import Table
@@ -99,15 +100,15 @@ def test_limits(monkeypatch: pytest.MonkeyPatch) -> None:
     chat = Chat()
     first, second, (ann, bob, *_) = chat.post(b"a"), chat.post(b"a"), chat.people
     assert [chat.refusal(react(b"a", first, ann, each)) for each in EMOJI[:51]] == [None] * 50 + ["too_many_reactions"]
-    monkeypatch.setattr(store, "OLD_REACTIONS_PER_MESSAGE_MAX", 51)
+    monkeypatch.setattr(old_limits, "REACTIONS_PER_MESSAGE_MAX", 51)
     assert [chat.refusal(react(b"a", first, bob, each)) for each in EMOJI[:2]] == [None, "too_many_reactions"]
     monkeypatch.setattr(store, "EMOJI_MAX", 50)
     assert chat.refusal(react(b"a", second, ann, "👍")) == "conversation_full"
     chat.do(react(b"a", first, ann, EMOJI[9], on=False))
     assert chat.refusal(react(b"a", second, ann, "👍")) is None
     rows = len(chat.state.conversation.rows)
-    monkeypatch.setattr(store, "ROWS_FOR_REACTIONS_MAX", rows)
-    monkeypatch.setattr(store, "ROWS_MAX", rows + 2)
+    monkeypatch.setattr(old_limits, "ROWS_FOR_REACTIONS_MAX", rows)
+    monkeypatch.setattr(old_limits, "CONVERSATION_ROWS_MAX", rows + 2)
     assert chat.refusal(react(b"a", second, bob, "👍")) == "conversation_full"
     counted, _ = chat.post(b"a", second), chat.post(b"a", second)
     assert list(chat.state.conversation.replies(b"a", second)) == [counted]
@@ -115,8 +116,8 @@ def test_limits(monkeypatch: pytest.MonkeyPatch) -> None:
     chat.do(delete_message(b"a", first, ann))
     assert chat.refusal(react(b"a", second, bob, "👍")) is None
     chat.do(raise_level(3))
-    monkeypatch.setattr(store, "ROWS_FOR_REACTIONS_MAX", 0)
-    monkeypatch.setattr(store, "ROWS_MAX", 0)
+    monkeypatch.setattr(old_limits, "ROWS_FOR_REACTIONS_MAX", 0)
+    monkeypatch.setattr(old_limits, "CONVERSATION_ROWS_MAX", 0)
     for _ in range(2):
         assert chat.refusal(react(b"a", second, chat.people.pop(), "👍")) is None
         assert chat.post(b"a", second) == chat.state.conversation.replies(b"a", second)[-1]

@@ -22,8 +22,8 @@ from raftchat.chat.commands import (
     trim_rooms,
 )
 from raftchat.chat.errors import BadCommand, NewerState, Refused
-from raftchat.chat.messages import edit_quotas
-from raftchat.chat.messages.edit_quotas import EDITS_MAX, Quota, Right
+from raftchat.chat.migrations import edit_quotas
+from raftchat.chat.migrations.edit_quotas import EDITS_MAX, Quota, Right
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.state import VERSION, ChatState

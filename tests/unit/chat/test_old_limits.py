@@ -8,11 +8,10 @@ import pytest
 
 from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.chat.commands import Command
-from raftchat.chat.conversation import store
 from raftchat.chat.conversation.commands import pin, react
-from raftchat.chat.files import state as files
 from raftchat.chat.files.commands import set_picture
-from raftchat.chat.rooms import access, direct, topics
+from raftchat.chat.migrations import old_limits
+from raftchat.chat.rooms import direct, topics
 from raftchat.chat.state import ChatState
 from tests.support.chat.conversation import Chat
 
@@ -46,12 +45,12 @@ def _reaction(chat: Chat, number: int) -> Command:
 @pytest.mark.parametrize(
     ("module", "name", "value", "one_more", "refusal"),
     [
-        (access, "ROOMS_MAX", 1, _direct, "too_many_private_rooms"),
-        (access, "MEMBERS_MAX", 2, _direct, "too_many_members"),
-        (topics, "TOPICS_MAX", 1, _topic, "too_many_topics"),
-        (files, "AVATARS_MAX", 1, _avatar, "too_many_files"),
-        (store, "OLD_PINS_MAX", 1, _pin, "too_many_pins"),
-        (store, "OLD_REACTIONS_PER_MESSAGE_MAX", 1, _reaction, "too_many_reactions"),
+        (old_limits, "PRIVATE_ROOMS_MAX", 1, _direct, "too_many_private_rooms"),
+        (old_limits, "MEMBERS_MAX", 2, _direct, "too_many_members"),
+        (old_limits, "TOPICS_MAX", 1, _topic, "too_many_topics"),
+        (old_limits, "AVATARS_MAX", 1, _avatar, "too_many_files"),
+        (old_limits, "PINS_MAX", 1, _pin, "too_many_pins"),
+        (old_limits, "REACTIONS_PER_MESSAGE_MAX", 1, _reaction, "too_many_reactions"),
     ],
 )
 def test_a_limit_ends_with_level_3(

@@ -84,9 +84,9 @@ def test_a_join_is_completed_whatever_the_keys_are(store, monkeypatch, key_id):
     assert options_of_the_node()["files_bucket_keys"] == (str(systemd.BUCKET_KEYS) if key_id else "")
 
 
-def test_a_newcomer_gets_the_bucket_apart_from_what_older_versions_read_and_never_the_keys(store):
+def test_a_newcomer_gets_the_bucket_but_never_the_keys(store):
     shared = shared_options(serve.make_context("serve", [*store.flags, "--files-cache", "1GiB", "--files-keep", "9d"]))
-    assert shared.pop("bucket") == {"files-bucket": store.url, "files-cache": "1GiB", "files-keep": "9d"}
+    assert shared.pop("options") == {"files-bucket": store.url, "files-cache": "1GiB", "files-keep": "9d"}
     assert not any(shared.values())
 
 

@@ -55,7 +55,7 @@ def wait(store: Store, duration_ms: float) -> None:
 def store(tmp_path: Path) -> Store:
     """Has two snapshots, and an active segment that is mostly live whatever a test removes."""
     store = open_store(tmp_path, CONFIG)
-    do(store, raise_level(orphans.LEVEL))
+    do(store, raise_level(FEATURE_LEVEL))
     for _ in range(2):
         store.fill("stays")
         store.rounds(2)

@@ -139,11 +139,6 @@ def test_page_matches_the_forms_that_the_server_sends():
     assert found == [is_found for _, _, is_found in WITH_FORMS]
 
 
-def test_page_matches_keywords_of_an_older_node_as_they_are_written():
-    found = in_the_page("([Text, Message]) => keywordTest([{ Text, After: 5 }])({ ID: 6, Message })", EXAMPLES)
-    assert found == [is_found for _, _, is_found in EXAMPLES]
-
-
 @pytest.mark.slow
 def test_page_folds_each_character_as_the_server_does():
     """Not Cherokee, which the server folds to upper case, nor the few ligatures that it leaves as they are."""

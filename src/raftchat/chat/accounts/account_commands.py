@@ -26,9 +26,6 @@ IMPORT_ADDRESS = "import"
 """Stands for the client's address in the commands and audit records that an import writes."""
 DIGEST_SIZE_BYTES = 32
 REGISTER_UNTIL_LEVEL = 7
-GRANTORS_LEVEL = 4
-"""From this feature level on, grantors are recorded (`grantors.py`), and a reset ends what its account made for
-others."""
 
 
 class Role(StrEnum):

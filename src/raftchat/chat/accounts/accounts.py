@@ -19,7 +19,6 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from raftchat.chat.accounts import names
 from raftchat.chat.accounts.account_commands import (
     DIGEST_SIZE_BYTES,
-    GRANTORS_LEVEL,
     IMPORT_ADDRESS,
     KIND_ACCOUNT,
     LOCAL_ADMIN,
@@ -40,7 +39,6 @@ from raftchat.chat.accounts.account_commands import (
 )
 from raftchat.chat.accounts.names import skeletons
 from raftchat.chat.audit.audit import Audit
-from raftchat.chat.audit.record import LEVEL as AUDIT_LEVEL
 from raftchat.chat.audit.record import AuditRecord, Values, list_value, time_value
 from raftchat.chat.entries import Entry
 from raftchat.chat.errors import Refused
@@ -55,6 +53,7 @@ from raftchat.chat.events import (
     TimeSetBack,
 )
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.common.units import rfc3339
 
@@ -180,7 +179,7 @@ class AdminLost(NamedTuple):
 
 
 class AccountReset(NamedTuple):
-    """An event from GRANTORS_LEVEL on: an administrator or a reset link replaced the password, perhaps after a
+    """An event: an administrator or a reset link replaced the password, perhaps after a
     theft."""
 
     account: int
@@ -277,7 +276,6 @@ def _values_of(given: AccountAct, entry: Entry) -> Values:
 
 class Accounts(Part):
     member = "Accounts"
-    version = 2
     unaffected_by = (AccountDeleted, ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved)
 
     def __init__(self, journal: Journal, audit: Audit) -> None:
@@ -434,7 +432,7 @@ class Accounts(Part):
             state.tell(AdminLost(entry))
         elif self.admins > admins:
             state.tell(AdminGained(entry))
-        if isinstance(given, BeginSession) and refusal is None and state.level >= AUDIT_LEVEL:
+        if isinstance(given, BeginSession) and refusal is None and rules.OWN_TOKENS_AUDITED.holds(state):
             self._audit_own_token(entry, given)
         if isinstance(given, Disable) and refusal is None:
             state.tell(AccountDisabled(given.account))
@@ -447,7 +445,7 @@ class Accounts(Part):
         if given.by is not None and refusal is None:
             if type(given) in _MEANS and not (isinstance(given, SetRole) and given.role is not Role.ADMIN):
                 state.tell(Granted(account, _MEANS[type(given)], given.by, entry, given.session))
-            if isinstance(given, SetPassword) and state.level >= GRANTORS_LEVEL:
+            if isinstance(given, SetPassword) and rules.GRANTORS.holds(state):
                 state.tell(AccountReset(account, entry))
         return refusal
 

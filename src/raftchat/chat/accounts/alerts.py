@@ -14,6 +14,7 @@ from msgspec import convert
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART, AccountDeleted, EntriesLost
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Positive, Value
 
@@ -21,7 +22,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_ALERT = 69
-LEVEL = 4
 
 
 class Alert(StrEnum):
@@ -92,7 +92,7 @@ class Alerts(Part):
 
     @on(Alerting)
     def _add(self, state: ChatState, given: Alerting) -> None:
-        if state.level >= LEVEL:
+        if rules.SECURITY_ALERTS.holds(state):
             self.pending[given.entry.index] = Pending(given.account, given.alert, given.address, given.detail)
 
     @on(EntriesLost)

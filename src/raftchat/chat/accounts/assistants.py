@@ -28,6 +28,7 @@ from raftchat.chat.events import (
     TimeSetBack,
 )
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Digest, Positive, Requested
 
@@ -35,8 +36,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_ASSISTANT = 83
-CHAINS_LEVEL = 6
-"""From this level on, a refresh adds to `LiveTokens`. Below it, a refresh replaces the only pair of tokens."""
 CODE_AGE_MS = 5 * 60_000
 NETWORKS_MAX = 5
 
@@ -82,7 +81,7 @@ class IssueTokens(AssistantAct, tag="tokens"):
     """The code or refresh token. The command has no effect unless `Consent.accepts` it."""
     tokens: Tokens
     network: str = ""
-    """The client's network, such as `192.0.2.0/24`. It needs `CHAINS_LEVEL`."""
+    """The client's network, such as `192.0.2.0/24`."""
 
 
 class EndReplayed(AssistantAct, tag="replayed"):
@@ -111,7 +110,7 @@ class Consent(NamedTuple):
     """The digest of the code or refresh token that `tokens` were issued for."""
     issued_ms: int = 0
     chains: LiveTokens | None = None
-    """All tokens that still work. None until the first refresh at `CHAINS_LEVEL`, so read `live` instead."""
+    """All tokens that still work. None until the first refresh under `REFRESH_CHAINS`, so read `live` instead."""
     networks: tuple[SeenNetwork, ...] = ()
     """The networks that got tokens, the latest first. A stolen token's user must refresh hourly, and so shows here."""
 
@@ -129,9 +128,9 @@ class Consent(NamedTuple):
         used = () if self.spent == self.code else (Expiring(self.spent, self.issued_ms + USED_AGE_MS),)
         return LiveTokens((access,), (Unused(self.tokens.refresh, self.spent),), (), used)
 
-    def accepts(self, spent: str, time_ms: float, level: int) -> bool:
+    def accepts(self, spent: str, time_ms: float, state: ChatState) -> bool:
         """Whether the code or refresh token with this digest gets new tokens."""
-        return spent == self.unspent or (level >= CHAINS_LEVEL and self.live.can_refresh(spent, time_ms))
+        return spent == self.unspent or (rules.REFRESH_CHAINS.holds(state) and self.live.can_refresh(spent, time_ms))
 
     def to_row(self) -> tuple[object, ...]:
         """The fields for a snapshot. Version 0.5.0 does not know the last two."""
@@ -176,7 +175,7 @@ class Assistants(Part):
             state.tell(Alerting(session.account.id, Alert.ASSISTANT_REPLAYED, entry, given.address, session.label))
             return state.accounts.apply(entry, Revoke(session.account.id, [session.id], **requester(None)))
         assert isinstance(given, IssueTokens)
-        if (consent := self.of(session)) is not None and consent.accepts(given.spent, entry.time_ms, state.level):
+        if (consent := self.of(session)) is not None and consent.accepts(given.spent, entry.time_ms, state):
             self.by_account[session.account.id][session.id] = self._issue(state, entry, given, session, consent)
         return None
 
@@ -184,7 +183,7 @@ class Assistants(Part):
         tokens, chains = given.tokens, None
         if consent.tokens is None:
             state.accounts.set_expiry(session, consent.expires_ms)
-        elif state.level >= CHAINS_LEVEL:
+        elif rules.REFRESH_CHAINS.holds(state):
             if consent.live.can_refresh(tokens.refresh, entry.time_ms):  # The command is a repetition.
                 return consent
             chains = consent.live.refreshed(given.spent, tokens.access, tokens.refresh, entry.time_ms)

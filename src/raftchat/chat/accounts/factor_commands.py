@@ -14,7 +14,6 @@ from raftchat.chat.accounts.account_commands import Requester
 from raftchat.chat.values import Digest, Filled, Natural, Omittable, Positive, Requested, Value
 
 KIND_FACTOR = 68
-KEEPING_LEVEL = 5
 
 
 class Required(StrEnum):
@@ -57,7 +56,7 @@ class BeginTotp(OfAccount, tag="begin totp"):
 
 
 class ConfirmTotp(OfAccount, tag="totp"):
-    """Replaces the account's TOTP and its recovery codes. From `KEEPING_LEVEL` on, an empty list keeps the codes."""
+    """Replaces the account's TOTP and its recovery codes. An empty list keeps the codes."""
 
     begun: Positive
     """Index of its `BeginTotp`."""

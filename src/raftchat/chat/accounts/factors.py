@@ -34,6 +34,7 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 
 if TYPE_CHECKING:
@@ -267,7 +268,7 @@ class _Change:
             self._end_other_logins()
         totp.last_step = given.step
         own.totp, own.unconfirmed, own.guesses = totp, None, (0, 0, 0)
-        can_keep = self.state.level >= acts.KEEPING_LEVEL
+        can_keep = rules.RECOVERY_CODES_KEPT.holds(self.state)
         ended = len(own.recovery) if can_keep and given.recovery else 0
         if given.recovery or not can_keep:
             own.recovery = given.recovery

@@ -1,7 +1,6 @@
 """Which administrator gave access to which other account: by tokens, a bot's URLs, a password, a link or a role.
 
-Invites, reset links and hooks know their grantors themselves. Below feature level 4 nothing is stored here, and the
-audit log tells as much as it still knows. `server/core/views/grants.py` lists all of these together.
+Invites, reset links and hooks know their grantors themselves. `server/core/views/grants.py` lists all together.
 """
 
 from __future__ import annotations
@@ -11,7 +10,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from msgspec import convert
 
-from raftchat.chat.accounts.account_commands import GRANTORS_LEVEL, LOOPBACK, Revoke, SessionKind, requester
+from raftchat.chat.accounts.account_commands import LOOPBACK, Revoke, requester
 from raftchat.chat.accounts.accounts import (
     AccountReset,
     AdminGained,
@@ -21,13 +20,12 @@ from raftchat.chat.accounts.accounts import (
     Session,
 )
 from raftchat.chat.accounts.grant_kinds import GrantKind
-from raftchat.chat.audit.audit import LISTED_MAX
 from raftchat.chat.audit.record import AuditRecord
 from raftchat.chat.bots.request_urls import HttpSet
-from raftchat.chat.cluster.feature_level import LevelRaised
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART, AccountDeleted
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, on
 
 if TYPE_CHECKING:
@@ -40,18 +38,6 @@ DELETED = -3
 
 _OF_BOTS = (Means.BOT_TOKENS, Means.REQUEST_URLS)
 _OF_PROGRAMS = (Means.TOKEN, *_OF_BOTS)
-_AUDITED = {
-    "session": Means.TOKEN,
-    "create bot": Means.BOT_TOKENS,
-    "new tokens": Means.BOT_TOKENS,
-    "register by invite": Means.INVITED,
-    "register": Means.CREATED,
-    "password": Means.PASSWORD,
-    "log in by reset link": Means.RESET_LINK,
-    "role admin": Means.PROMOTED,
-    "enable": Means.ENABLED,
-}
-"""How the audit records of version 0.3.0 begin. The first match counts."""
 
 
 class Made(NamedTuple):
@@ -81,14 +67,6 @@ class Grantors(Part):
     def __len__(self) -> int:
         return len(self._rows)
 
-    def known(self, state: ChatState) -> Grantors:
-        """For readers: the part itself, or below its feature level what the audit log tells."""
-        if state.level >= GRANTORS_LEVEL:
-            return self
-        grantors = Grantors(self._journal)
-        grantors._read_audit(state)
-        return grantors
-
     def rows(self) -> Iterable[Made]:
         return (made for account in sorted(self._rows) for made in self._rows[account])
 
@@ -99,15 +77,15 @@ class Grantors(Part):
 
     @on(Granted)
     def _record(self, state: ChatState, granted: Granted) -> None:
-        if state.level < GRANTORS_LEVEL:
+        if not rules.GRANTORS.holds(state):
             return
         made = Made(granted.entry.index, granted.entry.time_ms, granted.account, granted.means, granted.by)
-        self._add(state, made)
+        self.add(state, made)
         # What a token does in another administrator's name may be the work of the token's grantor.
         if granted.session is not None and (grantor := self.of_token(*granted.session)) is not None:
-            self._add(state, made._replace(by=grantor))
+            self.add(state, made._replace(by=grantor))
 
-    def _add(self, state: ChatState, made: Made) -> None:
+    def add(self, state: ChatState, made: Made) -> None:
         accounts, account = state.accounts, state.accounts.by_id[made.account]
         if made.by == account.id:
             return
@@ -115,7 +93,7 @@ class Grantors(Part):
             if (token := token_of(state, made)) is None:
                 return
             # If the grantor left before the upgrade, the upgrade stops no member's program.
-            if state.level >= GRANTORS_LEVEL and (accounts.may_administer(made.by) or account.is_admin):
+            if accounts.may_administer(made.by) or account.is_admin:
                 made = _bound(made, token)
         elif made.means not in _OF_BOTS and (account.is_bot or made.by not in accounts.by_id):
             return
@@ -128,31 +106,6 @@ class Grantors(Part):
 
         self._rows[account.id] = [*(old for old in self._rows.get(account.id, ()) if not is_outdated(old)), made]
 
-    def _read_audit(self, state: ChatState) -> None:
-        audit, by_name = state.audit.of_admins, {each.name: each for each in state.accounts.by_id.values()}
-        if len(audit) == LISTED_MAX:
-            for account in by_name.values():
-                if account.is_bot:
-                    self._add(state, Made(account.id, account.created_ms, account.id, Means.BOT_TOKENS, UNKNOWN))
-                    continue
-                for id, session in sorted(account.sessions.items()):
-                    if session.kind is SessionKind.API and id < audit[0].id:
-                        self._add(state, Made(id, session.created_ms, account.id, Means.TOKEN, UNKNOWN))
-        for record in audit:
-            means = next((means for start, means in _AUDITED.items() if record.what.startswith(start)), None)
-            # An account that is younger than the record has only taken the name.
-            if means is None or (of := by_name.get(record.of)) is None or of.id > record.id:
-                continue
-            grantor = by_name.get(record.by)
-            by = LOOPBACK if not record.by else DELETED if grantor is None or grantor.id > record.id else grantor.id
-            self._add(state, Made(record.id, record.time_ms, of.id, means, by))
-
-    @on(LevelRaised)
-    def _begin(self, state: ChatState, raised: LevelRaised) -> None:
-        if raised.before < GRANTORS_LEVEL <= state.level:
-            self._read_audit(state)
-            self._end_of_former_admins(state, raised.entry)
-
     @on(AdminGained)
     def _bind_tokens_of_admins(self, state: ChatState, gained: AdminGained) -> None:
         """A token that the upgrade spared would now let its grantor administer."""
@@ -162,13 +115,13 @@ class Grantors(Part):
                     _bound(made, token) if made.means is Means.TOKEN and (token := token_of(state, made)) else made
                     for made in rows
                 ]
-        self._end_of_former_admins(state, gained.entry)
+        self.end_of_former_admins(state, gained.entry)
 
     @on(AdminLost)
     def _end_of_lost_admin(self, state: ChatState, lost: AdminLost) -> None:
-        self._end_of_former_admins(state, lost.entry)
+        self.end_of_former_admins(state, lost.entry)
 
-    def _end_of_former_admins(self, state: ChatState, entry: Entry) -> None:
+    def end_of_former_admins(self, state: ChatState, entry: Entry) -> None:
         self._end_tokens(state, entry, lambda by: not state.accounts.may_administer(by))
 
     @on(AccountReset)
@@ -206,7 +159,7 @@ class Grantors(Part):
         for made in [made for made in self.rows() if made.by == deleted.account and made.means not in _OF_PROGRAMS]:
             self._rows[made.account].remove(made)
             for heir in heirs:
-                self._add(state, made._replace(by=heir, is_inherited=True))
+                self.add(state, made._replace(by=heir, is_inherited=True))
             if not self._rows[made.account]:
                 del self._rows[made.account]
 

@@ -12,11 +12,11 @@ from msgspec import convert
 
 from raftchat.chat.accounts.account_commands import Revoke, SessionKind, requester
 from raftchat.chat.accounts.grant_kinds import GrantKind
-from raftchat.chat.cluster.feature_level import LevelRaised
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART, AccountDeleted, TimeSetBack
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Natural, Positive, Value
 
@@ -24,7 +24,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_LAPSE = 125
-LEVEL = 7
 
 
 class Lapse(Value):
@@ -49,7 +48,7 @@ class Lapses(Part):
         return bool(self.vouched_ms or self.lapsed)
 
     def note_vouched(self, state: ChatState, account: int, time_ms: int) -> None:
-        if state.level >= LEVEL:
+        if rules.SIGN_ON_LAPSES.holds(state):
             self.vouched_ms[account] = time_ms
             self.lapsed.discard(account)
 
@@ -62,18 +61,13 @@ class Lapses(Part):
             state.suspensions.owners.update(dict.fromkeys(hooks, account))
         self._drop(account)
 
-    @command(KIND_LAPSE, since_level=LEVEL)
+    @command(KIND_LAPSE, since_level=rules.SIGN_ON_LAPSES.since_level)
     def _apply(self, state: ChatState, entry: Entry) -> None:
         given = Lapse.parse(entry)
         if given.account in self.vouched_ms and self.vouched_ms[given.account] <= given.vouched_ms:
             del self.vouched_ms[given.account]
             self.lapsed.add(given.account)
             state.accounts.revision += 1
-
-    @on(LevelRaised)
-    def _begin(self, state: ChatState, raised: LevelRaised) -> None:
-        if raised.before < LEVEL <= state.level:
-            self.vouched_ms = dict.fromkeys(state.sign_on.identities, raised.entry.time_ms)
 
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:

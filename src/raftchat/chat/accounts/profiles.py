@@ -25,6 +25,7 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Omittable, Positive, Requested
 
@@ -32,8 +33,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_PROFILE = 35
-_KEEPS_END_LEVEL = 7
-"""From this feature level on, a status that is sent again keeps its end."""
 
 
 class Profile(NamedTuple):
@@ -61,7 +60,7 @@ class SetProfile(Requested):
     email: Omittable[str] = None
     time_zone: Omittable[str] = None
     status_until_ms: Omittable[Annotated[int, msgspec.Meta(ge=0, lt=1 << 48)]] = None
-    """From `status_ends.LEVEL` on. 0: the status has no end, as a new one without this."""
+    """0: the status has no end, as a new one without this."""
 
 
 def set_profile(
@@ -163,7 +162,7 @@ class Profiles(Part):
         if given.account not in state.accounts.by_id:
             return "account_not_found"
         self.set_email(state, entry, given.account, given.email)
-        is_repeated = state.level >= _KEEPS_END_LEVEL and given.status == self.of(given.account).status
+        is_repeated = rules.REPEATED_STATUS_KEEPS_END.holds(state) and given.status == self.of(given.account).status
         self.change(given)
         if (given.status is not None and not is_repeated) or given.status_until_ms is not None:
             state.tell(StatusSet(given.account, given.status_until_ms or 0))

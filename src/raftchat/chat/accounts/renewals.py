@@ -25,6 +25,7 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Filled, Omittable, Positive, Requested
 
@@ -32,8 +33,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_RENEWAL = 56
-LEAVERS_LEVEL = 6
-"""From here on, a token can outlast its logins, and `Suspend` exists."""
 
 
 class Token(NamedTuple):
@@ -126,7 +125,7 @@ class Renewals(Part):
     def can_outlast_logins(self, state: ChatState, account: int) -> bool:
         """Whether the token may be kept without a login, to learn when its person leaves."""
         is_linked = account in state.sign_on.identities
-        return state.level >= LEAVERS_LEVEL and is_linked and not state.accounts.by_id[account].disabled
+        return rules.RENEWALS_OUTLAST_LOGINS.holds(state) and is_linked and not state.accounts.by_id[account].disabled
 
     def abandoned_ms(self, state: ChatState, login: Session) -> int | None:
         """The time that a use of the login puts off. None: only a sign-on can extend it."""

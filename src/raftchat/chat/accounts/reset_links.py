@@ -14,7 +14,6 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from msgspec import convert, field
 
 from raftchat.chat.accounts.account_commands import (
-    GRANTORS_LEVEL,
     IMPORT_ADDRESS,
     LOCAL_ADMIN,
     BeginSession,
@@ -49,6 +48,7 @@ from raftchat.chat.events import (
     TimeSetBack,
 )
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.team.commands import code_digest, new_code
 from raftchat.chat.values import Digest, Filled, Positive, Requested, Value
@@ -110,8 +110,6 @@ class UseLink(LinkAct, tag="use"):
 
 
 class RevokeLink(LinkAct, tag="revoke"):
-    """Needs GRANTORS_LEVEL."""
-
     account: Positive
     by: int
     address: str = field(name="From")
@@ -218,7 +216,7 @@ class ResetLinks(Part):
         state.accounts.apply(entry, Revoke(link.account, None, **_NO_ADMINISTRATOR))
         state.accounts.apply(entry, SetPassword(link.account, password_hash, None, 0, **_NO_ADMINISTRATOR))
         _audit(state, entry, link.by, address, "log in by reset link", link.account, is_own=link.is_own)
-        if state.level >= GRANTORS_LEVEL:
+        if rules.GRANTORS.holds(state):
             state.tell(Granted(link.account, Means.RESET_LINK, link.by, entry))
             state.tell(AccountReset(link.account, entry, link.mailed_to, link.is_own))
         if link.mailed_to:

@@ -14,7 +14,6 @@ from typing import TYPE_CHECKING, Annotated, Any, NamedTuple
 from msgspec import Meta, convert, field
 
 from raftchat.chat.accounts.account_commands import (
-    GRANTORS_LEVEL,
     LOCAL_ADMIN,
     By,
     Disable,
@@ -46,16 +45,14 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
-from raftchat.chat.team.invite import LEVEL as INVITES_LEVEL
 from raftchat.chat.values import Digest, Filled, Omittable, Positive, Requested, Value
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_SIGN_ON = 38
-EXTERNALS_LEVEL = 5
-"""From here on, identities are barred, an invite can overrule that, and administrators can hear of a new account."""
 SUBJECT_MAX_CHARACTERS = 255
 ATTEMPT_MEMORY_MS = 3_600_000
 """A finished attempt is refused for this long, which is well beyond the life of its cookie."""
@@ -234,7 +231,9 @@ class SignOn(Part):
             if account.id in self.identities or (given.issuer, given.subject) in self._accounts:
                 return "sign_on_other_person"
             self._add(account.id, Identity(given.issuer, given.subject))
-        elif not state.accounts.may_administer(given.by) and (given.by != account.id or state.level < GRANTORS_LEVEL):
+        elif not state.accounts.may_administer(given.by) and (
+            given.by != account.id or not rules.OWN_UNLINKING.holds(state)
+        ):
             return "forbidden"
         elif account.id in self.identities:
             self._unlink(state, entry, account.id)
@@ -325,7 +324,7 @@ class SignOn(Part):
     def _register(self, state: ChatState, entry: Entry, given: LogIn, new: NewAccount) -> str | None:
         """Create a member's account. Returns a refusal code if nothing was changed."""
         invites, digest, is_barred = state.team.invites, given.invite, self.is_barred(given.person)
-        needs_administrators = is_barred or state.level < INVITES_LEVEL
+        needs_administrators = is_barred or not rules.INVITES_KNOW_THEIR_PEOPLE.holds(state)
         if digest is None:
             refusal = "sign_on_external" if is_barred else None
         elif digest not in invites or invites[digest].external or (invites[digest].by_member and needs_administrators):
@@ -336,7 +335,7 @@ class SignOn(Part):
         if (refusal := refusal or state.accounts.apply(entry, registration)) is not None or digest is None:
             return refusal
         invite = state.team.spend(state, digest, entry.index)
-        if state.level >= INVITES_LEVEL:
+        if rules.INVITES_KNOW_THEIR_PEOPLE.holds(state):
             state.team.admit(state, entry, invite, given.person.address)
         return None
 
@@ -366,7 +365,11 @@ class SignOn(Part):
     def _bar_if_external(self, state: ChatState, account: int) -> None:
         # `Externals` is a later part, so it still knows an account that is being deleted.
         is_external = account in state.externals.rooms
-        if is_external and state.level >= EXTERNALS_LEVEL and (identity := self.identities.get(account)):
+        if (
+            is_external
+            and rules.EXTERNALS_BARRED_FROM_SIGN_ON.holds(state)
+            and (identity := self.identities.get(account))
+        ):
             self.barred.add(_digest(identity.issuer, identity.subject))
 
     @on(AccountDisabled)

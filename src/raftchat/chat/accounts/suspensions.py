@@ -20,6 +20,7 @@ from raftchat.chat.audit.record import AuditRecord
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART, AccountDeleted, AccountExported, Exported, Restored
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Positive, Requested
 
@@ -27,7 +28,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_SUSPENSION = 124
-LEVEL = 7
 
 GrantId = tuple[GrantKind, int]
 
@@ -70,7 +70,7 @@ class Suspensions(Part):
         own = (grant for grant, owner in self.owners.items() if owner == account.id and exists(state, *grant))
         return sum(kind in PERSONAL_KINDS or account.is_admin for kind, _ in own)
 
-    @command(KIND_SUSPENSION, since_level=LEVEL)
+    @command(KIND_SUSPENSION, since_level=rules.RESET_SUSPENDS_GRANTS.since_level)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given = SuspensionAct.parse(entry)
         if state.accounts.session_ended(given.session, entry.time_ms):
@@ -100,7 +100,7 @@ class Suspensions(Part):
 
     @on(AccountReset)
     def _suspend(self, state: ChatState, reset: AccountReset) -> None:
-        if state.level < LEVEL:
+        if not rules.RESET_SUSPENDS_GRANTS.holds(state):
             return
         self._prune(state)
         # Somebody who has merely forgotten their password must not stop the team's bots and mail.

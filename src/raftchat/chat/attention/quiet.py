@@ -79,7 +79,6 @@ class SetQuiet(Requested):
     quiet_to: Omittable[_TimeOfDay] = None
     paused_until_ms: Omittable[Natural] = None
     quiet_days: Omittable[_Days] = None
-    """From `DAYS_LEVEL` on."""
 
 
 def _looks_like_quiet(key_size: int, body: bytes) -> bool:

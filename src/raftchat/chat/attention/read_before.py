@@ -24,6 +24,7 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.my_rooms import MarkedBack, RecordChanged
 from raftchat.chat.values import Natural, Positive, Requested
@@ -32,7 +33,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_READ_ALL = 46
-LEVEL = 3
 THREADS_BACK_MAX = 1_000
 """Of one account. With a further one, the first counts as read again."""
 
@@ -99,7 +99,7 @@ class ReadBefore(Part):
 
     @on(MarkedBack)
     def _note_mark(self, state: ChatState, marked: MarkedBack) -> None:
-        if state.level >= LEVEL and marked.read_id < self.of(marked.account):
+        if rules.MARKS_BEFORE_ALL_READ.holds(state) and marked.read_id < self.of(marked.account):
             self._marked_back.setdefault(marked.key, set()).add(marked.account)
             self._journal.note(RecordChanged(marked.key, marked.account))  # The record itself may be as it was.
 

@@ -31,6 +31,7 @@ from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.long_json import in_order
 from raftchat.chat.messages.message import members_of
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.rooms.my_rooms import Left, RecordChanged
 from raftchat.chat.rooms.rooms import Replied
@@ -42,11 +43,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_THREAD = 44
-LEVEL = 3
-UNREAD_LEVEL = 4
-"""From here on, a read mark can move back, and whoever leaves a room leaves its threads."""
-KEEP_UNREAD_LEVEL = 5
-"""From here on, a reply with `Scheduled` or `KeepUnread` does not move its author's read mark."""
 _PEOPLE_CACHED_MAX = 4096
 
 
@@ -133,9 +129,9 @@ class Threads(TablePart, ThreadRows):
 
     @on(Replied)
     def _follow_by_replies(self, state: ChatState, replied: Replied) -> None:
-        if (level := state.level) < LEVEL:
+        if not rules.REPLIES_MAKE_FOLLOWERS.holds(state):
             return
-        add_reply, keeps_unread = self._writer.add_reply, level >= KEEP_UNREAD_LEVEL
+        add_reply, keeps_unread = self._writer.add_reply, rules.REPLIES_KEEP_UNREAD.holds(state)
         if len(known := state.reply_people) > _PEOPLE_CACHED_MAX:
             known.clear()
         for key, root, reply, fields in replied.replies:
@@ -225,7 +221,9 @@ class Threads(TablePart, ThreadRows):
     @on(Left)
     def _leave_threads(self, state: ChatState, left: Left) -> None:
         key, account = left
-        for root, thread in list(self.replied_after(account, key, -1)) if state.level >= UNREAD_LEVEL else ():
+        for root, thread in (
+            list(self.replied_after(account, key, -1)) if rules.LEAVING_ENDS_FOLLOWING.holds(state) else ()
+        ):
             if (place := self.place(account, key, root)).following:
                 self._writer.store(key, root, thread, {account: Place(False, state.rooms[key].last_id, place.read_id)})
                 # Of the others, clients hear with the next reply.
@@ -316,7 +314,7 @@ def _with_earlier_replies(state: ChatState, key: bytes, root: int, thread: Threa
 def _has_left_since(state: ChatState, account: int, key: bytes, message_id: int) -> bool:
     record = state.my_rooms.record(account, key)
     is_out = not record.joined and key not in state.access.rooms
-    return state.level >= UNREAD_LEVEL and is_out and record.left_at > message_id
+    return rules.LEAVING_ENDS_FOLLOWING.holds(state) and is_out and record.left_at > message_id
 
 
 def _may_follow(state: ChatState, account: int, key: bytes) -> bool:

@@ -18,11 +18,12 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
-from raftchat.chat.audit.record import LEVEL, AuditRecord
+from raftchat.chat.audit.record import AuditRecord
 from raftchat.chat.audit.rows import Rows
 from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.events import OF_EVERY_PART, AccountDeleted, Restored
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import TablePart, on
 from raftchat.chat.salvage import SalvageSource
 from raftchat.chat.values import Positive
@@ -86,9 +87,11 @@ class Audit(TablePart):
                 at -= 1
             for new in range(at, len(records)):
                 self._journal.note(Audited(records[new], records is self.of_admins))
-                if state.level < LEVEL:  # A node that starts from a snapshot must carry over the same.
+                if not rules.AUDIT_IN_TABLE.holds(
+                    state
+                ):  # A node that starts from a snapshot must carry over the same.
                     records[new] = AuditRecord(*records[new].old_fields())
-        if state.level >= LEVEL:
+        if rules.AUDIT_IN_TABLE.holds(state):
             self._store(state)
 
     def _store(self, state: ChatState) -> None:

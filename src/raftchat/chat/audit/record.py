@@ -12,8 +12,6 @@ from typing import Any, NamedTuple
 
 from raftchat.common.units import rfc3339
 
-LEVEL = 5
-"""From this feature level on, records have values, and are rows of the table."""
 _LIST_MAX_BYTES = 16_000
 
 Values = dict[str, str | int | float | bool | list[str] | None]

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from msgspec import convert, to_builtins
 
 from raftchat.chat.bots.bot_places import Delivered, Subscribed
-from raftchat.chat.bots.request_urls import ADDRESS_LEVEL, HttpSet, RequestUrls
+from raftchat.chat.bots.request_urls import HttpSet, RequestUrls
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -24,6 +24,7 @@ from raftchat.chat.events import (
     RoomRemoved,
 )
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Natural, Positive, Value
 
@@ -74,7 +75,6 @@ class EventsSent(RequestsAct, tag="sent"):
 
     bots: list[Sent]
     given_up: tuple[GivenUp, ...] = ()
-    """From GIVEN_UP_LEVEL on."""
 
 
 class Called(RequestsAct, tag="called"):
@@ -137,7 +137,7 @@ class BotEndpoints(Part):
         urls, secret = http.urls or old.urls, http.secret or ("" if given.has_new_tokens else old.secret)
         if urls.all():
             self.by_bot[bot] = Endpoint(bot, urls, address, secret, given.entry_index)
-        elif address and state.level >= ADDRESS_LEVEL:
+        elif address and rules.ADDRESS_OF_BOT_WITHOUT_URLS.holds(state):
             self._addresses[bot] = address
         if urls.events and secret:
             state.tell(Subscribed(bot, given.entry_index))
@@ -189,8 +189,8 @@ class BotEndpoints(Part):
         }
         return super().members() | {name: rows for name, rows in optional.items() if rows}
 
-    def load_members(self, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
-        super().load_members(document, rows, state)
+    def load_members(self, document: Mapping[str, Any], state: ChatState) -> None:
+        super().load_members(document, state)
         self._addresses = dict(convert(document.get("BotAddresses", ()), list[tuple[int, str]]))
         self.given_up = {each.bot: each for each in convert(document.get("BotsGivenUp", ()), list[GivenUp])}
 

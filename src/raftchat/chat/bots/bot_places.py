@@ -40,6 +40,7 @@ from raftchat.chat.events import (
     RoomRemoved,
 )
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.my_rooms import RoomCreated
 from raftchat.chat.rooms.visibility import is_in_room
@@ -59,8 +60,6 @@ SLOTS = 1 << 16
 """Events of one entry."""
 
 What = Literal["reacted", "unreacted", "joined", "deleted", "mentioned", "room created", "account created"]
-_NEWER_LEVEL = 4
-"""Older versions cannot read a snapshot with the last three."""
 _SUBSCRIPTIONS: dict[What, tuple[str, ...]] = {
     "reacted": ("reaction_added",),
     "unreacted": ("reaction_removed",),
@@ -312,7 +311,7 @@ class BotPlaces(Part):
             self._note_for_all(state, created.entry, "account created", b"", created.entry.index)
 
     def _note_for_all(self, state: ChatState, entry: Entry, what: What, key: bytes, account: int) -> None:
-        if state.level >= _NEWER_LEVEL:
+        if rules.TEAM_EVENTS_FOR_BOTS.holds(state):
             self._append(
                 state, Note(entry.index * SLOTS, entry.time_ms, what, key.decode(), 0, account, "", tuple(self.by_bot))
             )

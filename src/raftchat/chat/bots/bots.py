@@ -341,8 +341,8 @@ class Bots(Part):
         options = [(bot.id, to_builtins(bot.options)) for bot in self.by_id.values() if bot.options != Options()]
         return super().members() | ({"BotOptions": options} if options else {})
 
-    def load_members(self, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
-        super().load_members(document, rows, state)
+    def load_members(self, document: Mapping[str, Any], state: ChatState) -> None:
+        super().load_members(document, state)
         for id, options in convert(document.get("BotOptions", ()), list[tuple[int, Options]]):
             self.by_id[id].options = options
 

@@ -11,8 +11,6 @@ from raftchat.chat.bots.command_names import checked_commands
 from raftchat.chat.errors import Refused
 from raftchat.chat.values import Digest, Omittable, Value
 
-ADDRESS_LEVEL = 6
-"""From this level on, a bot without request URLs keeps its address too."""
 _SIZE_MAX = 16_000
 """Characters in all URLs and commands of one bot, which must fit into a record."""
 

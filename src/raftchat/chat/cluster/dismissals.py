@@ -11,11 +11,10 @@ from typing import TYPE_CHECKING, Any, Literal, get_args
 import msgspec
 
 from raftchat.chat.accounts.accounts import Granted
-from raftchat.chat.cluster.feature_level import LevelRaised
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART, AccountDeleted, Dismissed, Pausable, Restored, Restoring, TurnedOn
-from raftchat.chat.hooks.commands import OFF
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Requested
 
@@ -23,11 +22,12 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_DISMISSAL = 74
-LEVEL = 5
-_NEW_SESSION_MS = 86_400_000
 
-_SinceLevel5 = Literal["backups_on_same_disk", "no_alarm", "off_since_restore", "offsite_ended"]
-_SinceLevel6 = Literal[
+Dismissible = Literal[
+    "backups_on_same_disk",
+    "no_alarm",
+    "off_since_restore",
+    "offsite_ended",
     "paused_since_recover",
     "clock_not_synchronized",
     "metrics_public",
@@ -37,16 +37,10 @@ _SinceLevel6 = Literal[
     "bucket_versioned",
     "offsite_lacks_files",
 ]
-Dismissible = Literal[_SinceLevel5, _SinceLevel6]
 DISMISSIBLE = get_args(Dismissible)
 """The codes of the hints and problems that can be dismissed."""
 RECURRING = ("offsite_ended", "paused_since_recover")
 """The codes of problems that are reported again after a dismissal if their cause recurs."""
-
-
-def level_for(code: str) -> int:
-    """Return the feature level from which all members can apply a dismissal of `code`."""
-    return 6 if code in get_args(_SinceLevel6) else LEVEL
 
 
 class Dismiss(Requested):
@@ -88,7 +82,7 @@ class Dismissals(Part):
 
     @on(Restoring)
     def _note_what_is_on(self, state: ChatState, restoring: Restoring) -> None:
-        if state.level < LEVEL:
+        if not rules.RESTORE_NOTES_WHAT_WAS_ON.holds(state):
             return
         hooks = state.hooks
         if any(hooks.epoch == restoring.epoch if hook.url else not hook.stopped for hook in hooks.by_id.values()):
@@ -102,25 +96,6 @@ class Dismissals(Part):
         if state.mail_settings.is_on:
             self.features_off.add("mail")
         self.bots_off |= {bot.id for bot in state.bots.by_id.values() if bot.session is not None}
-
-    @on(LevelRaised)
-    def _infer_what_was_on(self, state: ChatState, raised: LevelRaised) -> None:
-        """Note what the restore of an older backup has turned off, for which a state below level 5 has no place.
-
-        A restore ends all sessions, so such a cluster is recognised by having no old one. People may log in before
-        the level rises, which waits for the last restored member.
-        """
-        if not raised.before < LEVEL <= state.level:
-            return
-        if any(each.created_ms < raised.entry.time_ms - _NEW_SESSION_MS for each in state.accounts.sessions.values()):
-            return
-        # An outgoing hook looks the same after a restore and an upgrade, so it counts only without any session.
-        was_sending = state.hooks.epoch != OFF and not state.accounts.sessions
-        if any(was_sending if hook.url else hook.stopped for hook in state.hooks.by_id.values()):
-            self.features_off.add("hooks")
-        if state.push.key and not state.push.is_on:
-            self.features_off.add("pushes")
-        self.bots_off |= {bot.id for bot in state.bots.by_id.values() if not (bot.session or bot.account.disabled)}
 
     @on(Restored)
     def _show_hints_again(self, state: ChatState, restored: Restored) -> None:

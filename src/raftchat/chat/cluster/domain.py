@@ -23,6 +23,7 @@ from raftchat.chat.events import (
     RoomRemoved,
 )
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Filled, Natural, Value
 
@@ -31,7 +32,6 @@ if TYPE_CHECKING:
 
 KIND_DOMAIN = 60
 KIND_RENEWAL = 76
-RENEWAL_LEVEL = 5
 KIND_DNS_CHALLENGE = 107
 _ACCOUNT_RISK_MS = 30 * 86_400_000
 """How long Let's Encrypt at most issues certificates to an account without a new challenge."""
@@ -370,7 +370,7 @@ class Domain(Part):
 
     def _retire(self, state: ChatState, name: str, entry: Entry) -> None:
         """Keep the certificate that this entry takes out of use, for its revocation now or later."""
-        if state.level >= RENEWAL_LEVEL and (old := self.certificate(name)):
+        if rules.RETIRED_CERTIFICATES.holds(state) and (old := self.certificate(name)):
             kept = self.revocations if self.names[name].forced == "revoke" else self.retired
             kept[entry.index] = Revocation(name, old.chain, old.key, old.directory, old.ends_ms)
             valid = [(id, each) for id, each in self.retired.items() if each.ends_ms > entry.time_ms]

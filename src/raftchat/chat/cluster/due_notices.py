@@ -12,10 +12,10 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
-from raftchat.chat.cluster.feature_level import CLOSING_LEVEL, FIRST, LevelRaised
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART, Restored
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Positive, Value
 
@@ -60,16 +60,10 @@ class DueNotices(Part):
         """Only from feature level 7 on."""
         self.topics[topic] = list(ids)
 
-    @command(KIND_TOLD, since_level=CLOSING_LEVEL, may_change_rights=False)
+    @command(KIND_TOLD, since_level=rules.CLOSED_BY_DEFAULT.since_level, may_change_rights=False)
     def _forget_told(self, state: ChatState, entry: Entry) -> None:
         for topic in Told.parse(entry).topics:
             self.topics.pop(topic, None)
-
-    @on(LevelRaised)
-    def _note_upgrade(self, state: ChatState, raised: LevelRaised) -> None:
-        # A new cluster goes from the first level to the newest in one step.
-        if FIRST < raised.before < CLOSING_LEVEL <= state.level:
-            self.add(Topic.UPGRADE)
 
     @on(Restored)
     def _forget_import(self, state: ChatState, restored: Restored) -> None:

@@ -17,6 +17,7 @@ from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART, TimeSetBack
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import old_limits, rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Omittable, Value
 from raftchat.config import FEATURE_LEVEL, FEATURE_LEVEL_FIRST
@@ -28,8 +29,6 @@ KIND_LEVEL = 24
 FIRST = FEATURE_LEVEL_FIRST
 """The level of a node that announces none, and of a cluster that never raised it."""
 KNOWN = FEATURE_LEVEL
-CLOSING_LEVEL = 7
-"""From this level on, a team is closed unless somebody has opened it (`chat/team/openness.py`)."""
 
 
 class RaiseLevel(Value):
@@ -37,7 +36,7 @@ class RaiseLevel(Value):
     level: int
     setup: str = ""
     closed: Omittable[bool] = None
-    """What the leader's `--auth` asks for, if it was given. It counts when the cluster reaches `CLOSING_LEVEL`."""
+    """What the leader's `--auth` asks for, if it was given. It counts when `CLOSED_BY_DEFAULT` begins to hold."""
 
     def __post_init__(self) -> None:
         if not FIRST < self.level <= KNOWN:
@@ -46,7 +45,7 @@ class RaiseLevel(Value):
 
 def raise_level(level: int, setup_code: str = "", *, closed: bool | None = None) -> Command:
     """Never lowers the level. Every cluster commits this early, so it also carries the code of the setup link."""
-    return RaiseLevel(level, setup_code, closed if level >= CLOSING_LEVEL else None).command()
+    return RaiseLevel(level, setup_code, closed if level >= rules.CLOSED_BY_DEFAULT.since_level else None).command()
 
 
 class LevelRaised(NamedTuple):
@@ -62,7 +61,6 @@ class LevelRaised(NamedTuple):
 
 class FeatureLevel(Part):
     member = "Level"
-    version = 5
     unaffected_by = OF_EVERY_PART
 
     def __init__(self, journal: Journal) -> None:
@@ -80,7 +78,7 @@ class FeatureLevel(Part):
         before, self.value = self.value, max(self.value, given.level)
         if before < 4 <= self.value:
             self.fourth_ms = entry.time_ms
-        state.follow_level()
+        old_limits.follow_level(state)
         state.tell(raised := LevelRaised(given.setup, before, entry, given.closed))
         self._journal.note(raised)
 
@@ -92,8 +90,8 @@ class FeatureLevel(Part):
     def members(self) -> dict[str, Any]:
         return super().members() | ({} if self.fourth_ms is None else {"Level4Ms": self.fourth_ms})
 
-    def load_members(self, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
-        super().load_members(document, rows, state)
+    def load_members(self, document: Mapping[str, Any], state: ChatState) -> None:
+        super().load_members(document, state)
         self.fourth_ms = convert(document.get("Level4Ms"), int | None)
 
     def to_json(self) -> int:

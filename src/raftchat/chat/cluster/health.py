@@ -25,6 +25,7 @@ from raftchat.chat.events import (
     TimeSetBack,
 )
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Filled, Natural, Positive, Value
 from raftchat.common.units import rfc3339
@@ -33,8 +34,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_HEALTH = 57
-PARAGRAPHS_LEVEL = 7
-"""From this feature level on, a notice is stored as paragraphs. Below it, it is English Markdown."""
 
 # The notices below that level. They are part of the state, so their wording is fixed.
 _SET_BACK_NOTICE = (
@@ -204,7 +203,7 @@ class Health(Part):
         lasting = (each for each in self.open.values() if each.code != "log_time_ahead")
         self.open = _by_id([each._replace(since_ms=back.past(each.since_ms)) for each in lasting])
         time, undelivered = f"{rfc3339(back.from_ms)[:16].decode().replace('T', ' ')} UTC", self.notice.text
-        if state.level < PARAGRAPHS_LEVEL:
+        if not rules.NOTICES_AS_PARAGRAPHS.holds(state):
             text = f"{undelivered[:_UNDELIVERED_MAX]}\n\n{_SET_BACK_NOTICE.format(time=time)}".lstrip()
             self.notice = Notice(back.entry_index, text)
         else:
@@ -231,7 +230,7 @@ class Health(Part):
 
 def _takeover_text(state: ChatState, taken: TakenOver) -> NoticeText:
     values = {"node": str(taken.node), "time": f"{rfc3339(taken.complete_time_ms)[:19].decode().replace('T', ' ')} UTC"}
-    if state.level < PARAGRAPHS_LEVEL:
+    if not rules.NOTICES_AS_PARAGRAPHS.holds(state):
         return _TAKEOVER_NOTICE.format(**values) + _LINKS_ENDED * taken.ends_links
     return [Paragraph("recovered", values), *[Paragraph("links_ended", {})] * taken.ends_links]
 

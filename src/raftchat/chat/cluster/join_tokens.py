@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
-from raftchat.chat.accounts import suspensions
 from raftchat.chat.accounts.account_commands import Requester
 from raftchat.chat.accounts.accounts import AccountReset
 from raftchat.chat.audit.record import AuditRecord
@@ -27,6 +26,7 @@ from raftchat.chat.events import (
     TimeSetBack,
 )
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Digest, Filled, Natural, Positive, Value
 
@@ -126,7 +126,7 @@ class JoinTokens(Part):
     @on(AccountReset)
     def _forget_reset(self, state: ChatState, reset: AccountReset) -> None:
         """A thief's server would get the whole chat."""
-        if state.level >= suspensions.LEVEL:
+        if rules.RESET_SUSPENDS_GRANTS.holds(state):
             self.tokens = {
                 digest: each for digest, each in self.tokens.items() if each.by != reset.account or each.node
             }
@@ -145,7 +145,7 @@ class JoinTokens(Part):
         self.tokens = {}  # A lost entry may have claimed any of them.
 
     def to_json(self) -> Any:
-        # Snapshots below `REPLACE_LEVEL` lack the last field.
+        # Snapshots of 0.4.0 lack the last field.
         return [[digest, list(token if token.replaces else token[:-1])] for digest, token in self.tokens.items()]
 
     def load(self, value: Any, state: ChatState) -> None:

@@ -8,13 +8,12 @@ import msgspec
 
 from raftchat.chat.events import OF_EVERY_PART, Restoring
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, on
 from raftchat.chat.values import Natural, Positive
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
-
-LEVEL = 6
 
 
 class Restores(Part):
@@ -31,7 +30,7 @@ class Restores(Part):
 
     @on(Restoring)
     def _note_end(self, state: ChatState, restoring: Restoring) -> None:
-        if state.level >= LEVEL:
+        if rules.SAFEGUARDS_AFTER_LOSS.holds(state):
             # The restore is about to forget the takeovers.
             self.kept |= state.takeovers.kept | {restoring.epoch: state.applied_index}
 

@@ -10,6 +10,7 @@ from raftchat.chat.audit.record import AuditRecord, time_value
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART, EntriesLost, Restored, TakenOver, TimeSetBack
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Natural, Positive, Value
 
@@ -17,9 +18,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_TAKEOVER = 81
-LEVEL = 5
-SAFEGUARDS_LEVEL = 6
-"""From this feature level on, a takeover pauses the actions that lost entries may have cancelled."""
 
 
 class TakeOver(Value):
@@ -32,7 +30,7 @@ class TakeOver(Value):
     complete_time_ms: Natural
     """The time up to which the survivor has everything that was acknowledged."""
     kept_term: Natural = 0
-    """The term of the entry at `kept_index`. From `SAFEGUARDS_LEVEL` on."""
+    """The term of the entry at `kept_index`. 0 from version 0.5.0."""
 
 
 class Takeovers(Part):
@@ -44,7 +42,7 @@ class Takeovers(Part):
         self.kept: dict[int, int] = {}
         """For each ended epoch, oldest first, the last of its entries that the cluster still has."""
         self.ends: dict[int, tuple[int, int]] = {}
-        """By epoch that ended from `SAFEGUARDS_LEVEL` on: the term of its last kept entry, and the takeover's time."""
+        """By epoch that ended from level 6 on: the term of its last kept entry, and the takeover's time."""
 
     def __len__(self) -> int:
         return len(self.kept)
@@ -59,7 +57,7 @@ class Takeovers(Part):
         self.kept[given.ended_epoch] = given.kept_index
         values = {"KeptIndex": given.kept_index, "CompleteUntil": time_value(given.complete_time_ms)}
         state.audit.append(AuditRecord(entry.index, entry.time_ms, "", "", "recover cluster", str(given.node), values))
-        has_safeguards = state.level >= SAFEGUARDS_LEVEL
+        has_safeguards = rules.SAFEGUARDS_AFTER_LOSS.holds(state)
         ends_links = has_safeguards and bool(state.team.invites or state.reset_links.links)
         state.tell(
             TakenOver(given.node, given.ended_epoch, given.epoch, entry.index, given.complete_time_ms, ends_links)

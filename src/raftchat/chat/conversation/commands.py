@@ -32,10 +32,10 @@ class React(Requested):
     emoji: Filled
     """Not checked with `is_emoji`: later versions may accept more."""
     replaces: tuple[Filled, ...] = ()
-    """The emoji whose reactions by this account go when this one is added. It needs `polls.LEVEL`."""
+    """The emoji whose reactions by this account go when this one is added."""
     open_at: Natural = 0
     """For a vote, a log index at which its poll was open. The vote is refused if the poll was edited after that,
-    since only closing does so. It needs `polls.CLOSING_LEVEL`."""
+    since only closing does so."""
 
     def __post_init__(self) -> None:
         if len(self.emoji.encode()) > EMOJI_SIZE_MAX_BYTES:

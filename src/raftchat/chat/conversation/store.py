@@ -7,7 +7,7 @@ resumes finds the messages that changed. The limits are not settings: nodes with
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from itertools import count
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -37,6 +37,7 @@ from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.long_json import in_order
 from raftchat.chat.messages.orphans import Forgetting
+from raftchat.chat.migrations import old_limits, rules
 from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.rooms.rooms import Replied
 from raftchat.chat.salvage import SalvageSource
@@ -45,19 +46,13 @@ from raftchat.table.table import Table
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
-ROWS_MAX = 5_000_000
-"""Below feature level 3. Beyond it, pins are refused, and replies are posted but join no thread."""
-ROWS_FOR_REACTIONS_MAX = 4_000_000
-"""Reactions are refused earlier, so that they cannot use up the rows of threads."""
-REACTIONS_PER_MESSAGE_MAX, OLD_REACTIONS_PER_MESSAGE_MAX = 20_000, 2_000
-PINS_MAX, OLD_PINS_MAX = 1_000, 100
+REACTIONS_PER_MESSAGE_MAX = 20_000
+PINS_MAX = 1_000
 """Per room."""
 EMOJI_MAX = 20_000
 """Different ones in use. Unicode recommends about 4,000."""
-LATE_REPLIES_LEVEL = 3
-"""From this feature level on, a thread takes replies after retention has removed its first message."""
 _INDEX_LIMIT = 1 << 47
-"""Below feature level 3, a stamp has 48 bits."""
+"""Above the IDs of messages, unless the log is longer still."""
 
 
 class Changed(NamedTuple):
@@ -115,7 +110,6 @@ class Conversation(TablePart):
     def __init__(self, journal: Journal, table: Table, dead: DeadRows) -> None:
         super().__init__(journal, table, dead)
         self.rows = Rows(table)
-        self._is_limited = True
         self.rooms: dict[bytes, int] = {}
         """A room's key → its number in the rows. 0 stands for a room without rows."""
         self._keys: dict[int, bytes] = {}
@@ -190,9 +184,6 @@ class Conversation(TablePart):
 
     # Applying entries
 
-    def end_limits(self) -> None:
-        self._is_limited = False
-
     @_toggles(KIND_REACTION)
     @_toggles(KIND_PIN)
     def _apply_toggle(self, state: ChatState, entry: Entry) -> str | None:
@@ -248,19 +239,17 @@ class Conversation(TablePart):
         return None
 
     def _refusal(self, key: bytes, toggle: Toggle, index: int) -> str | None:
-        if not self._has_space(index):
+        if self.has_old_limits and old_limits.is_conversation_full(len(self.rows), index):
             return "conversation_full"
         if toggle.emoji is None:
-            return "too_many_pins" if len(self.pins(key)) >= self.limit(PINS_MAX, old=OLD_PINS_MAX) else None
+            return "too_many_pins" if len(self.pins(key)) >= self.limit(PINS_MAX, old=old_limits.PINS_MAX) else None
         reactions, tags = self.rows.reactions(self.rooms.get(key, 0), toggle.id)
         is_new = self._tags.get(toggle.emoji) not in tags
-        most = self.limit(REACTIONS_PER_MESSAGE_MAX, old=OLD_REACTIONS_PER_MESSAGE_MAX)
+        most = self.limit(REACTIONS_PER_MESSAGE_MAX, old=old_limits.REACTIONS_PER_MESSAGE_MAX)
         if reactions >= most or len(tags) + is_new > EMOJI_PER_MESSAGE_MAX:
             return "too_many_reactions"
-        return "conversation_full" if self._is_limited and len(self.rows) >= ROWS_FOR_REACTIONS_MAX else None
-
-    def _has_space(self, index: int) -> bool:
-        return not self._is_limited or (len(self.rows) + 2 <= ROWS_MAX and index < _INDEX_LIMIT)
+        is_full = self.has_old_limits and len(self.rows) >= old_limits.ROWS_FOR_REACTIONS_MAX
+        return "conversation_full" if is_full else None
 
     def _tag(self, emoji: str) -> int | None:
         """None if there is no number left."""
@@ -311,13 +300,13 @@ class Conversation(TablePart):
     def _join_threads(self, state: ChatState, replied: Replied) -> None:
         changes, rooms, numbers, add_reply = [], state.rooms, self.rooms, self.rows.add_reply
         for key, root, reply, _ in replied.replies:
-            if self._is_limited and not self._has_space(reply):
+            if self.has_old_limits and old_limits.is_conversation_full(len(self.rows), reply):
                 continue
             try:
                 if root >= rooms[key].floor:
                     add_reply(numbers.get(key) or self._number(key), root, reply, stamp := 2 * reply - 1)
                     changes.append((stamp, root, key))
-                elif state.level >= LATE_REPLIES_LEVEL:
+                elif rules.LATE_REPLIES.holds(state):
                     # The first message is gone, so it gets no row, and streams tell no change of it.
                     self.rows.put(self._number(key), reply, THREAD, root, 0)
             except Exception as error:
@@ -384,30 +373,16 @@ class Conversation(TablePart):
 
     # Snapshots
 
-    def to_json(self) -> dict[str, Any]:
-        """All but the rows themselves."""
+    def summary(self) -> dict[str, Any]:
         return {
             "Rooms": ((self._keys[room].decode(), room) for room in in_order(self._keys)),
             "Emoji": sorted(self._tags.items()),
             "Rows": len(self.rows),
+            "Tags": sorted(self.rows.counts.items()),
         }
-
-    def summary(self) -> dict[str, Any]:
-        return self.to_json() | {"Tags": sorted(self.rows.counts.items())}
 
     def load_summary(self, value: Any, state: ChatState) -> None:
         self.rows.load_counts(dict(value["Tags"]))
-        self._load_names(value)
-
-    def packed_rows(self) -> Iterable[bytes]:
-        return self.rows.pieces()
-
-    def load_members(self, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
-        if self.member in document:
-            self.rows.load(rows)
-            self._load_names(document[self.member])
-
-    def _load_names(self, value: Any) -> None:
         self.rooms = {name.encode(): room for name, room in value["Rooms"]}
         self._keys = {room: key for key, room in self.rooms.items()}
         self._set_tags(dict(value["Emoji"]))

@@ -17,6 +17,7 @@ from raftchat.chat.events import OF_EVERY_PART, TimeSetBack
 from raftchat.chat.files.marker import Marker
 from raftchat.chat.files.objects import BucketObject
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Digest, Filled, Natural, Positive, Value
 
@@ -25,7 +26,6 @@ if TYPE_CHECKING:
 
 KIND_BUCKET = 115
 PERIODS_PER_KEEP = 16
-_DOUBT_AFTER_LOSS_LEVEL = 7
 
 _Number = Annotated[int, msgspec.Meta(ge=0, lt=1 << 53)]
 _Period = Annotated[int, msgspec.Meta(ge=1, lt=1 << 53)]
@@ -183,7 +183,7 @@ class Bucket(Part):
                     if (stored := objects.get(digest)) is not None and stored.generation == generation:
                         objects.remove(digest)
                         # A store that has lost one object may have lost others.
-                        use.is_in_doubt |= state.level >= _DOUBT_AFTER_LOSS_LEVEL
+                        use.is_in_doubt |= rules.LOST_OBJECT_DOUBTS_BUCKET.holds(state)
             case GiveUp():
                 use.is_given_up = True
             case MoveOut() if objects:

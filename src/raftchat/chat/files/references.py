@@ -5,28 +5,22 @@ Bytes that are shown several times count once, in a room and in the cluster.
 
 from __future__ import annotations
 
-from base64 import b64decode, b64encode
-from collections.abc import Callable, Container, Iterator
+from collections.abc import Callable, Container, Iterable, Iterator
 from itertools import groupby, islice
 from operator import itemgetter
-from struct import Struct
 from typing import Any
 
 import msgspec
 
 from raftchat.chat.events import Budget
 from raftchat.chat.keyspaces import Space
-from raftchat.chat.long_json import SLICE, in_order
+from raftchat.chat.long_json import in_order
 from raftchat.table.keyspace import Keyspace
 from raftchat.table.table import Table
 
-REFERENCES_MAX = 500_000
-"""Files and previews in all messages, below feature level 3. Workers refuse further ones."""
 LINK_POSITION = 200
 """The position of a link preview's picture, after all files of its message. Lists of files leave it out."""
 
-_REFERENCE = Struct("<32sQQ")
-"""Digest, message ID and size, in a snapshot below feature level 3."""
 _AFTER_ALL_IDS = 2**64 - 1
 _first = itemgetter(0)
 _REMOVAL_ROWS = 6
@@ -66,6 +60,10 @@ class References:
     def messages(self) -> Iterator[tuple[int, bytes]]:
         """ID and room key of each message with files."""
         return ((message_id, key) for message_id, key in self._by_age.scan())
+
+    def by_room(self) -> Iterator[tuple[bytes, Iterable[tuple[Any, ...]]]]:
+        """Each room's key, in order, with its rows of message ID, position, digest and size."""
+        return ((key, self._in_room.scan(key)) for key in in_order([row[0] for row in self._rooms.scan()]))
 
     def rooms_of(self, digest: str) -> Iterator[bytes]:
         """Skips each room's further rows: a bot may show one file very often."""
@@ -183,19 +181,3 @@ class References:
         self._count, self.files, self.size_bytes = msgspec.convert(value, tuple[int, int, int])
         if not 0 <= self.files <= self._count:
             raise ValueError("not a chat state: the counts of its files do not fit")
-
-    def to_json(self) -> Iterator[list[str]]:
-        """`[room, rows in Base64]`, in order. A room with many rows has several elements."""
-        for key in in_order([row[0] for row in self._rooms.scan()]):
-            rows = (_REFERENCE.pack(raw, number, size) for number, _, raw, size in self._in_room.scan(key))
-            while packed := b"".join(islice(rows, SLICE)):
-                yield [key.decode(), b64encode(packed).decode()]
-
-    def load(self, elements: Any) -> None:
-        """The inverse of `to_json`. Raises ValueError, TypeError or AttributeError on malformed input."""
-        for name, text in elements:
-            key, rows = name.encode(), b64decode(text, validate=True)
-            if len(rows) % _REFERENCE.size:
-                raise ValueError(f"not a chat state: the files of room {name!r} do not fit")
-            for digest, message_id, size_bytes in _REFERENCE.iter_unpack(rows):
-                self.add(key, message_id, digest.hex(), size_bytes)

@@ -35,6 +35,7 @@ from raftchat.chat.files.uploads import GUESTS, WAITING_MAX, Upload, Uploads
 from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.messages.orphans import Forgetting
+from raftchat.chat.migrations import old_limits
 from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.retention.policies import PolicyChanged
 from raftchat.chat.rooms.rooms import RichPost
@@ -44,8 +45,6 @@ from raftchat.table.table import Table
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
-AVATARS_MAX = 3_000
-"""Below feature level 3."""
 _CHANGED_MAX = 20_000
 _CLUSTER = b""
 """In place of a room's key."""
@@ -220,7 +219,7 @@ class Files(TablePart):
         if owner != LOGO and owner not in state.accounts.by_id:
             return "account_not_found"
         is_new = picture and owner != LOGO and owner not in self.pictures
-        if is_new and self.has_old_limits and len(self.pictures) >= AVATARS_MAX:
+        if is_new and self.has_old_limits and len(self.pictures) >= old_limits.AVATARS_MAX:
             return "too_many_files"
         self._set_picture(owner, picture)
         return None
@@ -288,9 +287,6 @@ class Files(TablePart):
             self.pictures[owner] = picture
             self.keep_picture(*picture)
 
-    def to_json(self) -> dict[str, Any]:
-        return self.summary() | {"References": self.references.to_json()}
-
     def summary(self) -> dict[str, Any]:
         return {
             "References": self.references.summary(),
@@ -299,16 +295,9 @@ class Files(TablePart):
             **({"Objects": self.objects.summary()} if self.objects else {}),
         }
 
-    def load(self, value: Any, state: ChatState) -> None:
-        self.references.load(value["References"])
-        self._load_uploads_and_pictures(value)
-
     def load_summary(self, value: Any, state: ChatState) -> None:
         self.references.load_summary(value["References"])
         self.objects.load_summary(value.get("Objects", (0, 0, 0)))
-        self._load_uploads_and_pictures(value)
-
-    def _load_uploads_and_pictures(self, value: Any) -> None:
         self.uploads.load(value["Uploads"])
         for owner, digest, size_bytes in value["Pictures"]:
             self._set_picture(owner, (digest, size_bytes))

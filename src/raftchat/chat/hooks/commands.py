@@ -14,8 +14,6 @@ from raftchat.chat.values import Requested, decode, encode
 
 KIND_HOOK = 39
 KIND_DELIVERIES = 40
-AUDIT_LEVEL = 7
-"""From this level on, the act itself records that an account has created, retried or removed its own hook."""
 
 OFF = -1
 """In place of the epoch in which outgoing hooks send."""
@@ -24,7 +22,7 @@ OFF = -1
 class HookAct(Requested, tag_field="Act", kw_only=True):
     kind = KIND_HOOK
     address: str = field(name="From", default="")
-    """The requester's, for the audit log. From `AUDIT_LEVEL` on."""
+    """The requester's, for the audit log. From level 7 on."""
 
 
 class CreateHook(HookAct, tag="create"):
@@ -106,7 +104,7 @@ def retry_hook(key: bytes, hook: int, *, address: str = "") -> Command:
 
 
 def take_hook(key: bytes, hook: int, by: int) -> Command:
-    """Make the administrator `by` its creator. The caller checks for TAKE_LEVEL."""
+    """Make the administrator `by` its creator."""
     return TakeHook(hook, by).command(key)
 
 

@@ -18,7 +18,6 @@ from raftchat.chat.accounts.account_commands import LOOPBACK
 from raftchat.chat.accounts.grant_kinds import GrantKind
 from raftchat.chat.addresses import target_of
 from raftchat.chat.audit.record import AuditRecord
-from raftchat.chat.cluster.feature_level import LevelRaised
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -32,7 +31,6 @@ from raftchat.chat.events import (
     TurnedOn,
 )
 from raftchat.chat.hooks.commands import (
-    AUDIT_LEVEL,
     KIND_DELIVERIES,
     KIND_HOOK,
     OFF,
@@ -48,20 +46,20 @@ from raftchat.chat.hooks.commands import (
     parse_progress,
 )
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import old_limits, rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.access import Access
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
-HOOKS_MAX, OLD_HOOKS_MAX = 50_000, 5_000
-OWN_HOOKS_MAX, OLD_OWN_HOOKS_MAX = 5_000, 200
-ROOM_HOOKS_MAX, OLD_ROOM_HOOKS_MAX = 500, 50
+HOOKS_MAX = 50_000
+OWN_HOOKS_MAX = 5_000
+ROOM_HOOKS_MAX = 500
 OUTGOING_MAX = 200
 """In the cluster. Each has at most one connection open."""
 DELIVERIES_MAX = 20
 """Length of an outgoing hook's delivery log."""
-_LEGACY_LEVEL = 6
 
 
 @dataclass(slots=True)
@@ -141,7 +139,7 @@ class Hooks(Part):
 
     def _own_record(self, state: ChatState, entry: Entry, given: HookAct) -> AuditRecord | None:
         """Return the record of an account's act on its own hook. A manager's act is recorded by an entry before it."""
-        if state.level < AUDIT_LEVEL or given.session is None:
+        if not rules.OWN_HOOKS_AUDITED.holds(state) or given.session is None:
             return None
         by, room = state.accounts.by_id[given.session[0]], entry.key.decode()
         record = AuditRecord(entry.index, entry.time_ms, by.name, given.address, "create hook", room, actor=by.id)
@@ -191,10 +189,11 @@ class Hooks(Part):
         if url and target_of(url).origin not in self.allowed:
             return "address_not_allowed"
         if (
-            len(self.by_id) >= self.limit(HOOKS_MAX, old=OLD_HOOKS_MAX)
-            or len(self.of_room(key)) >= self.limit(ROOM_HOOKS_MAX, old=OLD_ROOM_HOOKS_MAX)
+            len(self.by_id) >= self.limit(HOOKS_MAX, old=old_limits.HOOKS_MAX)
+            or len(self.of_room(key)) >= self.limit(ROOM_HOOKS_MAX, old=old_limits.ROOM_HOOKS_MAX)
             or (url and len(self.outgoing) >= OUTGOING_MAX)
-            or sum(hook.by == by for hook in self.by_id.values()) >= self.limit(OWN_HOOKS_MAX, old=OLD_OWN_HOOKS_MAX)
+            or sum(hook.by == by for hook in self.by_id.values())
+            >= self.limit(OWN_HOOKS_MAX, old=old_limits.OWN_HOOKS_MAX)
         ):
             return "too_many_hooks"
         self._add(
@@ -208,7 +207,7 @@ class Hooks(Part):
             return "hook_not_found"
         if key in access.rooms and access.role(key, by) is None:
             return "room_private"
-        if hook.by != by and len(self.of_account(by)) >= self.limit(OWN_HOOKS_MAX, old=OLD_OWN_HOOKS_MAX):
+        if hook.by != by and len(self.of_account(by)) >= self.limit(OWN_HOOKS_MAX, old=old_limits.OWN_HOOKS_MAX):
             return "too_many_hooks"
         hook.by = by
         return None
@@ -232,13 +231,6 @@ class Hooks(Part):
                 hook.cursor = report.cursor
                 hook.stopped |= report.stopped and report.started_at == hook.started_at
                 hook.deliveries = with_deliveries(hook.deliveries, report.deliveries)
-
-    @on(LevelRaised)
-    def _mark_legacy(self, state: ChatState, raised: LevelRaised) -> None:
-        if state.level > _LEGACY_LEVEL:
-            self.last_legacy_id = 0
-        elif raised.before < _LEGACY_LEVEL == state.level:
-            self.last_legacy_id = max((hook.id for hook in self._incoming()), default=0)
 
     @on(TakenOver)
     def _keep_sending(self, state: ChatState, taken: TakenOver) -> None:

@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
-from raftchat.chat.accounts import suspensions
 from raftchat.chat.accounts.accounts import AccountReset
 from raftchat.chat.accounts.alerts import Alert, Alerting
 from raftchat.chat.accounts.grant_kinds import GrantKind
@@ -28,6 +27,7 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Digest, Filled, Positive, Requested
 
@@ -205,7 +205,7 @@ class Mailboxes(Part):
     @on(AccountReset)
     def _end_link_of_thief(self, state: ChatState, reset: AccountReset) -> None:
         """The owner could be lured into opening it."""
-        if state.level >= suspensions.LEVEL:
+        if rules.RESET_SUSPENDS_GRANTS.holds(state):
             self.change(reset.account, unconfirmed=None)
 
     @on(EmailChanged)

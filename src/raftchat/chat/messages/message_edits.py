@@ -29,12 +29,11 @@ from raftchat.chat.events import (
     VacuumMessages,
 )
 from raftchat.chat.journal import Journal
-from raftchat.chat.long_json import element, in_order
+from raftchat.chat.long_json import in_order
 from raftchat.chat.messages.change_rows import Change, ChangeRows
 from raftchat.chat.messages.change_salvage import Totals, lost_changes, remaining_changes
-from raftchat.chat.messages.edit_quotas import Quotas, Right, charged_to
+from raftchat.chat.migrations.edit_quotas import Quotas, Right, charged_to, right_of
 from raftchat.chat.part import TablePart, command, on
-from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.salvage import SalvageSource
 from raftchat.table.table import Table
@@ -45,7 +44,6 @@ if TYPE_CHECKING:
 
 class Changes(TablePart, ChangeRows):
     member = "Changes"
-    version = 3
     spaces = range(1, 8)
     # An export has each message as it is served, with its last text.
     unaffected_by = (AccountDeleted, ReadersChanged, MessageDeleted, RoomRemoved, Restored, Exported)
@@ -58,7 +56,7 @@ class Changes(TablePart, ChangeRows):
         self._deleted: Counter[bytes] = Counter()
         """How many of these are deleted."""
         self.quotas: Quotas | None = Quotas()
-        """None from feature level 3 on."""
+        """None once the old limits have ended."""
 
     def __bool__(self) -> bool:
         return bool(self._changed)
@@ -87,16 +85,13 @@ class Changes(TablePart, ChangeRows):
         # Also in an archived room, a call's line must get its outcome, and lose the name of a purged account.
         if change.text is not None and state.room_settings.is_archived(key) and not change.is_call_line:
             return "room_archived"
-        return None if self.quotas is None else self.quotas.refusal(change.id, change.by, _right(state, key, change))
-
-    def end_limits(self) -> None:
-        self.quotas = None
+        return None if self.quotas is None else self.quotas.refusal(change.id, change.by, right_of(state, key, change))
 
     def salvage(self, state: ChatState, source: SalvageSource) -> str:
         counted = self._totals()
         self._changed.clear()
         self._deleted.clear()
-        self.end_limits()
+        self.quotas = None
         for number, change in remaining_changes(source):
             if self.of(number) is None and not self._dead.has(change.key, number):
                 self.set(number, change)
@@ -126,7 +121,7 @@ class Changes(TablePart, ChangeRows):
         has_effect = self.set(given.id, Change(key, entry.index, deletes))
         # Older versions also count an edit that comes after the deletion.
         if self.quotas is not None and (has_effect or not deletes):
-            self.quotas.charge(given.id, entry.index, charged_to(given.by, _right(state, key, given)))
+            self.quotas.charge(given.id, entry.index, charged_to(given.by, right_of(state, key, given)))
         if has_effect and deletes:
             state.tell(MessageDeleted(key, given.id, entry.index))
         elif has_effect:
@@ -199,41 +194,3 @@ class Changes(TablePart, ChangeRows):
             self._changed[key] = changed
             if deleted:
                 self._deleted[key] = deleted
-
-    def to_json(self) -> Iterator[Any]:
-        """For each room, in order of key: its name, `[ID, entry, deleted]` of each message, and
-        `[entry, ID, charged_to]` of all their changes, in order."""
-        assert self.quotas is not None
-        charged = self.quotas.charged
-        for key in in_order(self._changed):
-            messages = [(number, change.entry, change.deleted) for number, change in self.of_room(key)]
-            made = sorted((entry, number, account) for number, _, _ in messages for entry, account in charged[number])
-            yield element(key.decode(), messages, made, rows=len(made))
-
-    def load(self, value: Any, state: ChatState) -> None:
-        quotas, seen = self.quotas, set[int]()
-        assert quotas is not None
-        rooms = msgspec.convert(value, list[tuple[str, list[tuple[int, int, bool]], list[tuple[int, int, int]]]])
-        for name, messages, entries in rooms:
-            key = name.encode()
-            room, fits = state.rooms[key], bool(messages) and key not in self._changed
-            for index, number, account in sorted(entries):
-                fits &= number <= index <= state.applied_index and index not in seen and account >= 0
-                seen.add(index)
-                quotas.charge(number, index, account)
-            for number, index, deleted in messages:
-                fits &= room.floor <= number <= room.last_id and self.of(number) is None
-                fits &= index in dict(quotas.charged[number]) and (deleted or number < index)
-                self.set(number, Change(key, index, deleted))
-            if not fits or {number for _, number, _ in entries} != {number for number, _, _ in messages}:
-                raise ValueError(f"not a chat state: the changes of room {name!r} do not fit")
-
-
-def _right(state: ChatState, key: bytes, change: MessageChange) -> Right:
-    """Choose the quota for a change. The permission itself is checked by the workers."""
-    if change.text is not None:
-        return Right.EDIT
-    account = state.accounts.by_id.get(change.by)
-    if change.by == LOOPBACK or (account is not None and account.is_admin):
-        return Right.ADMIN
-    return Right.OWNER if state.access.role(key, change.by) is RoomRole.OWNER else Right.DELETE

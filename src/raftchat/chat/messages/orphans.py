@@ -18,7 +18,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_FORGET = 34
-LEVEL = 3
 
 
 class Forget(Value):

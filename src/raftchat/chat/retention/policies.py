@@ -22,14 +22,12 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.retention.policy import Policy
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
-
-_OPENING_LEVEL = 7
-"""From this feature level on, an owner's policy ends when the room becomes public."""
 
 
 class PolicyChanged(NamedTuple):
@@ -81,7 +79,7 @@ class Policies(Part):
     @on(ReadersChanged)
     def _drop_owners_if_public(self, state: ChatState, changed: ReadersChanged) -> None:
         """A public room has no owner. The limits by which one has emptied it must not remove everybody's messages."""
-        is_opened = changed.was_private and changed.members is None and state.level >= _OPENING_LEVEL
+        is_opened = changed.was_private and changed.members is None and rules.OPENING_DROPS_OWNERS_POLICY.holds(state)
         if is_opened and self.rooms.get(changed.key, Policy()).by_owner:
             del self.rooms[changed.key]
             self._journal.note(dropped := PolicyChanged(changed.key))
@@ -133,7 +131,7 @@ class Policies(Part):
             ),
         } | ({"PoliciesPaused": True} if self.are_paused else {})
 
-    def load_members(self, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
+    def load_members(self, document: Mapping[str, Any], state: ChatState) -> None:
         cluster = document["ClusterPolicy"]
         self.cluster = None if cluster is None else Policy.from_json(cluster, cluster=True)
         self.cluster_was_set = _true_or_false(document["ClusterPolicyWasSet"])

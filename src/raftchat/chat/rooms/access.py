@@ -34,6 +34,7 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import element, elements, in_order
+from raftchat.chat.migrations import old_limits
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.access_commands import (
     KIND_ACCESS,
@@ -52,12 +53,8 @@ from raftchat.chat.values import Natural
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
-ROOMS_MAX = 100_000
-"""Private and direct rooms, below feature level 3."""
-MADE_MAX, OLD_MADE_MAX = 50_000, 1_000
+MADE_MAX = 50_000
 """Private rooms created by one account. They take memory, so a program that runs wild has to be stopped."""
-MEMBERS_MAX = 1_000_000
-"""Of all rooms together, below feature level 3."""
 
 
 class _StoredRoom(msgspec.Struct, array_like=True, forbid_unknown_fields=True):
@@ -126,7 +123,6 @@ class AccessChanged(NamedTuple):
 
 class Access(Part):
     member = "Private"
-    version = 4
     unaffected_by = (ReadersChanged, MessageDeleted, MessagesRemoved, Restored)
 
     def __init__(self, journal: Journal, audit: Audit) -> None:
@@ -228,7 +224,7 @@ class Access(Part):
             return None if requester.id in private.members else "room_private"
         if private is None and room is not None and not is_admin:
             return "room_in_use"
-        if self._made.get(requester.id, 0) >= self.limit(MADE_MAX, old=OLD_MADE_MAX):
+        if self._made.get(requester.id, 0) >= self.limit(MADE_MAX, old=old_limits.PRIVATE_ROOMS_MADE_MAX):
             return "too_many_private_rooms"
         if (refusal := self._why_no_space(key, 1)) is not None:
             return refusal
@@ -243,9 +239,8 @@ class Access(Part):
     def _why_no_space(self, key: bytes, new_members: int) -> str | None:
         if not self.has_old_limits:
             return None
-        if key not in self.rooms and len(self.rooms) >= ROOMS_MAX:
-            return "too_many_private_rooms"
-        return "too_many_members" if self._members + new_members > MEMBERS_MAX else None
+        members = self._members + new_members
+        return old_limits.why_no_space_for_members(len(self.rooms), members, is_new_room=key not in self.rooms)
 
     def _open(self, key: bytes, room: Room | None) -> str | None:
         if room is not None and room.count:
@@ -391,7 +386,7 @@ class Access(Part):
             "Acts": [record.old_fields() for record in self._audit.of_members],
         }
 
-    def load_members(self, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
+    def load_members(self, document: Mapping[str, Any], state: ChatState) -> None:
         if self.member not in document:
             return
         shared = {id: id for id in state.accounts.by_id}  # A number from JSON is an object of its own.

@@ -26,6 +26,7 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import elements, in_order
+from raftchat.chat.migrations import old_limits, rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.access import Access
 from raftchat.chat.values import Requested
@@ -34,10 +35,8 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_DIRECT = 30
-NOTICES_LEVEL = 6
-"""From this level on, the direct room of an account's reminders and alerts is removed with the account."""
 PEOPLE_MIN, PEOPLE_MAX = 1, 9
-OPENED_MAX, OLD_OPENED_MAX = 50_000, 2_000
+OPENED_MAX = 50_000
 """Direct rooms that one account opened. Those that others opened with it do not count."""
 
 People = tuple[int, ...]
@@ -120,7 +119,7 @@ class Directs(Part):
         opener = 0 if session is None else session[0]
         if name_in_use:
             return "room_in_use"
-        if opener and self._opened[opener] >= self.limit(OPENED_MAX, old=OLD_OPENED_MAX):
+        if opener and self._opened[opener] >= self.limit(OPENED_MAX, old=old_limits.DIRECT_ROOMS_OPENED_MAX):
             return "too_many_private_rooms"
         if (refusal := access.add_ownerless(entry.key, people, entry.time_ms)) is None:
             self._add(entry.key, opener, access.rooms[entry.key].people(people))
@@ -134,7 +133,12 @@ class Directs(Part):
     def _remove_room_of_notices(self, state: ChatState, deleted: AccountDeleted) -> None:
         """Remove the account's room with the cluster's own account. Nobody else can read its reminders and alerts."""
         sender = state.health.sender
-        if state.level < NOTICES_LEVEL or deleted.by_import or sender is None or sender.id == deleted.account:
+        if (
+            not rules.NOTICES_REMOVED_WITH_ACCOUNT.holds(state)
+            or deleted.by_import
+            or sender is None
+            or sender.id == deleted.account
+        ):
             return
         if (key := self.key_of((deleted.account, sender.id))) is not None and not state.access.is_vacant(key):
             state.rooms.remove(state, key)
@@ -149,7 +153,7 @@ class Directs(Part):
     def to_json(self) -> Iterable[Any]:
         return ((key.decode(), self._openers[key], self.people[key]) for key in in_order(self.people))
 
-    def load_members(self, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
+    def load_members(self, document: Mapping[str, Any], state: ChatState) -> None:
         shared = {id: id for id in state.accounts.by_id}
         for name, opener, given in elements(document, self.member) if self.member in document else ():
             key, people = state.rooms.shared_key(name), tuple(shared.get(id, id) for id in _people(given))

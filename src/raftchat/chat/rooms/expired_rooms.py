@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
-from raftchat.chat.cluster.feature_level import LevelRaised
 from raftchat.chat.events import (
     AccountDeleted,
     Exported,
@@ -22,13 +21,13 @@ from raftchat.chat.events import (
     RoomRemoved,
 )
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, on
 from raftchat.chat.rooms.rooms import RoomAppeared, RoomExpired
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
-LEVEL = 7
 NAMES_MAX = 10_000
 """Beyond it, the oldest names are forgotten."""
 FIRST_ROOM = b"general"
@@ -44,7 +43,7 @@ def is_awaited(state: ChatState, key: bytes) -> bool:
 
 def is_missing_in_closed_team(state: ChatState, key: bytes) -> bool:
     """Whether a session's post may begin this room only if it `is_awaited`."""
-    return state.team.closed and state.level >= LEVEL and key != FIRST_ROOM and not state.is_listed(key)
+    return state.team.closed and rules.EXPIRED_ROOMS.holds(state) and key != FIRST_ROOM and not state.is_listed(key)
 
 
 class ExpiredRooms(Part):
@@ -61,20 +60,14 @@ class ExpiredRooms(Part):
         return bool(self.keys)
 
     @on(RoomExpired)
-    def _remember(self, state: ChatState, expired: RoomExpired) -> None:
-        if state.level >= LEVEL:
-            self.keys[expired.key] = None
-            if len(self.keys) > NAMES_MAX:
-                del self.keys[next(iter(self.keys))]
+    def _note_expiry(self, state: ChatState, expired: RoomExpired) -> None:
+        if rules.EXPIRED_ROOMS.holds(state):
+            self.remember(expired.key)
 
-    @on(LevelRaised)
-    def _recover_names(self, state: ChatState, raised: LevelRaised) -> None:
-        """Rooms that expired at a lower level are known only by what still names them."""
-        if raised.before < LEVEL <= state.level and (state.policies.cluster or state.policies.rooms):
-            of_tokens = (key for session in state.accounts.sessions_by_id.values() for key in session.rooms or ())
-            for key in sorted({*of_tokens, *state.room_settings.of, *state.policies.rooms}):
-                if not state.is_listed(key):
-                    self._remember(state, RoomExpired(key))
+    def remember(self, key: bytes) -> None:
+        self.keys[key] = None
+        if len(self.keys) > NAMES_MAX:
+            del self.keys[next(iter(self.keys))]
 
     @on(RoomAppeared)
     def _forget_revived(self, state: ChatState, appeared: RoomAppeared) -> None:

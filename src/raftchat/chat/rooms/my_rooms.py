@@ -9,7 +9,6 @@ The limits below are not settings: nodes with different values would diverge.
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right, insort
-from collections import Counter
 from collections.abc import Container, Iterable
 from itertools import filterfalse, islice, takewhile
 from typing import TYPE_CHECKING, Any, NamedTuple, Self
@@ -33,7 +32,8 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
-from raftchat.chat.long_json import element, in_order
+from raftchat.chat.long_json import in_order
+from raftchat.chat.migrations import old_limits
 from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.rooms.record_rows import STORED_NOTIFY, Record, RecordRows
 from raftchat.chat.rooms.rooms import RoomAppeared
@@ -47,9 +47,6 @@ if TYPE_CHECKING:
 KIND_MARKS = 25
 KIND_CREATE_ROOM = 26
 
-RECORDS_MAX = 250_000
-"""Of all accounts together. Like `OWN_RECORDS_MAX`, it holds only below feature level 3."""
-OWN_RECORDS_MAX = 10_000
 CREATED_MAX = 100_000
 """At one time: 27 new rooms on each day of ten years, if none is ever removed. Rooms are kept in memory."""
 
@@ -72,7 +69,7 @@ class Mark(Value):
     posting: bool = False
     """A post follows, so the room need not exist yet."""
     added_by: int = 0
-    """The colleague who adds the account to the room, and whose session `session` is. From `ADDING_LEVEL` on."""
+    """The colleague who adds the account to the room, and whose session `session` is."""
 
     @property
     def only_reads(self) -> bool:
@@ -152,7 +149,6 @@ class MyRooms(TablePart, RecordRows):
     """
 
     member = "MyRooms"
-    version = 5
     spaces = range(32, 36)
     unaffected_by = (MessageDeleted, MessagesRemoved, Restored)
 
@@ -167,10 +163,8 @@ class MyRooms(TablePart, RecordRows):
         """By key: the log time at which a room was created. Retention never takes it off the list."""
         self._created_keys: list[bytes] = []
         """Sorted."""
-        self._counts: Counter[int] | None = Counter()
-        """By account ID: how many records it has. None from feature level 3 on."""
-        self._count = 0
-        """Their sum."""
+        self.quota: old_limits.RecordQuota | None = old_limits.RecordQuota()
+        """None once the old limits have ended."""
 
     def __bool__(self) -> bool:
         """Whether there is anything to put into a snapshot."""
@@ -189,12 +183,7 @@ class MyRooms(TablePart, RecordRows):
 
     def has_space(self, account: int, key: bytes) -> bool:
         """Whether this record is stored or can be."""
-        if self._counts is None or (self._counts[account] < OWN_RECORDS_MAX and self._count < RECORDS_MAX):
-            return True
-        return self.stored(account, key) is not None
-
-    def end_limits(self) -> None:
-        self._counts, self._count = None, 0
+        return self.quota is None or not self.quota.is_used_up(account) or self.stored(account, key) is not None
 
     def salvage(self, state: ChatState, source: SalvageSource) -> str:
         self._refill(source.rows(Space.ROOM_RECORD))
@@ -268,19 +257,14 @@ class MyRooms(TablePart, RecordRows):
         )
         if new != old[:-1] or not old.changed_at:
             self.first_record.setdefault(mark.account, index)
-            self._store(mark.account, key, Record(*new, index), old if old.changed_at else None)
+            self.store(mark.account, key, Record(*new, index), old if old.changed_at else None)
             self._journal.note(RecordChanged(key, mark.account))
         return new[0] and not old.joined
 
-    def _store(self, account: int, key: bytes, record: Record, old: Record | None) -> None:
+    def store(self, account: int, key: bytes, record: Record, old: Record | None) -> None:
         self._put(account, key, record, old)
-        if old is None:
-            self._add_to_count(account, 1)
-
-    def _add_to_count(self, account: int, records: int) -> None:
-        if self._counts is not None:
-            self._counts[account] += records
-            self._count += records
+        if old is None and self.quota is not None:
+            self.quota.add(account, 1)
 
     def _appear(self, key: bytes, index: int) -> None:
         """Note a room's first message, or its creation."""
@@ -338,7 +322,8 @@ class MyRooms(TablePart, RecordRows):
 
     def _drop(self, account: int, key: bytes) -> None:
         self._remove(account, key)
-        self._add_to_count(account, -1)
+        if self.quota is not None:
+            self.quota.add(account, -1)
 
     @on(RoomExported)
     def _export(self, state: ChatState, exported: RoomExported) -> None:
@@ -370,24 +355,6 @@ class MyRooms(TablePart, RecordRows):
     def _move_times(self, state: ChatState, back: TimeSetBack) -> None:
         for key, created_ms in self.created.items():
             self.created[key] = back.past(created_ms)
-
-    def to_json(self) -> dict[str, Any]:
-        return self.summary() | {"Accounts": (self._account_json(each) for each in in_order(self.first_record))}
-
-    def _account_json(self, account: int) -> Any:
-        own = dict(self.of(account))
-        rows = ((key.decode(), *own[key]) for key in in_order(own))
-        return element(account, self.first_record[account], rows, rows=len(own))
-
-    def load(self, value: Any, state: ChatState) -> None:
-        self.load_summary(value | {"Accounts": [(account, first) for account, first, _ in value["Accounts"]]}, state)
-        types = [type(value) for value in Record()]
-        for account, _, rows in value["Accounts"]:
-            for name, *values in rows:
-                record = Record(*values) if [type(value) for value in values] == types else None
-                if record is None or record.notify not in STORED_NOTIFY:
-                    raise ValueError(f"not a chat state: a record of room {name!r} is invalid")
-                self._store(account, key := name.encode(), record, self.stored(account, key))
 
     def load_summary(self, value: Any, state: ChatState) -> None:
         for account, first_record in value["Accounts"]:

@@ -246,7 +246,7 @@ class Rooms(Part, dict[bytes, Room]):
         )
         return {self.member: rows}
 
-    def load_members(self, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
+    def load_members(self, document: Mapping[str, Any], state: ChatState) -> None:
         for name, floor, *numbers in elements(document, self.member):
             room = Room(name, floor)
             self[key := room.key] = room

@@ -32,6 +32,7 @@ from raftchat.chat.events import (
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
 from raftchat.chat.messages.message import members_in
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.values import Omittable, Requested
@@ -40,7 +41,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_SETTINGS = 41
-_CURATING_LEVEL = 7
 TITLE_MAX_CHARACTERS = 80
 _CONTROL = re.compile("[\x00-\x1f\x7f-\x9f]")
 
@@ -178,7 +178,7 @@ class RoomSettings(Part):
 
     def bars_curating(self, state: ChatState, key: bytes, session: tuple[int, int] | None) -> bool:
         """Whether a command of this session has no effect on the topic and pins of an announcements-only room."""
-        if state.level < _CURATING_LEVEL or session is None or not self.get(key).announcements:
+        if not rules.ANNOUNCERS_CURATE.holds(state) or session is None or not self.get(key).announcements:
             return False
         return not may_announce(state, key, state.accounts.by_id.get(session[0]))
 

@@ -23,6 +23,7 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
+from raftchat.chat.migrations import old_limits
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Requested
 
@@ -31,8 +32,6 @@ if TYPE_CHECKING:
 
 KIND_TOPIC = 31
 TOPIC_MAX_BYTES = 1_000
-TOPICS_MAX = 20_000
-"""Rooms that have a topic, or had one, below feature level 3."""
 _CONTROL = re.compile("[\x00-\x1f\x7f-\x9f]+")
 
 
@@ -108,7 +107,7 @@ class Topics(Part):
         if state.room_settings.bars_curating(state, key, session):
             return "announcements_only"
         if text != self.text(key):
-            if self.has_old_limits and key not in self._of and len(self._of) >= TOPICS_MAX:
+            if self.has_old_limits and key not in self._of and len(self._of) >= old_limits.TOPICS_MAX:
                 return "too_many_topics"
             self._of[key] = _Topic(text, entry.index)
             self._journal.note(TopicChanged(key))

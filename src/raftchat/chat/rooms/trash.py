@@ -18,7 +18,6 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import msgspec
 
 from raftchat.chat.audit.record import AuditRecord, Values
-from raftchat.chat.cluster.feature_level import LevelRaised
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -33,6 +32,7 @@ from raftchat.chat.events import (
     TimeSetBack,
 )
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.access import Member
 from raftchat.chat.values import Natural, Positive, Value
@@ -42,8 +42,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_TRASH = 58
-CHANGES_LEVEL = 5
-"""From this feature level on, a room in the trash can gain and lose people, and get a new date."""
 KEPT_MS = 7 * 86_400_000
 """A room stays in the trash this long, by log time."""
 UNDATED = -1
@@ -127,11 +125,11 @@ class Trash(Part):
 
     def changeable_members(self, state: ChatState, key: bytes) -> dict[int, Member] | None:
         """Return a trashed private room's members, to change in place. None for other rooms, or below level 5."""
-        return self.rooms[key].members if key in self.rooms and state.level >= CHANGES_LEVEL else None
+        return self.rooms[key].members if key in self.rooms and rules.TRASH_CHANGES.holds(state) else None
 
     def is_changeable_public(self, state: ChatState, key: bytes) -> bool:
         """Whether it is a public room in the trash, and can gain and lose people there."""
-        return state.level >= CHANGES_LEVEL and self.holds_public(key)
+        return rules.TRASH_CHANGES.holds(state) and self.holds_public(key)
 
     def only_of(self, account: int) -> list[bytes]:
         """The private rooms whose only member is this account."""
@@ -160,7 +158,7 @@ class Trash(Part):
 
     def audit_removal(self, state: ChatState, entry: Entry, what: str, values: Values) -> None:
         """Record that the entry, which nobody asked for, removes its room from the trash for good."""
-        if state.level >= CHANGES_LEVEL:
+        if rules.TRASH_CHANGES.holds(state):
             state.audit.append(AuditRecord(entry.index, entry.time_ms, "", "", what, entry.key.decode(), values))
 
     @on(TimeSetBack)
@@ -172,14 +170,8 @@ class Trash(Part):
 
     @on(Restored)
     def _keep_after_restore(self, state: ChatState, restored: Restored) -> None:
-        if state.level >= CHANGES_LEVEL:
-            self._keep_all(PAUSED if restored.keeps_retention else NO_END_MS)
-
-    @on(LevelRaised)
-    def _keep_after_upgrade(self, state: ChatState, raised: LevelRaised) -> None:
-        """Restart each room's time in the trash, since a state below level 5 cannot tell if it was just restored."""
-        if raised.before < CHANGES_LEVEL <= state.level:
-            self._keep_all(UNDATED)
+        if rules.TRASH_CHANGES.holds(state):
+            self.keep_all(PAUSED if restored.keeps_retention else NO_END_MS)
 
     @on(EntriesLost)
     def _pause(self, state: ChatState, lost: EntriesLost) -> None:
@@ -195,7 +187,7 @@ class Trash(Part):
     def paused(self) -> list[bytes]:
         return [key for key, trashed in self.rooms.items() if trashed.until_ms == PAUSED]
 
-    def _keep_all(self, until_ms: int) -> None:
+    def keep_all(self, until_ms: int) -> None:
         for key, trashed in self.rooms.items():
             self.rooms[key] = trashed._replace(until_ms=until_ms)
 

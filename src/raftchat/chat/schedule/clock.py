@@ -13,6 +13,7 @@ from msgspec import convert
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART, Restored, TimeSetBack
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Natural, Positive, Value
 
@@ -20,13 +21,12 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_TICK = 62
-LIMIT_LEVEL = 5
 
 
 class Tick(Value):
     kind = KIND_TICK
     limit_ms: Natural = 0
-    """The leader's time, if the log's is ahead of it. From `LIMIT_LEVEL` on."""
+    """The leader's time, if the log's is ahead of it."""
 
 
 class TimePassed(NamedTuple):
@@ -54,7 +54,7 @@ class Clock(Part):
     @command(KIND_TICK, may_change_rights=False)
     def _tick(self, state: ChatState, entry: Entry) -> None:
         given = Tick.parse(entry)
-        if state.level >= LIMIT_LEVEL:
+        if rules.TICK_LIMITS.holds(state):
             self.limit_ms = given.limit_ms
         state.tell(TimePassed(self.due_ms(entry.time_ms)))
 

@@ -12,7 +12,6 @@ from raftchat.chat.schedule.repeat import Repeat
 from raftchat.chat.values import Natural, Omittable, Positive, Requested, Value
 
 KIND_SCHEDULE = 61
-TOLD_LEVEL = 5
 FAILURE_PATTERN = "[a-z0-9_]{1,64}"
 NOW = 0
 """As the time of a change: the time of its entry."""
@@ -56,7 +55,7 @@ class Add(ScheduleAct, tag="add"):
     saved_id: Natural = 0
     """It is a reminder of this saved message, and replaces an earlier one. Without a room, it is a note."""
     for_room: bool = False
-    """Whether it is a reminder that is posted to the entry's room. Needs the feature level `repeat.LEVEL`."""
+    """Whether it is a reminder that is posted to the entry's room."""
     counted_ms: _Time = 0
     """The clock reading from which a repeating reminder's `at_ms` was computed."""
 
@@ -106,4 +105,4 @@ class Fail(ScheduleAct, tag="fail"):
     changed_at: Natural
     code: Annotated[str, Meta(pattern=rf"\A{FAILURE_PATTERN}\Z")]
     told: bool = False
-    """Its writer has had the notice, as before an import. From `TOLD_LEVEL` on."""
+    """Its writer has had the notice, as before an import."""

@@ -18,8 +18,6 @@ import orjson
 from msgspec.structs import replace
 
 from raftchat.chat.accounts.accounts import AccountReset
-from raftchat.chat.cluster.feature_level import LevelRaised
-from raftchat.chat.cluster.takeovers import SAFEGUARDS_LEVEL
 from raftchat.chat.dead_rows import DeadRows
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
@@ -38,6 +36,7 @@ from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.links.preview import if_linked, pictures_of
 from raftchat.chat.messages.saved import SavedChanged
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.rooms.rooms import RichPost
 from raftchat.chat.salvage import SalvageSource
@@ -45,7 +44,6 @@ from raftchat.chat.schedule.clock import TimePassed
 from raftchat.chat.schedule.commands import (
     KIND_SCHEDULE,
     NOW,
-    TOLD_LEVEL,
     Add,
     Cancel,
     Change,
@@ -69,8 +67,6 @@ FOR_ROOM_MAX = 100
 """The most reminders that one room can have."""
 ROOM_GONE = ("room_not_found", "room_became_public")
 """After these failures, the room's name means other readers than those for whom the message was written."""
-_UPGRADE_AFTER_RESTORE_MS = 600_000
-"""How soon after a restored cluster's start a rise of the feature level counts as part of the restore."""
 
 _STORED = tuple[list[tuple[Positive, Positive]], list[tuple[Positive, Positive, dict[Digest, Natural]]], bool, Natural]
 
@@ -114,7 +110,7 @@ class Schedule(TablePart):
         if isinstance(given, Fail):
             item = self.rows.get(given.id)
             if item and not item.is_reminder and item.changed_at == given.changed_at:
-                self._fail(item, given.code, is_told=given.told and state.level >= TOLD_LEVEL)
+                self._fail(item, given.code, is_told=given.told and rules.FAILURES_ALREADY_TOLD.holds(state))
             return None
         if isinstance(given, Plan):
             self._plan(entry, given)
@@ -262,21 +258,14 @@ class Schedule(TablePart):
     @on(Restored)
     def _note_restore(self, state: ChatState, restored: Restored) -> None:
         self.is_just_restored = bool(self._counts)
-        if state.level >= SAFEGUARDS_LEVEL and not restored.is_import:
-            self._hold_back_all("restored")
-
-    @on(LevelRaised)
-    def _follow_older_restore(self, state: ChatState, raised: LevelRaised) -> None:
-        """Hold back scheduled messages when the feature level rises after a restore whose level could not hold any."""
-        is_recent = self.restored_ms > 0 and raised.entry.time_ms < self.restored_ms + _UPGRADE_AFTER_RESTORE_MS
-        if raised.before < SAFEGUARDS_LEVEL <= state.level and (self.is_just_restored or is_recent):
-            self._hold_back_all("restored")
+        if rules.SAFEGUARDS_AFTER_LOSS.holds(state) and not restored.is_import:
+            self.hold_back_all("restored")
 
     @on(EntriesLost)
     def _follow_takeover(self, state: ChatState, lost: EntriesLost) -> None:
-        self._hold_back_all("recovered")
+        self.hold_back_all("recovered")
 
-    def _hold_back_all(self, code: str) -> None:
+    def hold_back_all(self, code: str) -> None:
         """Hold back all scheduled messages except reminders: lost entries may have posted, changed or deleted them."""
         for account in sorted(self._counts):
             for item in self.rows.of_account(account):

@@ -90,14 +90,14 @@ def set_name(name: str, by: By) -> Command:
 
 
 def set_closed(by: By, *, closed: bool, name: str | None = None) -> Command:
-    """Close or open the team, and with `name` also rename it. Needs CLOSED_LEVEL."""
+    """Close or open the team, and with `name` also rename it."""
     if name is None:
         return SetClosed(closed, **requester(by)).command()
     return SetProfile(name, closed, **requester(by)).command()
 
 
 def set_up(name: str, password_hash: str, by: By, *, closed: bool) -> Command:
-    """Create an administrator and close or open the team, or do neither. Needs CLOSED_LEVEL."""
+    """Create an administrator and close or open the team, or do neither."""
     return SetUp(registration(name, password_hash, Role.ADMIN, by), closed, **requester(by)).command()
 
 

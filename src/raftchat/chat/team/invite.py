@@ -12,9 +12,7 @@ from raftchat.chat.team.member_rights import is_full_member
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
-LEVEL = 7
-"""From here on, an invite ends when somebody who came by it is disabled or deleted, and sign-on gives its rooms."""
-INVITES_MAX, OLD_INVITES_MAX = 20_000, 1_000
+INVITES_MAX = 20_000
 """Valid at a time."""
 INVITES_KEPT = 1_000
 """Among so many, expired and used-up invites stay, so that their links can say what happened."""

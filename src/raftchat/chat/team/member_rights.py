@@ -25,6 +25,7 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.my_rooms import RoomCreated
 from raftchat.chat.rooms.settings import TITLE_MAX_CHARACTERS, ArchiveOverruled, ChangeSettings, audited_change
@@ -35,7 +36,6 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_MEMBER_RIGHTS = 77
-LEVEL = 5
 OWN_EMOJI_MAX = 100
 """The most emoji that one member can have added."""
 
@@ -219,7 +219,7 @@ class MemberRights(Part):
     def _note_creator(self, state: ChatState, created: RoomCreated) -> None:
         """Record a new room's creator, unless the name still has the settings of a room that retention emptied."""
         key, account = created.entry.key, state.accounts.by_id.get(created.account)
-        if state.level >= LEVEL and is_full_member(account) and key not in state.room_settings.of:
+        if rules.ROOM_CREATORS.holds(state) and is_full_member(account) and key not in state.room_settings.of:
             self.creators[key] = Creator(created.account)
 
     @on(ArchiveOverruled)

@@ -15,7 +15,6 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import msgspec
 
 from raftchat.chat.accounts.account_commands import (
-    IMPORT_ADDRESS,
     KIND_ACCOUNT,
     LOCAL_ADMIN,
     AccountAct,
@@ -24,7 +23,6 @@ from raftchat.chat.accounts.account_commands import (
 from raftchat.chat.accounts.accounts import AccountDisabled, AdminGained
 from raftchat.chat.audit.record import AuditRecord
 from raftchat.chat.cluster.due_notices import Topic
-from raftchat.chat.cluster.feature_level import CLOSING_LEVEL, LevelRaised
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountCreated,
@@ -37,6 +35,7 @@ from raftchat.chat.events import (
     TeamExported,
 )
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, on
 from raftchat.chat.values import Positive
 
@@ -62,21 +61,21 @@ class Openness(Part):
     def __init__(self, journal: Journal) -> None:
         super().__init__(journal)
         self.opened = False
-        """Somebody has opened the team on purpose. Always false below `CLOSING_LEVEL`: ask `is_opened`."""
+        """Somebody has opened the team on purpose. Always false below level 7: ask `is_opened`."""
         self.uninvited: set[int] = set()
         """The accounts that have registered themselves while there was no administrator, and nobody opened the team."""
         self._opened_earlier: bool | None = None
-        """Caches `_was_opened` for `is_opened`. It is in no snapshot, so no command may depend on it."""
+        """Caches `was_opened` for `is_opened`. It is in no snapshot, so no command may depend on it."""
 
     def __bool__(self) -> bool:
         return self.opened or bool(self.uninvited)
 
     def is_opened(self, state: ChatState) -> bool:
         """Whether somebody has opened the team on purpose, at any feature level."""
-        if state.level >= CLOSING_LEVEL:
+        if rules.CLOSED_BY_DEFAULT.holds(state):
             return self.opened
         if self._opened_earlier is None:
-            self._opened_earlier = _was_opened(state)
+            self._opened_earlier = was_opened(state)
         return self._opened_earlier and not state.team.closed
 
     def is_closed(self, state: ChatState) -> bool:
@@ -86,7 +85,7 @@ class Openness(Part):
     @on(OpennessChosen)
     def _note_choice(self, state: ChatState, chosen: OpennessChosen) -> None:
         self._opened_earlier = None
-        if state.level >= CLOSING_LEVEL:
+        if rules.CLOSED_BY_DEFAULT.holds(state):
             if not chosen.closed:
                 self.uninvited.clear()
             self.opened = not chosen.closed
@@ -95,15 +94,15 @@ class Openness(Part):
     @on(AccountCreated)
     def _note_uninvited(self, state: ChatState, created: AccountCreated) -> None:
         entry = created.entry
-        is_early = state.level >= CLOSING_LEVEL and not (state.accounts.admins or self.opened)
+        is_early = rules.CLOSED_BY_DEFAULT.holds(state) and not (state.accounts.admins or self.opened)
         if is_early and entry.kind == KIND_ACCOUNT and AccountAct.parse(entry).by is None:
             self.uninvited.add(entry.index)
 
     @on(AdminGained)
     def _close_at_setup(self, state: ChatState, gained: AdminGained) -> None:
-        if state.level >= CLOSING_LEVEL:
+        if rules.CLOSED_BY_DEFAULT.holds(state):
             if not (state.team.closed or self.opened):
-                _close(state, gained.entry, "")
+                close(state, gained.entry, "")
             self._end_setup(state, gained.entry)
 
     def _end_setup(self, state: ChatState, entry: Entry) -> None:
@@ -119,20 +118,6 @@ class Openness(Part):
             state.tell(AccountDisabled(id))
         if strangers:
             state.due_notices.add(Topic.UNINVITED_DISABLED, strangers)
-
-    @on(LevelRaised)
-    def _close_unless_chosen(self, state: ChatState, raised: LevelRaised) -> None:
-        if not raised.before < CLOSING_LEVEL <= state.level or state.team.closed:
-            return
-        if raised.closed:
-            state.team.set_closed(closed=True)
-        elif raised.closed is False or _was_opened(state):
-            self.opened = True
-        elif state.accounts.admins or _was_imported(state):
-            _close(state, raised.entry, "upgrade")
-            state.due_notices.add(Topic.TEAM_CLOSED)
-        elif state.accounts.by_id:
-            state.due_notices.add(Topic.UNINVITED_KEPT)
 
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
@@ -152,20 +137,16 @@ class Openness(Part):
             raise ValueError("not a chat state: an uninvited account does not exist")
 
 
-def _close(state: ChatState, entry: Entry, address: str) -> None:
+def close(state: ChatState, entry: Entry, address: str) -> None:
     state.team.set_closed(closed=True)
     state.audit.join(AuditRecord(entry.index, entry.time_ms, "", address, "close team", "", {"Closed": True}))
 
 
-def _was_opened(state: ChatState) -> bool:
-    """Whether the audit log, which alone recorded that below `CLOSING_LEVEL`, shows that somebody opened the team."""
+def was_opened(state: ChatState) -> bool:
+    """Whether the audit log, which alone recorded that below level 7, shows that somebody opened the team."""
     before = state.applied_index + 1
     while records := state.audit.records(before=before, limit=_AUDIT_PAGE, newest_first=True):
         if any(record.what.startswith(_OPENING) for record in records):
             return True
         before = records[-1].id
     return False
-
-
-def _was_imported(state: ChatState) -> bool:
-    return any(record.address == IMPORT_ADDRESS for record in state.audit.records(limit=1))

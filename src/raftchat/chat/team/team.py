@@ -6,7 +6,6 @@ different values would diverge.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -42,6 +41,7 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.messages.orphans import Forgetting
+from raftchat.chat.migrations import old_limits, rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.my_rooms import Mark
 from raftchat.chat.team.commands import (
@@ -62,11 +62,8 @@ from raftchat.chat.team.invite import (
     MEMBER_INVITES_MAX,
     MEMBER_LIFETIME_MS,
     MEMBER_USES_MAX,
-    OLD_INVITES_MAX,
     Invite,
-    is_confidential,
 )
-from raftchat.chat.team.invite import LEVEL as INVITES_LEVEL
 from raftchat.chat.team.member_rights import SwitchesSet
 from raftchat.chat.team.openness import OpennessChosen
 
@@ -122,7 +119,7 @@ class Team(Part):
         """Count a new account's use of the invite. Returns the invite as it was."""
         invite = self.invites[digest]
         self.invites[digest] = invite._replace(used=invite.used + 1, mailed_to="")
-        if state.level >= INVITES_LEVEL and invite.used + 1 != invite.uses:
+        if rules.INVITES_KNOW_THEIR_PEOPLE.holds(state) and invite.used + 1 != invite.uses:
             self.came_by[account] = invite.id
         return invite
 
@@ -135,7 +132,7 @@ class Team(Part):
         _audit(state, entry, invite.by, address, what, account.name, values, by_member=invite.by_member, is_kept=True)
         state.tell(Granted(account.id, Means.INVITED, invite.by, entry))
 
-    def _use_up(self, id: int | None) -> None:
+    def use_up(self, id: int | None) -> None:
         """Allow the invite no further use. If it has had none, allow one."""
         for digest, each in self.invites.items():
             if each.id == id:
@@ -155,22 +152,6 @@ class Team(Part):
     @on(LevelRaised)
     def _keep_setup_code(self, state: ChatState, raised: LevelRaised) -> None:
         self.setup_code = self.setup_code or raised.setup_code
-        if raised.before < INVITES_LEVEL <= state.level:
-            self._limit_older_invites(state, raised.entry.time_ms)
-
-    def _limit_older_invites(self, state: ChatState, now_ms: int) -> None:
-        """Apply the rules of INVITES_LEVEL to the invites from before. The audit log tells who came by which."""
-        valid = {each.id: each for each in self.invites.values() if not each.refusal(state.accounts, now_ms)}
-        for invite in valid.values():
-            if not invite.uses and is_confidential(state, invite.rooms, external=invite.external):
-                self._use_up(invite.id)
-        for record in state.audit.records(min(valid)) if valid else ():
-            if (found := re.match(r"register by invite (\d+)", record.what)) and (id := int(found[1])) in valid:
-                # An account's ID is the index of the entry that registered it.
-                if (account := state.accounts.by_id.get(record.id)) is None or account.disabled:
-                    self._use_up(id)
-                else:
-                    self.came_by[account.id] = id
 
     @on(Requesting)
     def _refuse_if_closed(self, state: ChatState, requesting: Requesting) -> None:
@@ -198,12 +179,12 @@ class Team(Part):
     @on(AccountDisabled)
     def _forget_disabled(self, state: ChatState, event: AccountDisabled) -> None:
         """The person still has the link by which they came, and must not return by it."""
-        self._use_up(self.came_by.pop(event.account, None))
+        self.use_up(self.came_by.pop(event.account, None))
         self._revoke_unallowed(state)
 
     @on(AccountDeleted)
     def _forget_deleted(self, state: ChatState, event: AccountDeleted) -> None:
-        self._use_up(self.came_by.pop(event.account, None))
+        self.use_up(self.came_by.pop(event.account, None))
         self._revoke_unallowed(state)
 
     @on(RoleSet)
@@ -347,7 +328,7 @@ def _invite(state: ChatState, entry: Entry, given: CreateInvite) -> str | None:
         return "token_in_use"
     if given.external and not state.team.closed:
         return "team_not_closed"
-    most = state.team.limit(INVITES_MAX, old=OLD_INVITES_MAX)
+    most = state.team.limit(INVITES_MAX, old=old_limits.INVITES_MAX)
     if by_member := not state.accounts.may_administer(given.by):
         own = (each for each in invites.values() if each.by == given.by)
         if sum(not each.refusal(state.accounts, now_ms) for each in own) >= MEMBER_INVITES_MAX:

@@ -7,7 +7,7 @@ import logging
 from contextlib import suppress
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
-from raftchat.chat.cluster.feature_level import CLOSING_LEVEL
+from raftchat.chat.migrations import rules
 from raftchat.chat.team.commands import set_closed
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.http.problems import Problem
@@ -35,4 +35,4 @@ class Closing:
 
     def _is_due(self) -> bool:
         state = self._services.replica.state
-        return state.level >= CLOSING_LEVEL and not state.team.closed
+        return rules.CLOSED_BY_DEFAULT.holds(state) and not state.team.closed

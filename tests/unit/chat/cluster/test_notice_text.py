@@ -3,9 +3,9 @@
 from raftchat._log import Entry
 from raftchat.chat.apply import apply_command
 from raftchat.chat.cluster.feature_level import raise_level
-from raftchat.chat.cluster.health import PARAGRAPHS_LEVEL
 from raftchat.chat.cluster.takeovers import TakeOver
 from raftchat.chat.cluster.time_corrections import SetTimeBack
+from raftchat.chat.migrations import rules
 from raftchat.chat.state import ChatState
 from raftchat.server.jobs.health import notices, templates
 
@@ -36,7 +36,7 @@ def test_notices_of_level_6_keep_the_wording_that_is_in_the_states_hash():
 
 
 def test_notices_are_stored_as_codes_and_values():
-    text = notice_after(raise_level(PARAGRAPHS_LEVEL), TAKE_OVER, SET_BACK)
+    text = notice_after(raise_level(rules.NOTICES_AS_PARAGRAPHS.since_level), TAKE_OVER, SET_BACK)
     assert text == [
         ("recovered", {"node": "2", "time": "1970-01-01 00:00:00 UTC"}),
         ("time_corrected", {"time": "1970-01-02 00:00 UTC"}),
@@ -45,5 +45,5 @@ def test_notices_are_stored_as_codes_and_values():
 
 
 def test_time_correction_keeps_an_undelivered_notice_from_before_the_upgrade():
-    text = notice_after(raise_level(6), TAKE_OVER, raise_level(PARAGRAPHS_LEVEL), SET_BACK)
+    text = notice_after(raise_level(6), TAKE_OVER, raise_level(rules.NOTICES_AS_PARAGRAPHS.since_level), SET_BACK)
     assert templates.written(text, notices.IN_ENGLISH) == AS_RELEASED

@@ -13,7 +13,7 @@ from raftchat.chat.bots.bots import BOTS_MAX
 from raftchat.chat.conversation._render import EMOJI_PER_MESSAGE_MAX
 from raftchat.chat.conversation.store import EMOJI_MAX
 from raftchat.chat.errors import ErrorValue, Refused, filled
-from raftchat.chat.messages.edit_quotas import EDITS_MAX
+from raftchat.chat.migrations.edit_quotas import EDITS_MAX
 from raftchat.config import KIB, Config
 from raftchat.ipc.outcome import Failure
 from raftchat.server.core.http.security import Headers

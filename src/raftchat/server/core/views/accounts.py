@@ -91,7 +91,7 @@ class ListedSession(SessionShape):
 
 
 def sessions_of(state: ChatState, account: Account, own: Session | None, now_ms: float) -> list[ListedSession]:
-    grantors, by_id = state.grantors.known(state), state.accounts.by_id
+    grantors, by_id = state.grantors, state.accounts.by_id
     sessions = [ListedSession.of(session, own) for session in listed(account) if session.expires_ms > now_ms]
     is_owner = own is not None and own.account is account and own.kind is SessionKind.LOGIN
     for session in sessions:

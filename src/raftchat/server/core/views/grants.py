@@ -9,11 +9,11 @@ from collections.abc import Iterator, Sequence
 from enum import StrEnum
 from typing import Annotated
 
-from raftchat.chat.accounts import suspensions
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, Role, SessionKind
 from raftchat.chat.accounts.accounts import Account, Means
 from raftchat.chat.accounts.grant_kinds import MAIL_SERVER_ID, GrantKind
 from raftchat.chat.accounts.grantors import Made, token_of
+from raftchat.chat.migrations import rules
 from raftchat.chat.state import ChatState
 from raftchat.common.units import rfc3339
 from raftchat.languages.catalog import ENGLISH, Catalog
@@ -65,7 +65,7 @@ def grants_of(
 
 def _note_suspension(state: ChatState, grant: Grant) -> None:
     grant.suspended = state.suspensions.has(grant.kind, int(grant.id.rpartition("-")[2]))
-    is_spared = grant.orphaned or grant.kind is GrantKind.ACCOUNT or state.level < suspensions.LEVEL
+    is_spared = grant.orphaned or grant.kind is GrantKind.ACCOUNT or not rules.RESET_SUSPENDS_GRANTS.holds(state)
     if not is_spared and AccountChange.RESET not in grant.stopped_by:
         grant.suspended_by_reset, grant.stopped_by = True, (AccountChange.RESET, *grant.stopped_by)
 
@@ -160,7 +160,7 @@ def _for_others(catalog: Catalog, state: ChatState, account: Account, now_ms: fl
     by_id = state.accounts.by_id
     let_in: dict[int, list[Made]] = {}
     urls: dict[int, Grant] = {}
-    for made in state.grantors.known(state).rows():
+    for made in state.grantors.rows():
         # Tokens that nobody answers for are listed with every administrator.
         is_orphan = made.by not in by_id and made.by not in (LOOPBACK, LOCAL_ADMIN)
         if made.account == account.id or not (account.role is Role.ADMIN if is_orphan else made.by == account.id):

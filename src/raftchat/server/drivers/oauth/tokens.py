@@ -34,7 +34,7 @@ from raftchat.server.drivers.oauth.authorization import Authorization
 from raftchat.server.drivers.oauth.protocol import OAuthError, Parameters, canonical
 
 RACE_MS = 60_000
-"""Below `CHAINS_LEVEL`, a replaced refresh token is refused. For this long, using it does not count as a theft."""
+"""For this long, using a replaced refresh token does not count as a theft."""
 _RETRY_S = 0.2
 _TOKEN = re.compile(r"rc[acr]\.(\d{1,19})\.(\d{1,19})\.(?:([\w-]{43})\.)?([\w-]{43})", re.ASCII)
 
@@ -84,7 +84,7 @@ async def exchange(services: Services, form: Parameters, address: str) -> Json:
     spent = _digest(secret, client_id, *proof)
     if not (spent == consent.code if is_code else presented.is_of_family(client_id)):
         raise _invalid_grant()
-    if consent.accepts(spent, services.replica.log_time_ms, services.replica.state.level):
+    if consent.accepts(spent, services.replica.log_time_ms, services.replica.state):
         _require_resource(form, consent)
         family = _secret(services) if is_code else family
         if answer := await _issue(services, session, spent, client_id, family, address):

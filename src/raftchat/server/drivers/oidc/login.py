@@ -9,8 +9,8 @@ from typing import NamedTuple
 from raftchat.chat.accounts import names, renewals, sign_on
 from raftchat.chat.accounts.account_commands import Role
 from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.migrations import rules
 from raftchat.chat.state import ChatState
-from raftchat.chat.team.invite import LEVEL as INVITES_LEVEL
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.guests import awaits_setup
@@ -136,7 +136,7 @@ async def _uses_invite(services: Services, person: Person, digest: str) -> bool:
         refusal = invite.refusal(state.accounts, services.replica.log_time_ms)
     is_open = services.auth != "required" and not awaits_setup(services)
     if is_open or person.is_admitted_by_rule:
-        return refusal is None and state.level >= INVITES_LEVEL
+        return refusal is None and rules.INVITES_KNOW_THEIR_PEOPLE.holds(state)
     if refusal is not None:
         raise Failed(
             refusal,
@@ -144,7 +144,7 @@ async def _uses_invite(services: Services, person: Person, digest: str) -> bool:
             " Invite them, or set --oidc-allowed-groups, --oidc-allowed-domains or --oidc-allow-everybody",
         )
     if invite and invite.by_member:
-        await services.require_level(INVITES_LEVEL)
+        await services.require_level(rules.INVITES_KNOW_THEIR_PEOPLE.since_level)
     return True
 
 

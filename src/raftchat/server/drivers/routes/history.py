@@ -5,7 +5,7 @@ from __future__ import annotations
 from starlette.types import Receive, Scope, Send
 
 from raftchat.chat.conversation.placeholders import DELETED, EXPIRED
-from raftchat.chat.conversation.store import ROWS_MAX
+from raftchat.chat.migrations.old_limits import CONVERSATION_ROWS_MAX as ROWS_MAX
 from raftchat.config import MIB, Config
 from raftchat.server.core.access.identity import session_of
 from raftchat.server.core.access.respond import respond

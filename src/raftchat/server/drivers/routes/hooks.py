@@ -12,8 +12,9 @@ from starlette.responses import Response
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.addresses import URL_SIZE_MAX, target_of
 from raftchat.chat.errors import Refused
-from raftchat.chat.hooks.commands import AUDIT_LEVEL, audited_values, create_hook, remove_hook, retry_hook
+from raftchat.chat.hooks.commands import audited_values, create_hook, remove_hook, retry_hook
 from raftchat.chat.hooks.registry import DELIVERIES_MAX, HOOKS_MAX, OUTGOING_MAX, OWN_HOOKS_MAX, ROOM_HOOKS_MAX, Hook
+from raftchat.chat.migrations import rules
 from raftchat.chat.text import check_label
 from raftchat.config import Config
 from raftchat.server.core.access.administration import administers_by_socket, administrator, room_manager
@@ -222,7 +223,9 @@ async def _retry_hook(services: Services, request: Request) -> Response:
 
 def _address(services: Services, request: Request) -> str:
     """The client's address for the audit log, once all nodes know that field."""
-    return caller_of(request.scope).acting_as(0).address if services.replica.state.level >= AUDIT_LEVEL else ""
+    return (
+        caller_of(request.scope).acting_as(0).address if rules.OWN_HOOKS_AUDITED.holds(services.replica.state) else ""
+    )
 
 
 def _base_url(services: Services, request: Request) -> str:

@@ -12,7 +12,8 @@ from msgspec import UNSET, Meta, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.rooms.my_rooms import OWN_RECORDS_MAX, RECORDS_MAX, Mark
+from raftchat.chat.migrations.old_limits import OWN_RECORDS_MAX, RECORDS_MAX
+from raftchat.chat.rooms.my_rooms import Mark
 from raftchat.chat.rooms.record_rows import NOTIFY
 from raftchat.chat.rooms.sections import NAME_MAX_CHARACTERS
 from raftchat.config import Config

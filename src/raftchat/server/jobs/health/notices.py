@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 
 from raftchat.chat.accounts.accounts import Account
-from raftchat.chat.cluster.health import PARAGRAPHS_LEVEL, NoticeText, OpenProblem, Paragraph
+from raftchat.chat.cluster.health import NoticeText, OpenProblem, Paragraph
+from raftchat.chat.migrations import rules
 from raftchat.languages.catalog import ENGLISH
 from raftchat.server.core.actions.system_account import encode_notice, post_once, sender_account
 from raftchat.server.core.mail.queueing import mail_notice
@@ -40,7 +41,7 @@ def notice_text(
         kept.pop()
     if kept != parts:
         kept.append(Paragraph("shortened", {}))
-    return kept if assessment.facts.state.level >= PARAGRAPHS_LEVEL else templates.written(kept, IN_ENGLISH)
+    return kept if rules.NOTICES_AS_PARAGRAPHS.holds(assessment.facts.state) else templates.written(kept, IN_ENGLISH)
 
 
 async def deliver(services: Services, write: Callable[[Markdown], str], label: str) -> None:

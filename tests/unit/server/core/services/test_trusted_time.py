@@ -50,12 +50,3 @@ def test_wall_clock_is_trusted_when_the_log_is_dated_ahead_of_it():
 @pytest.mark.parametrize("members", [1, 3])
 def test_doubted_clock_postpones_committing_the_end_of_access_only_on_a_single_node(members):
     assert Leader(10 * DAY_MS, members).time_in_worker().spares_access(LOG_MS + DAY_MS, LOG_MS) == (members == 1)
-
-
-def test_worker_goes_by_its_own_clock_under_a_raft_process_of_0_4_0():
-    async def status(timeout_ms):
-        return {"Members": [{}]}
-
-    services = SimpleNamespace(link=SimpleNamespace(status=status), config=Config(), time_ms=lambda: LOG_MS)
-    time = asyncio.run(trusted_time(services))
-    assert (time.now_ms, time.doubts(0)) == (LOG_MS, False)

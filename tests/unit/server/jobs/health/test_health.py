@@ -9,10 +9,11 @@ import pytest
 
 from raftchat._log import CorruptLog
 from raftchat.chat.attention.push import AddDevice
-from raftchat.chat.cluster.health import PARAGRAPHS_LEVEL, Announce, GoodBackup, NoteBackup
+from raftchat.chat.cluster.health import Announce, GoodBackup, NoteBackup
 from raftchat.chat.conversation.escaping import as_sentence
 from raftchat.chat.events import Restored, Restoring
 from raftchat.chat.hooks.commands import Delivery, Progress, report_progress
+from raftchat.chat.migrations import rules
 from raftchat.chat.schedule.commands import Add, Content
 from raftchat.chat.schedule.rows import Rows
 from raftchat.chat.state import ChatState
@@ -374,7 +375,7 @@ def test_each_administrator_gets_the_frame_of_a_notice_in_their_language(team):
     assert team.notices(team.zoe)[-1] == f"{warning}\n{isolate(remedy)}\n\n{stops}"
 
 
-@pytest.mark.parametrize("team", [PARAGRAPHS_LEVEL - 1], indirect=True)
+@pytest.mark.parametrize("team", [rules.NOTICES_AS_PARAGRAPHS.since_level - 1], indirect=True)
 def test_notice_is_stored_as_english_text_while_a_member_may_run_the_last_release(team, monkeypatch):
     monkeypatch.setattr(notices, "post_once", AsyncMock(side_effect=Problem("no_leader")))
     team.reports[3] = None

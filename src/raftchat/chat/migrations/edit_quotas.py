@@ -1,4 +1,4 @@
-"""The quotas on edits and deletions that hold below feature level 3, where older versions keep each one in memory.
+"""The quotas on edits and deletions of versions 0.1 and 0.2. They hold as long as those of `old_limits.py`.
 
 They grow from authors to room owners to administrators, so authors cannot use up the moderators' share.
 """
@@ -7,7 +7,14 @@ from __future__ import annotations
 
 from collections import Counter
 from enum import StrEnum
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
+
+from raftchat.chat.accounts.account_commands import LOOPBACK
+from raftchat.chat.commands import MessageChange
+from raftchat.chat.rooms.access_commands import RoomRole
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
 
 EDITS_MAX = 100
 """Edits per message. It can still be deleted afterwards."""
@@ -76,3 +83,13 @@ class Quotas:
 
 def charged_to(by: int, right: Right) -> int:
     return ADMINISTRATORS if right is Right.ADMIN else by
+
+
+def right_of(state: ChatState, key: bytes, change: MessageChange) -> Right:
+    """Choose the quota for a change. The permission itself is checked by the workers."""
+    if change.text is not None:
+        return Right.EDIT
+    account = state.accounts.by_id.get(change.by)
+    if change.by == LOOPBACK or (account is not None and account.is_admin):
+        return Right.ADMIN
+    return Right.OWNER if state.access.role(key, change.by) is RoomRole.OWNER else Right.DELETE
