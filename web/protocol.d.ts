@@ -2,41 +2,6 @@
 
 /** By flag of `/ws`, and by name. */
 export type Feeds = {
-  conversation: {
-    Topic: TopicFrame;
-    Changed: ChangedFrame;
-    Reacted: ReactedFrame;
-  };
-  settings: {
-    Settings: RoomSettingsFrame | OwnSettingsFrame;
-  };
-  presence: {
-    Presence: PresenceFrame;
-    Present: PresentFrame;
-    Typing: TypingFrame;
-  };
-  pictures: {
-    Pictures: PicturesFrame;
-    PicturesChanged: PicturesChangedFrame;
-  };
-  team: {
-    Team: TeamFrame;
-  };
-  people: {
-    People: PeopleFrame;
-  };
-  ephemeral: {
-    Ephemeral: EphemeralFrame;
-  };
-  inbox: {
-    AllRead: AllReadFrame;
-  };
-  threads: {
-    MyThread: MyThreadFrame;
-  };
-  saved: {
-    Saved: SavedFrame;
-  };
   answers: {
     Growth: GrowthFrame;
     Hint: HintFrame;
@@ -58,14 +23,25 @@ export type Feeds = {
   commands: {
     Command: CommandFrame;
   };
+  conversation: {
+    Changed: ChangedFrame;
+    Reacted: ReactedFrame;
+    Topic: TopicFrame;
+  };
   emoji: {
     TeamEmoji: TeamEmojiFrame;
+  };
+  ephemeral: {
+    Ephemeral: EphemeralFrame;
   };
   focus: {
     Missed: MissedFrame;
   };
   groups: {
     Groups: GroupsFrame;
+  };
+  inbox: {
+    AllRead: AllReadFrame;
   };
   interactions: {
     Bots: BotsFrame;
@@ -89,6 +65,21 @@ export type Feeds = {
   notifications: {
     Notifications: NotificationsFrame;
   };
+  settings: {
+    Settings: OwnSettingsFrame | RoomSettingsFrame;
+  };
+  people: {
+    People: PeopleFrame;
+  };
+  pictures: {
+    Pictures: PicturesFrame;
+    PicturesChanged: PicturesChangedFrame;
+  };
+  presence: {
+    Presence: PresenceFrame;
+    Present: PresentFrame;
+    Typing: TypingFrame;
+  };
   removals: {
     Removed: RemovedFrame;
   };
@@ -96,11 +87,20 @@ export type Feeds = {
     Expired: ExpiredFrame;
     RetentionChanged: RetentionFrame;
   };
+  saved: {
+    Saved: SavedFrame;
+  };
   scheduled: {
     Schedule: ScheduleFrame;
   };
   sections: {
     Sections: SectionsFrame;
+  };
+  team: {
+    Team: TeamFrame;
+  };
+  threads: {
+    MyThread: MyThreadFrame;
   };
   writing: {
     Writing: WritingFrame;
@@ -1056,7 +1056,7 @@ export type Invite = {
 export type Keyword = {
   Text: string;
   After: number;
-  Patterns?: KeywordPattern[];
+  Patterns: KeywordPattern[];
 };
 
 export type KeywordPattern = {
@@ -1587,8 +1587,8 @@ export type NotificationChoices = {
   Notify: "all" | "mentions" | "nothing";
   NameInMuted: boolean;
   Sound: "chime" | "none" | "system";
-  Language?: string;
-  BrowserLanguage?: string;
+  Language: string;
+  BrowserLanguage: string;
 };
 
 export type NotificationsFrame = {

@@ -662,8 +662,7 @@ export class PlainCalls {
    * usually leaves each disk after three times `--delete-grace`. Like all removed text, it leaves after 24 times
    * that period at the latest. Backups keep it.
    *
-   * Deletions count towards `--post-rate`. Their number has no limit. Only while a member still runs version 0.2,
-   * its quotas hold: 409 `too_many_edits`, `too_many_own_changes` or `too_many_changes`.
+   * Deletions count towards `--post-rate`. Their number has no limit.
    *
    * `room` may be an address, such as `@bob` or `#general`.
    */
@@ -676,8 +675,7 @@ export class PlainCalls {
    * usually leaves each disk after three times `--delete-grace`. Like all removed text, it leaves after 24 times
    * that period at the latest. Backups keep it.
    *
-   * Deletions count towards `--post-rate`. Their number has no limit. Only while a member still runs version 0.2,
-   * its quotas hold: 409 `too_many_edits`, `too_many_own_changes` or `too_many_changes`.
+   * Deletions count towards `--post-rate`. Their number has no limit.
    *
    * `room` may be an address, such as `@bob` or `#general`.
    */

@@ -652,9 +652,7 @@ class Message(MessageMethods):
     edited_at: datetime | None = None
     """Only of a message that was edited: the time of the last edit."""
     replies: int = 0
-    """Only of a thread's first message. While a member of the cluster runs version 0.2, replies beyond 5,000,000
-    rows (see `conversation_full`) are posted but join no thread.
-    """
+    """Only of a thread's first message."""
     reply_to: int | None = None
     """The message that this answers. It may be gone by now."""
     thread: int | None = None
@@ -1365,7 +1363,7 @@ class TeamProfile:
     logo: str | None = None
     """The hash of `/team/logo`."""
     keep_on_devices: bool = False
-    """As set by `PUT /team/devices`, but false until all nodes are upgraded."""
+    """As set by `PUT /team/devices`."""
     mail: bool = False
     """Only while the chat sends mail."""
 

@@ -333,8 +333,7 @@ class SyncPlainCalls:
         The old text usually leaves each disk after three times `--delete-grace`. Like all removed text, it leaves
         after 24 times that period at the latest. Backups keep it.
 
-        Deletions count towards `--post-rate`. Their number has no limit. Only while a member still runs version
-        0.2, its quotas hold: 409 `too_many_edits`, `too_many_own_changes` or `too_many_changes`.
+        Deletions count towards `--post-rate`. Their number has no limit.
 
         `room` may be an address, such as `@bob` or `#general`.
 
@@ -1185,8 +1184,7 @@ class SyncPlainCalls:
         Fields that are left out keep their values. A `ReadID` above the room's `LastID` means `LastID`. Requests
         with only a `ReadID` share one log entry per second and node, so they may wait that long; the others count
         for `--post-rate`. A record ends with its room, its account, or the membership in a private room. Their
-        number has no limit. Only while a member runs version 0.2, an account has at most 10,000 records, and the
-        cluster 250,000 (409 `too_many_records`).
+        number has no limit.
 
         `room` may be an address, such as `@bob` or `#general`.
 

@@ -20,10 +20,9 @@ class Joining(Feature):
         """Whether a post to this room makes the account join it."""
         state, account = self._replica.state, session.account.id
         mine = state.my_rooms
-        # Below the feature level, nobody has records.
         if account not in mine.first_record or key in state.access.rooms or state.bots.options_of(account).invited_only:
             return False
-        return not (mine.record(account, key).joined and state.is_listed(key)) and mine.has_space(account, key)
+        return not (mine.record(account, key).joined and state.is_listed(key))
 
     def join_to_post(self, session: Session, key: bytes) -> None:
         """Call before a post is proposed. The join goes ahead of it in the log, so no crash can come between them."""

@@ -197,8 +197,10 @@ def _not_author(services: Services, session: Session | None) -> Problem:
 async def _commit(
     services: Services, session: Session | None, command: Command, key: bytes | None, principal: bytes | None = None
 ) -> Posted | None:
-    """Commit an edit or deletion; None if the message is gone. Raises Problem as a post does, and `token_invalid`,
-    `too_many_edits`, `too_many_own_changes`, `too_many_changes`. `principal`: by default the session's."""
+    """Commit an edit or deletion; None if the message is gone. Raises Problem as a post does, and `token_invalid`.
+
+    `principal`: by default the session's.
+    """
     change = parse_change(*command)
     require_current(services, session)
     if principal is None:
@@ -231,4 +233,4 @@ async def _commit(
     if refusal is None and key is not None and outcome.before:
         # The log refused the earlier request with this key, but this one has passed the checks.
         return await _commit(services, session, command, key_after(key, outcome.id), principal)
-    raise refused_command(refusal or "too_many_changes")
+    raise refused_command(refusal or "room_archived")  # The only refusal whose cause can have ended since.

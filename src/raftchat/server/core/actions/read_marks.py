@@ -26,14 +26,12 @@ async def change_record(services: Services, session: Session, key: bytes, mark: 
     require_current(services, session)
     if (prepared := await prepare_mark(services, session, key, mark)) is not None:
         await commit_change(services, set_marks([prepared]))
-        require_space(services, mark.account, key)
 
 
 async def prepare_mark(services: Services, session: Session, key: bytes, mark: Mark) -> Mark | None:
     """The mark as it is to be committed. None if the account has read that far already.
 
-    The worker must have caught up with the leader. Raises Problem `token_read_only`, `room_not_found`,
-    `too_many_records`.
+    The worker must have caught up with the leader. Raises Problem `token_read_only`, `room_not_found`.
     """
     require_writable(session)
     state = services.replica.state
@@ -53,7 +51,6 @@ async def prepare_mark(services: Services, session: Session, key: bytes, mark: M
             session.account, key, record.read_id, TimeSlices(services.clock_s)
         )
         mark = mark._replace(invited_by=unread.last_personal)
-    require_space(services, mark.account, key)
     return mark
 
 
@@ -77,12 +74,6 @@ async def keep_invitations(services: Services, session: Session) -> None:
 
 def marks_per_record(config: Config) -> int:
     return max(1, config.record_size_max_bytes // (2 * config.name_size_max_bytes + _MARK_EXTRA_BYTES))
-
-
-def require_space(services: Services, account: int, key: bytes) -> None:
-    """Raises Problem `too_many_records`. Ask again after the commit: other records may have come first."""
-    if not services.replica.state.my_rooms.has_space(account, key):
-        raise Problem("too_many_records")
 
 
 def room_not_found(key: bytes) -> Problem:

@@ -41,7 +41,7 @@ class Use(Struct):
     text: str
     trigger: str = ""
     asker: int = 0
-    """For `BotCalls`. An older node sends none."""
+    """Set by `BotCalls`."""
 
 
 def bots_in(services: Services, session: Session, room: bytes) -> list[Bot]:

@@ -52,11 +52,6 @@ from raftchat.server.core.services.feature import FEATURES, Feature
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.visibility import Login, is_external
 
-_RELEASED_ORDER = (
-    *("topics", "room_settings", "presence", "pictures", "team", "directory"),
-    *("typing", "ephemeral", "inbox", "threads", "own_settings", "saved"),
-)
-"""Modules, in the order in which releases send the frames of one moment. Other feeds follow by name."""
 _NAMES = {"room", "since", "epoch", "login", "compact", "heartbeat"}
 """The parameters of `/ws` and the fields of frames that are taken."""
 _SHARED_NAMES = {"RoomName", "Index", "AsOf", "Settings", "conversation", "settings", "presence"}
@@ -114,7 +109,7 @@ class Subscription:
 def declare(frames: Sequence[type[Frame]], *flags: str) -> None:
     """Add frames of the node to the API. Raises ValueError if a field or a flag is taken.
 
-    Released clients tell frames apart by the fields that they have, so a second use would mislead them.
+    Clients tell frames apart by the fields that they have, so a second use would mislead them.
     """
     for names in (flags, *(frame.__struct_encode_fields__ for frame in frames)):
         if taken := _NAMES.intersection(names) - _SHARED_NAMES:
@@ -395,6 +390,5 @@ def declared_feeds() -> list[type[Feed]]:
     package = import_module(__name__.rpartition(".")[0])
     for module in pkgutil.iter_modules(package.__path__, f"{package.__name__}."):
         import_module(module.name)
-    rank = {f"{package.__name__}.{name}": number for number, name in enumerate(_RELEASED_ORDER)}
     feeds = [feature for feature in FEATURES if issubclass(feature, Feed)]
-    return sorted(feeds, key=lambda feed: (rank.get(feed.__module__, len(rank)), feed.__name__))
+    return sorted(feeds, key=lambda feed: feed.__name__)

@@ -57,7 +57,7 @@ class FocusFeed(Feed):
         "Without `room`, an account then gets only these of the public rooms: those that it has joined or starred,"
         " those of `Show`, the first message of a new room, and a room from the moment that a message in it names the"
         " account or replies in a thread that it follows. The last lasts only as long as the socket, so the next one"
-        " needs `show` for such a room. An older node ignores the flag; its `Hello` lacks `Focus`."
+        " needs `show` for such a room."
     )
 
     def __init__(self, services: Services) -> None:

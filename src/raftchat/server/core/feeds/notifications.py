@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from typing import Annotated, Any
 
-from msgspec import UNSET, UnsetType
-
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.attention.preferences import Notify, PreferencesChanged, Sound
 from raftchat.search.keyword_patterns import patterns_for
@@ -24,10 +22,7 @@ class KeywordPattern(Shape):
 class Keyword(Shape):
     text: str
     after: Annotated[int, Rule("The keyword counts in messages with a higher ID.")]
-    patterns: Annotated[
-        list[KeywordPattern] | UnsetType,
-        Rule("What rings for it. Left out until all nodes are upgraded. Without it, `Text` rings as it is written."),
-    ] = UNSET
+    patterns: Annotated[list[KeywordPattern], Rule("What rings for it.")]
 
 
 class NotificationChoices(Shape):
@@ -35,8 +30,8 @@ class NotificationChoices(Shape):
     notify: Notify
     name_in_muted: bool
     sound: Sound
-    language: Annotated[str | UnsetType, Rule("Both languages are left out until all nodes can store them.")] = UNSET
-    browser_language: str | UnsetType = UNSET
+    language: str
+    browser_language: str
 
 
 class NotificationsFrame(Frame):
@@ -61,10 +56,8 @@ class NotificationsFeed(AccountEventFeed):
 
     def _frame_of(self, account: int) -> NotificationsFrame:
         own = self._services.replica.state.preferences.of(account)
-        choices = NotificationChoices([Keyword(*each) for each in own.keywords], *own[1:])
-        for keyword in choices.keywords:
-            keyword.patterns = patterns_sent(keyword.text)
-        return NotificationsFrame(choices)
+        keywords = [Keyword(text, after, patterns_sent(text)) for text, after in own.keywords]
+        return NotificationsFrame(NotificationChoices(keywords, *own[1:]))
 
 
 def patterns_sent(keyword: str) -> list[KeywordPattern]:

@@ -36,7 +36,7 @@ GIVEN_FILES: Json = {
     "description": (
         f"An array of at most {ATTACHMENTS_MAX} files that the account uploaded within a day, or may read. Each is a"
         " hash, or an object with `Hash` and any of `Name`, `Alt`, `Width`, `Height`, `Preview`, `Thumbnail`,"
-        " `DurationMs`, `Waveform`. The last two are ignored if they are invalid, and during an upgrade to 0.6."
+        " `DurationMs`, `Waveform`. The last two are ignored if they are invalid."
         " With files, `Message` may be empty or missing. A value without any hash is ignored."
     )
 }

@@ -13,7 +13,6 @@ from raftchat.chat.bots.bots import BOTS_MAX
 from raftchat.chat.conversation._render import EMOJI_PER_MESSAGE_MAX
 from raftchat.chat.conversation.store import EMOJI_MAX
 from raftchat.chat.errors import ErrorValue, Refused, filled
-from raftchat.chat.migrations.edit_quotas import EDITS_MAX
 from raftchat.config import KIB, Config
 from raftchat.ipc.outcome import Failure
 from raftchat.server.core.http.security import Headers
@@ -36,7 +35,6 @@ class Kind:
 
 _LIMITS = Config()
 
-_OLD_LIMIT = " This limit ends when no member runs version 0.2 any more."
 
 KINDS = {
     "bad_request": Kind(400, False, "The request is not HTTP/1.1, or does not have exactly one `Host`."),
@@ -170,47 +168,22 @@ KINDS = {
     "password_changed": Kind(409, False, "The password was changed meanwhile. Log in with the new one."),
     "token_in_use": Kind(409, False, "This token is in use already."),
     "too_many_accounts": Kind(409, False, "The limit of {max:,} accounts is reached.", max=ACCOUNTS_MAX),
-    "too_many_changes": Kind(
-        409, False, f"The cluster is at its limit of edits and deletions. Administrators can still delete.{_OLD_LIMIT}"
-    ),
-    "too_many_edits": Kind(
-        409, False, f"This message was edited {EDITS_MAX} times. It can still be deleted.{_OLD_LIMIT}"
-    ),
     "command_taken": Kind(409, False, "Another bot has one of these slash commands."),
     "too_many_bots": Kind(409, False, "The team has {max:,} bots.", max=BOTS_MAX),
     "too_many_invites": Kind(409, False, "The cluster has reached its limit of valid invites: revoke one first."),
     "too_many_hooks": Kind(409, False, "The room, this account or the cluster has reached its limit of hooks."),
-    "too_many_members": Kind(409, False, f"The cluster has reached its limit of private room members.{_OLD_LIMIT}"),
-    "too_many_own_changes": Kind(409, False, f"You are at your limit of edited and deleted messages.{_OLD_LIMIT}"),
     "too_many_pins": Kind(409, False, "This room has reached its limit of pins: remove one first."),
     "poll_closed": Kind(409, False, "This poll is closed. Its votes cannot change."),
     "too_many_reactions": Kind(
         409, False, f"This message has {EMOJI_PER_MESSAGE_MAX} different emoji, or has reached its limit of reactions."
     ),
-    "conversation_full": Kind(
-        409,
-        False,
-        f"The cluster has {EMOJI_MAX:,} different emoji in use. While a member runs version 0.2, it can also be at its"
-        " limit of reactions, pins and replies.",
-    ),
-    "too_many_private_rooms": Kind(
-        409,
-        False,
-        "This account has reached its limit of private or direct rooms. While a member runs version 0.2, the cluster"
-        " has a limit too.",
-    ),
-    "too_many_records": Kind(
-        409, False, f"The cluster or this account has reached its limit of personal room records.{_OLD_LIMIT}"
-    ),
+    "conversation_full": Kind(409, False, f"The cluster has {EMOJI_MAX:,} different emoji in use."),
+    "too_many_private_rooms": Kind(409, False, "This account has reached its limit of private or direct rooms."),
     "too_many_rooms": Kind(409, False, "The cluster has reached its limit of created rooms, or its `MaxRooms`."),
-    "too_many_topics": Kind(409, False, f"The cluster has reached its limit of rooms with a topic.{_OLD_LIMIT}"),
     "too_many_tokens": Kind(
         409, False, "This account has {max} API tokens, which is the limit: revoke one first.", max=SESSIONS_MAX
     ),
     "too_many_uploads": Kind(409, False, "The account or the cluster has too many uploads that are not posted yet."),
-    "too_many_files": Kind(
-        409, False, f"The cluster has reached its limit of files in messages, or of avatars.{_OLD_LIMIT}"
-    ),
     "files_not_copied": Kind(
         409,
         True,

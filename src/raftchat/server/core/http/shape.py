@@ -64,10 +64,6 @@ class Rule:
     """The type in JSON, if `check` converts it to another."""
     code: str = ""
     """Of refusals, instead of `<attribute>_{}`. `{}` stands for `missing`, `wrong_type` or `invalid`."""
-    yields_to: str = ""
-    """If the body has this other member, a value of the wrong type counts as missing."""
-    digits_only: bool = False
-    """2.0 does not count as 2, though JSON Schema says that it does."""
 
 
 def parse[S: "Shape"](shape: type[S], body: Json, config: Config) -> S:
@@ -124,13 +120,11 @@ class _Member:
                 raise self._refusal("missing", missing_member_detail(self.name, body))
             return UNSET
         value = body[self.name]
-        if type(value) is float and value.is_integer() and not self.rule.digits_only:
+        if type(value) is float and value.is_integer():
             value = int(value)
         try:
             value = msgspec.convert({"value": value}, self._holder).value
         except msgspec.ValidationError:
-            if self.rule.yields_to and body.get(self.rule.yields_to) is not None:
-                return UNSET
             why = "invalid" if _JSON_TYPES.get(type(value)) in _types_in(self._type_schema) else "wrong_type"
             raise self._refusal(why, f"{self.name} must be {_in_words(self._type_schema)}.") from None
         if value is None or self.rule.check is None:

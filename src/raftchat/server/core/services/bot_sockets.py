@@ -25,7 +25,7 @@ class BotSockets(Feature):
         services.signals.on("bot sockets", self._on_answer, str, dict)
 
     async def count(self, bot: int) -> Counter[Sort]:
-        """Count a bot's sockets. Leaves out those of workers that answer late, and of nodes before 0.5.0."""
+        """Count a bot's sockets. Leaves out those of workers that answer late."""
         sums = self._sums[name := uuid4().hex] = Counter()
         try:
             self._services.signals.send("count bot sockets", name, bot)

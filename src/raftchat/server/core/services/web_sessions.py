@@ -1,7 +1,7 @@
 """Page sessions: the web client logs in to other nodes with them, because those never get its cookie.
 
 A page session belongs to a login. It is not listed, and it is valid only while that login exists.
-`server/drivers/routes/sessions.py` creates it. Older versions see an ordinary login whose label names the parent. No
+`server/drivers/routes/sessions.py` creates it. It is stored as a login whose label names the parent. No
 other login can have such a label: theirs are printable, and a no-break space is not.
 """
 

@@ -98,7 +98,7 @@ TOOLS = (
                 "PostedAt": TEXT,
                 "Repeated": described(FLAG, "An earlier call with this Key posted it."),
             },
-            RoomName=TEXT,  # Optional, because a client checks the results of older nodes against this schema too.
+            RoomName=TEXT,  # Optional, because a client checks the results of 0.6.0 against this schema too.
         ),
         run=_post,
         writes=True,

@@ -33,8 +33,6 @@ from raftchat.server.core.services.web_sessions import end_of, is_alive
 from raftchat.server.drivers.oauth.authorization import Authorization
 from raftchat.server.drivers.oauth.protocol import OAuthError, Parameters, canonical
 
-RACE_MS = 60_000
-"""For this long, using a replaced refresh token does not count as a theft."""
 _RETRY_S = 0.2
 _TOKEN = re.compile(r"rc[acr]\.(\d{1,19})\.(\d{1,19})\.(?:([\w-]{43})\.)?([\w-]{43})", re.ASCII)
 
@@ -84,15 +82,12 @@ async def exchange(services: Services, form: Parameters, address: str) -> Json:
     spent = _digest(secret, client_id, *proof)
     if not (spent == consent.code if is_code else presented.is_of_family(client_id)):
         raise _invalid_grant()
-    if consent.accepts(spent, services.replica.log_time_ms, services.replica.state):
+    if is_accepted := consent.accepts(spent, services.replica.log_time_ms, services.replica.state):
         _require_resource(form, consent)
         family = _secret(services) if is_code else family
         if answer := await _issue(services, session, spent, client_id, family, address):
             return answer
-        has_raced = True
-    else:
-        has_raced = spent == consent.spent and services.replica.log_time_ms <= consent.issued_ms + RACE_MS
-    if is_code or not has_raced:
+    if is_code or not is_accepted:  # A refresh that has lost a race is no sign of a theft.
         await _commit(services, EndReplayed(address, session=(session.account.id, session.id)).command())
     raise _invalid_grant()
 

@@ -424,10 +424,10 @@ def _self_reported_properties() -> Json:
     text = {"type": "string"}
     domain = text | {"description": "Its `--domain` and `--acme-directory`; empty: it has no domain."}
     return {
-        "Files": _FILES | {"description": "Its uploaded files. Missing: it did not answer, or is of version 0.2."},
+        "Files": _FILES | {"description": "Its uploaded files. Missing: it did not answer."},
         "Options": {
             "type": "object",
-            "description": "Its `--auth` and `--cluster`. Missing: it did not answer, or is older than 0.4.",
+            "description": "Its `--auth` and `--cluster`. Missing: it did not answer.",
             "properties": {"Auth": text, "Cluster": text, "SignOn": digest, "Domain": domain, "Shared": _SHARED},
         },
         "Version": {"type": "string", "description": "This and the next six are missing if `Options` is."},

@@ -5,7 +5,6 @@ from __future__ import annotations
 from starlette.types import Receive, Scope, Send
 
 from raftchat.chat.conversation.placeholders import DELETED, EXPIRED
-from raftchat.chat.migrations.old_limits import CONVERSATION_ROWS_MAX as ROWS_MAX
 from raftchat.config import MIB, Config
 from raftchat.server.core.access.identity import session_of
 from raftchat.server.core.access.respond import respond
@@ -96,10 +95,7 @@ def _conversation_shapes() -> dict[str, Json]:
     count = {"type": "integer", "minimum": 1}
     users = {"type": "array", "items": {"type": "string"}}
     reaction = api.shape({"Emoji": {"type": "string"}, "Count": count, "Users": users})
-    replies = (
-        "Only of a thread's first message. While a member of the cluster runs version 0.2, replies beyond"
-        f" {ROWS_MAX:,} rows (see `conversation_full`) are posted but join no thread."
-    )
+    replies = "Only of a thread's first message."
     return {
         "Pinned": {"type": "boolean", "description": "Only of a pinned message, and then true."},
         "Replies": count | {"description": replies},

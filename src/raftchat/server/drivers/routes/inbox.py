@@ -38,7 +38,7 @@ class InboxCount(Shape):
 class DoneMark(Shape):
     done_id: Annotated[
         Annotated[int, Meta(ge=0, le=INDEX_MAX)],
-        Rule("The ID of the last message that is done. A lower one undoes the mark.", digits_only=True),
+        Rule("The ID of the last message that is done. A lower one undoes the mark."),
     ]
 
 

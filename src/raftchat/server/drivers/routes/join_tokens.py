@@ -35,7 +35,7 @@ class NewJoinToken(Shape):
     token: Annotated[str, Rule("For `--join-token`. It is not shown again.")]
     expires_at: str
     local_only: Annotated[bool, Rule("The members listen on loopback, so only a node on their machine can join.")]
-    replaces: Annotated[int, Rule("The member whose place the server takes; 0: none. Missing before version 0.5.")]
+    replaces: Annotated[int, Rule("The member whose place the server takes; 0: none.")]
     down: Annotated[list[int], Rule("The other voters that are down. If one is lost, replace it instead of adding.")]
     voters: Annotated[int, Rule("The number of other voters that the server will find.")]
     node: Annotated[int, Rule("The id that a server at a new address gets, unless another one joins first.")]

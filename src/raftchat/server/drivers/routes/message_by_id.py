@@ -29,12 +29,6 @@ from raftchat.server.drivers.routes.request import addressed_room_of, query_of
 MESSAGE_ID = api.path("id", api.INDEX | {"minimum": 1}, "The message's ID.")
 
 
-_QUOTA_RULE = (
-    "Their number has no limit. Only while a member still runs version 0.2, its quotas hold: 409 `too_many_edits`,"
-    " `too_many_own_changes` or `too_many_changes`."
-)
-
-
 class Edited(Shape):
     id: api.Id
     edited_at: api.Time
@@ -68,7 +62,7 @@ async def _get_message(services: Services, request: Request) -> Response:
         "The message keeps its ID and time, and gets `EditedAt`. Only the account that posted the message may edit"
         " it: the message must have the account's name, and be newer than the account. Other accounts get 403"
         " `not_author`, and guests 401 `login_required`. With `--auth open`, everybody gets 403 `auth_open`.\n\n"
-        f"Edits count towards `--post-rate`. {_QUOTA_RULE}"
+        "Edits count towards `--post-rate`. Their number has no limit."
     ),
     parameters=lambda config: [MESSAGE_ID, key_parameter(config)],
     body=api.json_body("MessageEdit"),
@@ -105,7 +99,8 @@ async def _edit_message(services: Services, request: Request) -> Response:
         "For its author, for owners of a private room, and for administrators. 204 also if there is no such message."
         " The message still counts for `MaxMessages` and `MaxBytes` until retention would have removed it. The old"
         " text usually leaves each disk after three times `--delete-grace`. Like all removed text, it leaves after 24"
-        f" times that period at the latest. Backups keep it.\n\nDeletions count towards `--post-rate`. {_QUOTA_RULE}"
+        " times that period at the latest. Backups keep it.\n\nDeletions count towards `--post-rate`. Their number has"
+        " no limit."
     ),
     parameters=lambda config: [MESSAGE_ID, key_parameter(config)],
     extra_slashes=True,

@@ -29,7 +29,7 @@ def posted_schemas() -> dict[str, Json]:
         "LinkPreview": {
             "description": "A `Token` from `POST /me/link-previews`. Left out if it is stale or another account's, or"
             " if the text does not have its link outside code. Or that link itself: then the message is posted at once,"
-            " and gets its preview a moment later, without an edit. That needs an account and feature level 6, and is"
+            " and gets its preview a moment later, without an edit. That needs an account, and is"
             " not for scheduled messages."
         },
         **layout_schemas(),

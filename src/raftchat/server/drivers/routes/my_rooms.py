@@ -12,7 +12,6 @@ from msgspec import UNSET, Meta, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.migrations.old_limits import OWN_RECORDS_MAX, RECORDS_MAX
 from raftchat.chat.rooms.my_rooms import Mark
 from raftchat.chat.rooms.record_rows import NOTIFY
 from raftchat.chat.rooms.sections import NAME_MAX_CHARACTERS
@@ -52,7 +51,6 @@ class MyRoomChange(Shape):
         Rule(
             "Messages up to this ID are read. Initially, messages older than the account count as read.",
             code="read_id_invalid",
-            digits_only=True,
         ),
     ] = UNSET
     section: Annotated[
@@ -113,8 +111,7 @@ async def _get_my_rooms(services: Services, request: Request) -> Response:
         "Fields that are left out keep their values. A `ReadID` above the room's `LastID` means `LastID`. Requests"
         " with only a `ReadID` share one log entry per second and node, so they may wait that long; the others count"
         " for `--post-rate`. A record ends with its room, its account, or the membership in a private room. Their"
-        f" number has no limit. Only while a member runs version 0.2, an account has at most {OWN_RECORDS_MAX:,}"
-        f" records, and the cluster {RECORDS_MAX:,} (409 `too_many_records`)."
+        " number has no limit."
     ),
     parameters=[api.flag("back", "`true`: accept a `ReadID` below the stored one, which marks messages as unread.")],
     body=api.json_body(MyRoomChange),

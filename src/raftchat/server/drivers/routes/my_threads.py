@@ -40,7 +40,7 @@ class ThreadChange(Shape):
     following: Annotated[bool | UnsetType, Rule("Following begins with the next reply.")] = UNSET
     read_id: Annotated[
         Annotated[int, Meta(ge=0, le=INDEX_MAX)] | UnsetType,
-        Rule("Replies up to this ID are read. A lower one needs `back`.", code="read_id_invalid", digits_only=True),
+        Rule("Replies up to this ID are read. A lower one needs `back`.", code="read_id_invalid"),
     ] = UNSET
 
 

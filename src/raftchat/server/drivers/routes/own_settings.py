@@ -61,7 +61,7 @@ def _checked_keywords(keywords: list[str], config: Config) -> list[str]:
 def _checked_time(text: str, config: Config) -> str:
     with suppress(ValueError, OverflowError):
         time = datetime.fromisoformat(text.upper())
-        # As a float, the last microseconds of the year 9999 are the year 10000. That would end an older node's workers.
+        # As a float, the last microseconds of the year 9999 are the year 10000.
         if time.tzinfo is not None and int(time.timestamp()) * 1000 <= TIME_MAX_MS:
             return time.astimezone(UTC).isoformat()
     raise Refused(

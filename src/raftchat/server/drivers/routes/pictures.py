@@ -200,5 +200,5 @@ def _schemas(config: Config) -> Json:
         "Avatars": {"type": "object", "additionalProperties": HASH, "description": "By the account's name."},
         "MaxUpload": {"type": "integer", "description": "`--max-upload` of this node, in bytes."},
     }
-    thumbnails = {"type": "boolean", "description": "Whether a file may have a `Thumbnail`: not during an upgrade."}
+    thumbnails = {"type": "boolean", "description": "True: a file may have a `Thumbnail`."}
     return {"Pictures": api.shape(members, Thumbnails=thumbnails)}

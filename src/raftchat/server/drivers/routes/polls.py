@@ -1,7 +1,4 @@
-"""Posting and closing a poll. Votes are reactions (`conversation.py`).
-
-It has a route of its own because an older node would ignore an unknown member of a post, and answer 201.
-"""
+"""Posting and closing a poll. Votes are reactions (`conversation.py`)."""
 
 from __future__ import annotations
 

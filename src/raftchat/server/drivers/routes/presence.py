@@ -25,7 +25,7 @@ from raftchat.server.drivers.routes.request import addressed_room_of, own_sessio
 
 class NotificationClaim(Shape):
     room_name: Annotated[str, Rule(code="notification_invalid")]
-    id: Annotated[api.Id, Rule(code="notification_invalid", digits_only=True)]
+    id: Annotated[api.Id, Rule(code="notification_invalid")]
     if_meant: Annotated[
         bool,
         Rule("`true`: only if a push would be sent for the message, given the account's settings and quiet hours."),

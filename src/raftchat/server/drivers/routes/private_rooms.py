@@ -52,7 +52,7 @@ _IN_TRASH = "Administrators can also do this while the room is in the trash."
 
 class Privacy(Shape):
     private: bool | UnsetType = UNSET
-    create: Annotated[bool | UnsetType, Rule("`true`: create a public room.", yields_to="Private")] = UNSET
+    create: Annotated[bool | UnsetType, Rule("`true`: create a public room.")] = UNSET
     keep: Annotated[
         list[str] | UnsetType,
         Rule(

@@ -96,8 +96,7 @@ ROOMS = Rule(
     code="rooms_wrong_type",
 )
 _READ_ONLY = Rule(
-    "The token changes nothing: every write is refused with 403 `token_read_only`. A node of version 0.2.0 ignores"
-    " this field, so look for `ReadOnly` in the answer.",
+    "The token changes nothing: every write is refused with 403 `token_read_only`.",
 )
 
 

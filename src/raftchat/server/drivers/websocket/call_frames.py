@@ -81,10 +81,7 @@ class CallFailedRequest(Frame):
 
 
 class CallFrame(Frame):
-    meaning = (
-        "who is in a room's call, at the start and after each change. It needs a login. An older node ignores the"
-        " flag; its `Hello` lacks `BuiltInCalls`."
-    )
+    meaning = "who is in a room's call, at the start and after each change. It needs a login."
     room_name: str
     call: RoomCall
 

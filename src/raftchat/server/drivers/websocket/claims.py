@@ -48,7 +48,7 @@ class Decision(Shape):
 class ClaimedFrame(Frame):
     meaning = (
         "the answer to a `Claim`. `Notify` is null if it was not decided: without a login or a leader, or if too many"
-        " wait. An older node ignores the flag; its `Hello` lacks `Claims`."
+        " wait."
     )
     claimed: Decision
 

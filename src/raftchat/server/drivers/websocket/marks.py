@@ -19,7 +19,7 @@ from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.chat.text import room_key
 from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.server.core.access.rights import login_required, require_room
-from raftchat.server.core.actions.read_marks import marks_per_record, prepare_mark, require_space
+from raftchat.server.core.actions.read_marks import marks_per_record, prepare_mark
 from raftchat.server.core.feeds.frame import refuse_unknown_fields
 from raftchat.server.core.http.problems import Problem, failed_change, refused_name
 from raftchat.server.core.http.query import INDEX_MAX
@@ -156,7 +156,6 @@ class MarkBatches:
             try:
                 if records.record(mark.account, key).changed_at < outcome.id:
                     # It had no effect, so no change of the record answers it.
-                    require_space(self.services, mark.account, key)
                     socket.send_record(key)
             except Exception as error:
                 socket.refuse((key, read_id), self.services.faults.problem_of("answering a read mark", error))

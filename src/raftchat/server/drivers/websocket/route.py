@@ -85,7 +85,7 @@ def _parameters(config: Config) -> list[Json]:
         api.flag(
             "compact",
             "`true`: the frames for large teams. `Present` replaces `Presence`, `Reacted` replaces `Changed` for"
-            " reactions, and the client may send `Read`. An older node ignores it; its `Hello` lacks `Compact`.",
+            " reactions, and the client may send `Read`.",
         ),
         api.query(
             "heartbeat",

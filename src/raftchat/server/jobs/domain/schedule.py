@@ -98,7 +98,7 @@ def is_due(row: Name, directory: str, first_ms: int, now_ms: int, *, is_reachabl
 
 def postponed(name: str, row: Name, failure: AuthorityFailed, first_ms: int, now_ms: int) -> Postponed:
     """Decide when the failed attempt of `row` is repeated, and whether with the same order."""
-    # Below feature level 5 no cause is stored, and each failure counts as two attempts.
+    # Before 0.5.0 no cause was stored, and each failure counted as two attempts.
     repeats = row.repeats if row.cause == failure.cause else 0 if row.cause else row.attempts // 2
     patience = CAUSES[failure.cause].patience
     keeps_order = not failure.ends_order and not (patience and (repeats + 1) % patience == 0)

@@ -22,7 +22,7 @@ def stripped(name: str, config: Config) -> str:
 class Animal(Shape):
     name: Annotated[str, Rule(lambda config: f"With --auth {config.auth}.", check=stripped, schema={"minLength": 1})]
     legs: Annotated[int, Meta(ge=0, le=8)] = 4
-    keeper_id: Annotated[int | UnsetType, Rule(code="keeper_unknown", digits_only=True)] = UNSET
+    keeper_id: Annotated[int | UnsetType, Rule(code="keeper_unknown")] = UNSET
     diet: Literal["meat", "plants"] | None = None
     visitors: Annotated[list[str], Meta(max_length=2)] | None = None
 
@@ -47,7 +47,7 @@ def test_a_whole_number_may_be_written_with_a_point() -> None:
         ({"Legs": "many", "Name": " "}, "name_empty", "The name is empty."),
         ({"Name": "Rex", "Legs": True}, "legs_wrong_type", "Legs must be a whole number (0 to 8)."),
         ({"Name": "Rex", "Legs": 1e300}, "legs_invalid", "Legs must be a whole number (0 to 8)."),
-        ({"Name": "Rex", "KeeperID": 2.0}, "keeper_unknown", "KeeperID must be a whole number."),
+        ({"Name": "Rex", "KeeperID": 2.5}, "keeper_unknown", "KeeperID must be a whole number."),
         ({"Name": "Rex", "Diet": "fish"}, "diet_invalid", "Diet must be meat, plants or null."),
         (
             {"Name": "Rex", "Visitors": [1]},

@@ -9,6 +9,7 @@ from raftchat.chat.accounts import account_commands as accounts
 from raftchat.server.core.http.problems import Problem
 from tests.support.server.oauth import Assistant
 from tests.support.server.people import FAST
+from tests.support.server.upgrades import before_upgrade
 from tests.support.waiting import wait_for
 from tests.unit.server.drivers.assistants import office_in
 from tests.unit.server.drivers.oauth.steps import DAY_S, entries, listed, turn, wait
@@ -96,3 +97,15 @@ def test_a_starting_node_answers_a_refresh_with_temporarily_unavailable(office, 
     tokens = helper.connect(office.zoe)
     monkeypatch.setattr(type(office.worker.server._services), "wait_started", starting)
     assert helper.refresh(tokens) == "temporarily_unavailable"
+
+
+def test_tokens_that_were_issued_before_level_6_get_its_rules(tmp_path, monkeypatch):
+    with office_in(tmp_path) as office:
+        turn(office, True)
+        helper = Assistant(office.worker.client)
+        with before_upgrade(office.worker, 5), monkeypatch.context() as patch:
+            patch.setattr("raftchat.server.drivers.oauth.tokens._network_of", lambda _: "")  # 0.5.0 noted none.
+            second = helper.refresh(first := helper.connect(office.zoe))
+            ((_, consents),) = office.state.assistants.to_json()
+            assert [len(row) for row in consents.values()] == [6]
+        assert all(helper.works(each) for each in (helper.refresh(first), second, helper.refresh(second)))

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections import Counter
 from collections.abc import Iterator
 from functools import partial
@@ -13,10 +12,8 @@ from starlette.requests import Request
 
 from raftchat.chat.bots.bots import Bot
 from raftchat.server.core.bot_endpoints.status import STATES, is_called, missing_origins, status_of
-from raftchat.server.core.feeds.interactions import holder_of_clicks
 from raftchat.server.core.http import api
 from raftchat.server.core.http.shape import Rule, Shape
-from raftchat.server.core.services.bot_calls import BotCalls
 from raftchat.server.core.services.bot_refusals import KEPT_MAX, BotRefusals
 from raftchat.server.core.services.bot_sockets import BotSockets, Sort
 from raftchat.server.core.services.link.pending import rfc3339
@@ -58,7 +55,7 @@ class BotStatus(Shape):
 
 
 async def bot_status(services: Services, request: Request, bot: Bot) -> BotStatus:
-    state, counts = services.replica.state, await _count_sockets(services, bot)
+    state, counts = services.replica.state, await BotSockets.of(services).count(bot.id)
     slack, own = counts["socket mode"], counts["interactions"]
     sockets = BotSocketCounts(slack, own, max(0, counts["all"] - slack - own))
     place, waiting = state.bot_places.by_bot.get(bot.id), 0
@@ -77,18 +74,6 @@ async def bot_status(services: Services, request: Request, bot: Bot) -> BotStatu
         status.http = BotHttpStatus(*status_of(services, endpoint), missing_origins(services, endpoint))
         status.connected |= status.http.state == "active"
     return status
-
-
-async def _count_sockets(services: Services, bot: Bot) -> Counter[Sort]:
-    place = services.replica.state.bot_places.by_bot.get(bot.id)
-    holder = place.holder if place is not None else 0
-    # An older node is not counted, but confirms a call. The log still names the socket of a node that has failed.
-    counts, is_confirmed = await asyncio.gather(
-        BotSockets.of(services).count(bot.id),
-        BotCalls.of(services).call(holder or holder_of_clicks(bot.id), {}, attempts=1),
-    )
-    counts |= Counter({"socket mode" if holder else "interactions": int(is_confirmed)})
-    return counts
 
 
 def _warnings(services: Services, bot: Bot, counts: Counter[Sort]) -> Iterator[str]:

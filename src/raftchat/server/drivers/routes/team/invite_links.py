@@ -36,19 +36,13 @@ _POLL_MIN_S, _POLL_MAX_S = 0.02, 1.0
 
 class LinkCode(Shape):
     setup: Annotated[str | None, Rule("The end of the setup link. It creates the first administrator.")] = None
-    invite: Annotated[str | None, Rule("The end of an invite link. It creates a member.", yields_to="Setup")] = None
+    invite: Annotated[str | None, Rule("The end of an invite link. It creates a member.")] = None
 
 
 class LinkFacts(Shape):
     invited_by: str
     rooms: Sequence[str]
-    may_close: Annotated[
-        bool | UnsetType,
-        Rule(
-            "Only for a setup link: true if all nodes understand `Closed` in `POST /users`. Check this first, because"
-            " a node of version 0.2.0 ignores `Closed`."
-        ),
-    ] = UNSET
+    may_close: Annotated[bool | UnsetType, Rule("Only for a setup link, and then true.")] = UNSET
     external: Annotated[bool | UnsetType, Rule("Only if the invite creates external accounts.")] = UNSET
     until: EndOfAccess = UNSET
     default_rooms: Annotated[

@@ -105,12 +105,7 @@ class InviteWish(Shape):
         _Uses, Rule("Missing or null: 1 for external people or private rooms, else no limit.", code="uses_invalid")
     ] = None
     rooms: Annotated[list[str] | None, ROOMS, _JOINED] = None
-    role: Annotated[
-        _Role,
-        Rule(
-            "`external` needs a closed team. A node of version 0.3.0 ignores this field, so look for it in the answer.",
-        ),
-    ] = "member"
+    role: Annotated[_Role, Rule("`external` needs a closed team.")] = "member"
     until: Until = None
     mail: Annotated[
         Annotated[list[str], Meta(min_length=1, max_length=_MAILS_MAX)] | None,

@@ -58,7 +58,7 @@ class Team(Shape):
     name: _Name
     logo: Annotated[str | None, Rule("The hash of `/team/logo`.")]
     closed: Closed
-    keep_on_devices: Annotated[bool, Rule("As set by `PUT /team/devices`, but false until all nodes are upgraded.")]
+    keep_on_devices: Annotated[bool, Rule("As set by `PUT /team/devices`.")]
     mail: Annotated[bool | UnsetType, Rule("Only while the chat sends mail.")] = UNSET
 
 

@@ -116,7 +116,7 @@ class Requests:
         with suppress(Problem):
             await services.wait_applied(use.index)
         is_in_time = await to.is_reading()
-        if is_in_time and use.asker:  # A node that was frozen finds old signals when it wakes up.
+        if is_in_time:  # A node that was frozen finds old signals when it wakes up.
             is_in_time = await bot_calls.BotCalls.of(services).call(use.asker, {})
         if (found := find_pass(services, use.secret)) is None:
             return

@@ -51,7 +51,7 @@ CODES = {
     "notices_failing": "Notices cannot be posted to the administrators.",
     "internal_error": "A member has had an unexpected error within the last hour.",
     "bucket_failing": "Requests to the bucket of `--files-bucket` fail.",
-    "bucket_missing": "A member lacks `--files-bucket`, or the option waits for an upgrade.",
+    "bucket_missing": "A member lacks `--files-bucket`.",
     "bucket_foreign": "The prefix of a member's `--files-bucket` belongs to another team, or has lost its marker.",
     "bucket_unclaimed": "This cluster only reads its bucket: it is a copy, or a copy has claimed the bucket.",
     "files_gone": "No member has an intact copy of some uploaded files.",
