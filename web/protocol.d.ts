@@ -225,6 +225,7 @@ export type Answers = {
     "team/pictures": Pictures;
     "team/profile": Team;
     "team/push": TeamPush;
+    "team/settings": TeamSettings;
     "team/trash": TrashedRoom[];
     "users": AccountWithSessions[];
     "users/{}": AccountWithSessions;
@@ -377,6 +378,7 @@ export type Answers = {
     "team/member-rights": MemberRights;
     "team/profile": Team;
     "team/push": TeamPush;
+    "team/settings": TeamSettings;
     "users/{}/password": null;
     "users/{}/profile": Profile;
     "users/{}/role": null;
@@ -2145,8 +2147,8 @@ export type Team = {
   Name: string;
   Logo: string | null;
   Closed: boolean;
-  KeepOnDevices: boolean;
   Mail?: boolean;
+  KeepOnDevices: boolean;
 };
 
 export type TeamEmojiFrame = {
@@ -2181,11 +2183,15 @@ export type TeamPush = {
   Services?: PushService[];
 };
 
+export type TeamSettings = {
+  KeepOnDevices: boolean;
+};
+
 export type TeamState = {
   Name: string;
   Closed?: boolean;
-  KeepOnDevices?: boolean;
   Mail?: boolean;
+  KeepOnDevices?: boolean;
 };
 
 export type ThreadCursor = {

@@ -10,7 +10,7 @@ from itertools import accumulate
 
 from bench.decade import team
 from bench.decade.team import Shown, Team, room_name
-from raftchat.chat.attention.preferences import SetPreferences
+from raftchat.chat.accounts.settings import ChangePersonSettings
 from raftchat.chat.commands import delete_message
 from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.chat.state import ChatState
@@ -55,7 +55,7 @@ class Talk(Team):
         """Give an account keywords and make it join every tenth room, because keywords count only in joined rooms."""
         account, session = self._accounts[person], self._sessions[person]
         keywords = {max(self._text().split(), key=len) for _ in range(5)}
-        self._add(*SetPreferences(by=account, keywords=sorted(keywords)).command())
+        self._add(*ChangePersonSettings(by=account, keywords=sorted(keywords)).command())
         for number in range(1, len(self._rooms), 10):
             self._add(*set_marks([Mark(account, session, room_name(number), joined=True)]))
 

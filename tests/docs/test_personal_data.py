@@ -10,6 +10,7 @@ import re
 
 from raftchat import datadir
 from raftchat.chat.events import AccountDeleted, VacuumAccounts
+from raftchat.chat.settings.declared import PersonSettings
 from raftchat.chat.state import PARTS
 from raftchat.personal_data.account import EXPORTED_FIELDS
 from tests.support.repository import ROOT
@@ -22,14 +23,14 @@ ROWS = {
     "Account": "accounts profiles status_ends factors sign_on externals grantors bots suspensions lapses openness",
     "Logins": "renewals assistants push hooks team reset_links bot_passes bot_endpoints domain_names",
     "Mail": "mailboxes mail_queue",
-    "Settings": "preferences quiet writing sections groups access my_rooms read_before done_marks threads saved",
+    "Settings": "person_settings quiet writing sections groups access my_rooms read_before done_marks threads saved",
     "Rooms": "topics room_settings trash emoji member_rights",
     "Audit log": "audit downloads",
 }
 """The parts that each row of the page's table covers."""
 IMPERSONAL = """
     gaps policies removed_rooms feature_level orphans health join_tokens domain clock calls vacuum takeovers restores
-    offsite_copies dismissals restart_turns time_corrections devices default_rooms audit_limit mail_settings
+    offsite_copies dismissals restart_turns time_corrections team_settings default_rooms audit_limit mail_settings
     bucket expired_rooms due_notices
 """
 OUTLAST_ACCOUNTS = "rooms changes answers purges link_previews topics room_settings emoji downloads"
@@ -68,4 +69,5 @@ def test_each_file_of_a_data_directory_was_checked_for_personal_data() -> None:
 
 def test_each_field_of_an_exported_account_is_in_the_download_or_left_out_on_purpose() -> None:
     (line,) = re.findall(r"^\| account \| (.+)", (ROOT / "docs/admin/export-format.md").read_text(), re.MULTILINE)
-    assert set(re.findall(r"`(\w+)`", re.sub(r"\(.+?\)", "", line))) == {*EXPORTED_FIELDS, *NOT_COPIED.split()}
+    fields = set(re.findall(r"`(\w+)`", re.sub(r"\(.+?\)", "", line))) - PersonSettings.fields().keys()
+    assert fields == {*EXPORTED_FIELDS, *NOT_COPIED.split()}

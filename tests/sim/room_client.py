@@ -8,10 +8,10 @@ from __future__ import annotations
 from random import Random
 from typing import TYPE_CHECKING
 
+from raftchat.chat.accounts import settings as person_settings
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, SessionKind, begin_session, bind_to_session
 from raftchat.chat.accounts.profiles import set_profile
 from raftchat.chat.accounts.writing import SetWriting
-from raftchat.chat.attention import preferences
 from raftchat.chat.attention.done_marks import MarkDone
 from raftchat.chat.attention.push import AddDevice, WarnDevices
 from raftchat.chat.audit.downloads import RecordDownload
@@ -32,8 +32,9 @@ from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.rooms.trash import ExpireRoom, RestoreRoom, TrashRoom
 from raftchat.chat.state import ChatState
 from raftchat.chat.team import commands as team
-from raftchat.chat.team import devices, member_rights
+from raftchat.chat.team import member_rights
 from raftchat.chat.team.default_rooms import SetDefaultRooms
+from raftchat.chat.team.settings import ChangeTeamSettings
 from tests.support.chat.assistant_commands import about_assistants
 from tests.support.chat.bucket_commands import about_bucket
 from tests.support.chat.call_commands import about_calls
@@ -193,7 +194,7 @@ class RoomClient(Client):
         if random.random() < 0.5:
             return MarkDone(account, self._simulation.committed.last_index).command(self._room().encode())
         keywords, tags = random.sample("abc", 2), {"a": "", "b": "de", "c": "tlh"}
-        chosen = preferences.SetPreferences(account, keywords, random.choice(NOTIFY))
+        chosen = person_settings.ChangePersonSettings(account, keywords, random.choice(NOTIFY))
         chosen.language, chosen.browser_language = (tags[each] for each in keywords)
         return chosen.command()
 
@@ -225,7 +226,7 @@ class RoomClient(Client):
                 team.invite(newcomer, 20_000, 1, [], By(LOCAL_ADMIN, "::1")),
                 team.accept(newcomer, newcomer, "hash", "::1"),
             ],
-            [devices.SetKeepOnDevices(LOCAL_ADMIN, random.random() < 0.5).command()],
+            [ChangeTeamSettings(LOCAL_ADMIN, keep_on_devices=random.random() < 0.5).command()],
             [
                 SetAuditLimit(LOCAL_ADMIN, 7).command(),
                 RecordDownload("::1", session=session).command(),

@@ -16,11 +16,11 @@ from raftchat.chat.accounts.profiles import SetProfile, set_profile
 from raftchat.chat.accounts.purges import begin_purge
 from raftchat.chat.accounts.renewals import Token, Use
 from raftchat.chat.accounts.reset_links import NewLogin, create_link
+from raftchat.chat.accounts.settings import ChangePersonSettings
 from raftchat.chat.accounts.sign_on import Arrival, Continue, Import
 from raftchat.chat.accounts.writing import SetWriting
 from raftchat.chat.apply import apply_command, apply_members, apply_runs
 from raftchat.chat.attention.done_marks import MarkDone
-from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.attention.push import SetKey
 from raftchat.chat.attention.quiet import SetQuiet
 from raftchat.chat.attention.read_before import ReadAll
@@ -67,10 +67,10 @@ from raftchat.chat.team import commands as team
 from raftchat.chat.team.built_in_calls import SetBuiltInCalls
 from raftchat.chat.team.calls import set_calls
 from raftchat.chat.team.default_rooms import SetDefaultRooms
-from raftchat.chat.team.devices import SetKeepOnDevices
 from raftchat.chat.team.emoji import SetEmoji
 from raftchat.chat.team.groups import set_group
 from raftchat.chat.team.member_rights import SetSwitches
+from raftchat.chat.team.settings import ChangeTeamSettings
 from raftchat.config import Config
 from raftchat.table.keyspace import Keyspace
 from tests.support.reference_log.log import Entry
@@ -136,7 +136,7 @@ COMMANDS += (
     TrashRoom(10).command(b"old"),
     Add(9, 50_000, Content("later")).command(b"kept"),
     SetProfile(9, status="away", status_until_ms=50_000).command(),
-    SetPreferences(9, ["outage"], "all", True, "chime").command(),
+    ChangePersonSettings(9, ["outage"], "all", True, "chime").command(),
     MarkDone(9, 1).command(b"kept"),
     set_group("ops", [9, 10]).command(),
     SetEmoji("party", ("a" * 64, 100)).command(),
@@ -153,7 +153,8 @@ COMMANDS += (SetPresent("chat.example").command(),)
 COMMANDS += (TakeOver(1, 1, 2, 100, 1000).command(), CreateToken("b" * 64, 10).command())
 COMMANDS += (TakeTurn(Claim(1, "start", "ticket"), 0).command(), NoteOffsite([1], []).command())
 COMMANDS += (ChangeBot(BOT, http=Http(RequestUrls("https://bot.example")), by=9, address="::1").command(),)
-COMMANDS += (SetKeepOnDevices(9, False).command(), SetDefaultRooms(9, []).command(), SetAuditLimit(9, 7).command())
+COMMANDS += (ChangeTeamSettings(9, keep_on_devices=False).command(),)
+COMMANDS += (SetDefaultRooms(9, []).command(), SetAuditLimit(9, 7).command())
 COMMANDS += (
     SetMail("salt", "smtp://localhost:25", "secret", "a@b", "https://b", is_on=True, by=9, address="").command(),
 )

@@ -19,7 +19,7 @@ NOT_COMPARED = {
     *("accounts.revision", "files.pictures_revision"),  # They tell a process that its caches are stale.
     *("accounts._audit", "access._audit"),  # Another part.
     *("accounts._alike", "openness._opened_earlier"),  # Caches.
-    "preferences.revision",  # It tells the index of keywords that it is stale.
+    "person_settings.revision",  # It tells the index of keywords that it is stale.
     "accounts._expiries",  # A heap that may keep ended sessions.
 }
 """In no snapshot, on purpose. The effect of an entry must not depend on them."""

@@ -24,12 +24,12 @@ from raftchat.chat.accounts.profiles import Profiles
 from raftchat.chat.accounts.purges import Purges
 from raftchat.chat.accounts.renewals import Renewals
 from raftchat.chat.accounts.reset_links import ResetLinks
+from raftchat.chat.accounts.settings import SettingsOfPeople
 from raftchat.chat.accounts.sign_on import SignOn
 from raftchat.chat.accounts.status_ends import StatusEnds
 from raftchat.chat.accounts.suspensions import Suspensions
 from raftchat.chat.accounts.writing import Writing
 from raftchat.chat.attention.done_marks import DoneMarks
-from raftchat.chat.attention.preferences import Preferences
 from raftchat.chat.attention.push import Push
 from raftchat.chat.attention.quiet import QuietTimes
 from raftchat.chat.attention.read_before import ReadBefore
@@ -85,7 +85,7 @@ from raftchat.chat.rooms.removed_rooms import RemovedRooms
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.rooms.rooms import Rooms
 from raftchat.chat.rooms.sections import Sections
-from raftchat.chat.rooms.settings import RoomSettings
+from raftchat.chat.rooms.settings import SettingsOfRooms
 from raftchat.chat.rooms.topics import Topics
 from raftchat.chat.rooms.trash import Trash
 from raftchat.chat.schedule.clock import Clock
@@ -93,11 +93,11 @@ from raftchat.chat.schedule.schedule import Schedule
 from raftchat.chat.team.built_in_calls import BuiltInCalls
 from raftchat.chat.team.calls import Calls
 from raftchat.chat.team.default_rooms import DefaultRooms
-from raftchat.chat.team.devices import Devices
 from raftchat.chat.team.emoji import TeamEmoji
 from raftchat.chat.team.groups import Groups
 from raftchat.chat.team.member_rights import MemberRights
 from raftchat.chat.team.openness import Openness
+from raftchat.chat.team.settings import SettingsOfTeam
 from raftchat.chat.team.team import Team
 from raftchat.chat.vacuum import Vacuum
 from raftchat.table.layers import Run
@@ -131,12 +131,12 @@ class ChatState:
     profiles: Profiles
     purges: Purges
     reset_links: ResetLinks
-    room_settings: RoomSettings
+    room_settings: SettingsOfRooms
     sign_on: SignOn
     threads: Threads
     read_before: ReadBefore
     quiet: QuietTimes
-    preferences: Preferences
+    person_settings: SettingsOfPeople
     done_marks: DoneMarks
     push: Push
     bots: Bots
@@ -175,7 +175,7 @@ class ChatState:
     dismissals: Dismissals
     restart_turns: RestartTurns
     time_corrections: TimeCorrections
-    devices: Devices
+    team_settings: SettingsOfTeam
     default_rooms: DefaultRooms
     mail_settings: MailSettings
     mailboxes: Mailboxes

@@ -49,12 +49,12 @@ def decode[T](shape: type[T], value: bytes) -> T:
     return msgspec.convert(orjson.loads(value), shape)
 
 
-def _stored_name(attribute: str) -> str:
+def stored_name(attribute: str) -> str:
     """`read_id` is stored as `ReadID`."""
     return "".join(word.upper() if word in ("id", "url") else word.title() for word in attribute.split("_"))
 
 
-class Value(msgspec.Struct, forbid_unknown_fields=True, omit_defaults=True, rename=_stored_name):
+class Value(msgspec.Struct, forbid_unknown_fields=True, omit_defaults=True, rename=stored_name):
     """A JSON object in the log."""
 
     kind: ClassVar[int]
@@ -111,6 +111,7 @@ def _shapes() -> dict[int, type[Value]]:
     """By kind. All parts are imported before the first command is made."""
 
     def below(base: type[Value]) -> list[type[Value]]:
-        return [shape for each in base.__subclasses__() for shape in ([each] if "kind" in vars(each) else below(each))]
+        """Return the last subclasses that declare a kind."""
+        return [shape for each in base.__subclasses__() for shape in below(each) or [each] if "kind" in vars(shape)]
 
     return {shape.kind: shape for shape in below(Value)}

@@ -1,4 +1,4 @@
-"""Turns another chat's language and keywords into `Person.preferences`."""
+"""Turns another chat's language and keywords into `Person.settings`."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import unicodedata
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from raftchat.chat.attention.preferences import KEYWORD_MAX_CHARACTERS, KEYWORDS_MAX, LANGUAGE_TAG
+from raftchat.chat.settings.texts import KEYWORD_MAX_CHARACTERS, KEYWORDS_MAX, LANGUAGE_TAG
 from raftchat.import_export.model import Loss, Person
 from raftchat.languages.choice import closest
 
@@ -18,7 +18,7 @@ def set_language(person: Person, locale: Any) -> Iterator[Loss]:
         return
     base, dash, rest = str(locale).replace("_", "-").partition("-")
     if re.fullmatch(LANGUAGE_TAG, tag := base.lower() + dash + rest):
-        person.preferences["Language"] = (known := closest(tag)) or tag
+        person.settings["Language"] = (known := closest(tag)) or tag
         if known:
             return
     yield Loss("language that the chat does not speak: the browser's is used", f"{person.name}: {str(locale)[:40]}")
@@ -34,4 +34,4 @@ def set_keywords(person: Person, typed: Iterable[str]) -> Iterator[Loss]:
         elif keyword.casefold() not in kept:
             yield Loss("keyword: too long, without a word, or one too many", f"{person.name}: {keyword[:100]}")
     if kept:
-        person.preferences["Keywords"] = [*kept.values()]
+        person.settings["Keywords"] = [*kept.values()]

@@ -25,6 +25,7 @@ from raftchat.chat.errors import EntryFailed, NewerState
 from raftchat.chat.events import AccountExported, Exported, MessageExported, RoomExported, TeamExported
 from raftchat.chat.messages.rendering import render_messages
 from raftchat.chat.rooms.visibility import people_seen_by
+from raftchat.chat.settings.declared import PersonSettings, RoomSettings, TeamSettings
 from raftchat.chat.state import ChatState
 from raftchat.common.units import TIME_MAX_MS, rfc3339
 from raftchat.datadir import segment_files, snapshot
@@ -166,6 +167,13 @@ def _write(writer: _Export, destination: str, on_progress: OnProgress, after: in
     return Written(writer.counts(), writer.missing, [], list(losses_in(writer.left_out)))
 
 
+_SETTINGS = {
+    TeamExported: TeamSettings.fields(),
+    AccountExported: PersonSettings.fields(),
+    RoomExported: RoomSettings.fields(),
+}
+
+
 class _Export:
     def __init__(
         self, state: ChatState, reader: _log.LogReader, files: ExportedFiles, folder: Path, seen_by: str | None
@@ -237,9 +245,10 @@ class _Export:
             yield line
 
     def _line(self, exported: Exported) -> dict[str, Any]:
-        """With the members that the parts of the state add, unless they are empty."""
+        """With the members that the parts of the state add, unless they are empty. A setting's default may not be."""
         self._state.tell(exported)
-        return {name: value for name, value in exported.line.items() if value}
+        settings = _SETTINGS.get(type(exported), ())
+        return {name: value for name, value in exported.line.items() if value or name in settings}
 
     def _ids(self, key: bytes) -> Iterator[tuple[int, bytes]]:
         after = self._state.rooms[key].floor - 1

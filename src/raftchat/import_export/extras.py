@@ -16,7 +16,9 @@ from raftchat.chat.messages.message import checked_text
 from raftchat.chat.rooms import topics
 from raftchat.chat.schedule.commands import Add, Content, Fail
 from raftchat.chat.schedule.repeat import Repeat
-from raftchat.chat.team import calls, devices, emoji, groups
+from raftchat.chat.settings.declared import TeamSettings
+from raftchat.chat.team import calls, emoji, groups
+from raftchat.chat.team.settings import ChangeTeamSettings
 from raftchat.chat.text import room_key
 from raftchat.common.units import rfc3339
 from raftchat.import_export.bot_members import checked_members
@@ -27,6 +29,7 @@ from raftchat.import_export.model import Emoji, Group, Lose, Room, Scheduled, Te
 from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.roster import Roster
 from raftchat.import_export.sections import add_sections
+from raftchat.import_export.settings import merged
 from raftchat.import_export.staging import Staging
 from raftchat.slack_text.emoji_names import emoji_of
 
@@ -60,8 +63,8 @@ class Extras:
             self._log.append(SetOAuth(LOCAL_ADMIN, True).command(), "setting", "OAuth for assistants")
         elif True in switches:
             self._lose("setting: off, because not all exports have it on", "OAuth for assistants")
-        if not all(team.keep_on_devices for _, team in staging.items(Team)):
-            self._log.append(devices.SetKeepOnDevices(LOCAL_ADMIN, False).command(), "setting", "messages on devices")
+        if values := merged(TeamSettings, [team.settings for _, team in staging.items(Team)], self._lose, "the team"):
+            self._log.append(ChangeTeamSettings.of(values, by=LOCAL_ADMIN).command(), "settings", "the team")
         if days := max((team.audit_max_days or 0 for _, team in staging.items(Team)), default=0):
             self._log.append(SetAuditLimit(LOCAL_ADMIN, days).command(), "setting", "limit of the audit log")
         add_call_settings(self._log, (team.built_in_calls for _, team in staging.items(Team)), self._lose)

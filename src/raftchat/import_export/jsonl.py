@@ -14,7 +14,6 @@ from msgspec import convert
 from raftchat.chat.accounts.account_commands import Role
 from raftchat.chat.accounts.profiles import MEMBERS, Profile
 from raftchat.chat.addresses import URL_SIZE_MAX
-from raftchat.chat.attention import preferences
 from raftchat.chat.attention.quiet import day_bits
 from raftchat.chat.audit.limit import Days
 from raftchat.chat.bots.options import Options
@@ -22,6 +21,8 @@ from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms.direct import PEOPLE_MAX
 from raftchat.chat.rooms.record_rows import STORED_NOTIFY
 from raftchat.chat.schedule.commands import FAILURE_PATTERN
+from raftchat.chat.settings.declared import PersonSettings, RoomSettings, TeamSettings
+from raftchat.chat.team.settings import NOT_ON_DEVICES
 from raftchat.chat.values import Digest
 from raftchat.import_export import bot_members
 from raftchat.import_export.archive import Archive
@@ -47,6 +48,7 @@ from raftchat.import_export.model import (
     profile_of,
     text,
 )
+from raftchat.import_export.settings import settings_in
 
 VERSION = 1
 _READ_HERE = frozenset(
@@ -115,7 +117,7 @@ class JsonlReader:
                 person.quiet_hours = [str(line.get(member)) for member in ("QuietFrom", "QuietTo")]
             person.paused_until_ms = _ms(line["PausedUntil"]) if line.get("PausedUntil") else 0
             person.quiet_days = day_bits(line.get("QuietDays") or ())
-            person.preferences = _picked(line, preferences.MEMBERS)
+            person.settings = _picked(line, PersonSettings.fields())
             person.status_until_ms = max(1, _ms(line["StatusUntil"])) if line.get("StatusUntil") else 0
             if "Bot" in line:
                 bot = Fields(line["Bot"])
@@ -153,7 +155,7 @@ def _head(line: Fields) -> Iterator[Item]:
     team.call_url, team.require_factor = text(line.get("CallURL")), text(line.get("RequireFactor"))
     team.barred_sign_ons = convert(line.get("BarredSignOns", []), list[Digest])
     team.assistants_oauth = line.get("AssistantsOAuth") is True
-    team.keep_on_devices = not line.get("NotOnDevices")
+    team.settings = settings_in(line, TeamSettings) | ({"KeepOnDevices": False} if line.get(NOT_ON_DEVICES) else {})
     team.audit_max_days = convert(line["AuditMaxDays"], Days) if line.get("AuditMaxDays") else None
     if "DefaultRooms" in line:
         team.default_rooms = convert(line["DefaultRooms"]["Rooms"], list[str])
@@ -237,8 +239,7 @@ def _kind(line: Fields, default: str) -> str:
 
 
 def _with_settings(room: Room, line: Fields) -> Room:
-    room.title, room.is_notes = text(line.get("Title")), bool(line.get("Notes"))
-    room.archived, room.announcements = bool(line.get("Archived")), bool(line.get("Announcements"))
+    room.settings, room.is_notes = settings_in(line, RoomSettings), bool(line.get("Notes"))
     room.deleted_members = max(0, min(int(line.get("DeletedMembers") or 0), PEOPLE_MAX))
     return room
 
@@ -281,7 +282,7 @@ def _message(room: str, post: Fields, number: int) -> Message:
     return message
 
 
-def _picked(given: Mapping[str, Any], names: tuple[str, ...]) -> dict[str, Any]:
+def _picked(given: Mapping[str, Any], names: Iterable[str]) -> dict[str, Any]:
     return {name: given[name] for name in names if name in given}
 
 

@@ -97,11 +97,11 @@ def _describe(person: Person, given: dict[str, Any]) -> Iterator[Loss]:
 
 def _choose_notifications(person: Person, settings: dict[str, Any]) -> Iterator[Loss]:
     if settings.get("desktop") == "all":
-        person.preferences["Notify"] = "all"
+        person.settings["Notify"] = "all"
     elif settings.get("desktop") == "none":  # The level `nothing` would also hide mentions, which this one does not.
         yield unused_field("user.notify_props.desktop", f"{person.name}: none")
     if settings.get("desktop_sound") in ("false", False):
-        person.preferences["Sound"] = "none"
+        person.settings["Sound"] = "none"
     if settings.get("email") in ("false", False):
         person.mail = {"Missed": False}
     given = settings.get("mention_keys") or ""
@@ -126,10 +126,10 @@ def _team_member(person: Person, team: dict[str, Any], teams: Teams) -> Iterator
 def _channel_member(person: Person, team: str, given: dict[str, Any], teams: Teams) -> Iterator[Item]:
     name, ref, roles = person.name, f"{team}/{text(given['name'])}", text(given.get("roles")).split()
     member = Member(ref, name, owner="channel_admin" in roles, starred=bool(given.get("favorite")))
-    levels = _LEVELS_IF_ALL if person.preferences.get("Notify") == "all" else _LEVELS
+    levels = _LEVELS_IF_ALL if person.settings.get("Notify") == "all" else _LEVELS
     yield from _with_settings(member, given, "user.teams.channels", levels)
     if member.notify == "nothing":  # In Mattermost, a muted channel still shows that one was mentioned.
-        person.preferences["NameInMuted"] = True
+        person.settings["NameInMuted"] = True
     if given["name"] not in teams.channels[team]:
         yield Loss("membership in a channel that the export lacks", f"{name} in {ref}")
     elif member.owner and ref in teams.public:

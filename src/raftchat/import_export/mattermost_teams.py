@@ -64,19 +64,19 @@ class Teams:
         ref, its_team = f"{team}/{name}", self._lines["team"].get(team, {})
         if not its_team:  # Without a line, nothing says that others could join it.
             yield Team(ref=team)
-        room = Room(ref, title if title and _RANDOM_NAME.fullmatch(name) else name, team=team, title=title)
+        room = Room(ref, title if title and _RANDOM_NAME.fullmatch(name) else name, team=team)
+        room.settings = {"Title": title, "Archived": is_time(given.get("deleted_at"))}
         if title and len(self._teams_of_title[title]) > 1:
-            room.title = f"{title} ({text(its_team.get('display_name')) or team})"
+            room.settings["Title"] = f"{title} ({text(its_team.get('display_name')) or team})"
         room.topic = topic_of(text(given.get("header")), text(given.get("purpose")))
         room.links, _ = self.links_in(room.topic, team)
-        room.archived = is_time(given.get("deleted_at"))
         if given["type"] != "O":
             room.kind = "private"
         elif not any(self._allows("team_user", each, its_team) for each in _TO_READ_PUBLIC):
             room.kind = "private"
             yield Loss("public channel that people could not join: now private", ref)
-        room.announcements = not self._allows("channel_user", "create_post", given, its_team)
-        if room.announcements:
+        if not self._allows("channel_user", "create_post", given, its_team):
+            room.settings["Announcements"] = True
             yield Loss("read-only channel: now for announcements, to which all may reply", ref)
         yield room
         yield from self._missing_scheme(given, ref)

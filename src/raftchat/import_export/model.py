@@ -65,7 +65,8 @@ class Team:
     built_in_calls: Any = None
     """The settings of built-in calls, as the field `BuiltInCalls` of an export has them. They are not checked yet."""
     assistants_oauth: bool = False
-    keep_on_devices: bool = True
+    settings: dict[str, Any] = field(default_factory=dict)
+    """Declared settings, by name. Their limits are not checked yet."""
     audit_max_days: int | None = None
     default_rooms: list[str] | None = None
     """The refs of the rooms in which new people start. None: all public rooms."""
@@ -113,8 +114,8 @@ class Person:
     paused_until_ms: int = 0
     quiet_days: int = 0
     """As from `quiet.day_bits`."""
-    preferences: dict[str, Any] = field(default_factory=dict)
-    """The choices of notifications, as raft-chat's export has them. They may be malformed."""
+    settings: dict[str, Any] = field(default_factory=dict)
+    """Declared settings, by name. They may be malformed."""
     status_until_ms: int = 0
     sections: Any = None
     """The person's sidebar sections, as raft-chat's export has them. They may be malformed."""
@@ -145,9 +146,8 @@ class Room:
     """It is `implied`, by a message that was not public."""
     team: str = ""
     """A team's `ref`."""
-    archived: bool = False
-    announcements: bool = False
-    title: str = ""
+    settings: dict[str, Any] = field(default_factory=dict)
+    """Declared settings, by name. Their limits are not checked yet."""
     is_notes: bool = False
     """A direct room of one person with themselves."""
     deleted_members: int = 0
@@ -163,6 +163,10 @@ class Room:
     archived_by_creator: bool = False
     links: list[Link] = field(default_factory=list)
     """In its topic."""
+
+    @property
+    def archived(self) -> bool:
+        return bool(self.settings.get("Archived"))
 
 
 @dataclass(slots=True)

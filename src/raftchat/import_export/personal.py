@@ -39,7 +39,7 @@ def export_own_data(
     def write(state: ChatState, reader: _log.LogReader) -> Written:
         if (account := state.accounts.named(name)) is None:
             raise StorageError(f"there is no account {name}; if it was deleted, export from an earlier backup")
-        own = state.preferences.of(account.id)
+        own = state.person_settings.of(account.id)
         words = catalog_of(own.language or own.browser_language)
         files, now_ms = ExportedFiles(state, data_dir, bucket, on_progress), int(time.time() * 1000)
         if files.has_bucket:

@@ -9,10 +9,13 @@ from __future__ import annotations
 from raftchat.chat.commands import remove_room
 from raftchat.chat.errors import Refused
 from raftchat.chat.messages.message import encode_post
-from raftchat.chat.rooms.settings import ChangeSettings, fitted_title
+from raftchat.chat.rooms.settings import ChangeSettings
+from raftchat.chat.settings.declared import RoomSettings
+from raftchat.chat.settings.texts import fitted_title
 from raftchat.chat.text import room_key
 from raftchat.import_export.model import Lose, Room
 from raftchat.import_export.new_log import NewLog
+from raftchat.import_export.settings import merged
 from raftchat.import_export.stand_ins import StandIns
 
 
@@ -41,8 +44,9 @@ class ReservedNames:
 
     def _keep_settings(self, key: bytes, room: Room) -> None:
         """Give settings to a name without a room: make the room, set them, and remove it as retention would."""
-        if room.title or room.announcements:
+        # Retention forgets the settings of an archived room.
+        given = room.settings | {"Title": fitted_title(room.settings.get("Title", "")), "Archived": False}
+        if values := merged(RoomSettings, [given], self._lose, room.name):
             post = self._log.append_post(key, encode_post("", ""))
-            settings = ChangeSettings(fitted_title(room.title), announcements=room.announcements)
-            self._log.append(settings.command(key), "settings of an emptied room", room.name)
+            self._log.append(ChangeSettings.of(values).command(key), "settings of an emptied room", room.name)
             self._log.commit(remove_room(key, post), "removal of an emptied room", room.name)

@@ -22,10 +22,10 @@ from raftchat.chat.accounts import account_commands, externals, profiles, reset_
 from raftchat.chat.accounts.account_commands import DIGEST_SIZE_BYTES, IMPORT_ADDRESS, LOCAL_ADMIN, By, Role
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.accounts.names import check_account_name, guards
+from raftchat.chat.accounts.settings import ChangePersonSettings
 from raftchat.chat.accounts.writing import SetWriting
 from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.chat.attention import quiet
-from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.bots import bots
 from raftchat.chat.bots.command_names import is_command
 from raftchat.chat.bots.options import Options
@@ -34,8 +34,12 @@ from raftchat.chat.cluster.health import CreateSender
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.commands import LOGO, set_picture
 from raftchat.chat.retention.policy import Policy
-from raftchat.chat.rooms import access_commands, direct, my_rooms, settings
+from raftchat.chat.rooms import access_commands, direct, my_rooms
 from raftchat.chat.rooms.access_commands import RoomRole
+from raftchat.chat.rooms.settings import ChangeSettings
+from raftchat.chat.settings.declared import PersonSettings, RoomSettings
+from raftchat.chat.settings.setting import Json
+from raftchat.chat.settings.texts import fitted_title
 from raftchat.chat.team.commands import set_closed, set_name
 from raftchat.config import NAME_SIZE_MAX_BYTES
 from raftchat.import_export.attention import Attention
@@ -59,6 +63,7 @@ from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.people_list import PeopleList
 from raftchat.import_export.pushes import add_push_policy
 from raftchat.import_export.reserved_names import ReservedNames
+from raftchat.import_export.settings import merged
 from raftchat.import_export.staging import Staging
 from raftchat.import_export.stand_ins import StandIns
 from raftchat.import_export.suspensions import add_suspensions
@@ -105,7 +110,8 @@ class Roster:
         self._private: dict[tuple[str, frozenset[int]], list[tuple[int, str]]] = defaultdict(list)
         """The private rooms of each name and set of members."""
         self._authors: dict[tuple[str, bool], str] = {}
-        self._settings: dict[bytes, settings.Settings] = {}
+        self._room_settings: dict[bytes, list[Json]] = defaultdict(list)
+        """What each export says of a room."""
         self._public: set[tuple[int, bytes]] = set()
         """The public rooms so far, each with the number of its export."""
         self.attention = Attention(log, lose, keeps_unread=len({source for source, _ in staging.items(Person)}) == 1)
@@ -130,6 +136,7 @@ class Roster:
         enabled = self._enabled_people(people)
         no_admins = {who for source, person, who in people if source in self._own and not person.admin}
         by_who: dict[Who, Account] = {}
+        settings: dict[int, list[Json]] = defaultdict(list)
         for source, person, who in people:
             if person.admin and who in no_admins:
                 self._lose(
@@ -151,8 +158,7 @@ class Roster:
                     self._add_sign_on(account, *person.sign_on)
                 if person.types_slack_marks:
                     self._log.append(SetWriting(account.id, "slack").command(), "choice of Slack's marks", account.name)
-                if person.preferences:
-                    self._add_preferences(account, person)
+                settings[account.id].append(person.settings)
                 if person.quiet_hours:
                     self._add_quiet_hours(account, *person.quiet_hours)
                 if person.paused_until_ms > self._state.quiet.of(account.id).paused_until_ms:
@@ -161,6 +167,9 @@ class Roster:
                 if person.quiet_days and not self._state.quiet.of(account.id).quiet_days:
                     days = quiet.SetQuiet(account.id, quiet_days=person.quiet_days)
                     self._log.commit(days.command(), "quiet days", account.name)
+        for id, exports in settings.items():
+            if values := merged(PersonSettings, exports, self._lose, self._name(id)):
+                self._log.commit(ChangePersonSettings.of(values, by=id).command(), "settings", self._name(id))
 
         # A person keeps a name that a bot has too. Bots of raft-chat's exports are never merged with each other.
         # Older exports of Mattermost list a bot as a person in no team, who is disabled here.
@@ -218,21 +227,6 @@ class Roster:
         """Write a command that takes rights away. Raises BadExport if it is refused, since the rights would stay."""
         if refusal := self._log.refusal_of(command):
             raise BadExport(f"the import could not {purpose}: {refusal}")
-
-    def _add_preferences(self, account: Account, person: Person) -> None:
-        """Write a person's language and notification choices. For each, the first export that has it wins."""
-        known = self._state.preferences.of(account.id).to_json()
-        if others := [name for name, value in person.preferences.items() if known.get(name, value) != value]:
-            self._lose(
-                "language or notification setting: the exports disagree, and the first wins",
-                f"{account.name}: {', '.join(others)}",
-            )
-        try:
-            chosen = msgspec.convert(person.preferences | known | {"By": account.id}, SetPreferences)
-        except msgspec.ValidationError:
-            self._lose("language, keywords and other choices of notifications: not valid", account.name)
-        else:
-            self._log.commit(chosen.command(), "language, keywords and other choices of notifications", account.name)
 
     def _add_quiet_hours(self, account: Account, begin: str, end: str) -> None:
         known = self._state.quiet.of(account.id)
@@ -567,16 +561,11 @@ class Roster:
         return None
 
     def _note_settings(self, key: bytes, room: Room) -> None:
-        """A room that several exports have is archived only if it is in all of them."""
-        title = "" if room.title == key.decode() else room.title
-        known = self._settings.get(key, settings.Settings(archived=True))
-        self._settings[key] = settings.Settings(
-            known.title or settings.fitted_title(title),
-            known.archived and room.archived,
-            known.announcements or room.announcements,
-        )
-        if title.split() not in ([], self._settings[key].title.split()):
-            self._lose("title: too long, or the room has another one", f"{room.name}: {title}")
+        given = room.settings.get("Title", "")
+        title = "" if given == key.decode() else fitted_title(given)
+        if title and title.split() != given.split():
+            self._lose("title: too long", f"{room.name}: {given}")
+        self._room_settings[key].append(room.settings | {"Title": title})
 
     def admit(self, key: bytes, account: int) -> None:
         """Let a former member into a private room until `finish`, so that its reactions count."""
@@ -602,9 +591,9 @@ class Roster:
         for source, person in self._staging.items(Person):
             if person.suspended and (source, person.name) in self.accounts:
                 add_suspensions(log, self.accounts[source, person.name], person.suspended)
-        for key, room in self._settings.items():
-            if room != settings.DEFAULT:
-                log.append(settings.ChangeSettings(*room).command(key), "title, archive or announcements", key.decode())
+        for key, exports in self._room_settings.items():
+            if values := merged(RoomSettings, exports, self._lose, key.decode()):
+                log.append(ChangeSettings.of(values).command(key), "settings of a room", key.decode())
         for what, names in (("rooms", map(bytes.decode, self.keys.values())), ("authors", self._authors.values())):
             for pair in look_alikes(names):
                 self._lose(f"two {what} whose names look alike: both are kept", pair)

@@ -233,8 +233,8 @@ class SlackReader:
         archived = bool(room.get("is_archived"))
         is_notes = kind == "direct" and len(users) == 1 < len(room["members"])  # The person is listed twice.
         team = self._workspace_of.get(room["id"], "")
-        made = Room(room["id"], name, kind, topic, team=team, archived=archived, is_notes=is_notes, links=links)
-        made.creator, made.announcements = creator, slack_fields.is_for_announcements(room)
+        made = Room(room["id"], name, kind, topic, team=team, creator=creator, is_notes=is_notes, links=links)
+        made.settings = {"Archived": archived, "Announcements": slack_fields.is_for_announcements(room)}
         yield made
         yield from slack_fields.unused_of_conversation(room, name)
         former = room["previous_names"] if type(room.get("previous_names")) is list else ()

@@ -9,10 +9,9 @@ from raftchat.personal_data.subject import Row, Rows, Subject, filled, time_text
 
 EXPORTED_FIELDS = (
     *("Role", "Until", "Disabled", "DisplayName", "Title", "Status", "StatusUntil", "Email", "TimeZone", "QuietFrom"),
-    *("QuietTo", "QuietDays", "PausedUntil", "Keywords", "Notify", "NameInMuted", "Sound", "Language"),
-    *("BrowserLanguage", "Marks", "Sections", "Suspended"),
+    *("QuietTo", "QuietDays", "PausedUntil", "Marks", "Sections", "Suspended"),
 )
-"""The fields of an export's line that are taken over. They are listed, so that a new secret does not slip in."""
+"""The fields of an export's line that are taken over with the settings. A new secret must not slip in."""
 
 
 def facts(subject: Subject) -> Row:
@@ -36,6 +35,7 @@ def facts(subject: Subject) -> Row:
         and filled(Row(Issuer=identity.issuer, Subject=identity.subject, Name=identity.name, Email=identity.email)),
     }
     settings = {name: value for name in EXPORTED_FIELDS if (value := exported.line.get(name)) not in (None, "", [], ())}
+    settings |= state.person_settings.of(account.id).chosen()
     return (
         {"User": account.name, "ID": account.id, "CreatedAt": time_text(account.created_ms)} | settings | filled(more)
     )

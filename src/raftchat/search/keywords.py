@@ -10,9 +10,11 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence, Set
 
-from raftchat.chat.attention.preferences import KEYWORD_MAX_CHARACTERS, KEYWORDS_MAX, Choices, Preferences
+from raftchat.chat.accounts.settings import SettingsOfPeople
 from raftchat.chat.entries import Entry
 from raftchat.chat.errors import Refused
+from raftchat.chat.settings.declared import PersonSettings
+from raftchat.chat.settings.texts import KEYWORD_MAX_CHARACTERS, KEYWORDS_MAX
 from raftchat.search._phrases import Phrases
 from raftchat.search._terms import words_of
 from raftchat.search.keyword_patterns import Pattern, patterns_for
@@ -20,7 +22,7 @@ from raftchat.search.keyword_patterns import Pattern, patterns_for
 _REMEMBERED_MAX = 50_000
 
 
-def checked_keywords(keywords: Sequence[str]) -> list[str]:
+def checked_keywords(keywords: Sequence[str]) -> tuple[str, ...]:
     """Return the keywords, trimmed and deduplicated. Raises Refused `too_many_keywords` and `keyword_invalid`."""
     if len(keywords) > KEYWORDS_MAX:
         advice = f"Remove {len(keywords) - KEYWORDS_MAX:,} of these {len(keywords):,}."
@@ -46,16 +48,16 @@ def checked_keywords(keywords: Sequence[str]) -> list[str]:
             raise Refused("keyword_invalid", f"The keyword “{keyword}” has a comma. Give each keyword by itself.")
         # Spellings that differ only in case or accents are one keyword.
         distinct.setdefault(tuple((each.words, each.literal, bool(each.spellings)) for each in patterns), keyword)
-    return list(distinct.values())
+    return tuple(distinct.values())
 
 
 class KeywordIndex:
-    """Everybody's keywords as patterns. It follows `preferences` only when it is asked, so posts pay nothing for it."""
+    """Everybody's keywords as patterns. It follows `settings` only when it is asked, so posts pay nothing for it."""
 
-    def __init__(self, preferences: Preferences) -> None:
-        self.preferences = preferences
+    def __init__(self, settings: SettingsOfPeople) -> None:
+        self.settings = settings
         self._revision = 0
-        self._own: dict[int, tuple[Choices, dict[Pattern, int]]] = {}
+        self._own: dict[int, tuple[PersonSettings, dict[Pattern, int]]] = {}
         """Each account's choices when its patterns were made, and those patterns."""
         self._owners: dict[Pattern, list[int]] = {}
         """The accounts that have a pattern, by the pattern without its `literal`."""
@@ -72,13 +74,13 @@ class KeywordIndex:
 
     def patterns_of(self, account: int) -> dict[Pattern, int]:
         """Return an account's patterns, each with the ID above which it counts."""
-        choices = self.preferences.of(account)
+        choices = self.settings.of(account)
         known, old = self._own.get(account) or (None, {})
         if not (known or choices.keywords) or known is choices:
             return old
         self._changes += 1
         patterns: dict[Pattern, int] = {}
-        for text, after in choices.keywords:
+        for text, after in self.settings.keywords_of(account):
             for each in patterns_for(text):
                 patterns[each] = min(after, patterns.get(each, after))
         for pattern in old.keys() - patterns.keys():
@@ -117,8 +119,8 @@ class KeywordIndex:
 
     def catch_up(self) -> Iterator[None]:
         """Take in everybody's changes, one account at each step. Exhaust it before calling the methods below."""
-        while self._revision != (revision := self.preferences.revision):
-            for account in self._own.keys() | self.preferences.by_account.keys():
+        while self._revision != (revision := self.settings.revision):
+            for account in self._own.keys() | self.settings.by_account.keys():
                 self.patterns_of(account)
                 yield
             self._revision = revision

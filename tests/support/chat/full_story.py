@@ -15,11 +15,11 @@ from raftchat.chat import commands, principals, values
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts import names, profiles, purges, renewals, reset_links, sign_on
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, By, Role, SessionKind
+from raftchat.chat.accounts.settings import ChangePersonSettings
 from raftchat.chat.accounts.writing import SetWriting
 from raftchat.chat.addresses import target_of
 from raftchat.chat.attention import push, quiet, threads
 from raftchat.chat.attention.done_marks import MarkDone
-from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.audit.downloads import RecordDownload
 from raftchat.chat.audit.limit import ExpireRecords, SetAuditLimit
 from raftchat.chat.bots import answers, bot_endpoints, bot_passes, bot_places, bots, request_urls
@@ -56,9 +56,9 @@ from raftchat.chat.team import commands as team
 from raftchat.chat.team import member_rights
 from raftchat.chat.team.calls import SetCalls
 from raftchat.chat.team.default_rooms import SetDefaultRooms
-from raftchat.chat.team.devices import SetKeepOnDevices
 from raftchat.chat.team.emoji import SetEmoji
 from raftchat.chat.team.groups import set_group
+from raftchat.chat.team.settings import ChangeTeamSettings
 from raftchat.chat.vacuum import VacuumStep
 from raftchat.config import Config
 from tests.support.chat.account_story import DAY_MS
@@ -68,6 +68,7 @@ from tests.support.chat.call_commands import about_calls
 from tests.support.chat.identity_commands import about_externals, about_factors, about_suspensions
 from tests.support.chat.mail_commands import about_mail
 from tests.support.chat.random_story import ROOMS, TEXT, URL, Story
+from tests.support.chat.settings import random_change
 
 SHAPES = values._shapes()
 OPERATIONS = {(kind, act) for kind in COMMANDS for act in (kind in SHAPES and values._acts(SHAPES[kind])) or [None]}
@@ -113,6 +114,9 @@ class FullStory(Story):
                 self.log.append(*command, self.state.applied_time_ms + pause_ms, self._principal(command))
                 yield self.log.all[-1]
             step += 1
+
+    def _change(self, command, **others):
+        return random_change(self.random, command, self.state.level, **others)
 
     def _principal(self, command):
         """Return a random principal, mostly none. A separate generator leaves the rest of the story unchanged."""
@@ -285,6 +289,7 @@ class FullStory(Story):
             files.note_upload(attachment(pick("123") * 64, TEXT, 10), DAY_MS),
             orphans.forget_orphans(self.state.applied_time_ms + DAY_MS),
             ChangeSettings(pick((None, "", "ü")), pick((None, False)), pick(MAYBE)).command(key),
+            self._change(ChangeSettings).command(key),
         ]
         if len(people) > 1 or level >= 3:
             found.append(direct.open_direct(direct.new_key(self.random.randbytes), people))
@@ -520,7 +525,7 @@ class FullStory(Story):
             SetCalls(pick(("", URL))).command(),
             *[SetDefaultRooms(self.by.account, pick((None, [], *[[self.key.decode()]] * 4))).command()]
             * (self.state.level >= 6),
-            *[SetKeepOnDevices(self.by.account, pick((True, False))).command()] * (self.state.level >= 6),
+            *[self._change(ChangeTeamSettings, by=self.by.account).command()] * (self.state.level >= 6),
             *[
                 SetAuditLimit(self.by.account, pick((None, 7, 7, 30))).command(),
                 *(
@@ -562,9 +567,8 @@ class FullStory(Story):
     def _notifications(self):
         pick = self.random.choice
         return [
-            SetPreferences(self.account, pick(([], ["a"], ["b", "a", "a"])), pick(NOTIFY)).command(),
-            SetPreferences(self.account, language=pick(("", "de")), browser_language=pick(("", "tlh"))).command(),
-            SetPreferences(self.account, name_in_muted=pick((True, False)), sound=pick(("system", "none"))).command(),
+            ChangePersonSettings(self.account, pick(([], ["a"], ["b", "a", "a"])), pick(NOTIFY)).command(),
+            *(self._change(ChangePersonSettings, by=self.account).command() for _ in range(2)),
             set_marks([Mark(self.account, self.session, self.key.decode(), notify=ONLY_MENTIONS)]),
             *[MarkDone(self.account, pick((0, self.log.last_index))).command(self.key)] * 2,
         ]

@@ -13,7 +13,9 @@ from raftchat.chat.bots.options import Options
 from raftchat.chat.bots.request_urls import Http, RequestUrls
 from raftchat.chat.commands import set_retention
 from raftchat.chat.retention.policy import Policy
+from raftchat.chat.settings.declared import PersonSettings, RoomSettings, TeamSettings
 from raftchat.cli import main
+from tests.support.chat.settings import other_values
 from tests.support.command_line import every_command
 from tests.support.server.closed_team import LATER, LATEST
 from tests.support.server.declared_writes import WRITES, body_of, fields_of
@@ -41,10 +43,19 @@ class Row(NamedTuple):
     """The request that makes the thing, and where its `ID` is listed."""
 
 
+def declared(scope):
+    def values(field):
+        # Answers may leave out a default, which then looks empty.
+        return other_values(field) if field.default else [*other_values(field), field.default]
+
+    return {name: SWITCH if type(field.default) is bool else values(field) for name, field in scope.fields().items()}
+
+
 ROUTES = {
+    "PUT /team/settings": Row(declared(TeamSettings)),
     "PUT /retention": Row(LIMITS | {"MaxRooms": LIMIT, "EmptyRoomAge": (None, DAY)}),
     "PUT /rooms/{room}/retention": Row(LIMITS, others="Effective"),
-    "PUT /rooms/{room}/settings": Row({"Title": TEXT, "Announcements": SWITCH, "Archived": (False, True, False)}),
+    "PUT /rooms/{room}/settings": Row(declared(RoomSettings) | {"Archived": (False, True, False)}),
     "PUT /hooks/outgoing": Row({"Enabled": (False, True), "Allowed": ALLOWED}),
     "PUT /team/link-previews": Row({"On": SWITCH, "Allowed": ALLOWED}),
     "PUT /team/push": Row({"On": (False, True), "Contact": (ORIGIN, OTHER_ORIGIN, ""), "Allowed": ALLOWED}),
@@ -92,11 +103,7 @@ ROUTES = {
             "QuietTo": ("07:00", "08:00", ""),
             "PausedUntil": (LATER, LATEST, None),
             "QuietDays": (["sunday"], ["saturday"], []),
-            "Keywords": (["one"], ["two"], []),
-            "Notify": ("all", "nothing"),
-            "NameInMuted": SWITCH,
-            "Sound": ("chime", "none"),
-            **dict.fromkeys(("Language", "BrowserLanguage"), ("de", "fr", "")),
+            **declared(PersonSettings),
         }
     ),
     "PUT /me/rooms/{room}": Row(
@@ -125,7 +132,7 @@ NO_SETTINGS = {
 
 def test_each_change_of_several_values_has_a_row():
     several = {request for request in WRITES if request.startswith(("PUT", "PATCH")) and len(fields_of(request)) > 1}
-    assert several == ROUTES.keys() | NO_SETTINGS.keys()
+    assert several | {"PUT /team/settings"} == ROUTES.keys() | NO_SETTINGS.keys()
     for request, row in ROUTES.items():
         assert fields_of(request).keys() == {*row.values, *row.others.split()}, request
 

@@ -13,11 +13,15 @@ from typing import NamedTuple, get_type_hints
 import pytest
 
 from raftchat.chat import values
+from raftchat.chat.accounts.settings import ChangePersonSettings
 from raftchat.chat.bots.options import Options
 from raftchat.chat.messages.message import MEMBERS
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms.my_rooms import Mark
+from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.state import ChatState
+from raftchat.chat.team.member_rights import ChangeOwnRoom
+from raftchat.chat.team.settings import ChangeTeamSettings
 from raftchat.import_export.archive import Archive
 from raftchat.import_export.mattermost import MattermostReader
 from raftchat.import_export.model import BadExport
@@ -66,17 +70,17 @@ SETTINGS = {
     "SetProfile.email": both(Brought("accounts/zoe/Email", "zoe@orchard.example")),
     "SetProfile.time_zone": (Brought("accounts/zoe/TimeZone", "Europe/Berlin"), LACKS),
     "SetPicture.of,hash,size": both(Brought("accounts/zoe/Avatar")),
-    "SetPreferences.language": both(Brought("accounts/zoe/Language", "de")),
-    "SetPreferences.keywords": (LACKS, Brought("accounts/zoe/Keywords", ["frost", "hail"])),
-    "SetPreferences.notify": (LACKS, Brought("accounts/zoe/Notify", "all")),
-    "SetPreferences.name_in_muted": (LACKS, Brought("accounts/zoe/NameInMuted")),
-    "SetPreferences.sound": (LACKS, Brought("accounts/zoe/Sound", "none")),
+    "ChangePersonSettings.language": both(Brought("accounts/zoe/Language", "de")),
+    "ChangePersonSettings.keywords": (LACKS, Brought("accounts/zoe/Keywords", ["frost", "hail"])),
+    "ChangePersonSettings.notify": (LACKS, Brought("accounts/zoe/Notify", "all")),
+    "ChangePersonSettings.name_in_muted": (LACKS, Brought("accounts/zoe/NameInMuted")),
+    "ChangePersonSettings.sound": (LACKS, Brought("accounts/zoe/Sound", "none")),
     "ImportMailbox.wants_missed SetMissed.is_on": (
         LACKS,
         Brought("accounts/zoe/Mail", {"Confirmed": "", "Missed": False, "Removed": False}),
     ),
     "ImportMailbox.email,is_removed Confirm.digest NoteVerified.email RemoveAddress": both(LACKS),
-    "SetPreferences.browser_language SetWriting.marks": both(LACKS),
+    "ChangePersonSettings.browser_language SetWriting.marks": both(LACKS),
     "SetQuiet.quiet_from,quiet_to,quiet_days,paused_until_ms": both(LACKS),
     "AddSection.name,collapsed ChangeSection.name,collapsed MoveRoom.name RemoveSection": both(LACKS),
     "OrderSections.sections": both(LACKS),
@@ -133,7 +137,7 @@ SETTINGS = {
     "ImportEmojiOwner.name SetCalls.template SetOAuth.is_on RequireFactor.required": both(LACKS),
     "SetMail.url,sender,chat_url,is_chat_url_chosen,is_on,has_texts,per_minute RemoveMail": both(LACKS),
     "SetBuiltInCalls.is_on,servers,is_relay_only": both(LACKS),
-    "SetKeepOnDevices.is_on SetDefaultRooms.rooms SetAuditLimit.days": both(LACKS),
+    "ChangeTeamSettings.keep_on_devices SetDefaultRooms.rooms SetAuditLimit.days": both(LACKS),
     "SetLinkPreviews.key,on,allowed SetPolicy.on,contact,allowed": both(LACKS),
 }
 NO_SETTINGS = """
@@ -151,6 +155,12 @@ NO_SETTINGS = """
     Mark.room Mark.invited_by Mark.posting Mark.added_by React.open_at
 """
 """The parts, commands and fields that run the cluster, a login or a hook. No other chat's export can have them."""
+DECLARED = {
+    f"{command.__name__}.{field.attribute}"
+    for command in (ChangeTeamSettings, ChangeSettings, ChangeOwnRoom, ChangePersonSettings)
+    for field in command.settings
+}
+"""These need a row only if a source has them. The last test here fails if a reader drops a source's field."""
 WHO_AND_WHAT = {"session", "by", "address", "account", "id", "guards"}
 """The fields that only say who changes which thing."""
 
@@ -177,7 +187,7 @@ def test_each_thing_that_the_chat_stores_is_classified_for_each_source():
     rows = (name.partition(".") for names in SETTINGS for name in names.split())
     classified = {owner + dot + field for owner, dot, fields in rows for field in fields.split(",")}
     things, exempt = list(stored_things()), set(NO_SETTINGS.split())
-    missing = [names[0] for names in things if names[0] not in classified and exempt.isdisjoint(names)]
+    missing = [names[0] for names in things if names[0] not in classified | DECLARED and exempt.isdisjoint(names)]
     assert missing == [], "add these to SETTINGS, or to NO_SETTINGS"
     assert (classified | exempt).difference(*things) == set(), "the chat no longer stores these"
 

@@ -104,7 +104,7 @@ def test_account_with_an_unknown_restriction_is_not_created(tmp_path, more):
     assert (list(out.accounts), len(reported(out, "unreadable record"))) == (["bob"], 1)
 
 
-@pytest.mark.parametrize("value", [{"Room": "board", "Visibility": "private"}, HEAD | {"KeepOnDevices": False}])
+@pytest.mark.parametrize("value", [{"Room": "board", "Visibility": "private"}, HEAD | {"InviteOnly": True}])
 def test_room_or_team_with_an_unknown_field_is_refused(tmp_path, value):
     with pytest.raises(BadExport, match="there is no field"):
         imported(tmp_path / "data", jsonl(tmp_path, value))

@@ -14,8 +14,8 @@ from raftchat.chat.accounts.account_commands import bind_to_session
 from raftchat.chat.accounts.assistants import SetOAuth
 from raftchat.chat.accounts.factor_commands import ImportFactor
 from raftchat.chat.accounts.names import guards
+from raftchat.chat.accounts.settings import ChangePersonSettings
 from raftchat.chat.accounts.writing import SetWriting
-from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.attention.quiet import SetQuiet
 from raftchat.chat.attention.threads import BeginThread, accounts_in, mark_thread
 from raftchat.chat.audit.limit import SetAuditLimit
@@ -26,8 +26,8 @@ from raftchat.chat.rooms.direct import new_key, open_direct
 from raftchat.chat.rooms.my_rooms import create_room
 from raftchat.chat.rooms.record_rows import NOTIFY, ONLY_MENTIONS
 from raftchat.chat.rooms.settings import ChangeSettings
-from raftchat.chat.team.devices import SetKeepOnDevices
 from raftchat.chat.team.member_rights import ChangeOwnRoom, SetOwnEmoji, SetSwitches
+from raftchat.chat.team.settings import ChangeTeamSettings
 from raftchat.datadir.file_store import FileStore
 from tests.support.server.lived_in import ADMIN, NAMES, Team
 from tests.support.stand_ins.website import png
@@ -83,12 +83,12 @@ def test_the_cluster_keeps_its_own_account_and_nobody_gets_a_link_for_it(team):
 
 def test_keywords_and_other_choices_of_notifications_stay(team):
     team.post("ada")
-    team.do(SetPreferences(team.ids["ada"], ["on call", "障害"], "all", True, "chime", "tlh", "ja").command())
+    team.do(ChangePersonSettings(team.ids["ada"], ["on call", "障害"], "all", True, "chime", "tlh", "ja").command())
     team.mark("ada", b"a", notify=ONLY_MENTIONS)
     state = team.moved()[1]
-    chosen = {"Keywords": ["on call", "障害"], "Notify": "all", "NameInMuted": True, "Sound": "chime"}
+    chosen = {"Keywords": ("on call", "障害"), "Notify": "all", "NameInMuted": True, "Sound": "chime"}
     chosen |= {"Language": "tlh", "BrowserLanguage": "ja"}
-    assert state.preferences.of(state.accounts.named("ada").id).to_json() == chosen
+    assert state.person_settings.of(state.accounts.named("ada").id).chosen() == chosen
     assert choices(state) == choices(team.state)
 
 
@@ -192,6 +192,6 @@ def test_limit_of_the_audit_log_moves_with_the_team(team):
 
 @pytest.mark.parametrize("is_on", [True, False])
 def test_the_switch_for_messages_on_devices_moves_with_the_team(team, is_on):
-    team.do(SetKeepOnDevices(ADMIN.account, is_on).command())
+    team.do(ChangeTeamSettings(ADMIN.account, keep_on_devices=is_on).command())
     state = team.moved()[1]
-    assert state.devices.may_keep(state) is is_on
+    assert state.team_settings.current.keep_on_devices is is_on

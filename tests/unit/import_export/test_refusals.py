@@ -43,7 +43,7 @@ def test_import_reports_more_refusals_than_the_state_remembers(tmp_path, monkeyp
 
 def test_report_names_a_refused_command(tmp_path, monkeypatch):
     replace_command(monkeypatch, KIND_SETTINGS, "planted")
-    assert reported(imported(tmp_path), "title, archive or announcements: planted") == ["a"]
+    assert reported(imported(tmp_path), "settings of a room: planted") == ["a"]
 
 
 def test_import_reports_a_mark_that_the_state_silently_skips(tmp_path, monkeypatch):

@@ -10,7 +10,7 @@ from types import SimpleNamespace
 import pytest
 from msgspec import to_builtins
 
-from raftchat.chat.attention.preferences import Preferences
+from raftchat.chat.accounts.settings import SettingsOfPeople
 from raftchat.chat.journal import Journal
 from raftchat.chat.messages.message import encode_post
 from raftchat.search._phrases import Phrases
@@ -22,6 +22,12 @@ from raftchat.search.variants import similar_to
 from raftchat.server.core.feeds.notifications import patterns_sent
 from tests.support.nodejs import NODEJS
 from tests.support.repository import ROOT
+
+
+def load(index, keywords_by_account):
+    defaults = "mentions", False, "system", "", ""
+    index.settings.load([(account, own, *defaults) for account, own in keywords_by_account.items()], None)
+
 
 EXAMPLES = [
     ("deploy", "Did the **DEPLOY** work?", True),
@@ -103,8 +109,8 @@ def in_the_page(expression, given):
 
 @pytest.mark.parametrize(("keyword", "text", "is_found"), WITH_FORMS)
 def test_keyword_matches_its_forms_and_no_other_words(keyword, text, is_found):
-    index = KeywordIndex(Preferences(Journal()))
-    index.preferences.load([(1, [(keyword, 5)])], None)
+    index = KeywordIndex(SettingsOfPeople(Journal()))
+    load(index, {1: [(keyword, 5)]})
     list(index.catch_up())
     is_candidate = index.candidates([SimpleNamespace(index=6, value=encode_post("zoe", text))]) == [6]
     found = index.patterns_in(text) if is_candidate else []
@@ -121,14 +127,14 @@ def test_search_finds_each_form_of_a_word_that_rings():
 
 
 def test_quoted_keyword_and_emoji_code_are_no_duplicates_of_the_word():
-    typed = ["fire", '"fire"', ":fire:", "Prüfungs"]
+    typed = "fire", '"fire"', ":fire:", "Prüfungs"
     assert checked_keywords([*typed, "FIRE", "“Fire”", "prufungs"]) == typed
 
 
 def test_form_that_two_keywords_share_stays_when_one_is_removed():
     index = index_of(["invoice"], ["invoices", '"invoice"'])
     assert sorted(index.owners_in("invoices")) == [1, 2]
-    index.preferences.load([(2, [(f"word{number}", 0) for number in range(2000)])], None)
+    load(index, {2: [(f"word{number}", 0) for number in range(2000)]})
     list(index.catch_up())
     assert (index.owners_in("invoices"), index.owners_in("word1999")) == ([1], [2])
 
@@ -174,8 +180,8 @@ def test_phrases_equal_a_plain_search_while_they_come_and_go():
 
 
 def index_of(*keywords_by_account):
-    index = KeywordIndex(Preferences(Journal()))
-    index.preferences.load([(id, [(each, 0) for each in own]) for id, own in enumerate(keywords_by_account, 1)], None)
+    index = KeywordIndex(SettingsOfPeople(Journal()))
+    load(index, {id: [(each, 0) for each in own] for id, own in enumerate(keywords_by_account, 1)})
     list(index.catch_up())
     return index
 

@@ -83,7 +83,7 @@ def notify_to_store(state: ChatState, account: int, key: bytes, chosen: str) -> 
 
 
 def _default_in(state: ChatState, account: int, key: bytes) -> str:
-    return "mentions" if key in state.directs.people else state.preferences.of(account).notify
+    return "mentions" if key in state.directs.people else state.person_settings.of(account).notify
 
 
 def is_muted(state: ChatState, account: int, key: bytes) -> bool:
@@ -92,7 +92,7 @@ def is_muted(state: ChatState, account: int, key: bytes) -> bool:
 
 def hears_keywords(state: ChatState, account: int, key: bytes) -> bool:
     """Whether `reason_for` can be `KEYWORD` in a room that the account may read."""
-    if not state.preferences.of(account).keywords or key in state.directs.people:
+    if not state.person_settings.of(account).keywords or key in state.directs.people:
         return False
     return has_joined(state, account, key) and not is_muted(state, account, key)
 
@@ -108,7 +108,7 @@ def may_hear(state: ChatState, account: Account, key: bytes) -> bool:
 
 
 def _may_hear(state: ChatState, account: Account, key: bytes, notify: str) -> bool:
-    is_wanted = notify != "nothing" or state.preferences.of(account.id).name_in_muted
+    is_wanted = notify != "nothing" or state.person_settings.of(account.id).name_in_muted
     return is_wanted and not account.disabled and state.may_read(account.id, key)
 
 

@@ -1,25 +1,19 @@
-"""The settings of rooms (kind 41): a title, and whether the room is archived or only for announcements.
+"""The settings of rooms (kind 41), and what an archive and announcements forbid. `chat/settings/` declares them.
 
 Workers refuse what these settings forbid. But a worker that lags may not know of them yet, so the log decides: a post
 that follows the change, and breaks it, is applied as deleted, and its author gets the refusal.
-
-The limits below are not settings: nodes with different values would diverge.
 """
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 import orjson
 
-from raftchat.chat import invisible
 from raftchat.chat.accounts.accounts import Account
-from raftchat.chat.audit.record import Values
 from raftchat.chat.entries import Entry
-from raftchat.chat.errors import Refused
 from raftchat.chat.events import (
     AccountDeleted,
     MessageDeleted,
@@ -35,86 +29,21 @@ from raftchat.chat.messages.message import members_in
 from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.access_commands import RoomRole
-from raftchat.chat.values import Omittable, Requested
+from raftchat.chat.settings.declared import RoomSettings
+from raftchat.chat.settings.setting import Change, with_settings
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_SETTINGS = 41
-TITLE_MAX_CHARACTERS = 80
-_CONTROL = re.compile("[\x00-\x1f\x7f-\x9f]")
+_COLUMNS = ("Title", "Archived", "Announcements")
+"""The settings that have places of their own in a snapshot's row."""
+DEFAULT = RoomSettings()
 
 
-class ChangeSettings(Requested):
-    """None leaves a value as it is."""
-
+@with_settings(RoomSettings.fields().values())
+class ChangeSettings(Change):
     kind, in_room = KIND_SETTINGS, True
-    title: Omittable[str] = None
-    archived: Omittable[bool] = None
-    announcements: Omittable[bool] = None
-
-    def __post_init__(self) -> None:
-        if len(self.title or "") > TITLE_MAX_CHARACTERS:
-            raise ValueError("the title is too long")
-
-
-def checked_title(text: str) -> str:
-    """The title as it is stored. Raises Refused."""
-    if len(text := text.strip(" ")) > TITLE_MAX_CHARACTERS:
-        raise Refused(
-            "title_too_long", "A title has at most {max_characters} characters.", max_characters=TITLE_MAX_CHARACTERS
-        )
-    if _CONTROL.search(text):
-        raise Refused(
-            "title_control_character",
-            "The title contains a line break or another control character.",
-            cause="hidden_character",
-        )
-    if invisible.find(text := " ".join(text.split())) is not None:
-        raise Refused(
-            "title_invisible_character", "The title contains an invisible character.", cause="hidden_character"
-        )
-    return text
-
-
-def fitted_title(text: str) -> str:
-    """Any text as one that `checked_title` takes."""
-    text = " ".join(_CONTROL.sub(" ", text).encode(errors="replace").decode().split())[:TITLE_MAX_CHARACTERS]
-    while (char := invisible.find(text)) is not None:
-        text = text.replace(char, "")
-    return " ".join(text.split())
-
-
-class Settings(NamedTuple):
-    title: str = ""
-    """Empty: the room is shown by its name."""
-    archived: bool = False
-    announcements: bool = False
-
-    def changed_by(self, change: ChangeSettings) -> Settings:
-        return Settings(
-            self.title if change.title is None else change.title,
-            self.archived if change.archived is None else change.archived,
-            self.announcements if change.announcements is None else change.announcements,
-        )
-
-    def to_json(self) -> dict[str, Any]:
-        return {"Title": self.title, "Archived": self.archived, "Announcements": self.announcements}
-
-
-DEFAULT = Settings()
-
-
-def audited_change(old: Settings, new: Settings, *, is_private: bool) -> tuple[str, Values]:
-    """Return a change's action and values for the audit log, which must not tell a private room's title."""
-    acts = {
-        "Title": "set title",
-        "Archived": "archive room" if new.archived else "unarchive room",
-        "Announcements": "announcements on" if new.announcements else "announcements off",
-    }
-    changed = {name: value for name, value in new.to_json().items() if value != old.to_json()[name]}
-    values = {name: value for name, value in changed.items() if not (is_private and name == "Title")}
-    return ", ".join(acts[name] for name in changed), values
 
 
 class ArchiveOverruled(NamedTuple):
@@ -135,7 +64,7 @@ class PostRefused(NamedTuple):
     id: int
 
 
-class RoomSettings(Part):
+class SettingsOfRooms(Part):
     """It needs no limit of its own: only a room that exists gets settings, and only from its managers."""
 
     member = "RoomSettings"
@@ -143,7 +72,7 @@ class RoomSettings(Part):
 
     def __init__(self, journal: Journal) -> None:
         super().__init__(journal)
-        self.of: dict[bytes, Settings] = {}
+        self.of: dict[bytes, RoomSettings] = {}
         """By room key. Other rooms have `DEFAULT`."""
         self.restricted: set[bytes] = set()
         """The keys of the rooms that refuse some posts."""
@@ -152,7 +81,7 @@ class RoomSettings(Part):
     def __bool__(self) -> bool:
         return bool(self.of)
 
-    def get(self, key: bytes) -> Settings:
+    def get(self, key: bytes) -> RoomSettings:
         return self.of.get(key, DEFAULT)
 
     def is_archived(self, key: bytes) -> bool:
@@ -205,18 +134,22 @@ class RoomSettings(Part):
             return "room_not_found"
         if key in state.directs.people:
             return "room_direct"
-        if given.archived is not None and self.is_archived(key):
+        values = given.values()
+        is_owner = given.session and state.accounts.admins and not state.accounts.may_administer(given.session[0])
+        if is_owner and needs_administrator(values):
+            return "admin_only"
+        if "Archived" in values and self.is_archived(key):
             state.tell(ArchiveOverruled(key))
-        self.put(key, self.get(key).changed_by(given), entry.index)
+        self.put(key, self.get(key).changed_by(values), entry.index)
         return None
 
-    def put(self, key: bytes, settings: Settings, index: int) -> None:
+    def put(self, key: bytes, settings: RoomSettings, index: int) -> None:
         """Settings that return to the default stay stored, because a resumed stream has to tell of that."""
         if settings != self.get(key):
             self._store(key, settings, index)
             self._journal.note(SettingsChanged(key))
 
-    def _store(self, key: bytes, settings: Settings, index: int) -> None:
+    def _store(self, key: bytes, settings: RoomSettings, index: int) -> None:
         self.of[key], self._changed_at[key] = settings, index
         (self.restricted.add if settings.archived or settings.announcements else self.restricted.discard)(key)
 
@@ -239,14 +172,20 @@ class RoomSettings(Part):
 
     @on(RoomExported)
     def _export(self, state: ChatState, exported: RoomExported) -> None:
-        exported.line.update(self.get(exported.key).to_json())
+        exported.line.update(self.get(exported.key).chosen())
 
     def to_json(self) -> Iterable[Any]:
-        return ((key.decode(), *self.of[key], self._changed_at[key]) for key in in_order(self.of))
+        return ((key.decode(), *self.of[key].to_row(_COLUMNS, self._changed_at[key])) for key in in_order(self.of))
 
     def load(self, value: Any, state: ChatState) -> None:
-        for name, title, archived, announcements, at in msgspec.convert(value, list[tuple[str, str, bool, bool, int]]):
-            self._store(name.encode(), Settings(title, archived, announcements), at)
+        for name, title, archived, announcements, changed_at, *others in value:
+            settings = RoomSettings.from_row(_COLUMNS, (title, archived, announcements, *others))
+            self._store(name.encode(), settings, msgspec.convert(changed_at, int))
+
+
+def needs_administrator(names: Iterable[str]) -> bool:
+    """Whether a room's owners may not change all of these settings."""
+    return any(RoomSettings.fields()[name].setting.changed_by == "administrators" for name in names)
 
 
 def may_announce(state: ChatState, key: bytes, account: Account | None) -> bool:

@@ -6,7 +6,7 @@ administrator cannot overrule them. The limits are not settings: nodes with diff
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Annotated, Any, Literal, NamedTuple
+from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 
 import msgspec
 
@@ -28,7 +28,9 @@ from raftchat.chat.long_json import in_order
 from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.my_rooms import RoomCreated
-from raftchat.chat.rooms.settings import TITLE_MAX_CHARACTERS, ArchiveOverruled, ChangeSettings, audited_change
+from raftchat.chat.rooms.settings import ArchiveOverruled
+from raftchat.chat.settings.declared import RoomSettings
+from raftchat.chat.settings.setting import Change, with_settings
 from raftchat.chat.team.emoji import EMOJI_MAX, EmojiName, EmojiOverruled, EmojiPicture
 from raftchat.chat.values import Omittable, Requested
 
@@ -73,13 +75,12 @@ class SetSwitches(RightsAct, tag="switch"):
     address: str = msgspec.field(default="", name="From")
 
 
-class ChangeOwnRoom(RightsAct, tag="room"):
-    """The creator of the entry's room retitles, archives or unarchives it."""
+@with_settings(field for field in RoomSettings.fields().values() if field.setting.changed_by == "creator")
+class ChangeOwnRoom(RightsAct, Change, tag="room"):
+    """The creator of the entry's room changes those of its settings that a creator may."""
 
     in_room = True
     address: str = msgspec.field(name="From")
-    title: Omittable[Annotated[str, msgspec.Meta(max_length=TITLE_MAX_CHARACTERS)]] = None
-    archived: Omittable[bool] = None
 
 
 class SetOwnEmoji(RightsAct, tag="emoji"):
@@ -195,10 +196,10 @@ class MemberRights(Part):
         if not self.may_change_room(state, given.by, key := entry.key):
             return "admin_only"
         old = state.room_settings.get(key)
-        if (new := old.changed_by(ChangeSettings(given.title, given.archived))) != old:
+        if (new := old.changed_by(given.values())) != old:
             state.room_settings.put(key, new, entry.index)
             self.creators[key] = Creator(given.by, new.archived)
-            what, values = audited_change(old, new, is_private=False)
+            what, values = RoomSettings.audited(old.differences(given.values()))
             _audit(
                 state, entry, given, ", ".join(f"{act} as creator" for act in what.split(", ")), key.decode(), values
             )

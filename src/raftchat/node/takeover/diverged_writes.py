@@ -39,10 +39,10 @@ from raftchat.chat.team.built_in_calls import KIND_CALL_SETTINGS
 from raftchat.chat.team.calls import KIND_CALLS
 from raftchat.chat.team.commands import KIND_TEAM
 from raftchat.chat.team.default_rooms import KIND_DEFAULT_ROOMS
-from raftchat.chat.team.devices import KIND_DEVICES
 from raftchat.chat.team.emoji import KIND_EMOJI
 from raftchat.chat.team.groups import KIND_GROUP
 from raftchat.chat.team.member_rights import KIND_MEMBER_RIGHTS
+from raftchat.chat.team.settings import KIND_TEAM_SETTINGS
 from raftchat.datadir.histories import NAMED_MAX, Fork, Holdings
 from raftchat.datadir.id_gap import SKIPPED_IDS
 from raftchat.maintenance.compaction import SPAN_MAX_ENTRIES
@@ -52,7 +52,7 @@ _OTHER_KINDS = (
     *(KIND_GROUP, KIND_HOOK, KIND_MEMBER_RIGHTS, KIND_PICTURE, KIND_PIN, KIND_PROFILE),
     *(KIND_PURGE, KIND_REACTION, KIND_REMOVE_ROOM, KIND_SAVE, KIND_SCHEDULE, KIND_SETTINGS),
     *(KIND_TEAM, KIND_TOPIC, KIND_TRASH, KIND_CALLS, KIND_LINK_PREVIEWS, KIND_RETENTION),
-    *(KIND_DEFAULT_ROOMS, KIND_DEVICES, KIND_CALL_SETTINGS),
+    *(KIND_DEFAULT_ROOMS, KIND_TEAM_SETTINGS, KIND_CALL_SETTINGS),
 )
 """The entry kinds that count as other changes. Read marks and a node's own entries do not count."""
 _KEYS = {KIND_POST: "posts", KIND_EDIT: "edits", KIND_DELETE: "deletions"} | dict.fromkeys(_OTHER_KINDS, "other")

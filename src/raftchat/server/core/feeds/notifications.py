@@ -5,7 +5,8 @@ from __future__ import annotations
 from typing import Annotated, Any
 
 from raftchat.chat.accounts.accounts import Session
-from raftchat.chat.attention.preferences import Notify, PreferencesChanged, Sound
+from raftchat.chat.accounts.settings import PersonSettingsChanged
+from raftchat.chat.settings.declared import Notify, Sound
 from raftchat.search.keyword_patterns import patterns_for
 from raftchat.server.core.feeds.feed import AccountEventFeed, Subscription
 from raftchat.server.core.feeds.frame import Frame
@@ -43,7 +44,7 @@ class NotificationsFrame(Frame):
 
 
 class NotificationsFeed(AccountEventFeed):
-    flag, frames, events = "notifications", (NotificationsFrame,), (PreferencesChanged,)
+    flag, frames, events = "notifications", (NotificationsFrame,), (PersonSettingsChanged,)
     note = "It needs a login that is not limited to rooms."
 
     def logged_in(self, subscription: Subscription, session: Session) -> None:
@@ -55,9 +56,12 @@ class NotificationsFeed(AccountEventFeed):
         self.send(account, self._frame_of(account), room=None)
 
     def _frame_of(self, account: int) -> NotificationsFrame:
-        own = self._services.replica.state.preferences.of(account)
-        keywords = [Keyword(text, after, patterns_sent(text)) for text, after in own.keywords]
-        return NotificationsFrame(NotificationChoices(keywords, *own[1:]))
+        settings = self._services.replica.state.person_settings
+        own = settings.of(account)
+        keywords = [Keyword(text, after, patterns_sent(text)) for text, after in settings.keywords_of(account)]
+        return NotificationsFrame(
+            NotificationChoices(keywords, own.notify, own.name_in_muted, own.sound, own.language, own.browser_language)
+        )
 
 
 def patterns_sent(keyword: str) -> list[KeywordPattern]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Annotated, Any
 
 from raftchat.chat.accounts.profiles import ProfileChanged
-from raftchat.chat.attention.preferences import PreferencesChanged
+from raftchat.chat.accounts.settings import PersonSettingsChanged
 from raftchat.chat.attention.quiet import QuietChanged
 from raftchat.server.core.feeds.feed import AccountEventFeed
 from raftchat.server.core.feeds.frame import Frame
@@ -20,7 +20,7 @@ class OwnSettingsFrame(Frame):
 
 
 class OwnSettingsFeed(AccountEventFeed):
-    flag, frames, events = "settings", (OwnSettingsFrame,), (ProfileChanged, QuietChanged, PreferencesChanged)
+    flag, frames, events = "settings", (OwnSettingsFrame,), (ProfileChanged, QuietChanged, PersonSettingsChanged)
     note = "Those of the account need a login."
 
     def tell(self, account: int, events: list[Any]) -> None:

@@ -22,7 +22,7 @@ class RoomSettingsFeed(RoomValueFeed):
     flag, frames, event = "settings", (RoomSettingsFrame,), SettingsChanged
 
     def frame_of(self, key: bytes) -> Frame:
-        return RoomSettingsFrame(key.decode(), self._services.replica.state.room_settings.get(key).to_json())
+        return RoomSettingsFrame(key.decode(), self._services.replica.state.room_settings.get(key))
 
     def changed_after(self, index: int) -> Iterable[bytes]:
         return self._services.replica.state.room_settings.changed_after(index)

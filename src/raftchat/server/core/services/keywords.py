@@ -12,7 +12,7 @@ class _Keywords(Feature):
 
 
 def keywords_of(services: Services) -> KeywordIndex:
-    kept, preferences = _Keywords.of(services), services.replica.state.preferences
-    if kept.index is None or kept.index.preferences is not preferences:
-        kept.index = KeywordIndex(preferences)
+    kept, settings = _Keywords.of(services), services.replica.state.person_settings
+    if kept.index is None or kept.index.settings is not settings:
+        kept.index = KeywordIndex(settings)
     return kept.index

@@ -30,7 +30,7 @@ async def load_catalog_for(state: ChatState, account: int) -> Catalog:
 
 def language_of(state: ChatState, account: int) -> str:
     """Return the code of the account's language, or an empty one if that is unknown."""
-    found, own = state.accounts.by_id.get(account), state.preferences.of(account)
+    found, own = state.accounts.by_id.get(account), state.person_settings.of(account)
     if found is None or found.is_bot:
         return SOURCE
     return closest(own.language) or own.browser_language

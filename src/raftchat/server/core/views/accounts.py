@@ -147,7 +147,7 @@ def me_of(state: ChatState, session: Session) -> Me:
     )
 
 
-def settings_json(services: Services, account: int) -> dict[str, str | list[str] | bool | None]:
+def settings_json(services: Services, account: int) -> dict[str, Any]:
     """The answer of `GET /me/settings`."""
     state = services.replica.state
     quiet_from, quiet_to, until_ms, _ = quiet = state.quiet.of(account)
@@ -157,5 +157,5 @@ def settings_json(services: Services, account: int) -> dict[str, str | list[str]
         "QuietTo": quiet_to,
         "PausedUntil": rfc3339(until_ms).decode() if until_ms > services.time_ms() else None,
         **({"QuietDays": quiet.day_names} if quiet.quiet_days else {}),
-        **state.preferences.of(account).to_json(),
+        **state.person_settings.of(account).in_brief(),
     }

@@ -207,11 +207,11 @@ class Inbox:
 
     async def _offer_unread_mentions(self, candidates: Candidates) -> None:
         state, account = self._state, self._account
-        own = state.preferences.of(account.id)
+        own = state.person_settings.of(account.id)
         private = [key for key in state.access.of(account.id) if own.name_in_muted or key not in state.directs.people]
         unread = UnreadCounts.of(self._services)
         name = unread.tails.number_of(account)
-        added_at = min((after for _, after in own.keywords), default=0)
+        added_at = min((after for _, after in state.person_settings.keywords_of(account.id)), default=0)
         for number, key in enumerate((*self._services.visibility.public_keys(self._session), *private), 1):
             if number % _ROOMS_PER_STEP == 0:
                 await self._slices.pause_if_due()

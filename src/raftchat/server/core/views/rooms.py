@@ -11,6 +11,7 @@ from raftchat.chat.attention.rule import notify_in
 from raftchat.chat.compact_json import compact_json
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.rooms.visibility import is_in_room
+from raftchat.chat.settings.declared import RoomSettings
 from raftchat.server.core.services.link.pending import rfc3339
 from raftchat.server.core.services.read_queue import Requester
 from raftchat.server.core.services.services import Services
@@ -26,6 +27,7 @@ def _time_text(time_ms: int) -> str:
 
 
 NEW_DAYS = 14
+_DEFAULT_SETTINGS = RoomSettings().in_brief()
 
 
 def room_json(services: Services, session: Session | None, room: Room) -> dict[str, Any]:
@@ -51,10 +53,10 @@ def room_json(services: Services, session: Session | None, room: Room) -> dict[s
         shown["Topic"] = topic
     if (limits := limits_json(state, key)) and services.visibility.sees(session, key):
         shown["Retention"] = limits
-    if (settings := state.room_settings.of.get(key)) is not None:
-        if not services.visibility.sees(session, key):
-            settings = settings._replace(title="")
-        shown |= {name: value for name, value in settings.to_json().items() if value}
+    if (settings := state.room_settings.of.get(key)) is None:
+        shown |= _DEFAULT_SETTINGS
+    else:
+        shown |= (settings if services.visibility.sees(session, key) else settings.public()).in_brief()
     return shown
 
 

@@ -12,17 +12,12 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.accounts.profiles import set_profile
-from raftchat.chat.attention.preferences import (
-    KEYWORD_MAX_CHARACTERS,
-    KEYWORDS_MAX,
-    LANGUAGE_TAG,
-    Notify,
-    SetPreferences,
-    Sound,
-)
+from raftchat.chat.accounts.settings import ChangePersonSettings
 from raftchat.chat.attention.quiet import DAYS, TIME_OF_DAY, SetQuiet, day_bits
 from raftchat.chat.commands import Command
 from raftchat.chat.errors import Refused
+from raftchat.chat.settings.declared import PersonSettings
+from raftchat.chat.settings.texts import KEYWORDS_MAX, LANGUAGE_TAG
 from raftchat.common.units import TIME_MAX_MS
 from raftchat.config import Config
 from raftchat.search.keywords import checked_keywords
@@ -30,10 +25,12 @@ from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response
 from raftchat.server.core.access.rights import require_all_rooms
+from raftchat.server.core.actions.settings import storable
 from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.problems import Kind, declare, refused_body
+from raftchat.server.core.http.setting_shapes import settings_in, with_settings
 from raftchat.server.core.http.shape import Rule, Shape, given
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.accounts import settings_json
@@ -54,10 +51,6 @@ def _checked_days(days: list[str], config: Config) -> None:
         raise Refused("quiet_days_invalid", "QuietDays must be names of days in lower case, such as saturday.")
 
 
-def _checked_keywords(keywords: list[str], config: Config) -> list[str]:
-    return checked_keywords(keywords)
-
-
 def _checked_time(text: str, config: Config) -> str:
     with suppress(ValueError, OverflowError):
         time = datetime.fromisoformat(text.upper())
@@ -70,15 +63,16 @@ def _checked_time(text: str, config: Config) -> str:
     )
 
 
-def _checked_language(tag: str, config: Config) -> None:
-    if not re.fullmatch(LANGUAGE_TAG, tag):
-        raise Refused("language_invalid", "Language and BrowserLanguage must be tags such as de or pt-BR, or empty.")
-
-
-_Language = Annotated[str | UnsetType, Rule(check=_checked_language, schema={"pattern": f"^{LANGUAGE_TAG}$"})]
+_RULES = {
+    "Keywords": Rule(
+        check=lambda keywords, _: checked_keywords(keywords), sent_as=list[str], schema={"maxItems": KEYWORDS_MAX}
+    ),
+    **dict.fromkeys(("Language", "BrowserLanguage"), Rule(schema={"pattern": f"^{LANGUAGE_TAG}$"})),
+}
 _TimeOfDay = Annotated[str | UnsetType, Rule(check=_checked_time_of_day, schema={"pattern": _TIME_OF_DAY})]
 
 
+@with_settings(PersonSettings.fields().values(), is_partial=True, rules=_RULES)
 class OwnSettings(Shape):
     time_zone: Annotated[str | UnsetType, Rule("An IANA name, such as Europe/Berlin. Empty: none.")] = UNSET
     quiet_from: Annotated[
@@ -97,45 +91,10 @@ class OwnSettings(Shape):
             schema={"items": {"enum": list(DAYS)}},
         ),
     ] = UNSET
-    keywords: Annotated[
-        list[str] | UnsetType,
-        Rule(
-            f"At most {KEYWORDS_MAX} words or phrases, of up to {KEYWORD_MAX_CHARACTERS} characters and without commas."
-            " A later message that has one reaches the account as `@all` would. Case and accents do not matter."
-            " Plurals and other forms count too, unless the keyword stands in quotation marks.",
-            check=_checked_keywords,
-            schema={"maxItems": KEYWORDS_MAX},
-        ),
-    ] = UNSET
-    notify: Annotated[
-        Notify | UnsetType,
-        Rule(
-            "Which messages notify in rooms without their own choice, except direct ones. Default: `mentions`.",
-            code="notify_invalid",
-        ),
-    ] = UNSET
-    name_in_muted: Annotated[bool | UnsetType, Rule("A mention by name reaches the account in muted rooms too.")] = (
-        UNSET
-    )
-    sound: Annotated[
-        Sound | UnsetType,
-        Rule("The sound of notifications. Only an open page plays `chime`. Default: `system`.", code="sound_invalid"),
-    ] = UNSET
-    language: Annotated[
-        _Language,
-        Rule(
-            "The language of the web client, pushes and notices, such as `de`. `/web/languages.json` lists those with"
-            " a translation. Empty, or any other: the browser's. Bots always get English."
-        ),
-    ] = UNSET
-    browser_language: Annotated[
-        _Language,
-        Rule("The language of pushes and notices without `Language`. The web client sets it to the browser's."),
-    ] = UNSET
 
 
 def _commands(account: int, new: OwnSettings) -> list[Command]:
-    """Raises Problem before any is committed."""
+    """Return the commands for the time zone and the quiet times. Raises Problem."""
     until_ms = None if new.paused_until is UNSET else 0
     if isinstance(new.paused_until, str):
         until_ms = max(0, int(datetime.fromisoformat(new.paused_until).timestamp()) * 1000)
@@ -147,9 +106,7 @@ def _commands(account: int, new: OwnSettings) -> list[Command]:
             commands.insert(0, set_profile(account, time_zone=new.time_zone))
     except Refused as refused:
         raise refused_body(refused) from None
-    chosen = SetPreferences(account, given(new.keywords), given(new.notify), given(new.name_in_muted), given(new.sound))
-    chosen.language, chosen.browser_language = given(new.language), given(new.browser_language)
-    return commands if chosen == SetPreferences(account) else [chosen.command(), *commands]
+    return commands
 
 
 @api.Route(
@@ -159,7 +116,7 @@ def _commands(account: int, new: OwnSettings) -> list[Command]:
     call=api.Call("settings()"),
     answers=api.answer(OwnSettings),
     errors=(400, 401, 403, 503),
-    description="`Keywords`, `Notify`, `NameInMuted`, `Sound` and the languages are left out at their defaults.",
+    description="`Keywords` and the fields after it are left out at their defaults, unless that is `true`.",
     parameters=api.CONSISTENCY,
 )
 async def _get_settings(services: Services, request: Request) -> Response:
@@ -182,6 +139,9 @@ async def _put_settings(services: Services, request: Request) -> Response:
     require_all_rooms(session := own_session(request))
     admit(services, caller_of(request.scope))
     new = await read_shape(request, services.config, OwnSettings)
-    for command in _commands(session.account.id, new):
+    commands = _commands(session.account.id, new)
+    if values := await storable(services, PersonSettings, settings_in(new, PersonSettings)):
+        commands.insert(0, ChangePersonSettings.of(values, by=session.account.id).command())
+    for command in commands:
         await commit_account_change(services, session, command)
     return json_response(services, settings_json(services, session.account.id))

@@ -1,17 +1,19 @@
-"""`/rooms/{room}/settings`: a room's title, archive and announcements. `/rooms/{room}/people`: who is in it."""
+"""`/rooms/{room}/settings`: a room's settings. `/rooms/{room}/people`: who is in it."""
 
 from __future__ import annotations
 
 from heapq import nsmallest
 from typing import Annotated
 
-from msgspec import UNSET, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.accounts.externals import AddToRoom, RemoveFromRoom
-from raftchat.chat.rooms.settings import TITLE_MAX_CHARACTERS, ChangeSettings, audited_change, checked_title
+from raftchat.chat.rooms.settings import ChangeSettings, needs_administrator
+from raftchat.chat.settings.declared import RoomSettings
+from raftchat.chat.settings.setting import Json
+from raftchat.chat.settings.texts import TITLE_MAX_CHARACTERS
 from raftchat.chat.team.member_rights import ChangeOwnRoom
 from raftchat.server.core.access.administration import administers_by_socket, administrator, room_manager
 from raftchat.server.core.access.commits import commit_account_change
@@ -20,41 +22,31 @@ from raftchat.server.core.access.respond import json_response, no_content
 from raftchat.server.core.access.rights import refuse_external, require_room, require_unarchived
 from raftchat.server.core.actions.read_access import find_room, reach_room
 from raftchat.server.core.actions.rooms import add_colleague, remove_bot
+from raftchat.server.core.actions.settings import storable
 from raftchat.server.core.actions.writers import Writer, admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.query import user_of_segment
-from raftchat.server.core.http.shape import Rule, Shape, given
+from raftchat.server.core.http.setting_shapes import settings_in, with_settings
+from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.rooms import people_in
 from raftchat.server.drivers.routes.request import own_session, query_of, room_of
 
 _PEOPLE_DEFAULT, _PEOPLE_MAX = 1_000, 10_000
-_TITLE = Rule(
-    "Shown instead of the name, which stays the room's address. Empty: none.",
-    check=lambda text, _: checked_title(text),
-    schema={"maxLength": TITLE_MAX_CHARACTERS, "pattern": api.LABEL_PATTERN},
-)
-_ARCHIVED = Rule(
-    "The room is read and searched, and its messages can be deleted. Posts, edits, reactions, pins and topics get 403"
-    " `room_archived`."
-)
-_ANNOUNCEMENTS = Rule(
-    "Only owners, administrators and their hooks can post (403 `announcements_only`). All may reply and react."
-)
+_RULES = {"Title": Rule(schema={"maxLength": TITLE_MAX_CHARACTERS, "pattern": api.LABEL_PATTERN})}
+_OF_CREATORS = [field.name for field in ChangeOwnRoom.settings]
 
 
-class RoomSettings(Shape):
-    title: Annotated[str, _TITLE]
-    archived: Annotated[bool, _ARCHIVED]
-    announcements: Annotated[bool, _ANNOUNCEMENTS]
+@with_settings(RoomSettings.fields().values(), rules=_RULES)
+class RoomSettingsShape(Shape):
+    pass
 
 
+@with_settings(RoomSettings.fields().values(), is_partial=True, rules=_RULES)
 class RoomSettingsChange(Shape):
-    title: Annotated[str | UnsetType, _TITLE] = UNSET
-    archived: Annotated[bool | UnsetType, _ARCHIVED] = UNSET
-    announcements: Annotated[bool | UnsetType, _ANNOUNCEMENTS] = UNSET
+    pass
 
 
 class RoomPeople(Shape):
@@ -65,43 +57,42 @@ class RoomPeople(Shape):
 @api.Route(
     "GET /rooms/{room}/settings",
     "getRoomSettings",
-    "The title of a room, and whether it is archived or for announcements",
-    answers=api.answer(RoomSettings, "The settings"),
+    "A room's settings, such as its title",
+    answers=api.answer(RoomSettingsShape, "The settings"),
     errors=(400, 401, 403, 404, 422, 503),
     parameters=api.CONSISTENCY,
 )
 async def _get_settings(services: Services, request: Request) -> Response:
     query, key = query_of(services, request), room_of(services, request)
     await reach_room(services, caller_of(request.scope), key, query)
-    return json_response(services, RoomSettings(*services.replica.state.room_settings.get(key)))
+    return json_response(services, services.replica.state.room_settings.get(key))
 
 
 @api.Route(
     "PUT /rooms/{room}/settings",
     "putRoomSettings",
-    "Give a room a title, archive it, or keep it for announcements",
+    "Change a room's settings: give it a title, archive it, or keep it for announcements",
     call=api.Call(only="python"),
-    answers=api.answer(RoomSettings, "Committed"),
+    answers=api.answer(RoomSettingsShape, "Committed"),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
         "For administrators, and for the owners of a private room. Fields that are left out keep their values. From"
         " the answer on, no node takes a post that the settings forbid. A direct room has no settings (403"
         " `room_direct`). They end with their room, or when a private room becomes public."
-        " A member may set `Title` and `Archived` of the `OwnRooms` in `GET /me/rights`."
+        f" A member may set `{'` and `'.join(_OF_CREATORS)}` of the `OwnRooms` in `GET /me/rights`."
     ),
     body=api.json_body(RoomSettingsChange),
 )
 async def _put_settings(services: Services, request: Request) -> Response:
     key, writer = room_of(services, request), admit(services, caller_of(request.scope))
     require_room(writer.session, key)
-    body = await read_shape(request, services.config, RoomSettingsChange)
-    change = ChangeSettings(given(body.title), given(body.archived), given(body.announcements))
+    values = settings_in(await read_shape(request, services.config, RoomSettingsChange), RoomSettings)
     await services.wait_current()
-    state = services.replica.state
+    state, stored = services.replica.state, await storable(services, RoomSettings, values)
     if key in state.directs.people and services.visibility.sees(writer.session, key):
         raise Problem("room_direct")
-    if await _change_as_creator(services, writer, key, change):
-        return json_response(services, RoomSettings(*state.room_settings.get(key)))
+    if await _change_as_creator(services, writer, key, stored):
+        return json_response(services, state.room_settings.get(key))
     manager = await room_manager(services, writer, key)
     require_current(services, writer.session)  # If nothing changes, no entry checks the token again.
     if not state.is_listed(key) or state.access.is_vacant(key):
@@ -109,30 +100,36 @@ async def _put_settings(services: Services, request: Request) -> Response:
     if key in state.directs.people:
         raise Problem("room_direct")
     old = state.room_settings.get(key)
-    if change.archived and (creator := state.member_rights.creators.get(key)) and creator.has_archived:
-        old = old._replace(archived=False)  # Archiving it again is a change: its creator can no longer undo it.
-    what, values = audited_change(old, old.changed_by(change), is_private=key in state.access.rooms)
-    if what:
-        await manager.audit(services, what, key.decode(), values)
-        await commit_account_change(
-            services, writer.session, change.command(key), principal=manager.principal(services)
-        )
-    title, *flags = state.room_settings.get(key)
+    if stored.get("Archived") and (creator := state.member_rights.creators.get(key)) and creator.has_archived:
+        old = old.changed_by({"Archived": False})  # Archiving it again is a change: its creator can no longer undo it.
+    changed = old.differences(stored)
+    if manager.owner_of and needs_administrator(changed):
+        raise Problem("admin_only")
+    if changed:
+        what, audited = RoomSettings.audited(changed, is_private=key in state.access.rooms)
+        await manager.audit(services, what, key.decode(), audited)
+        command = ChangeSettings.of(changed).command(key)
+        await commit_account_change(services, writer.session, command, principal=manager.principal(services))
+    new = state.room_settings.get(key)
     # Administrators also manage rooms that they may not read.
-    if services.visibility.is_hidden(writer.session, key):
-        title = change.title or ""
-    return json_response(services, RoomSettings(title, *flags))
+    is_hidden = services.visibility.is_hidden(writer.session, key)
+    return json_response(services, new.public().changed_by(values) if is_hidden else new)
 
 
-async def _change_as_creator(services: Services, writer: Writer, key: bytes, change: ChangeSettings) -> bool:
+async def _change_as_creator(services: Services, writer: Writer, key: bytes, values: Json) -> bool:
     """Commit the change if a member may make it as the room's creator, and return whether they may."""
     state, session = services.replica.state, writer.session
-    if session is None or session.account.is_admin or session.rooms is not None or change.announcements:
+    if session is None or session.account.is_admin or session.rooms is not None:
+        return False
+    own = {name: value for name, value in values.items() if name in _OF_CREATORS}
+    if state.room_settings.get(key).differences(values).keys() - own.keys():
         return False
     if not state.member_rights.may_change_room(state, session.account.id, key):
         return False
-    own_change = ChangeOwnRoom(*writer.acting_as(session.account.id), change.title, change.archived)
-    await commit_account_change(services, session, own_change.command(key))
+    by = writer.acting_as(session.account.id)
+    await commit_account_change(
+        services, session, ChangeOwnRoom.of(own, by=by.account, address=by.address).command(key)
+    )
     return True
 
 

@@ -26,12 +26,14 @@ from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.query import Query
 from raftchat.server.core.http.security import Headers
+from raftchat.server.core.http.shape import schema_of
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.time_slices import TimeSlices
 from raftchat.server.core.views.retention import dry_run_json
 from raftchat.server.core.views.rooms import NEW_DAYS, page_of_rooms, room_json
 from raftchat.server.drivers.routes.request import client_of, query_of
 from raftchat.server.drivers.routes.retention import DRY_RUN, DRY_RUN_ANSWER
+from raftchat.server.drivers.routes.room_settings import RoomSettingsChange
 
 _REDIRECT = {
     "description": "The room exists; the query is kept",
@@ -51,9 +53,10 @@ def details_shape(config: Config, more: Json) -> Json:
             "LastPostedAt": (api.TIME | {"description": "For a room without posts: when it was created."}),
             **more,
         },
-        Title={"type": "string", "description": "Only if the room has one, and you may read it."},
-        Archived={"type": "boolean", "description": "`true` for an archived room."},
-        Announcements={"type": "boolean", "description": "`true`: only owners and administrators post; others reply."},
+        **{
+            name: schema | {"description": "As in the room's settings, but left out at a default other than `true`."}
+            for name, schema in schema_of(config, RoomSettingsChange)["properties"].items()
+        },
         External={"type": "boolean", "description": "`true` if an external person may read the room."},
         Retention=api.ref("RoomLimits"),
         Notes={"type": "boolean", "description": "`true` for the direct room of one person."},

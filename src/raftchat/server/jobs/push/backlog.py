@@ -100,7 +100,7 @@ class Backlog:
         written = [entry for entry in entries if entry.kind in _WITH_TEXT]
         rooms = {entry.key for entry in written}
         loud = {key for key in rooms if key in state.directs.people or state.my_rooms.any_hear_all(key)}
-        if not state.push.of.keys().isdisjoint(state.preferences.hear_all):
+        if not state.push.of.keys().isdisjoint(state.person_settings.hear_all):
             loud = rooms
         yield from self._keywords.catch_up()
         candidates = self._keywords.candidates(written)
@@ -184,7 +184,7 @@ class Backlog:
         state = self._replica.state
         if any(name in EVERYBODY for name in fields.get("Mentions", ())):
             return state.push.of
-        interested = state.preferences.hear_all.union(keyword_owners)
+        interested = state.person_settings.hear_all.union(keyword_owners)
         if interested and key in state.access.rooms:
             interested.intersection_update(state.access.rooms[key].members)
         return (

@@ -38,7 +38,7 @@ def of_message(
     state = services.replica.state
     words = catalog_for(state, device.account)
     title, body = title_of(services, words, key, message_id, fields, reason), excerpt_of(words, fields, _BODY_MAX)
-    options = {"silent": True} if state.preferences.of(device.account).sound == "none" else {}
+    options = {"silent": True} if state.person_settings.of(device.account).sound == "none" else {}
     if rings := is_ringing(state, key, fields) or ("Call" in fields and key in state.directs.people):
         author = _author(services, words, message_id, fields)
         title, body = words.t("{author} is calling", author=author), words.t("Open the chat to join.")

@@ -15,7 +15,6 @@ from raftchat.chat.cluster.feature_level import LevelRaised
 from raftchat.chat.rooms.access import AccessChanged
 from raftchat.chat.rooms.topics import TopicChanged, set_topic
 from raftchat.chat.state import ChatState
-from raftchat.chat.team.devices import KeepOnDevicesChanged
 from raftchat.server.core.services.applying.applied import Slice, Stage
 from tests.support.server.people import FAST
 from tests.support.server.worker import running
@@ -81,8 +80,6 @@ def test_a_journal_holds_events_only_if_it_is_on_and_none_for_plain_posts(team: 
         team.worker.call(lambda: apply.advance(state, reader, state.applied_index + 1, team.state.applied_index))
         return set(map(type, state.journal.take()))
 
-    assert events() == (
-        {AccessChanged, AccountChanged, Audited, KeepOnDevicesChanged, LevelRaised, TopicChanged} if is_on else set()
-    )
+    assert events() == ({AccessChanged, AccountChanged, Audited, LevelRaised, TopicChanged} if is_on else set())
     team.say("hall", "plain")
     assert not events()

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
+from raftchat.chat.accounts.settings import ChangePersonSettings
 from raftchat.chat.attention.done_marks import MarkDone
-from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.attention.push import NoteProgress
 from raftchat.chat.attention.quiet import Quiet, SetQuiet
 from raftchat.chat.attention.read_before import ReadAll
@@ -158,7 +158,7 @@ def test_the_number_of_the_inbox_costs_nothing_for_what_is_read(
         SetQuiet(3, paused_until_ms=0).command(),
         ReadAll(3, 5).command(),
         MarkDone(3, 5).command(b"a"),
-        SetPreferences(3, ["outage"]).command(),
+        ChangePersonSettings(3, ["outage"]).command(),
         NoteProgress(5, []).command(),
     ],
 )

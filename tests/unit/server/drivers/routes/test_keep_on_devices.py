@@ -28,7 +28,7 @@ def test_keeping_is_on_at_first_and_sockets_learn_each_change(door):
         assert switch(door, door.ada, False).json()["KeepOnDevices"] is False
         assert next_frame(socket, "Team") == {"Name": "Acme"}
     copy = ChatState.decode(door.worker.call(door.state.encode))
-    assert not copy.devices.may_keep(copy)
+    assert not copy.team_settings.current.keep_on_devices
 
 
 @pytest.mark.slow

@@ -8,8 +8,8 @@ import pytest
 
 from raftchat.chat.accounts.account_commands import Role, register
 from raftchat.chat.accounts.lapses import Lapse
+from raftchat.chat.accounts.settings import ChangePersonSettings
 from raftchat.chat.accounts.sign_on import Import
-from raftchat.chat.attention.preferences import SetPreferences
 from raftchat.chat.attention.quiet import SetQuiet
 from raftchat.server.core.mail.secret import unsubscribe_code
 from tests.support.server.mail import BOB, MINUTE_S, YAN, Mailed, mailed
@@ -102,7 +102,7 @@ def test_mail_waits_for_the_end_of_a_pause(mailed: Mailed):
 
 
 def test_mail_is_in_the_persons_language_and_can_leave_the_texts_out(mailed: Mailed):
-    mailed.commit(SetPreferences(mailed.account("yan"), language="de").command())
+    mailed.commit(ChangePersonSettings(mailed.account("yan"), language="de").command())
     mailed.settings(Texts=False).raise_for_status()
     mailed.write(mailed.zoe, "@yan the secret")
     mailed.wait(DELAY_S)

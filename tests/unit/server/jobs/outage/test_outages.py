@@ -13,7 +13,7 @@ import pytest
 import trustme
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
-from raftchat.chat.attention.preferences import SetPreferences
+from raftchat.chat.accounts.settings import ChangePersonSettings
 from raftchat.chat.attention.push import SetPolicy
 from raftchat.config import Config
 from raftchat.datadir import outage_note
@@ -141,7 +141,7 @@ def team(tmp_path):
 @pytest.mark.slow
 @pytest.mark.parametrize("catalog_hangs", [False, True])
 def test_alarm_is_in_the_administrators_language_unless_the_catalog_hangs(team, monkeypatch, catalog_hangs):
-    team.commit(SetPreferences(team.account("ada"), language="de").command())
+    team.commit(ChangePersonSettings(team.account("ada"), language="de").command())
     expected = translated("de", "Nobody can post")
     if catalog_hangs:
         monkeypatch.setattr("raftchat.languages.catalog._loaded", lambda _: Future())

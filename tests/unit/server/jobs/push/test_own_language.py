@@ -9,7 +9,7 @@ import pytest
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Delete, requester
 from raftchat.chat.accounts.alerts import Alert, Pending
-from raftchat.chat.attention.preferences import SetPreferences
+from raftchat.chat.accounts.settings import ChangePersonSettings
 from raftchat.chat.attention.rule import Reason
 from raftchat.chat.bots.bots import Tokens, create_bot
 from raftchat.chat.cluster.health import Paragraph
@@ -45,7 +45,7 @@ def test_language_needs_a_well_formed_tag_and_ends_with_its_account(away):
         assert choose(away, **{name: "tlh"})[name] == "tlh"
     assert "Language" not in choose(away, Language="")
     away.commit(Delete(away.account("yan"), **requester(By(LOCAL_ADMIN, ""))).command())
-    assert not away.state.preferences
+    assert not away.state.person_settings
 
 
 @pytest.mark.slow
@@ -54,7 +54,7 @@ def test_choice_comes_before_the_browsers_language_and_bots_stay_english(away):
     for chosen, expected in {"": "ja", "de-CH": "de", "en": "en", "tlh": "ja"}.items():
         choose(away, Language=chosen, BrowserLanguage="ja")
         assert catalog_for(away.state, away.account("yan")).language == expected
-    away.commit(SetPreferences(away.account("robot"), language="de").command())
+    away.commit(ChangePersonSettings(away.account("robot"), language="de").command())
     assert catalog_for(away.state, away.account("robot")) is ENGLISH
 
 

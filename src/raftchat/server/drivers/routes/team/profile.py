@@ -1,7 +1,4 @@
-"""`/team/profile`: the team's name and whether it is closed. Everybody may read them; administrators set them.
-
-`/team/devices` sets the profile's `KeepOnDevices`.
-"""
+"""`/team/profile`: the team's name, whether it is closed, and its public settings. Everybody may read them."""
 
 from __future__ import annotations
 
@@ -12,17 +9,18 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.team.commands import set_closed, set_name
-from raftchat.chat.team.devices import SetKeepOnDevices
 from raftchat.chat.text import check_team_name
 from raftchat.config import Config
 from raftchat.server.core.access.administration import administrator
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, session_of
 from raftchat.server.core.access.respond import json_response
+from raftchat.server.core.feeds.team import PUBLIC, public_settings
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
-from raftchat.server.core.http.body import read_object, read_shape
+from raftchat.server.core.http.body import read_object
 from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.http.setting_shapes import with_settings
 from raftchat.server.core.http.shape import Rule, Shape, given, missing, parse
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.visibility import is_closed
@@ -50,24 +48,18 @@ class TeamName(Shape):
     extra_schema: ClassVar[Json] = {"if": {"required": ["Closed"]}, "else": {"required": ["Name"]}}
 
 
-class KeepOnDevices(Shape):
-    keep_on_devices: Annotated[bool, Rule("The web client may keep recent messages on people's devices.")]
-
-
+@with_settings(PUBLIC)
 class Team(Shape):
     name: _Name
     logo: Annotated[str | None, Rule("The hash of `/team/logo`.")]
     closed: Closed
-    keep_on_devices: Annotated[bool, Rule("As set by `PUT /team/devices`.")]
     mail: Annotated[bool | UnsetType, Rule("Only while the chat sends mail.")] = UNSET
 
 
-def _team(services: Services) -> Team:
+def team_of(services: Services) -> Team:
     state = services.replica.state
-    mail = state.mail_settings.is_on or UNSET
-    return Team(
-        state.team.name, state.files.logo, is_closed(state, services.config), state.devices.may_keep(state), mail
-    )
+    mail, public = state.mail_settings.is_on or UNSET, public_settings(state)
+    return Team(state.team.name, state.files.logo, is_closed(state, services.config), mail, **public)
 
 
 @api.Route(
@@ -83,7 +75,7 @@ def _team(services: Services) -> Team:
 )
 async def _get_team(services: Services, request: Request) -> Response:
     await settle_read(services, request)
-    return json_response(services, _team(services))
+    return json_response(services, team_of(services))
 
 
 @api.Route(
@@ -113,21 +105,4 @@ async def _name_team(services: Services, request: Request) -> Response:
         await commit_closing(services, session, set_closed(by, closed=closed, name=name))
     elif name is not None:
         await commit_account_change(services, session, set_name(name, by))
-    return json_response(services, _team(services))
-
-
-@api.Route(
-    "PUT /team/devices",
-    "putKeepOnDevices",
-    "Allow or forbid that the web client keeps recent messages on people's devices",
-    call=api.Call("set_keep_on_devices(keep: KeepOnDevices)"),
-    answers=api.answer(Team, "Committed"),
-    errors=(400, 401, 403, 408, 409, 413, 415, 422, 503, 507),
-    description=f"{api.ADMINISTRATORS} It is allowed at first. `GET /team/profile` has the current value.",
-    body=api.json_body(KeepOnDevices),
-)
-async def _put_keep_on_devices(services: Services, request: Request) -> Response:
-    by = administrator(services, caller := caller_of(request.scope))
-    is_on = (await read_shape(request, services.config, KeepOnDevices)).keep_on_devices
-    await commit_account_change(services, caller.session, SetKeepOnDevices(by.account, is_on, by.address).command())
-    return json_response(services, _team(services))
+    return json_response(services, team_of(services))

@@ -1,0 +1,1 @@
+"""The settings of the team, of rooms and of people: `declared.py` lists them, and `setting.py` says what follows."""
