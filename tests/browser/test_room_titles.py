@@ -59,8 +59,11 @@ def test_rooms_are_titled_archived_announced_and_found_by_keyboard(new_context: 
     page.press("#settings-name", "Enter")
     page.keyboard.type("Launch\n")
     expect(page.locator("#settings-title")).to_have_text("Settings for Launch")
-    page.press("#settings-writers", "Enter")
-    expect(page.locator("#settings-writers-why")).to_contain_text("Only owners and administrators")
+    with page.expect_response(lambda answer: answer.request.method == "PUT") as saved:
+        page.get_by_label("Announcements only").press("Space")
+    assert saved.value.json()["Announcements"]
+    expect(page.locator("#settings-status")).to_have_text("Saved.")
+    expect(page.get_by_label("Announcements only")).to_be_checked()
     assert_accessible(page)
     page.press("#settings-archive", "Enter")
     page.press("#confirm-yes", "Enter")

@@ -28,6 +28,9 @@ test("a record is a sentence that keeps its names apart", () => {
     [said("get reset link by mail", "ada"), "Somebody asked for a reset link by mail for the account [ada]."],
     [said("log in by reset link", "bob"), "[bob] logged in with a reset link from [ada]."],
     [said("log in by reset link", "ada"), "[ada] logged in with a reset link."],
+    [said("set title, announcements on", "hall"), "[ada] asked to change the title of the room [hall]. [ada] asked to limit the room [hall] to announcements."],
+    [said("keep on devices off", ""), "[ada] forbade keeping messages on people's devices."],
+    [said("set announcements", "hall"), "[ada] asked to change the setting “[Announcements only]” of the room [hall]."],
     [said("paint shed", "red"), "[ada] asked for the action “[paint shed]” on [red]."],
   ]) assert.equal(found, expected);
 });

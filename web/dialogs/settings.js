@@ -9,11 +9,13 @@ import { aboutText, loadRoomAccess, rights } from "../state/rights.js";
 import { mayCurate, roomLabel } from "../state/room-settings.js";
 import { defaultAgeText, ROOM_LIMITS } from "../text/policy.js";
 import { retentionText } from "../text/retention.js";
+import { ROOM_SWITCHES } from "../text/switches.js";
 import { sizeText } from "../text/units.js";
 import { errorText } from "../text/words.js";
 import { Form } from "../ui/form.js";
 import { PolicyForm } from "../ui/policy-form.js";
 import { html } from "../ui/render.js";
+import { switchView } from "../ui/switches.js";
 import { Dialog } from "./dialog.js";
 import { othersIn, stayingFields, ticked } from "./staying.js";
 
@@ -206,10 +208,10 @@ export class RoomSettings {
     const privacy = may.isPrivate
       ? manages && button("open", t("Make public"), may.open, () => this.makePublic(), "settings-privacy-why")
       : !may.makePrivate && button("private", t("Make private"), "", () => this.makePrivate(), "settings-privacy-why");
-    const { title, topic, archived, announcements } = listed ?? {};
+    const { title, topic, archived } = listed ?? {};
     const limits = retentionText(listed?.retention);
-    const writers = announcements ? t("Only owners and administrators. Everyone can reply.") : t("Everyone in the room.");
-    const toggleWriters = () => this.#set({ Announcements: !announcements }, t("Saved."));
+    const maySwitch = { creator: curates, owners: manages, administrators: manages && (!account || account.Role === "admin") };
+    const save = (change) => this.#set(change, t("Saved."));
     const toggleLimits = () => {
       this.#showsLimits = !this.#showsLimits;
       this.#draw();
@@ -228,8 +230,9 @@ export class RoomSettings {
         <div class="buttons">
           ${may.isPrivate && !may.members && button("members", t("Members"), "", showMembers)}${privacy}
         </div>`)}
-      ${listed && !archived && section(t("Who can post"), "writers", writers, manages &&
-        button("writers", announcements ? t("Allow everyone") : t("Announcements only"), "", toggleWriters))}
+      ${listed && !archived && ROOM_SWITCHES.map((entry) => html`<section>
+        <h3>${entry.title}</h3>${switchView(entry, listed.settings, maySwitch[entry.changedBy ?? "owners"] ? save : null)}
+      </section>`)}
       ${(explains || limits) && html`<section>
         <div class="section-head">
           <div>

@@ -3,42 +3,45 @@
 import { pictureButtons } from "../files/picture-buttons.js";
 import { memberMay } from "../state/member-rights.js";
 import { t } from "../text/i18n.js";
+import { TEAM_SWITCHES } from "../text/switches.js";
 import { refusalView } from "../ui/controls.js";
 import { Form } from "../ui/form.js";
 import { html } from "../ui/render.js";
+import { SwitchSections } from "../ui/switches.js";
 import { logo, teamName } from "../team/brand.js";
 import { closedChoice } from "../team/closed.js";
 import { DefaultRooms } from "../team/default-rooms.js";
-import { devicesSection } from "../team/devices.js";
 import { InviteList } from "../team/invite-list.js";
 
 export class TeamPage {
   #app;
   #profile;
   #access;
-  #devices;
+  #switches;
   #rooms;
   #list;
 
   constructor(app, draw) {
-    const { store } = (this.#app = app);
+    const { store, chat } = (this.#app = app);
     this.#profile = new Form("team-profile", draw);
     this.#access = new Form("team-access", draw);
-    this.#devices = new Form("team-devices", draw);
+    this.#switches = new SwitchSections(TEAM_SWITCHES, { load: () => chat.teamSettings(), save: (change) => chat.setTeamSettings(change) }, draw);
     this.#rooms = new DefaultRooms(app, draw);
     this.#list = new InviteList(app, draw, "team");
     store.on("team", draw);
+    store.on("team", () => store.shown === "team" && this.#switches.enter());
   }
 
   enter() {
     this.#rooms.enter();
+    this.#switches.enter();
     return this.#list.enter();
   }
 
   leave() {
     this.#profile.reset();
     this.#access.reset();
-    this.#devices.reset();
+    this.#switches.leave();
     this.#rooms.leave();
     this.#list.leave();
   }
@@ -53,7 +56,7 @@ export class TeamPage {
       ${this.#accessView()}
       <section>${this.#list.view()}</section>
       ${this.#rooms.view()}
-      ${devicesSection(this.#app, this.#devices)}`;
+      ${this.#switches.view()}`;
   }
 
   #profileView() {

@@ -1,6 +1,7 @@
 // Words a record of the audit log as sentences. Does not know the document.
 
 import { locale, t, tx } from "../text/i18n.js";
+import { ROOM_SWITCHES, TEAM_SWITCHES } from "../text/switches.js";
 
 /** @typedef {Pick<import("../protocol.js").Act, "By" | "What" | "Of" | "Values"> & { From?: string }} Act */
 /** @typedef {string | { name: string }} Part */
@@ -96,8 +97,6 @@ const WORDINGS = {
   "set title": ({ actor, of }) => tx("{actor} asked to change the title of the room {room}.", { actor, room: of }),
   "archive room": ({ actor, of }) => tx("{actor} asked to archive the room {room}.", { actor, room: of }),
   "unarchive room": ({ actor, of }) => tx("{actor} asked to unarchive the room {room}.", { actor, room: of }),
-  "announcements on": ({ actor, of }) => tx("{actor} asked to limit the room {room} to announcements.", { actor, room: of }),
-  "announcements off": ({ actor, of }) => tx("{actor} asked to let everyone post in the room {room}.", { actor, room: of }),
   "move room to trash": ({ actor, of }) => tx("{actor} asked to delete the room {room}.", { actor, room: of }),
   "restore room": ({ actor, of }) => tx("{actor} asked to restore the room {room}.", { actor, room: of }),
   "remove room": ({ actor, of }) => tx("{actor} asked to delete the room {room} permanently.", { actor, room: of }),
@@ -172,8 +171,6 @@ const WORDINGS = {
   "move out of bucket": ({ actor }) => tx("{actor} asked to move all files from the bucket back to the servers.", { actor }),
   "set default rooms": ({ actor }) => tx("{actor} chose the rooms in which new people start.", { actor }),
   "remove default rooms": ({ actor }) => tx("{actor} let new people start in all public rooms.", { actor }),
-  "keep on devices on": ({ actor }) => tx("{actor} allowed keeping messages on people's devices.", { actor }),
-  "keep on devices off": ({ actor }) => tx("{actor} forbade keeping messages on people's devices.", { actor }),
   "turn oauth on": ({ actor }) => tx("{actor} asked to turn OAuth for assistants on.", { actor }),
   "turn oauth off": ({ actor }) => tx("{actor} asked to turn OAuth for assistants off.", { actor }),
   "turn link previews on": ({ actor }) => tx("{actor} asked to turn link previews on.", { actor }),
@@ -210,7 +207,26 @@ const WORDINGS = {
   "replace certificates": ({ actor }) => tx("{actor} asked to replace all certificates.", { actor }),
   "revoke certificates": ({ actor }) => tx("{actor} asked to replace all certificates, and to revoke the old ones.", { actor }),
 };
-const PATTERNS = Object.entries(WORDINGS).map(([what, wording]) => ({ pattern: new RegExp(`^${what}$`), wording }));
+
+/** @typedef {import("../text/switches.js").Sentence} Sentence */
+
+/** The patterns of a switch's actions, as chat/settings/setting.py names them, with their wordings. @param {import("../text/switches.js").Switch} entry @param {boolean} isOfRoom */
+function switchWordings({ name, label, audit }, isOfRoom) {
+  const [words, setting] = [name.replace(/(?<=[a-z])(?=[A-Z])/g, " ").toLowerCase(), { name: label }];
+  /** @type {Sentence} */
+  const general = ({ actor, of }) => (isOfRoom
+    ? tx("{actor} asked to change the setting “{setting}” of the room {room}.", { actor, setting, room: of })
+    : tx("{actor} changed the team’s setting “{setting}”.", { actor, setting }));
+  return /** @type {[string, Sentence][]} */ ([
+    [`${words} on`, audit?.on ?? general], [`${words} off`, audit?.off ?? general], [`(?:set ${words}|${words} (?:on|off) as creator)`, general],
+  ]);
+}
+
+const PATTERNS = [
+  ...Object.entries(WORDINGS),
+  ...ROOM_SWITCHES.flatMap((entry) => switchWordings(entry, true)),
+  ...TEAM_SWITCHES.flatMap((entry) => switchWordings(entry, false)),
+].map(([what, wording]) => ({ pattern: new RegExp(`^${what}$`), wording }));
 
 /** The `From` of a command that ran on a server without a token, such as "root on server 2". */
 const OPERATOR = /^(.*) on server (\d+)$/;

@@ -2,16 +2,17 @@
 
 import { listText, t, tc } from "../text/i18n.js";
 import { ageText } from "../text/retention.js";
+import { ROOM_SWITCHES, TEAM_SWITCHES } from "../text/switches.js";
 import { sizeText } from "../text/units.js";
 import { roleText } from "../text/words.js";
 import { momentText } from "../ui/element.js";
 
 /** @type {Record<string, string>} */
 const LABELS = {
+  ...Object.fromEntries([...TEAM_SWITCHES, ...ROOM_SWITCHES].map(({ name, label }) => [name, label])),
   Added: tc("label in the audit log", "Added"),
   Address: t("Address of this chat"),
   Allowed: tc("label in the audit log", "Allowed"),
-  Announcements: tc("label in the audit log", "Announcements"),
   Archived: tc("label in the audit log", "Archived"),
   Assistant: tc("label in the audit log", "Assistant"),
   Closed: tc("label in the audit log", "Invited people only"),

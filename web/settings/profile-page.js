@@ -1,33 +1,40 @@
-// One's own profile: what colleagues see.
+// One's own profile, which colleagues see, and the switches for one's own settings.
 
 import { pictureButtons } from "../files/picture-buttons.js";
 import { people } from "../state/people.js";
 import { isolated, t, tc, tx } from "../text/i18n.js";
 import { localTime, statusEnd } from "../text/profile.js";
+import { PERSON_SWITCHES } from "../text/switches.js";
 import { roleText } from "../text/words.js";
 import { avatar } from "../ui/avatar.js";
 import { dateText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
 import { nameView } from "../ui/person-name.js";
 import { html } from "../ui/render.js";
+import { SwitchSections } from "../ui/switches.js";
 
 export class ProfilePage {
   #app;
   #form;
+  #switches;
 
   /** @param {import("../app.js").App} app @param {() => void} draw */
   constructor(app, draw) {
     this.#app = app;
     this.#form = new Form("picture", draw);
+    const { chat } = app;
+    this.#switches = new SwitchSections(PERSON_SWITCHES, { load: () => chat.settings(), save: (change) => chat.setSettings(change) }, draw);
     for (const topic of ["people", "team"]) app.store.on(topic, () => app.store.shown === "profile" && draw());
   }
 
   enter() {
     this.#form.reset();
+    if (this.#app.store.account) this.#switches.enter();
   }
 
   leave() {
     this.#form.reset();
+    this.#switches.leave();
   }
 
   view() {
@@ -55,6 +62,7 @@ export class ProfilePage {
       ${this.#form.status()}
       <dl class="details">
         ${facts.map(([name, value]) => html`<dt>${name}</dt><dd><bdi class=${value ? null : "help"}>${value || t("Not set")}</bdi></dd>`)}
-      </dl>`;
+      </dl>
+      ${this.#switches.view()}`;
   }
 }

@@ -8,10 +8,11 @@ import { read, write } from "./storage.js";
 /** @typedef {Partial<import("../protocol.js").RoomSettings>} Settings */
 
 /** @param {Store} store @param {string} name @param {Settings} settings */
-export function takeSettings(store, name, { Title = "", Archived = false, Announcements = false }) {
+export function takeSettings(store, name, settings) {
+  const { Title = "", Archived = false } = settings;
   const room = store.noteRoom(name);
   if (room.title !== Title) store.titleChanges += 1;
-  Object.assign(room, { title: Title, archived: Archived, announcements: Announcements });
+  Object.assign(room, { title: Title, archived: Archived, settings });
 }
 
 /**
@@ -73,7 +74,7 @@ export function postRefusal({ rooms, account }, name, isReply) {
   const haveLeft = others.every((/** @type {string} */ user) => people.get(user)?.Disabled);
   if (others.length && haveLeft) return "recipient_disabled";
   const mayBegin = account?.Role === "admin" || room?.role === "owner";
-  return room?.announcements && !isReply && !mayBegin ? "announcements_only" : "";
+  return room?.settings.Announcements && !isReply && !mayBegin ? "announcements_only" : "";
 }
 
 /** Whether the account may change the room's topic and pins. @param {Store} store @param {string} name */

@@ -15,7 +15,7 @@ const newRoom = () => ({
   isTopicLive: false, // the stream has told it
   title: "", // shown instead of the name
   archived: false,
-  announcements: false,
+  settings: {}, // all of them, by their names in the API; a boolean that is missing is false
   areSettingsLive: false, // the stream has told these three
   external: false, // an external person can read it
   isNotes: false, // a direct room of the user alone

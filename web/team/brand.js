@@ -17,7 +17,9 @@ export function mountBrand({ store, chat, find }) {
   });
   // What was stored is shown until the stream tells, so the name does not flash at each load.
   store.setTeam(read("team", {}));
-  const follow = (team) => store.setTeam({ KeepOnDevices: false, Mail: false, ...team }); // They are left out while they are off.
+  // The stream leaves out what is false.
+  const allOff = () => Object.fromEntries(Object.entries(store.team).filter(([, value]) => value === true).map(([name]) => [name, false]));
+  const follow = (team) => store.setTeam({ ...allOff(), ...team });
   chat.on("team", follow);
   // There is no stream without a login.
   chat.on("login", () => chat.teamProfile().then(follow, () => {}));

@@ -1,0 +1,47 @@
+// The switches of the page: one entry for each boolean setting of the server's chat/settings/declared.py.
+// The switch, and the sentence and label of its records in the audit log, follow from the entry.
+
+import { t, tx } from "./i18n.js";
+
+/** @typedef {(names: { actor: unknown, of: unknown }) => unknown[]} Sentence `of` is the room. */
+/**
+ * @template {object} [Settings=any]
+ * @typedef {object} Switch
+ * @property {keyof Settings & string} name The setting's name in the API.
+ * @property {string} title The heading of its section.
+ * @property {string} label
+ * @property {string} hint
+ * @property {"creator" | "administrators"} [changedBy] As `changed_by` of a room's setting, unless that is "owners".
+ * @property {{ on: Sentence, off: Sentence }} [audit] Without these, the audit log names the switch by its label.
+ */
+
+/** @type {Switch<import("../protocol.js").TeamSettings>[]} On the page Team. */
+export const TEAM_SWITCHES = [
+  {
+    name: /* untranslated */ "KeepOnDevices",
+    title: t("Messages on devices"),
+    label: t("Keep recent messages on people's devices, so that the chat opens at once and can be read without a network"),
+    hint: t("If you turn this off, each device erases its messages when it next reaches the chat."),
+    audit: {
+      on: ({ actor }) => tx("{actor} allowed keeping messages on people's devices.", { actor }),
+      off: ({ actor }) => tx("{actor} forbade keeping messages on people's devices.", { actor }),
+    },
+  },
+];
+
+/** @type {Switch<import("../protocol.js").RoomSettings>[]} In the dialog of a room's settings. */
+export const ROOM_SWITCHES = [
+  {
+    name: /* untranslated */ "Announcements",
+    title: t("Who can post"),
+    label: t("Announcements only"),
+    hint: t("Only owners and administrators. Everyone can reply."),
+    audit: {
+      on: ({ actor, of }) => tx("{actor} asked to limit the room {room} to announcements.", { actor, room: of }),
+      off: ({ actor, of }) => tx("{actor} asked to let everyone post in the room {room}.", { actor, room: of }),
+    },
+  },
+];
+
+/** @type {Switch<import("../protocol.js").OwnSettings>[]} On the page Profile. */
+export const PERSON_SWITCHES = [];
