@@ -23,7 +23,7 @@ ROWS = {
     "Account": "accounts profiles status_ends factors sign_on externals grantors bots suspensions lapses openness",
     "Logins": "renewals assistants push hooks team reset_links bot_passes bot_endpoints domain_names",
     "Mail": "mailboxes mail_queue",
-    "Settings": "person_settings quiet writing sections groups access my_rooms read_before done_marks threads saved",
+    "Settings": "person_settings quiet markup sections groups access my_rooms read_before done_marks threads saved",
     "Rooms": "topics room_settings trash emoji member_rights",
     "Audit log": "audit downloads",
 }

@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING
 
 from raftchat.chat.accounts import settings as person_settings
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, SessionKind, begin_session, bind_to_session
+from raftchat.chat.accounts.markup import SetMarkup
 from raftchat.chat.accounts.profiles import set_profile
-from raftchat.chat.accounts.writing import SetWriting
 from raftchat.chat.attention.done_marks import MarkDone
 from raftchat.chat.attention.push import AddDevice, WarnDevices
 from raftchat.chat.audit.downloads import RecordDownload
@@ -220,7 +220,7 @@ class RoomClient(Client):
                 NoteOffsite([], [1]).command(),
                 dismissals.Dismiss(LOCAL_ADMIN, random.choice(dismissals.DISMISSIBLE)).command(),
             ],
-            [SetWriting(account, random.choice(("markdown", "slack"))).command()],
+            [SetMarkup(account, random.choice(("markdown", "slack"))).command()],
             [
                 SetDefaultRooms(LOCAL_ADMIN, random.choice((None, [self._room()]))).command(),
                 team.invite(newcomer, 20_000, 1, [], By(LOCAL_ADMIN, "::1")),

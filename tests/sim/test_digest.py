@@ -12,13 +12,13 @@ from raftchat.chat.accounts.account_commands import LOOPBACK, By, Role, SessionK
 from raftchat.chat.accounts.assistants import SetOAuth
 from raftchat.chat.accounts.factor_commands import AddPasskey, Challenge, Credential
 from raftchat.chat.accounts.grant_kinds import GrantKind
+from raftchat.chat.accounts.markup import SetMarkup
 from raftchat.chat.accounts.profiles import SetProfile, set_profile
 from raftchat.chat.accounts.purges import begin_purge
 from raftchat.chat.accounts.renewals import Token, Use
 from raftchat.chat.accounts.reset_links import NewLogin, create_link
 from raftchat.chat.accounts.settings import ChangePersonSettings
 from raftchat.chat.accounts.sign_on import Arrival, Continue, Import
-from raftchat.chat.accounts.writing import SetWriting
 from raftchat.chat.apply import apply_command, apply_members, apply_runs
 from raftchat.chat.attention.done_marks import MarkDone
 from raftchat.chat.attention.push import SetKey
@@ -148,7 +148,7 @@ COMMANDS += (
 )
 COMMANDS += (AddSection(9, "Projects").command(),)
 COMMANDS += (Dismiss(9, "backups_on_same_disk").command(),)
-COMMANDS += (SetSwitches(9, rooms=True).command(), SetWriting(9, "slack").command(), SetOAuth(9, True).command())
+COMMANDS += (SetSwitches(9, rooms=True).command(), SetMarkup(9, "slack").command(), SetOAuth(9, True).command())
 COMMANDS += (SetPresent("chat.example").command(),)
 COMMANDS += (TakeOver(1, 1, 2, 100, 1000).command(), CreateToken("b" * 64, 10).command())
 COMMANDS += (TakeTurn(Claim(1, "start", "ticket"), 0).command(), NoteOffsite([1], []).command())

@@ -20,6 +20,7 @@ from raftchat.chat.accounts.externals import Externals
 from raftchat.chat.accounts.factors import Factors
 from raftchat.chat.accounts.grantors import Grantors
 from raftchat.chat.accounts.lapses import Lapses
+from raftchat.chat.accounts.markup import Markup
 from raftchat.chat.accounts.profiles import Profiles
 from raftchat.chat.accounts.purges import Purges
 from raftchat.chat.accounts.renewals import Renewals
@@ -28,7 +29,6 @@ from raftchat.chat.accounts.settings import SettingsOfPeople
 from raftchat.chat.accounts.sign_on import SignOn
 from raftchat.chat.accounts.status_ends import StatusEnds
 from raftchat.chat.accounts.suspensions import Suspensions
-from raftchat.chat.accounts.writing import Writing
 from raftchat.chat.attention.done_marks import DoneMarks
 from raftchat.chat.attention.push import Push
 from raftchat.chat.attention.quiet import QuietTimes
@@ -167,7 +167,7 @@ class ChatState:
     link_previews: LinkPreviews
     preview_requests: PreviewRequests
     member_rights: MemberRights
-    writing: Writing
+    markup: Markup
     assistants: Assistants
     takeovers: Takeovers
     restores: Restores

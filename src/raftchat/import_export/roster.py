@@ -21,9 +21,9 @@ from raftchat.chat import commands, invisible
 from raftchat.chat.accounts import account_commands, externals, profiles, reset_links, sign_on
 from raftchat.chat.accounts.account_commands import DIGEST_SIZE_BYTES, IMPORT_ADDRESS, LOCAL_ADMIN, By, Role
 from raftchat.chat.accounts.accounts import Account
+from raftchat.chat.accounts.markup import SetMarkup
 from raftchat.chat.accounts.names import check_account_name, guards
 from raftchat.chat.accounts.settings import ChangePersonSettings
-from raftchat.chat.accounts.writing import SetWriting
 from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.chat.attention import quiet
 from raftchat.chat.bots import bots
@@ -157,7 +157,7 @@ class Roster:
                 if person.sign_on:
                     self._add_sign_on(account, *person.sign_on)
                 if person.types_slack_marks:
-                    self._log.append(SetWriting(account.id, "slack").command(), "choice of Slack's marks", account.name)
+                    self._log.append(SetMarkup(account.id, "slack").command(), "choice of Slack's marks", account.name)
                 settings[account.id].append(person.settings)
                 if person.quiet_hours:
                     self._add_quiet_hours(account, *person.quiet_hours)

@@ -15,8 +15,8 @@ from raftchat.chat import commands, principals, values
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts import names, profiles, purges, renewals, reset_links, sign_on
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, By, Role, SessionKind
+from raftchat.chat.accounts.markup import SetMarkup
 from raftchat.chat.accounts.settings import ChangePersonSettings
-from raftchat.chat.accounts.writing import SetWriting
 from raftchat.chat.addresses import target_of
 from raftchat.chat.attention import push, quiet, threads
 from raftchat.chat.attention.done_marks import MarkDone
@@ -561,7 +561,7 @@ class FullStory(Story):
             member_rights.ImportCreator(self.account).command(self.key),
             member_rights.ImportEmojiOwner(self.account, pick("abc")).command(),
             team.invite(f"by a member {pick('abc')}", DAY_MS, 1, [key.decode()], By(self.account, "::1")),
-            SetWriting(self.account, pick(("slack", "slack", "markdown"))).command(),
+            SetMarkup(self.account, pick(("slack", "slack", "markdown"))).command(),
         ]
 
     def _notifications(self):

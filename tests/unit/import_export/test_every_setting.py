@@ -80,7 +80,7 @@ SETTINGS = {
         Brought("accounts/zoe/Mail", {"Confirmed": "", "Missed": False, "Removed": False}),
     ),
     "ImportMailbox.email,is_removed Confirm.digest NoteVerified.email RemoveAddress": both(LACKS),
-    "ChangePersonSettings.browser_language SetWriting.marks": both(LACKS),
+    "ChangePersonSettings.browser_language SetMarkup.marks": both(LACKS),
     "SetQuiet.quiet_from,quiet_to,quiet_days,paused_until_ms": both(LACKS),
     "AddSection.name,collapsed ChangeSection.name,collapsed MoveRoom.name RemoveSection": both(LACKS),
     "OrderSections.sections": both(LACKS),

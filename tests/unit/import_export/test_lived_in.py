@@ -13,9 +13,9 @@ from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import bind_to_session
 from raftchat.chat.accounts.assistants import SetOAuth
 from raftchat.chat.accounts.factor_commands import ImportFactor
+from raftchat.chat.accounts.markup import SetMarkup
 from raftchat.chat.accounts.names import guards
 from raftchat.chat.accounts.settings import ChangePersonSettings
-from raftchat.chat.accounts.writing import SetWriting
 from raftchat.chat.attention.quiet import SetQuiet
 from raftchat.chat.attention.threads import BeginThread, accounts_in, mark_thread
 from raftchat.chat.audit.limit import SetAuditLimit
@@ -171,12 +171,12 @@ def test_members_keep_their_rights_rooms_emoji_and_marks(team):
     team.do(ChangeOwnRoom(bob, "", archived=True).command(rooms[1]))
     team.do(ChangeSettings(archived=True).command(rooms[2]))
     team.do(SetOwnEmoji(bob, "", "ship-it", picture).command())
-    team.do(SetWriting(bob, "slack").command())
+    team.do(SetMarkup(bob, "slack").command())
     state = team.moved()[1]
     rights, bob = state.member_rights, state.accounts.named("bob").id
     assert rights.switches == (True, False, True)
     assert [rights.may_change_room(state, bob, room) for room in rooms] == [True, True, False]
-    assert (rights.emoji_of(bob), state.writing.marks_of(bob)) == (["ship-it"], "slack")
+    assert (rights.emoji_of(bob), state.markup.marks_of(bob)) == (["ship-it"], "slack")
 
 
 @pytest.mark.parametrize("is_on", [True, False])

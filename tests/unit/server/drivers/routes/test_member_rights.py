@@ -310,4 +310,4 @@ def test_deleted_account_leaves_no_invite_ownership_or_marks(club):
     assert club.ask("PUT", "/me/writing", club.bob, {"Marks": "slack"}).is_success
     club.administer("DELETE", "/users/bob")
     rights, invites = club.state.member_rights, club.state.team.invites.values()
-    assert not any((rights.creators, rights.emoji_owners, club.state.writing, *(each.by_member for each in invites)))
+    assert not any((rights.creators, rights.emoji_owners, club.state.markup, *(each.by_member for each in invites)))

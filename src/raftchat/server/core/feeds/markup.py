@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Annotated
 
 from raftchat.chat.accounts.accounts import Session
-from raftchat.chat.accounts.writing import Marks, WritingChanged
+from raftchat.chat.accounts.markup import Marks, MarkupChanged
 from raftchat.server.core.feeds.feed import AccountEventFeed, Subscription
 from raftchat.server.core.feeds.frame import Frame
 from raftchat.server.core.http.shape import Rule, Shape
@@ -23,7 +23,7 @@ class WritingFrame(Frame):
 
 
 class WritingFeed(AccountEventFeed):
-    flag, frames, events = "writing", (WritingFrame,), (WritingChanged,)
+    flag, frames, events = "writing", (WritingFrame,), (MarkupChanged,)
     note = "It needs a login that is not limited to rooms."
 
     def logged_in(self, subscription: Subscription, session: Session) -> None:
@@ -31,8 +31,8 @@ class WritingFeed(AccountEventFeed):
         if session.rooms is None:
             subscription.send(self._frame(session.account.id))
 
-    def tell(self, account: int, events: list[WritingChanged]) -> None:
+    def tell(self, account: int, events: list[MarkupChanged]) -> None:
         self.send(account, self._frame(account), room=None)
 
     def _frame(self, account: int) -> WritingFrame:
-        return WritingFrame(WritingChoices(self._services.replica.state.writing.marks_of(account)))
+        return WritingFrame(WritingChoices(self._services.replica.state.markup.marks_of(account)))

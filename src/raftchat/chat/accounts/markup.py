@@ -15,24 +15,24 @@ from raftchat.chat.values import Positive, Requested
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
-KIND_WRITING = 78
+KIND_MARKUP = 78
 
 Marks = Literal["markdown", "slack"]
 
 
-class SetWriting(Requested):
-    kind = KIND_WRITING
+class SetMarkup(Requested):
+    kind = KIND_MARKUP
     by: Positive
     marks: Marks
 
 
-class WritingChanged(NamedTuple):
+class MarkupChanged(NamedTuple):
     """An event: an account has chosen between Markdown's and Slack's formatting marks."""
 
     account: int
 
 
-class Writing(Part):
+class Markup(Part):
     member = "Writing"
     unaffected_by = tuple(event for event in OF_EVERY_PART if event not in (AccountDeleted, Exported))
 
@@ -46,16 +46,16 @@ class Writing(Part):
     def marks_of(self, account: int) -> Marks:
         return "slack" if account in self._with_slack_marks else "markdown"
 
-    @command(KIND_WRITING, may_change_rights=False, needs_space=True)
+    @command(KIND_MARKUP, may_change_rights=False, needs_space=True)
     def _set(self, state: ChatState, entry: Entry) -> str | None:
-        given = SetWriting.parse(entry)
+        given = SetMarkup.parse(entry)
         if given.by not in state.accounts.by_id or state.accounts.session_ended(given.session, entry.time_ms):
             return "token_invalid"
         if given.marks == "slack":
             self._with_slack_marks.add(given.by)
         else:
             self._with_slack_marks.discard(given.by)
-        self._journal.note(WritingChanged(given.by))
+        self._journal.note(MarkupChanged(given.by))
         return None
 
     @on(AccountDeleted)
