@@ -15,6 +15,8 @@ from raftchat.chat.errors import Refused
 
 URL_SIZE_MAX = 2000
 ALLOWED_MAX = 200
+EDITS_LEVEL = 7
+"""From this feature level on, a command can add entries to a list and remove some, instead of replacing it."""
 
 _PORTS = {"http": 80, "https": 443}
 _URL = re.compile(
@@ -66,6 +68,11 @@ def allow_list(given: list[str], *, wildcards: bool = False) -> list[str]:
     if len(given) > ALLOWED_MAX:
         raise Refused("allowed_invalid", "Allowed must be an array of at most {max} strings.", max=ALLOWED_MAX)
     return sorted({_normal(entry.strip(), wildcards) for entry in given})
+
+
+def edited(entries: list[str], allow: Sequence[str], deny: Sequence[str]) -> list[str]:
+    """Return an allow list with the entries of `allow`, and without those of `deny`."""
+    return sorted({*entries, *allow} - {*deny}) if allow or deny else entries
 
 
 def _normal(entry: str, wildcards: bool) -> str:

@@ -364,7 +364,9 @@ class FullStory(Story):
         id = self._one_of(state.hooks.by_id)
         key, started_at = (hook.key, hook.started_at) if (hook := state.hooks.by_id.get(id)) else (self.key, id)
         return [
-            hooks.allow_targets(by, pick(([], *[[target_of(URL).origin]] * 3))),
+            hooks.AllowTargets(by, pick(([], *[[target_of(URL).origin]] * 3))).command(),
+            *[hooks.AllowTargets(by, None, (target_of(URL).origin,), ("10.0.0.0/8",)).command()]
+            * (self.state.level >= 7),
             *(hooks.create_hook(pick((self.key, b"hooks")), by, TEXT, "secret", url) for url in ("", URL, URL)),
             hooks.remove_hook(key, id),
             hooks.retry_hook(key, id),

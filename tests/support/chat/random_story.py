@@ -142,7 +142,7 @@ class Story:
             files.remove_picture(self.account),
             *(hooks.create_hook(key, by.account, TEXT, "secret", url) for url in ("", f"{URL}/a")),
             pick((hooks.remove_hook, hooks.retry_hook))(key, hook),
-            hooks.allow_targets(by.account, [f"{URL}:443", URL]),
+            hooks.AllowTargets(by.account, [f"{URL}:443", URL]).command(),
             hooks.switch_outgoing(by.account, pick((1, hooks.OFF))),
             hooks.report_progress([hooks.Progress(hook, hook, self.log.last_index, False, [delivery])]),
             team.set_name(TEXT, by),

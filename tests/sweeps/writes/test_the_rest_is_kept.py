@@ -8,10 +8,13 @@ from typing import NamedTuple
 import click
 import pytest
 
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
 from raftchat.chat.bots.bots import ChangeBot
 from raftchat.chat.bots.options import Options
 from raftchat.chat.bots.request_urls import Http, RequestUrls
 from raftchat.chat.commands import set_retention
+from raftchat.chat.hooks.commands import AllowTargets
+from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.settings.declared import PersonSettings, RoomSettings, TeamSettings
 from raftchat.cli import main
@@ -56,8 +59,8 @@ ROUTES = {
     "PUT /retention": Row(LIMITS | {"MaxRooms": LIMIT, "EmptyRoomAge": (None, DAY)}),
     "PUT /rooms/{room}/retention": Row(LIMITS, others="Effective"),
     "PUT /rooms/{room}/settings": Row(declared(RoomSettings) | {"Archived": (False, True, False)}),
-    "PUT /hooks/outgoing": Row({"Enabled": (False, True), "Allowed": ALLOWED}),
-    "PUT /team/link-previews": Row({"On": SWITCH, "Allowed": ALLOWED}),
+    "PUT /hooks/outgoing": Row({"Enabled": (False, True), "Allowed": ALLOWED}, others="Allow Deny"),
+    "PUT /team/link-previews": Row({"On": SWITCH, "Allowed": ALLOWED}, others="Allow Deny"),
     "PUT /team/push": Row({"On": (False, True), "Contact": (ORIGIN, OTHER_ORIGIN, ""), "Allowed": ALLOWED}),
     "PUT /team/member-rights": Row({"Rooms": (False, True), "Invites": SWITCH, "Emoji": SWITCH}),
     "PUT /team/profile": Row({"Name": TEXT, "Closed": SWITCH}),
@@ -295,6 +298,20 @@ def test_concurrent_changes_of_retention_both_stay(new_team):
     with during(new_team.worker, Wait.COMMIT, set_retention(b"hall", Policy(max_age_ms=DAY * 1000))):
         policy = new_team.must("PUT /rooms/hall/retention", {"MaxMessages": 5})
     assert (policy["MaxAge"], policy["MaxMessages"]) == (DAY, 5)
+
+
+@pytest.mark.parametrize(
+    ("command", "path", "emptying"),
+    [
+        ("hook outgoing", "/hooks/outgoing", AllowTargets(LOCAL_ADMIN, [])),
+        ("previews", "/team/link-previews", SetLinkPreviews(LOCAL_ADMIN, "a" * 64, allowed=[])),
+    ],
+)
+def test_entry_that_is_allowed_meanwhile_brings_no_denied_one_back(new_team, command, path, emptying):
+    new_team.must(f"PUT {path}", {"Allowed": [ORIGIN]})
+    with during(new_team.worker, Wait.COMMIT, emptying.command()):
+        new_team.operator.done(*command.split(), "--allow", OTHER_ORIGIN)
+    assert shown(new_team, path)["Allowed"] == [OTHER_ORIGIN]
 
 
 def test_concurrent_changes_of_a_bots_options_both_stay(new_team):

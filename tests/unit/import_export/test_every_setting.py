@@ -138,7 +138,7 @@ SETTINGS = {
     "SetMail.url,sender,chat_url,is_chat_url_chosen,is_on,has_texts,per_minute RemoveMail": both(LACKS),
     "SetBuiltInCalls.is_on,servers,is_relay_only": both(LACKS),
     "ChangeTeamSettings.keep_on_devices SetDefaultRooms.rooms SetAuditLimit.days": both(LACKS),
-    "SetLinkPreviews.key,on,allowed SetPolicy.on,contact,allowed": both(LACKS),
+    "SetLinkPreviews.key,on,allowed,allow,deny SetPolicy.on,contact,allowed": both(LACKS),
 }
 NO_SETTINGS = """
     rooms feature_level orphans purges reset_links read_before done_marks bot_passes bot_places bot_endpoints tickets

@@ -10,7 +10,7 @@ from msgspec import field
 from raftchat.chat.addresses import target_of
 from raftchat.chat.audit.record import Values
 from raftchat.chat.commands import Command
-from raftchat.chat.values import Requested, decode, encode
+from raftchat.chat.values import Omittable, Requested, decode, encode
 
 KIND_HOOK = 39
 KIND_DELIVERIES = 40
@@ -52,7 +52,10 @@ class TakeHook(HookAct, tag="take"):
 
 class AllowTargets(HookAct, tag="allow"):
     by: int
-    allowed: list[str]
+    allowed: Omittable[list[str]] = None
+    allow: tuple[str, ...] = ()
+    deny: tuple[str, ...] = ()
+    """These two need `EDITS_LEVEL`."""
 
 
 class SwitchOutgoing(HookAct, tag="switch"):
@@ -106,10 +109,6 @@ def retry_hook(key: bytes, hook: int, *, address: str = "") -> Command:
 def take_hook(key: bytes, hook: int, by: int) -> Command:
     """Make the administrator `by` its creator."""
     return TakeHook(hook, by).command(key)
-
-
-def allow_targets(by: int, allowed: list[str]) -> Command:
-    return AllowTargets(by, allowed).command()
 
 
 def switch_outgoing(by: int, epoch: int) -> Command:

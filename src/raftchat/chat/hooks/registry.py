@@ -16,7 +16,7 @@ from msgspec import convert
 
 from raftchat.chat.accounts.account_commands import LOOPBACK
 from raftchat.chat.accounts.grant_kinds import GrantKind
-from raftchat.chat.addresses import target_of
+from raftchat.chat.addresses import edited, target_of
 from raftchat.chat.audit.record import AuditRecord
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
@@ -163,7 +163,7 @@ class Hooks(Part):
                     return refusal
                 state.suspensions.lift(GrantKind.HOOK, given.id)
             case AllowTargets() if accounts.may_administer(given.by):
-                self.allowed = given.allowed
+                self.allowed = edited(self.allowed if given.allowed is None else given.allowed, given.allow, given.deny)
             case SwitchOutgoing() if accounts.may_administer(given.by):
                 if given.epoch != self.epoch:
                     self._switch(given.epoch, entry.index)

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import msgspec
 import orjson
 
+from raftchat.chat.addresses import edited
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -41,6 +42,9 @@ class SetLinkPreviews(Requested):
     """A new random key for sealing previews, so that nothing that was fetched under the old settings can be posted."""
     on: Omittable[bool] = None
     allowed: Omittable[list[str]] = None
+    allow: tuple[str, ...] = ()
+    deny: tuple[str, ...] = ()
+    """These two need `EDITS_LEVEL`."""
 
 
 class LinkPreviewsChanged(NamedTuple):
@@ -85,8 +89,7 @@ class LinkPreviews(Part):
             state.tell(TurnedOn("link previews"))
         if not is_on:
             state.preview_requests.waiting.clear()
-        if given.allowed is not None:
-            self.allowed = given.allowed
+        self.allowed = edited(self.allowed if given.allowed is None else given.allowed, given.allow, given.deny)
         self._journal.note(LinkPreviewsChanged())
         return None
 

@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from typing import Annotated, NamedTuple
 
-from raftchat.chat.addresses import allow_list
+from msgspec import UNSET, Meta, UnsetType
+
+from raftchat.chat.addresses import ALLOWED_MAX, EDITS_LEVEL, allow_list, edited
 from raftchat.chat.audit.record import list_value
 from raftchat.server.core.access.administration import Manager
-from raftchat.server.core.http.shape import Rule
+from raftchat.server.core.http.problems import Problem
+from raftchat.server.core.http.shape import Rule, given
 from raftchat.server.core.services.services import Services
 
 _AUDITED_MAX_CHARACTERS = 500
@@ -20,6 +24,38 @@ def allow_list_rule(description: str, *, wildcards: bool = False) -> Rule:
         check=lambda entries, config: allow_list(entries, wildcards=wildcards),
         code="allowed_invalid",
     )
+
+
+_Entries = Annotated[list[str], Meta(max_length=ALLOWED_MAX)]
+Allow = Annotated[
+    _Entries, allow_list_rule("Entries to add to `Allowed`. Unlike a whole list, this undoes no other request.")
+]
+Deny = Annotated[_Entries, allow_list_rule("Entries to remove from `Allowed`, likewise.")]
+
+
+class ListChange(NamedTuple):
+    """A change of an allow list, as commands have it."""
+
+    allowed: list[str] | None
+    allow: tuple[str, ...] = ()
+    deny: tuple[str, ...] = ()
+
+
+def list_change(
+    services: Services,
+    old: list[str],
+    allowed: list[str] | UnsetType,
+    allow: list[str] | UnsetType,
+    deny: list[str] | UnsetType,
+) -> tuple[list[str], ListChange]:
+    """Return the list that a request makes of `old`, and the change to commit. Raises Problem `allowed_invalid`."""
+    added, removed = tuple(given(allow) or ()), tuple(given(deny) or ())
+    new = edited(old if allowed is UNSET else allowed, added, removed)
+    if len(new) > max(ALLOWED_MAX, len(old)):
+        raise Problem("allowed_invalid", f"The list can have at most {ALLOWED_MAX} entries.", kind="invalid_body")
+    if allowed is not UNSET or (new != old and services.replica.state.level < EDITS_LEVEL):
+        return new, ListChange(new)
+    return new, ListChange(None) if new == old else ListChange(None, added, removed)
 
 
 async def audit_allow_list(services: Services, manager: Manager, what: str, old: Iterable[str], new: list[str]) -> None:

@@ -9,7 +9,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.addresses import ALLOWED_MAX
-from raftchat.chat.hooks.commands import OFF, allow_targets, switch_outgoing
+from raftchat.chat.hooks.commands import OFF, AllowTargets, switch_outgoing
 from raftchat.server.core.access.administration import cluster_manager, settled_administrator
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, require_current
@@ -18,7 +18,7 @@ from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
-from raftchat.server.drivers.routes.allow_lists import allow_list_rule, audit_allow_list
+from raftchat.server.drivers.routes.allow_lists import Allow, Deny, allow_list_rule, audit_allow_list, list_change
 from raftchat.server.drivers.routes.request import query_of
 
 _Allowed = Annotated[
@@ -43,6 +43,8 @@ class HookPolicy(Shape):
 class HookPolicyChange(Shape):
     enabled: _Enabled | UnsetType = UNSET
     allowed: _Allowed | UnsetType = UNSET
+    allow: Allow | UnsetType = UNSET
+    deny: Deny | UnsetType = UNSET
 
 
 @api.Route(
@@ -67,7 +69,7 @@ def _policy_response(services: Services) -> Response:
 @api.Route(
     "PUT /hooks/outgoing",
     "putHookPolicy",
-    "Replace the allow list, or turn outgoing hooks on or off",
+    "Change the allow list, or turn outgoing hooks on or off",
     answers=api.answer(HookPolicy, "Committed"),
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 503, 507),
     description=f"{api.ADMINISTRATORS} Fields that are left out keep their values.",
@@ -76,18 +78,19 @@ def _policy_response(services: Services) -> Response:
 async def _put_hook_policy(services: Services, request: Request) -> Response:
     manager = cluster_manager(services, caller_of(request.scope))
     change = await read_shape(request, services.config, HookPolicyChange)
-    allowed, enabled = change.allowed, change.enabled is not False
+    enabled = change.enabled is not False
     await services.wait_current()
     # If nothing changes, no entry checks the right again.
     require_current(services, manager.session)
     cluster_manager(services, caller_of(request.scope))
     hooks, by = services.replica.state.hooks, manager.by.account
     epoch = services.replica.epoch if enabled else OFF
+    allowed, edit = list_change(services, old := hooks.allowed, change.allowed, change.allow, change.deny)
     # The first change ties the hooks to this epoch.
     if (change.enabled is not UNSET or hooks.epoch is None) and epoch != hooks.epoch:
         await manager.audit(services, "turn outgoing hooks", "on" if enabled else "off", {"Enabled": enabled})
         await commit_account_change(services, manager.session, switch_outgoing(by, epoch))
-    if allowed is not UNSET and allowed != hooks.allowed:
-        await audit_allow_list(services, manager, "allow hook receivers", hooks.allowed, allowed)
-        await commit_account_change(services, manager.session, allow_targets(by, allowed))
+    if allowed != old:
+        await audit_allow_list(services, manager, "allow hook receivers", old, allowed)
+        await commit_account_change(services, manager.session, AllowTargets(by, *edit).command())
     return _policy_response(services)

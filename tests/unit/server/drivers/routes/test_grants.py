@@ -14,7 +14,7 @@ from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, record
 from raftchat.chat.accounts.grant_kinds import GrantKind
 from raftchat.chat.audit.audit import LISTED_MAX
 from raftchat.chat.events import Restored
-from raftchat.chat.hooks.commands import allow_targets
+from raftchat.chat.hooks.commands import AllowTargets
 from raftchat.chat.state import ChatState
 from raftchat.cli import main
 from raftchat.config import FEATURE_LEVEL
@@ -74,7 +74,7 @@ class Team:
         }
         clients["account"] = self.add(clients["root's"], "eve")
         invite, link = self.code(ann, "/invites"), self.code(ann, "/users/bob/reset-link")
-        office.commit(allow_targets(LOCAL_ADMIN, [RECEIVER]))
+        office.commit(AllowTargets(LOCAL_ADMIN, [RECEIVER]).command())
         incoming = ok(ann.post("/rooms/ops/hooks", json={}))["URL"]
         ok(ann.post("/rooms/quiet/hooks", json={"Target": RECEIVER}))
         assert office.sign_on(ann, "thief", {"Purpose": "link"}).status_code == 303

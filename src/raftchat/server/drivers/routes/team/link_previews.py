@@ -18,7 +18,7 @@ from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.shape import Rule, Shape, given
 from raftchat.server.core.services.services import Services
-from raftchat.server.drivers.routes.allow_lists import allow_list_rule, audit_allow_list
+from raftchat.server.drivers.routes.allow_lists import Allow, Deny, allow_list_rule, audit_allow_list, list_change
 from raftchat.server.drivers.routes.request import query_of
 
 _On = Annotated[bool, Rule("Whether links get previews. False at first, and after a restore or an import.")]
@@ -40,6 +40,8 @@ class LinkPreviewSettings(Shape):
 class LinkPreviewSettingsChange(Shape):
     on: _On | UnsetType = UNSET
     allowed: _Allowed | UnsetType = UNSET
+    allow: Allow | UnsetType = UNSET
+    deny: Deny | UnsetType = UNSET
 
 
 def _settings_response(services: Services) -> Response:
@@ -76,13 +78,13 @@ async def _get_settings(services: Services, request: Request) -> Response:
 async def _put_settings(services: Services, request: Request) -> Response:
     manager = cluster_manager(services, caller_of(request.scope))
     change = await read_shape(request, services.config, LinkPreviewSettingsChange)
-    on, allowed = given(change.on), given(change.allowed)
+    on = given(change.on)
     await services.wait_current()
     settings = services.replica.state.link_previews
+    allowed, edit = list_change(services, old := settings.allowed, change.allowed, change.allow, change.deny)
     if on not in (None, settings.is_on):
         await manager.audit(services, "turn link previews", "on" if on else "off", {"On": on})
-    if allowed is not None:
-        await audit_allow_list(services, manager, "allow link previews", settings.allowed, allowed)
-    command = SetLinkPreviews(manager.by.account, services.random_bytes(32).hex(), on, allowed).command()
+    await audit_allow_list(services, manager, "allow link previews", old, allowed)
+    command = SetLinkPreviews(manager.by.account, services.random_bytes(32).hex(), on, *edit).command()
     await commit_account_change(services, manager.session, command)
     return _settings_response(services)
