@@ -1780,9 +1780,9 @@ export class PlainCalls {
     room: string;
   }): Promise<api.Answers["GET"]["rooms/{}/reminders"]>;
 
-  /** The title of a room, and whether it is archived or for announcements. `GET /rooms/{room}/settings` */
+  /** A room's settings, such as its title. `GET /rooms/{room}/settings` */
   roomSettings(room: string): Promise<api.Answers["GET"]["rooms/{}/settings"]>;
-  /** The title of a room, and whether it is archived or for announcements. `GET /rooms/{room}/settings` */
+  /** A room's settings, such as its title. `GET /rooms/{room}/settings` */
   roomSettings(options: {
     room: string;
   }): Promise<api.Answers["GET"]["rooms/{}/settings"]>;
@@ -2045,7 +2045,7 @@ export class PlainCalls {
   }): Promise<api.Answers["PUT"]["team/default-rooms"]>;
 
   /**
-   * Replace the allow list, or turn outgoing hooks on or off. `PUT /hooks/outgoing`
+   * Change the allow list, or turn outgoing hooks on or off. `PUT /hooks/outgoing`
    *
    * For administrators. Fields that are left out keep their values.
    */
@@ -2057,21 +2057,25 @@ export class PlainCalls {
      * needs that address or its network (10.0.0.0/24).
      */
     allowed?: readonly string[];
+    /** Entries to add to `Allowed`. Unlike a whole list, this undoes no other request. */
+    allow?: readonly string[];
+    /** Entries to remove from `Allowed`, likewise. */
+    deny?: readonly string[];
   }): Promise<api.Answers["PUT"]["hooks/outgoing"]>;
 
   /**
    * Allow or forbid that the web client keeps recent messages on people's devices. `PUT /team/devices`
    *
-   * For administrators. It is allowed at first. `GET /team/profile` has the current value.
+   * For administrators. It sets one field of `PUT /team/settings`, and answers with the team's profile.
    */
   setKeepOnDevices(keep: boolean): Promise<api.Answers["PUT"]["team/devices"]>;
   /**
    * Allow or forbid that the web client keeps recent messages on people's devices. `PUT /team/devices`
    *
-   * For administrators. It is allowed at first. `GET /team/profile` has the current value.
+   * For administrators. It sets one field of `PUT /team/settings`, and answers with the team's profile.
    */
   setKeepOnDevices(options: {
-    /** The web client may keep recent messages on people's devices. */
+    /** The web client may keep recent messages on people's devices. Default: `true`. */
     keep: boolean;
   }): Promise<api.Answers["PUT"]["team/devices"]>;
 
@@ -2089,6 +2093,10 @@ export class PlainCalls {
      * Every member can read the titles, descriptions and pictures there. The list of hooks does not count.
      */
     allowed?: readonly string[];
+    /** Entries to add to `Allowed`. Unlike a whole list, this undoes no other request. */
+    allow?: readonly string[];
+    /** Entries to remove from `Allowed`, likewise. */
+    deny?: readonly string[];
   }): Promise<api.Answers["PUT"]["team/link-previews"]>;
 
   /**
@@ -2250,6 +2258,16 @@ export class PlainCalls {
   }): Promise<api.Answers["PUT"]["me/settings"]>;
 
   /**
+   * Change the team's settings. `PUT /team/settings`
+   *
+   * For administrators. Fields that are left out keep their values.
+   */
+  setTeamSettings(options?: {
+    /** The web client may keep recent messages on people's devices. Default: `true`. */
+    keepOnDevices?: boolean;
+  }): Promise<api.Answers["PUT"]["team/settings"]>;
+
+  /**
    * Set the chat's time back to that of the servers' clocks. `POST /team/time/set-back`
    *
    * For administrators. For the health problem `log_time_ahead`, and only if the clocks are right: later dates of
@@ -2316,7 +2334,7 @@ export class PlainCalls {
   /**
    * The account's settings. `GET /me/settings`
    *
-   * `Keywords`, `Notify`, `NameInMuted`, `Sound` and the languages are left out at their defaults.
+   * `Keywords` and the fields after it are left out at their defaults, unless that is `true`.
    */
   settings(): Promise<api.Answers["GET"]["me/settings"]>;
 
@@ -2453,6 +2471,13 @@ export class PlainCalls {
    * Also for guests with `--auth required`: the login page shows them.
    */
   teamProfile(): Promise<api.Answers["GET"]["team/profile"]>;
+
+  /**
+   * The team's settings. `GET /team/settings`
+   *
+   * For administrators. `GET /team/profile` shows some of them to everybody.
+   */
+  teamSettings(): Promise<api.Answers["GET"]["team/settings"]>;
 
   /**
    * Push a test to a device, and tell what its service answered. `POST /me/devices/{id}/test`

@@ -267,7 +267,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"Topics": None}, ["topics"]),
         ({"LinkPreviews": None}, ["link_previews"]),
         ({"PreviewRequests": None}, ["preview_requests"]),
-        ({"MemberRights": None, "Writing": None}, ["member_rights", "writing"]),
+        ({"MemberRights": None, "Writing": None}, ["member_rights", "markup"]),
         ({"Assistants": None}, ["assistants"]),
         ({"Dismissals": None}, ["dismissals"]),
         ({"OffsiteCopies": None}, ["offsite_copies"]),

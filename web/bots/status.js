@@ -103,9 +103,8 @@ export class BotStatuses {
 
   /** @param {string[]} origins */
   async #allow(origins) {
-    const chat = this.#chat;
     const name = this.#chosen;
-    await this.#form.run(async () => chat.setHookPolicy({ allowed: [...(await chat.hookPolicy()).Allowed, ...origins] }));
+    await this.#form.run(() => this.#chat.setHookPolicy({ allow: origins }));
     await this.#load(name);
   }
 

@@ -211,7 +211,7 @@ export class RoomSettings {
     const { title, topic, archived } = listed ?? {};
     const limits = retentionText(listed?.retention);
     const maySwitch = { creator: curates, owners: manages, administrators: manages && (!account || account.Role === "admin") };
-    const save = (change) => this.#set(change, t("Saved."));
+    const saver = ({ name, changedBy = "owners" }) => (maySwitch[changedBy] ? (isOn) => this.#set({ [name]: isOn }, t("Saved.")) : null);
     const toggleLimits = () => {
       this.#showsLimits = !this.#showsLimits;
       this.#draw();
@@ -231,7 +231,7 @@ export class RoomSettings {
           ${may.isPrivate && !may.members && button("members", t("Members"), "", showMembers)}${privacy}
         </div>`)}
       ${listed && !archived && ROOM_SWITCHES.map((entry) => html`<section>
-        <h3>${entry.title}</h3>${switchView(entry, listed.settings, maySwitch[entry.changedBy ?? "owners"] ? save : null)}
+        <h3>${entry.title}</h3>${switchView(entry, listed.settings, saver(entry))}
       </section>`)}
       ${(explains || limits) && html`<section>
         <div class="section-head">

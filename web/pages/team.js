@@ -25,7 +25,7 @@ export class TeamPage {
     const { store, chat } = (this.#app = app);
     this.#profile = new Form("team-profile", draw);
     this.#access = new Form("team-access", draw);
-    this.#switches = new SwitchSections(TEAM_SWITCHES, { load: () => chat.teamSettings(), save: (change) => chat.setTeamSettings(change) }, draw);
+    this.#switches = new SwitchSections(TEAM_SWITCHES, { load: () => chat.teamSettings(), save: (options) => chat.setTeamSettings(options) }, draw);
     this.#rooms = new DefaultRooms(app, draw);
     this.#list = new InviteList(app, draw, "team");
     store.on("team", draw);

@@ -23,7 +23,7 @@ export class ProfilePage {
     this.#app = app;
     this.#form = new Form("picture", draw);
     const { chat } = app;
-    this.#switches = new SwitchSections(PERSON_SWITCHES, { load: () => chat.settings(), save: (change) => chat.setSettings(change) }, draw);
+    this.#switches = new SwitchSections(PERSON_SWITCHES, { load: () => chat.settings(), save: (options) => chat.setSettings(options) }, draw);
     for (const topic of ["people", "team"]) app.store.on(topic, () => app.store.shown === "profile" && draw());
   }
 

@@ -3,7 +3,7 @@
 
 import { t, tx } from "./i18n.js";
 
-/** @typedef {(names: { actor: unknown, of: unknown }) => unknown[]} Sentence `of` is the room. */
+/** @typedef {(names: { actor: string | object, of: object }) => unknown[]} Sentence `of` is the room. */
 /**
  * @template {object} [Settings=any]
  * @typedef {object} Switch

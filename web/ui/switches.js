@@ -9,12 +9,12 @@ import { html } from "./render.js";
 
 /**
  * @param {Switch} entry @param {Values} values
- * @param {((change: Values) => Promise<boolean>) | null} save Resolves to whether it succeeded. null: the person may not.
+ * @param {((isOn: boolean) => Promise<boolean>) | null} save Resolves to whether it succeeded. null: the person may not.
  */
 export function switchView({ name, label, hint }, values, save) {
   const change = async (/** @type {{ target: HTMLInputElement }} */ { target }) => {
     const isOn = target.checked;
-    if (!(await save?.({ [name]: isOn }))) target.checked = !isOn;
+    if (!(await save?.(isOn))) target.checked = !isOn;
   };
   return html`<div class="form-field">
     <label class="form-check"><input id="switch-${name}" type="checkbox" .checked=${Boolean(values[name])} ?disabled=${!save}
@@ -32,7 +32,7 @@ export class SwitchSections {
   #values = null;
   #turn = 0;
 
-  /** @param {Switch[]} switches @param {{ load(): Promise<Values>, save(change: Values): Promise<Values> }} calls @param {() => void} draw */
+  /** @param {Switch[]} switches @param {{ load(): Promise<Values>, save(options: Record<string, boolean>): Promise<Values> }} calls @param {() => void} draw */
   constructor(switches, calls, draw) {
     this.#sections = switches.map((entry) => ({ entry, form: new Form(`switch-${entry.name}`, draw) }));
     this.#calls = calls;
@@ -59,10 +59,15 @@ export class SwitchSections {
     this.#draw();
   }
 
+  /** The client's option for `SlowMode` is `slowMode`. @param {Switch} entry @param {boolean} isOn */
+  #save({ name }, isOn) {
+    return this.#take(this.#calls.save({ [name[0].toLowerCase() + name.slice(1)]: isOn }));
+  }
+
   view() {
     return this.#sections.map(({ entry, form }) => html`<section>
       <h2>${entry.title}</h2>
-      ${this.#values && switchView(entry, this.#values, (change) => form.run(() => this.#take(this.#calls.save(change)), t("Saved.")))}
+      ${this.#values && switchView(entry, this.#values, (isOn) => form.run(() => this.#save(entry, isOn), t("Saved.")))}
       ${form.status()}
     </section>`);
   }

@@ -84,6 +84,6 @@ class SettingsOfTeam(Part):
         members = {NOT_ON_DEVICES: not values.pop("KeepOnDevices", True), self.member: values}
         return {name: value for name, value in members.items() if value}
 
-    def load_members(self, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
+    def load_members(self, document: Mapping[str, Any], state: ChatState) -> None:
         keeps = not msgspec.convert(document.get(NOT_ON_DEVICES, False), bool)
         self.current = TeamSettings.from_json({**document.get(self.member, {}), "KeepOnDevices": keeps})

@@ -59,6 +59,7 @@ __all__ = [
     "Settings",
     "SoleRoom",
     "TeamProfile",
+    "TeamSettings",
     "TotpSecret",
     "UnsentInvite",
     "UserHook",
@@ -1085,11 +1086,11 @@ class Room:
     direct: tuple[str, ...] = ()
     """The people of a direct room."""
     title: str = ''
-    """Only if the room has one, and you may read it."""
+    """As in the room's settings, but left out at a default other than `true`."""
     archived: bool = False
-    """`true` for an archived room."""
+    """As in the room's settings, but left out at a default other than `true`."""
     announcements: bool = False
-    """`true`: only owners and administrators post; others reply."""
+    """As in the room's settings, but left out at a default other than `true`."""
     external: bool = False
     """`true` if an external person may read the room."""
     retention: Mapping[str, Any] | None = field(default=None, hash=False)
@@ -1362,15 +1363,26 @@ class TeamProfile:
     """Only invited people get in: every node acts as with `--auth required`, whatever its own `--auth`."""
     logo: str | None = None
     """The hash of `/team/logo`."""
-    keep_on_devices: bool = False
-    """As set by `PUT /team/devices`."""
     mail: bool = False
     """Only while the chat sends mail."""
+    keep_on_devices: bool = False
+    """The web client may keep recent messages on people's devices. Default: `true`."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> TeamProfile:
         get: Any = value.get
-        return cls(get("Name", ""), get("Closed", False), get("Logo"), get("KeepOnDevices", False), get("Mail", False))
+        return cls(get("Name", ""), get("Closed", False), get("Logo"), get("Mail", False), get("KeepOnDevices", False))
+
+
+@dataclass(frozen=True, slots=True)
+class TeamSettings:
+    keep_on_devices: bool = False
+    """The web client may keep recent messages on people's devices. Default: `true`."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> TeamSettings:
+        get: Any = value.get
+        return cls(get("KeepOnDevices", False))
 
 
 @dataclass(frozen=True, slots=True)

@@ -48,6 +48,7 @@ from raftchat.client.generated.answers import (
     Settings,
     SoleRoom,
     TeamProfile,
+    TeamSettings,
     TotpSecret,
     UserHook,
 )
@@ -1051,7 +1052,7 @@ class PlainCalls(AddressCalls):
         return tuple([RoomReminder.from_json(each) for each in _answer])
 
     async def room_settings(self, room: str) -> RoomSettings:
-        """The title of a room, and whether it is archived or for announcements. `GET /rooms/{room}/settings`"""
+        """A room's settings, such as its title. `GET /rooms/{room}/settings`"""
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/settings")
         return RoomSettings.from_json({"RoomName": room} | _answer)
 
@@ -1196,24 +1197,37 @@ class PlainCalls(AddressCalls):
         _answer = await self._call("PUT", "/team/default-rooms", body={"Rooms": _null_if_none(_names(rooms))})
         return DefaultRooms.from_json(_answer)
 
-    async def set_hook_policy(self, *, enabled: bool | None = None, allowed: Iterable[str] | None = None) -> HookPolicy:
-        """Replace the allow list, or turn outgoing hooks on or off. `PUT /hooks/outgoing`
+    async def set_hook_policy(
+        self,
+        *,
+        enabled: bool | None = None,
+        allowed: Iterable[str] | None = None,
+        allow: Iterable[str] | None = None,
+        deny: Iterable[str] | None = None,
+    ) -> HookPolicy:
+        """Change the allow list, or turn outgoing hooks on or off. `PUT /hooks/outgoing`
 
         For administrators. Fields that are left out keep their values.
 
         - `enabled`: False after a restore. Turning it on skips unsent messages, and resumes incoming hooks.
         - `allowed`: Origins of receivers (`https://bot.example.org`), at first none. A name that leads to an
         internal address also needs that address or its network (10.0.0.0/24).
+        - `allow`: Entries to add to `Allowed`. Unlike a whole list, this undoes no other request.
+        - `deny`: Entries to remove from `Allowed`, likewise.
         """
-        _answer = await self._call("PUT", "/hooks/outgoing", body={"Enabled": enabled, "Allowed": _names(allowed)})
+        _answer = await self._call(
+            "PUT",
+            "/hooks/outgoing",
+            body={"Enabled": enabled, "Allowed": _names(allowed), "Allow": _names(allow), "Deny": _names(deny)},
+        )
         return HookPolicy.from_json(_answer)
 
     async def set_keep_on_devices(self, keep: bool) -> TeamProfile:
         """Allow or forbid that the web client keeps recent messages on people's devices. `PUT /team/devices`
 
-        For administrators. It is allowed at first. `GET /team/profile` has the current value.
+        For administrators. It sets one field of `PUT /team/settings`, and answers with the team's profile.
 
-        - `keep`: The web client may keep recent messages on people's devices.
+        - `keep`: The web client may keep recent messages on people's devices. Default: `true`.
         """
         _answer = await self._call("PUT", "/team/devices", body={"KeepOnDevices": keep})
         return TeamProfile.from_json(_answer)
@@ -1223,6 +1237,8 @@ class PlainCalls(AddressCalls):
         *,
         on: bool | None = None,
         allowed: Iterable[str] | None = None,
+        allow: Iterable[str] | None = None,
+        deny: Iterable[str] | None = None,
     ) -> LinkPreviewSettings:
         """Turn previews of links on or off, or allow internal sites. `PUT /team/link-previews`
 
@@ -1233,8 +1249,14 @@ class PlainCalls(AddressCalls):
         - `allowed`: Origins of the intranet (`https://wiki.example.org`), and the networks that their names lead
         to (10.0.0.0/24). Every member can read the titles, descriptions and pictures there. The list of hooks
         does not count.
+        - `allow`: Entries to add to `Allowed`. Unlike a whole list, this undoes no other request.
+        - `deny`: Entries to remove from `Allowed`, likewise.
         """
-        _answer = await self._call("PUT", "/team/link-previews", body={"On": on, "Allowed": _names(allowed)})
+        _answer = await self._call(
+            "PUT",
+            "/team/link-previews",
+            body={"On": on, "Allowed": _names(allowed), "Allow": _names(allow), "Deny": _names(deny)},
+        )
         return LinkPreviewSettings.from_json(_answer)
 
     async def set_mail_settings(
@@ -1384,7 +1406,8 @@ class PlainCalls(AddressCalls):
         archived: bool | None = None,
         announcements: bool | None = None,
     ) -> RoomSettings:
-        """Give a room a title, archive it, or keep it for announcements. `PUT /rooms/{room}/settings`
+        """Change a room's settings: give it a title, archive it, or keep it for announcements. `PUT
+        /rooms/{room}/settings`
 
         For administrators, and for the owners of a private room. Fields that are left out keep their values. From
         the answer on, no node takes a post that the settings forbid. A direct room has no settings (403
@@ -1459,6 +1482,16 @@ class PlainCalls(AddressCalls):
         )
         return Settings.from_json(_answer)
 
+    async def set_team_settings(self, *, keep_on_devices: bool | None = None) -> TeamSettings:
+        """Change the team's settings. `PUT /team/settings`
+
+        For administrators. Fields that are left out keep their values.
+
+        - `keep_on_devices`: The web client may keep recent messages on people's devices. Default: `true`.
+        """
+        _answer = await self._call("PUT", "/team/settings", body={"KeepOnDevices": keep_on_devices})
+        return TeamSettings.from_json(_answer)
+
     async def set_thread(
         self,
         room: str,
@@ -1520,7 +1553,7 @@ class PlainCalls(AddressCalls):
     async def settings(self) -> Settings:
         """The account's settings. `GET /me/settings`
 
-        `Keywords`, `Notify`, `NameInMuted`, `Sound` and the languages are left out at their defaults.
+        `Keywords` and the fields after it are left out at their defaults, unless that is `true`.
         """
         _answer = await self._call("GET", "/me/settings")
         return Settings.from_json(_answer)
@@ -1620,6 +1653,14 @@ class PlainCalls(AddressCalls):
         """
         _answer = await self._call("GET", "/team/profile")
         return TeamProfile.from_json(_answer)
+
+    async def team_settings(self) -> TeamSettings:
+        """The team's settings. `GET /team/settings`
+
+        For administrators. `GET /team/profile` shows some of them to everybody.
+        """
+        _answer = await self._call("GET", "/team/settings")
+        return TeamSettings.from_json(_answer)
 
     async def test_device(self, device_id: int) -> PushAnswer:
         """Push a test to a device, and tell what its service answered. `POST /me/devices/{id}/test`

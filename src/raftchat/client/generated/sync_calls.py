@@ -43,6 +43,7 @@ from raftchat.client.generated.answers import (
     Settings,
     SoleRoom,
     TeamProfile,
+    TeamSettings,
     TotpSecret,
     UserHook,
 )
@@ -941,7 +942,7 @@ class SyncPlainCalls:
         return self._loop.run(lambda: self._client.room_reminders(room=room))
 
     def room_settings(self, room: str) -> RoomSettings:
-        """The title of a room, and whether it is archived or for announcements. `GET /rooms/{room}/settings`"""
+        """A room's settings, such as its title. `GET /rooms/{room}/settings`"""
         return self._loop.run(lambda: self._client.room_settings(room=room))
 
     def run_command(
@@ -1070,23 +1071,37 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.set_default_rooms(rooms=rooms))
 
-    def set_hook_policy(self, *, enabled: bool | None = None, allowed: Iterable[str] | None = None) -> HookPolicy:
-        """Replace the allow list, or turn outgoing hooks on or off. `PUT /hooks/outgoing`
+    def set_hook_policy(
+        self,
+        *,
+        enabled: bool | None = None,
+        allowed: Iterable[str] | None = None,
+        allow: Iterable[str] | None = None,
+        deny: Iterable[str] | None = None,
+    ) -> HookPolicy:
+        """Change the allow list, or turn outgoing hooks on or off. `PUT /hooks/outgoing`
 
         For administrators. Fields that are left out keep their values.
 
         - `enabled`: False after a restore. Turning it on skips unsent messages, and resumes incoming hooks.
         - `allowed`: Origins of receivers (`https://bot.example.org`), at first none. A name that leads to an
         internal address also needs that address or its network (10.0.0.0/24).
+        - `allow`: Entries to add to `Allowed`. Unlike a whole list, this undoes no other request.
+        - `deny`: Entries to remove from `Allowed`, likewise.
         """
-        return self._loop.run(lambda: self._client.set_hook_policy(enabled=enabled, allowed=allowed))
+        return self._loop.run(lambda: self._client.set_hook_policy(
+            enabled=enabled,
+            allowed=allowed,
+            allow=allow,
+            deny=deny,
+        ))
 
     def set_keep_on_devices(self, keep: bool) -> TeamProfile:
         """Allow or forbid that the web client keeps recent messages on people's devices. `PUT /team/devices`
 
-        For administrators. It is allowed at first. `GET /team/profile` has the current value.
+        For administrators. It sets one field of `PUT /team/settings`, and answers with the team's profile.
 
-        - `keep`: The web client may keep recent messages on people's devices.
+        - `keep`: The web client may keep recent messages on people's devices. Default: `true`.
         """
         return self._loop.run(lambda: self._client.set_keep_on_devices(keep=keep))
 
@@ -1095,6 +1110,8 @@ class SyncPlainCalls:
         *,
         on: bool | None = None,
         allowed: Iterable[str] | None = None,
+        allow: Iterable[str] | None = None,
+        deny: Iterable[str] | None = None,
     ) -> LinkPreviewSettings:
         """Turn previews of links on or off, or allow internal sites. `PUT /team/link-previews`
 
@@ -1105,8 +1122,15 @@ class SyncPlainCalls:
         - `allowed`: Origins of the intranet (`https://wiki.example.org`), and the networks that their names lead
         to (10.0.0.0/24). Every member can read the titles, descriptions and pictures there. The list of hooks
         does not count.
+        - `allow`: Entries to add to `Allowed`. Unlike a whole list, this undoes no other request.
+        - `deny`: Entries to remove from `Allowed`, likewise.
         """
-        return self._loop.run(lambda: self._client.set_link_preview_settings(on=on, allowed=allowed))
+        return self._loop.run(lambda: self._client.set_link_preview_settings(
+            on=on,
+            allowed=allowed,
+            allow=allow,
+            deny=deny,
+        ))
 
     def set_mail_settings(
         self,
@@ -1244,7 +1268,8 @@ class SyncPlainCalls:
         archived: bool | None = None,
         announcements: bool | None = None,
     ) -> RoomSettings:
-        """Give a room a title, archive it, or keep it for announcements. `PUT /rooms/{room}/settings`
+        """Change a room's settings: give it a title, archive it, or keep it for announcements. `PUT
+        /rooms/{room}/settings`
 
         For administrators, and for the owners of a private room. Fields that are left out keep their values. From
         the answer on, no node takes a post that the settings forbid. A direct room has no settings (403
@@ -1314,6 +1339,15 @@ class SyncPlainCalls:
             browser_language=browser_language,
         ))
 
+    def set_team_settings(self, *, keep_on_devices: bool | None = None) -> TeamSettings:
+        """Change the team's settings. `PUT /team/settings`
+
+        For administrators. Fields that are left out keep their values.
+
+        - `keep_on_devices`: The web client may keep recent messages on people's devices. Default: `true`.
+        """
+        return self._loop.run(lambda: self._client.set_team_settings(keep_on_devices=keep_on_devices))
+
     def set_thread(
         self,
         room: str,
@@ -1374,7 +1408,7 @@ class SyncPlainCalls:
     def settings(self) -> Settings:
         """The account's settings. `GET /me/settings`
 
-        `Keywords`, `Notify`, `NameInMuted`, `Sound` and the languages are left out at their defaults.
+        `Keywords` and the fields after it are left out at their defaults, unless that is `true`.
         """
         return self._loop.run(lambda: self._client.settings())
 
@@ -1464,6 +1498,13 @@ class SyncPlainCalls:
         Also for guests with `--auth required`: the login page shows them.
         """
         return self._loop.run(lambda: self._client.team_profile())
+
+    def team_settings(self) -> TeamSettings:
+        """The team's settings. `GET /team/settings`
+
+        For administrators. `GET /team/profile` shows some of them to everybody.
+        """
+        return self._loop.run(lambda: self._client.team_settings())
 
     def test_device(self, device_id: int) -> PushAnswer:
         """Push a test to a device, and tell what its service answered. `POST /me/devices/{id}/test`

@@ -481,6 +481,8 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/me/downloads", "post"): [("/me/downloads", b"", 401)],
         ("/me/downloads/{id}", "get"): [("/me/downloads/1", b"", 401)],
         ("/team/devices", "put"): [("/team/devices", b"{", 400)],
+        ("/team/settings", "get"): [("/team/settings", b"", 200)],
+        ("/team/settings", "put"): [("/team/settings", b"{", 400)],
         ("/team/default-rooms", "get"): [("/team/default-rooms", b"", 200)],
         ("/team/default-rooms", "put"): [("/team/default-rooms", b"{", 400)],
         ("/team/mail", "get"): [("/team/mail", b"", 200)],
