@@ -16,7 +16,6 @@ from raftchat.chat.conversation.mentions import may_mention
 from raftchat.chat.errors import missing_member_detail
 from raftchat.chat.files.attachments import is_digest
 from raftchat.chat.messages.message import Members
-from raftchat.server.core.access.rights import require_login
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.unknown_names import RESTRICTIONS, dropped_restriction, is_set, unknown_member
 from raftchat.server.core.services.room_addresses import room_meant
@@ -71,6 +70,9 @@ class NewPost(Struct, frozen=True):
     preview: str | None = None
     """The token of a link's preview, or the link."""
     layout: Layout | None = None
+    fault: Problem | None = None
+    """Why the body is malformed. `posting.check` raises it after the right to the room, because the clients send an
+    empty body to learn whether `#board` is a private room."""
 
     @property
     def has_attachments(self) -> bool:
@@ -84,8 +86,14 @@ class NewPost(Struct, frozen=True):
 
 
 def parse_post(services: Services, session: Session | None, room: bytes, body: object) -> NewPost:
-    """Parse a decoded `NewMessage`. Checks its form, and leaves the rest to `posting.check`. Raises Problem."""
-    require_login(services, session)  # Otherwise a guest of a closed team would be asked for `User`.
+    """Parse a decoded `NewMessage`. A malformed one gives a post with a `fault`."""
+    try:
+        return _parsed(services, session, room, body)
+    except Problem as fault:
+        return NewPost(Draft(""), fault=fault)
+
+
+def _parsed(services: Services, session: Session | None, room: bytes, body: object) -> NewPost:
     if type(body) is not dict:
         detail = "The body must be a JSON object with the members Message and User."
         raise Problem("body_wrong_type", detail, kind="invalid_body")

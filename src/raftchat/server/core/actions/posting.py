@@ -2,7 +2,7 @@
 
     settle    catches up with the leader, if the post or its room may depend on something new
     prepare   resolves its attachments, and calls
-    check     the right to the room, the parent, the text and the author's name; encodes the record's value
+    check     the right to the room, the body's form, the parent, the text and the author's name; encodes the record
     commit    proposes the value, and waits for a majority
 
 `post` does all after the first. The fast path and WebSockets cannot afford a task for each post, so they call `check`
@@ -118,7 +118,7 @@ async def receive(services: Services, writer: Writer, room: bytes, upload: Uploa
     _require_right(services, writer.session, room)  # Before any file is received.
     async with upload as (new, files):
         attached = [file.attachment() for file in files]
-        new = NewPost(replace(new.draft, members={"Files": attached}), new.reply, new.user)
+        new = replace(new, draft=replace(new.draft, members={"Files": attached}), preview=None)
         await services.wait_current()
         require_file_limits(services, room, attached)
         if files:
@@ -147,6 +147,8 @@ def check_as(services: Services, account: Account, room: bytes, new: NewPost) ->
 def _checked_value(services: Services, session: Session | None, room: bytes, new: NewPost) -> bytes:
     assert not new.has_attachments, "`prepare` resolves them"
     _require_right(services, session, room)
+    if new.fault is not None:
+        raise new.fault
     if session is None:
         marks = {"Guest": True} if services.watches_guests else {}
     else:

@@ -81,9 +81,10 @@ def test_every_driver_refuses_a_post_for_the_same_first_fault(taken_in_c: list[b
 
 
 @pytest.mark.slow
-def test_every_driver_refuses_a_malformed_body_with_the_same_code(team: Team) -> None:
+def test_every_driver_refuses_a_malformed_body_only_after_the_right_to_the_room(team: Team) -> None:
+    """The clients ask with an empty body whether `#board` is a private room, before they take it to mean `board`."""
     bodies = [
-        ({"User": "guest"}, "message_missing"),
+        ({}, "message_missing"),
         ({"User": "guest", "Message": 1}, "message_wrong_type"),
         ({"User": ["guest"], "Message": "hello"}, "user_wrong_type"),
         ({"User": "guest", "Message": "hello", "ReplyTo": "seven"}, "message_not_found"),
@@ -94,7 +95,8 @@ def test_every_driver_refuses_a_malformed_body_with_the_same_code(team: Team) ->
     with ExitStack() as stack:
         ways = {way: send for way, send in drivers(team, "", stack).items() if way != "form"}  # A form has only text.
         for body, expected in bodies:
-            assert {way: send("porch", body) for way, send in ways.items()} == dict.fromkeys(ways, expected), body
+            for room, code in (("porch", expected), (NAME, "room_private")):
+                assert {way: send(room, body) for way, send in ways.items()} == dict.fromkeys(ways, code), body
 
 
 def test_a_hook_refuses_a_post_for_its_key_then_its_secret_then_its_text(team: Team) -> None:
