@@ -7,10 +7,10 @@ import { decoded, isUtf8, partsIn, readingAhead, readPart, TABLE_PART_BYTES, utf
 
 test("the parts of a file add up to its text, also if it is one long line", async () => {
   for (const text of ["Grüße 😀 from 上海\n".repeat(9000), "a b😀上e".repeat(30_000)]) {
-    const littleEndian = Buffer.from(text, "utf16le");
+    const littleEndian = Buffer.from(`\ufeff${text}`, "utf16le");
     for (const bytes of [Buffer.from(text), littleEndian, Buffer.from(littleEndian).swap16()]) {
       const file = { size: bytes.length, read: async (start, end) => bytes.subarray(start, end) };
-      const utf16 = utf16Of(bytes.subarray(0, 1024));
+      const utf16 = utf16Of(bytes.subarray(0, 2));
       const parts = await Promise.all(Array.from({ length: partsIn(file.size, TABLE_PART_BYTES) }, (_, n) => readPart(file, n, TABLE_PART_BYTES, utf16)));
       assert.ok(parts.length > 2);
       assert.ok(parts.map((part) => decoded(part, utf16 || "utf-8")).join("") === text);

@@ -7,13 +7,10 @@ const AHEAD_BYTES = 1024 * 1024;
 /** How many bytes a part may exceed its size by, to finish its last line. */
 export const OVERLAP_BYTES = 4 * 1024;
 
-/** Returns "utf-16le" or "utf-16be" by a file's byte order mark or its zeros, and otherwise "". @param {Uint8Array} head */
+/** Returns "utf-16le" or "utf-16be" by a file's byte order mark, and otherwise "". @param {Uint8Array} head */
 export function utf16Of(head) {
   if (head[0] === 0xff && head[1] === 0xfe) return "utf-16le";
-  if (head[0] === 0xfe && head[1] === 0xff) return "utf-16be";
-  const [even, odd] = [0, 1].map((side) => head.filter((byte, at) => !byte && at % 2 === side).length > head.length / 8);
-  if (even === odd) return "";
-  return odd ? "utf-16le" : "utf-16be";
+  return head[0] === 0xfe && head[1] === 0xff ? "utf-16be" : "";
 }
 
 /** Whether most of what is not ASCII is valid UTF-8. A log may have a few broken characters. @param {Uint8Array} bytes */

@@ -11,9 +11,7 @@ import { Table } from "./table.js";
 
 /** @typedef {import("./search.js").Hit} Hit @typedef {import("./reader.js").Host} Host */
 
-const HEAD_BYTES = 1024;
-/** How long a file waits for the detector of encodings, which is large. Then it is shown in the reader's usual encoding first. */
-const DETECTOR_PATIENCE_MS = 1500;
+const MARK_BYTES = 2;
 
 const note = (/** @type {string} */ text) => html`<p class="reader-note" role="status">${text}</p>`;
 const cellClass = (/** @type {string} */ cell) => (/^[-+]?\d[\d.,]*%?$/.test(cell) ? "number" : null);
@@ -38,7 +36,6 @@ function linesView(text, hit) {
 /** The encoding of those parts of a file that are not Unicode. */
 class LegacyEncoding {
   name = ""; // empty until there was such a part
-  #isChosen = false;
   /** @type {Promise<unknown> | null} */
   #guessed = null;
   #changed;
@@ -57,14 +54,12 @@ class LegacyEncoding {
   /** @param {Uint8Array} bytes */
   async #guess(bytes) {
     const usual = usualEncoding([language, ...navigator.languages]);
-    const detected = loadDetector().then((detector) => likeliestEncoding(detector, bytes, usual)).catch(() => usual);
-    this.name = await Promise.race([detected, new Promise((resolve) => setTimeout(resolve, DETECTOR_PATIENCE_MS, usual))]);
-    detected.then((name) => this.#isChosen || name === this.name || this.#choose(name));
+    this.name = await loadDetector().then((detector) => likeliestEncoding(detector, bytes, usual), () => usual);
   }
 
   /** @param {string} name */
   #choose(name) {
-    [this.name, this.#isChosen] = [name, true];
+    this.name = name;
     this.#changed();
   }
 
@@ -78,7 +73,7 @@ class LegacyEncoding {
 
 /** @param {Host} host @param {boolean} isTable @returns {Promise<import("./reader.js").Content>} */
 export async function openText(host, isTable) {
-  const [head, papa] = await Promise.all([host.read(0, HEAD_BYTES), isTable && loadPapa()]);
+  const [head, papa] = await Promise.all([host.read(0, MARK_BYTES), isTable && loadPapa()]);
   const partBytes = isTable ? TABLE_PART_BYTES : TEXT_PART_BYTES;
   const [utf16, parts, table] = [utf16Of(head), partsIn(host.size, partBytes), new Table(papa)];
   let showsTable = isTable;
