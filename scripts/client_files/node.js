@@ -37,7 +37,7 @@ export class RaftChat extends ForBrowsers {
     warn();
     const on = (event, listener) => super.on(event, listener);
     position?.follow(this, on);
-    if (position) this.setFlag("catch_up", true);
+    if (position) this.setFlag("catch_up", true); // for nodes of 0.6.0
     this.#position = position;
     this.#unheard = new Unheard(this, on, options);
   }

@@ -19,7 +19,7 @@ export function mountLinks(app) {
     settings = LinkPreviews;
     store.changed("composer");
   });
-  chat.setFlag("late_previews", true);
+  chat.setFlag("late_previews", true); // for nodes of 0.6.0
   // A node posts a message without its preview rather than refuse it, and only the stored message shows that.
   chat.on("outbox", async ({ state, linkPreview, room, ID }) => {
     const posted = state === "sent" && linkPreview && !isLink(linkPreview) && ID && (await chat.message({ room, id: ID }).catch(() => null));

@@ -86,7 +86,7 @@ class Client(
         `people` adds `PeopleChanged`. `threads` adds `ThreadChanged`. `inbox` adds `AllRead`.
         `ephemeral` adds `Ephemeral`. `answers` adds `Growth`. `clicks` adds `Click`, for a bot.
         `commands` adds `UsedCommand`: the bot then serves its slash commands in `rooms`.
-        `late_previews` adds `Changed` for a message that gets its link's preview after it was posted.
+        `Changed` also comes when a message gets its link's preview. Nodes of 0.6.0 need `late_previews` for that.
         """
         return self._new_stream(
             rooms,
@@ -136,7 +136,7 @@ class Client(
             probe=self._is_ready,
             on_silent=self._nodes.leave,
             headers=self._headers,
-            catch_up=file is not None,
+            catch_up=file is not None,  # For nodes of 0.6.0.
             heartbeat_s=heartbeat_s,
             **flags,
         )

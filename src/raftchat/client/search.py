@@ -45,7 +45,8 @@ class SearchCalls(PlainCalls):
         Dates are days in `time_zone`, such as "Europe/Berlin". A node that does not know it uses the offset.
         Without both, they are days in the account's time zone.
         `oldest_first` turns the order around. `match="similar"` also finds other forms of the words and compounds with
-        them, and `"fuzzy"` also allows a typo in each word. `link_titles` also searches the titles of link previews.
+        them, and `"fuzzy"` also allows a typo in each word.
+        Nodes of 0.6.0 need `link_titles` to search the titles of link previews too.
         """
         params = {"q": query, "utc_offset": utc_offset_minutes, "time_zone": time_zone}
         if match != "exact":

@@ -25,7 +25,6 @@ from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import COMMANDS, ChatState
 from raftchat.maintenance.sweep import period_ms
 from raftchat.server.core.services.fanout import edited_frames
-from raftchat.server.core.services.fanout.hub import Detail
 from tests.support.reference_log.header import COMPACTED_HEADER_BYTES, SEGMENT_HEADER_BYTES, VERSION
 from tests.support.reference_log.log import Entry
 from tests.support.reference_log.records import HEADER_LAYOUT, RECORD_HEADER_BYTES, Header
@@ -161,9 +160,9 @@ class Messages(Checker):
         said: dict[int, bytes] = {}
         first_index = node.maintenance.view().segments[0].base_index
         render = partial(render_messages, state, reader)
-        frames = edited_frames.EditedFrames(
-            state.changes, reader, render, lambda key: nullcontext(), 0, Detail.NOTHING
-        ).frames(first_index, state.applied_index, None, lambda key: room.floor if (room := state.room(key)) else None)
+        frames = edited_frames.EditedFrames(state.changes, reader, render, lambda key: nullcontext(), 0).frames(
+            first_index, state.applied_index, None, lambda key: room.floor if (room := state.room(key)) else None
+        )
         for _, payload in frames:
             frame = orjson.loads(payload)
             if (message := frame.get("Post") or frame.get("Edited")) is not None:

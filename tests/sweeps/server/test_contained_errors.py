@@ -102,22 +102,25 @@ def test_error_in_each_feed_closes_only_its_sockets_and_reaches_an_administrator
         for subscription in team.services.replica._subscribers:
             subscription.only = ()
         causes["applied"] = lambda: team.commit(set_topic(b"hall", "new"))
-    with team.listening(team.bob, others) as without_feed:
-        with team.listening(team.zoe) as with_feed:
-            for method in ("opened", "logged_in"):
-                with pytest.MonkeyPatch.context() as patch:
-                    plant(patch, feed, method, is_of("yan"))
-                    with team.socket(team.yan, EVERYTHING) as concerned:
-                        assert closed(concerned) == INTERNAL_ERROR
-                team.assert_served(with_feed)
-        for method, cause in causes.items():
+    with team.listening(team.zoe) as with_feed:
+        for method in ("opened", "logged_in"):
+            with pytest.MonkeyPatch.context() as patch:
+                plant(patch, feed, method, is_of("yan"))
+                with team.socket(team.yan, EVERYTHING) as concerned:
+                    assert closed(concerned) == INTERNAL_ERROR
+            team.assert_served(with_feed)
+    for method, cause in causes.items():
+        with team.listening(team.bob, others) as without_flag:
             with team.listening(team.yan) as concerned, pytest.MonkeyPatch.context() as patch:
                 before = counters.internal_errors
                 plant(patch, feed, method)
                 cause()
                 assert closed(concerned) == INTERNAL_ERROR
                 assert counters.internal_errors > before
-            team.assert_served(without_feed)
+            if kind.needs_flag:
+                team.assert_served(without_flag)
+            else:
+                assert closed(without_flag) == INTERNAL_ERROR
     with team.listening(team.yan):
         pass
     team.assert_told(f"doing the periodic work of {kind.__name__}")

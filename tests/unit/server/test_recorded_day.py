@@ -180,7 +180,7 @@ def live(day: Day) -> None:
     day.open("restored", "bob", f"since={root}&epoch=2")
     day.open("stranger", "", "team=true")
     day.ask("ada", "PUT /team/profile", Closed=True)
-    day.open("habits", "ada", "scheduled=true&groups=true&emoji=true&calls=true&previews=true&late_previews=true")
+    day.open("habits", "ada", "groups=true&emoji=true&calls=true&previews=true")
     day.commit(Add(day.account("ada"), 2**47, Content(TEXT)).command())
     day.ask("ada", "PUT /team/groups/design", Users=["bob"])
     day.ask("ada", "PUT /team/calls", URL="https://meet.example.org/{id}")
@@ -192,7 +192,7 @@ def live(day: Day) -> None:
     last = day.ask("bob", "POST /rooms/hall", Message="@ada again")["ID"]
     day.send("focused", Claim={"RoomName": "hall", "ID": last}, answers=1)
     use_a_bot(day)
-    day.open("removals", "ada", "removals=true")
+    day.open("removals", "ada", "")
     day.ask("ada", "DELETE /rooms/hall")
     day.open("retention", "ada", "retention=true")
     day.ask("ada", "PUT /rooms/attic", Create=True)

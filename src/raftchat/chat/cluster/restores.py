@@ -1,4 +1,4 @@
-"""Where restores have ended earlier epochs, so that a stream of such an epoch can resume (`catch_up` of `/ws`)."""
+"""Where restores have ended earlier epochs, so that a stream of such an epoch can resume."""
 
 from __future__ import annotations
 

@@ -51,10 +51,6 @@ class LinkPreviewsChanged(NamedTuple):
     """An event: an administrator has changed the settings."""
 
 
-class PreviewAdded(NamedTuple):
-    """An event: an amendment has given a message its preview."""
-
-
 class LinkPreviews(Part):
     """The team's settings for previews of links."""
 
@@ -107,8 +103,6 @@ class LinkPreviews(Part):
     def _follow_edit(self, state: ChatState, edited: MessageEdited) -> None:
         """An amendment adds its picture, and an edit without a preview releases it."""
         key, fields, files = edited.entry.key, orjson.loads(edited.entry.value), state.files
-        if "Amends" in fields:
-            self._journal.note(PreviewAdded())
         if files.references and ("Amends" in fields or "LinkPreview" not in fields):
             files.references.forget_link_picture(key, edited.id)
         for picture in pictures_of(fields.get("LinkPreview")) if "Amends" in fields else ():

@@ -21,7 +21,7 @@ from raftchat.server.core.http.api import Json
 from raftchat.server.core.http.security import API_HEADERS
 from raftchat.server.core.http.shape import schema_of, shapes_in
 from raftchat.server.core.services.services import Services
-from raftchat.server.drivers.openapi_portable import portable
+from raftchat.server.drivers.openapi_portable import portable, with_wide_numbers
 from raftchat.server.drivers.routes.request import query_of
 from raftchat.server.drivers.routing import declared_routes
 
@@ -39,7 +39,7 @@ class _Document:
 
     @cached_property
     def _body(self) -> bytes:
-        return orjson.dumps(document(self._services.config), option=orjson.OPT_INDENT_2)
+        return orjson.dumps(with_wide_numbers(document(self._services.config)), option=orjson.OPT_INDENT_2)
 
     @cached_property
     def _portable_body(self) -> bytes:
@@ -54,8 +54,8 @@ class _Document:
         parameters=[
             api.flag(
                 "portable",
-                "For OpenAPI Generator: no schema has a name that generated code needs, numbers have 64 bits, texts"
-                " have no patterns, and posts are only JSON.",
+                "For OpenAPI Generator: no schema has a name that generated code needs, texts have no patterns,"
+                " and posts are only JSON.",
             )
         ],
         access=api.Access.STATELESS,

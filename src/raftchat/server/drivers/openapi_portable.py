@@ -1,10 +1,12 @@
-"""`/openapi.json?portable=true`: the OpenAPI document, changed so that generators for typed languages can use it.
+"""Changes the OpenAPI document for the generators of typed languages.
 
-The plain document cannot have these changes: programs import its names and types from the clients that they generate.
+Only `/openapi.json?portable=true` has all changes: programs import the plain document's names from the clients that
+they generate.
 """
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Any
 
 from raftchat.server.core.http.api import Json
@@ -35,35 +37,50 @@ RENAMED = {
 _REFERENCES = {REFERENCE.format(name=old): REFERENCE.format(name=new) for old, new in RENAMED.items()}
 
 
+def with_wide_numbers(document: Json) -> Json:
+    """Return a copy whose numbers have 64 bits. Generators would take 32, which is too little for IDs and sizes."""
+    copy: Json = _changed(document, _widen)
+    return copy
+
+
 def portable(document: Json) -> Json:
     """Return a copy without clashing names and patterns, with 64-bit numbers, and with one media type for each body."""
-    copy: Json = _converted(document)
+    copy: Json = _changed(with_wide_numbers(document), _make_portable)
     components = copy["components"]
     components["schemas"] = {RENAMED.get(name, name): schema for name, schema in components["schemas"].items()}
     return copy
 
 
-def _converted(value: Any) -> Any:
+def _changed(value: Any, change: Callable[[Json], None]) -> Any:
     if isinstance(value, list):
-        return [_converted(each) for each in value]
+        return [_changed(each, change) for each in value]
     if not isinstance(value, dict):
         return value
-    copy = {key: _converted(each) for key, each in value.items()}
-    if "$ref" in copy:
-        copy["$ref"] = _REFERENCES.get(copy["$ref"], copy["$ref"])
-    if body := copy.get("requestBody"):
+    copy = {key: _changed(each, change) for key, each in value.items()}
+    change(copy)
+    return copy
+
+
+def _types_of(schema: Json) -> list[Any]:
+    return schema["type"] if isinstance(schema.get("type"), list) else [schema.get("type")]
+
+
+def _widen(schema: Json) -> None:
+    if "number" in _types_of(schema):
+        schema.setdefault("format", "double")
+    elif "integer" in _types_of(schema):
+        schema.setdefault("format", "int64")
+
+
+def _make_portable(part: Json) -> None:
+    if "$ref" in part:
+        part["$ref"] = _REFERENCES.get(part["$ref"], part["$ref"])
+    if body := part.get("requestBody"):
         # OpenAPI Generator sends only the first type, but imports the model of a form, which it does not write.
         body["content"] = dict([next(iter(body["content"].items()))])
-    if isinstance(copy.get("pattern"), str):
+    if isinstance(part.get("pattern"), str):
         # Go cannot compile `\u0000` or a lookahead, and then refuses a valid answer.
-        del copy["pattern"]
-    types = copy["type"] if isinstance(copy.get("type"), list) else [copy.get("type")]
-    if len([each for each in types if each != "null"]) > 1:
+        del part["pattern"]
+    if len([each for each in _types_of(part) if each != "null"]) > 1:
         # In Go, a union is a struct, and the generator would assign the bare default to it.
-        copy.pop("default", None)
-    # Without a format, generators take 32 bits, which is too little for IDs and sizes.
-    if "number" in types:
-        copy.setdefault("format", "double")
-    elif "integer" in types:
-        copy.setdefault("format", "int64")
-    return copy
+        part.pop("default", None)

@@ -115,5 +115,5 @@ def test_a_node_serves_the_portable_document_only_on_request(worker: Worker) -> 
     for text in ('"NewMessage"', '"pattern":', '"multipart/form-data":'):
         assert (text in plain.text, text in asked.text) == (True, False), text
     ids = [each.json()["components"]["schemas"]["Message"]["properties"]["ID"] for each in (asked, plain)]
-    assert [each.get("format") for each in ids] == ["int64", None]
+    assert [each.get("format") for each in ids] == ["int64", "int64"]
     assert worker.client.get("/openapi.json?portable=yes").json()["code"] == "invalid_query"

@@ -128,6 +128,8 @@ class Feed(Feature, abstract=True):
     """Sends frames to the WebSockets that set its `flag`. Work that has to wait belongs in `Subscription.start`."""
 
     flag: ClassVar[str]
+    needs_flag: ClassVar[bool] = True
+    """False: every socket gets the frames. They must be rare, and none may come at the start."""
     frames: ClassVar[tuple[type[Frame], ...]]
     takes: ClassVar[tuple[type[Frame], ...]] = ()
     """The frames that clients with the flag may send."""

@@ -19,6 +19,7 @@ class RemovedFrame(Frame):
 
 class RemovalFeed(RoomFeed):
     flag, frames = "removals", (RemovedFrame,)
+    needs_flag = False
     events = (PublicRoomRemoved,)
 
     def applied(self, applied: Slice) -> None:

@@ -13,12 +13,16 @@ class ScheduleChange(Shape):
 
 
 class ScheduleFrame(Frame):
-    meaning = "an item of `GET /me/scheduled` was added, changed, sent or deleted. Of several at once, the last."
+    meaning = (
+        "An item of the account's `GET /me/scheduled` was added, changed, sent or deleted. Of several at once, the"
+        " last. It is not repeated after `since`."
+    )
     schedule: ScheduleChange
 
 
 class ScheduleFeed(AccountEventFeed):
     flag, frames, events = "scheduled", (ScheduleFrame,), (ScheduleChanged,)
+    needs_flag = False
 
     def tell(self, account: int, events: list[ScheduleChanged]) -> None:
         self.send(account, ScheduleFrame(ScheduleChange(events[-1].id)), room=None)

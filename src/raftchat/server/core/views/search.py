@@ -32,9 +32,11 @@ def parse_search(
     zone = zone or zone_named(services.replica.state.profiles.of(session.account.id).time_zone if session else "")
     try:
         account, people = session.account if session else None, services.visibility.people(session)
-        return language.parse(text, services.replica.state, account, zone, people, match)
+        wanted = language.parse(text, services.replica.state, account, zone, people, match)
     except language.BadQuery as error:
         raise as_problem(error) from None
+    wanted.include_link_titles()
+    return wanted
 
 
 async def search_page(
@@ -70,7 +72,6 @@ class _Page:
         self._services = services
         self._search = search
         self._wanted = wanted
-        self._has_link_titles = any(clause.in_link_titles for clause in wanted.clauses)
         self._most = most
         self._rows: list[tuple[Found, Change | None, bytes]] = []
         self.cursor: int | None = None
@@ -111,7 +112,7 @@ class _Page:
         marks = language.marks(post["Message"], self._wanted.clauses)
         row = {"RoomName": found.key.decode(), "Post": post, "Marks": marks}
         files = (file.get(member, "") for file in post.get("Files", ()) for member in ("Name", "Alt"))
-        title = post.get("LinkPreview", {}).get("Title", "") if self._has_link_titles else ""
+        title = post.get("LinkPreview", {}).get("Title", "")
         if corrections := language.corrections("\n".join([post["Message"], *files, title]), self._wanted.clauses):
             row["Corrections"] = corrections
         return compact_json(row)

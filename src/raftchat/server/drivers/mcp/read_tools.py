@@ -124,7 +124,6 @@ class _Search(Shape):
         Literal["exact", "similar", "fuzzy"],
         Rule("similar: also other forms of the words, and compounds with them. fuzzy: also one typo in a word."),
     ] = "exact"
-    link_titles: Annotated[bool, Rule("true: also search the titles of link previews.")] = False
     before: _Before = UNSET
     limit: _Limit = 20
 
@@ -139,8 +138,6 @@ async def _search(context: Context, wish: _Search) -> Json:
     services, session = context.services, context.session
     await services.wait_current()
     wanted = parse_search(services, session, wish.query, None, wish.match)
-    if wish.link_titles:
-        wanted.include_link_titles()
     limit = min(wish.limit, LIMIT_MAX)
     body, before, _ = await search_page(services, session, context.client, wanted, given(wish.before), limit)
     return _found(body, before)

@@ -74,16 +74,15 @@ def _paging(config: Config) -> list[Json]:
     answers=_RESULTS | {"307": {"description": "There is no `q`, and a room is called `search`"}},
     errors=(400, 401, 503),
     description=lambda config: (
-        "Searches texts as they are now, and the names and descriptions of files. Case, accents, width and"
-        " punctuation do not matter, except for the signs of words such as `C++`, `.env` and `--force`. Chinese,"
-        " Japanese, Korean and Thai are found inside a sentence. After"
+        "Searches texts as they are now, the names and descriptions of files, and the titles of link previews. Case,"
+        " accents, width and punctuation do not matter, except for the signs of words such as `C++`, `.env` and"
+        " `--force`. Chinese, Japanese, Korean and Thai are found inside a sentence. After"
         f" {config.search_time_max_ms / 1000:g} s, or sooner if others wait, a page ends early, perhaps empty, with a"
         " `Link` to the rest. A search that meets a damaged record fails with 503 `unreadable`, as a page does."
     ),
     parameters=lambda config: [
         _WORDS | {"required": True},
         _MATCH,
-        api.flag("link_titles", "`true`: also search the titles of link previews."),
         api.query("time_zone", {"type": "string"}, "For dates: a name such as Europe/Berlin. Default: the account's."),
         api.query("utc_offset", _OFFSET, "For dates, if `time_zone` is missing or unknown: minutes east of UTC."),
         *_paging(config),
@@ -99,8 +98,6 @@ async def _search(services: Services, request: Request) -> Response:
     if (match := given.text("match") or "exact") not in language.MATCHES:
         raise Problem("invalid_query", "match must be exact, similar or fuzzy.")
     wanted = parse_search(services, session, text or "", zone, match)
-    if given.flag("link_titles"):
-        wanted.include_link_titles()
     return await _results(services, request, given, wanted, "/search")
 
 
@@ -129,7 +126,7 @@ async def _results(services: Services, request: Request, given: Query, wanted: l
     body, cursor, index = await search_page(services, session, client_of(request), wanted, before, most, is_oldest)
     headers: Headers = []
     if cursor is not None:
-        names = "q", "match", "link_titles", "time_zone", "utc_offset", "consistency", "order", "before", "after"
+        names = "q", "match", "time_zone", "utc_offset", "consistency", "order", "before", "after"
         kept = {name: value for name in names if (value := given.text(name))}
         following = urlencode({**kept, "after" if is_oldest else "before": cursor, "limit": most}, quote_via=quote)
         headers.append((b"link", f'<{path}?{following}>; rel="next"'.encode()))

@@ -90,8 +90,8 @@ class ResetFrame(Frame):
     meaning = (
         "The stream has a gap. With the `Reason` `trimmed`, messages after `Since` were removed, and the rest follows;"
         " this can also happen later in a stream. With `epoch`, `since` is from another epoch. With `ahead`, the"
-        " leader knows no such ID. In these two cases, only new messages follow, except after `raft-chat recover`,"
-        " with `catch_up`, or if `epoch` was not given."
+        " leader knows no such ID. In these two cases, only new messages follow, except after `raft-chat recover`"
+        " or a restore, or if `epoch` was not given."
     )
     reset: StreamGap
 

@@ -97,7 +97,7 @@ class Resume:
                     await asyncio.sleep(0)
 
     def _changed_ahead(self, limit: int, last_index: int) -> list[Changed]:
-        is_wanted = self._socket.conversation.of_conversation
+        is_wanted = self._socket.conversation is not Detail.NOTHING
         return self._missed.ahead(limit, last_index, self._replica.applied_index) if is_wanted else []
 
     def _source(self, changed: list[Changed]) -> FrameSource:
@@ -105,8 +105,8 @@ class Resume:
         source: FrameSource = replica.reader
         if state.changes:
             # The last socket may have broken off after it skipped an edit, and before the late preview that stands in.
-            heard_until, detail = 0, self._socket.conversation
-            source = EditedFrames(state.changes, replica.reader, replica.messages, self._rendering, heard_until, detail)
+            heard_until = 0
+            source = EditedFrames(state.changes, replica.reader, replica.messages, self._rendering, heard_until)
         latest = list(filter(state.conversation.is_latest, changed))
         return ConversationFrames(source, latest, replica.message, self._rendering) if latest else source
 
@@ -193,7 +193,7 @@ class Resume:
 def go_live(services: Services, socket: SocketProtocol, rooms: Rooms, login: SocketLogin) -> None:
     """Send the socket what is applied from now on."""
     OpenSockets.of(services).audience.subscribe(socket, rooms, login, socket.conversation)
-    if Detail.COMPACT in socket.conversation:
+    if socket.conversation is Detail.COMPACT:
         OpenSockets.of(services).reactions.add(socket, rooms, login)
 
 

@@ -30,7 +30,7 @@ def _table(left: str, right: str, rows: dict[str, str]) -> str:
 
 def _flags() -> list[Json]:
     flags = []
-    for flag in dict.fromkeys(feed.flag for feed in declared_feeds()):
+    for flag in dict.fromkeys(feed.flag for feed in declared_feeds() if feed.needs_flag):
         feeds = [feed for feed in declared_feeds() if feed.flag == flag]
         names = dict.fromkeys(f"`{frame.name()}`" for feed in feeds for frame in feed.frames if not frame.is_compact)
         notes = (feed.note for feed in feeds if feed.note)
@@ -62,13 +62,10 @@ def _parameters(config: Config) -> list[Json]:
             api.INDEX,
             "The cluster's epoch, which changes with a restore, or `0` if you do not know it. Without it, only"
             " a `since` that was lost gets `Reset`, and the stream goes on with all later messages. With `epoch=0`"
-            " alone, the stream sends `Hello` and then new messages.",
-        ),
-        api.flag(
-            "catch_up",
-            "`true`: if a restore has ended `epoch`, the stream goes on after its `Reset` with the backup's messages"
-            " after `since`, and all that were posted after the restore. The backup must be of feature level 6, and"
-            " not older than `epoch`.",
+            " alone, the stream sends `Hello` and then new messages.\n\n"
+            "If a restore has ended it, the stream goes on after its `Reset` with the backup's messages after `since`,"
+            " and all that were posted after the restore. The backup must be of 0.6.0 or later, and not older than"
+            " `epoch`.",
         ),
         api.flag(
             "login",
@@ -116,7 +113,8 @@ def _outline(shape: type[Shape]) -> str:
 
 def _from_node() -> dict[type[Frame], str]:
     """Each frame with the flag that it needs, or an empty one."""
-    return dict.fromkeys(FROM_NODE, "") | {frame: feed.flag for feed in declared_feeds() for frame in feed.frames}
+    of_feeds = {frame: feed.flag if feed.needs_flag else "" for feed in declared_feeds() for frame in feed.frames}
+    return dict.fromkeys(FROM_NODE, "") | of_feeds
 
 
 def _from_client() -> dict[type[Frame], str]:

@@ -38,7 +38,6 @@ from raftchat.server.core.feeds.conversation import ConversationFeed
 from raftchat.server.core.feeds.feed import Feed, Subscription, declared_feeds
 from raftchat.server.core.feeds.focus import ROOMS_MAX, FocusFeed, shown_keys
 from raftchat.server.core.feeds.frame import Frame, refuse_unknown_fields
-from raftchat.server.core.feeds.late_previews import LatePreviewsFeed
 from raftchat.server.core.feeds.me import MeFeed
 from raftchat.server.core.http.problems import Problem, no_leader, refused_name
 from raftchat.server.core.http.query import Query
@@ -70,8 +69,6 @@ class _StreamOptions(NamedTuple):
     """None: from now on."""
     epoch: int | None
     """The epoch that `since` belongs to. 0: the client does not know it. None: not given."""
-    catch_up: bool
-    """Also resume from an epoch that a restore has ended."""
     login: bool
     """The first frame must be a token."""
     heartbeat_s: int | None
@@ -119,8 +116,6 @@ class Stream:
         socket: SocketProtocol = scope["extensions"][EXTENSION]
         if ConversationFeed.of(services) in options.feeds:
             socket.conversation = Detail.COMPACT if options.compact else Detail.WHOLE
-        if LatePreviewsFeed.of(services) in options.feeds:
-            socket.conversation |= Detail.LATE_PREVIEWS
         await send({"type": "websocket.accept"})
         services.counters.sockets_opened += 1
         self._open += 1
@@ -316,19 +311,18 @@ class Stream:
         if not options.epoch:
             with reading():
                 return kept_before(replica, options.since or 0)
-        restored = replica.state.restores.kept.get(options.epoch) if options.catch_up else None
-        return replica.state.takeovers.kept.get(options.epoch, restored)
+        return replica.state.takeovers.kept.get(options.epoch, replica.state.restores.kept.get(options.epoch))
 
     def _options(self, query: Query) -> _StreamOptions:
         rooms, since, epoch = self._rooms(query), query.position("since"), query.position("epoch")
         heartbeat_s = query.position("heartbeat")
         if heartbeat_s is not None and not 1 <= heartbeat_s <= HEARTBEAT_MAX_S:
             raise Problem("invalid_query", f"heartbeat must be from 1 to {HEARTBEAT_MAX_S} seconds.")
-        feeds = [feed for feed in self._feeds if query.flag(feed.flag)]
+        feeds = [feed for feed in self._feeds if not feed.needs_flag or query.flag(feed.flag)]
         if len(shown := shown_keys(query.all("show"), self._services.config)) > ROOMS_MAX:
             raise Problem("invalid_query", f"At most {ROOMS_MAX} rooms can be shown.")
-        catch_up, login, compact = map(query.flag, ("catch_up", "login", "compact"))
-        return _StreamOptions(rooms, since, epoch, catch_up, login, heartbeat_s, compact, feeds, shown)
+        login, compact = query.flag("login"), query.flag("compact")
+        return _StreamOptions(rooms, since, epoch, login, heartbeat_s, compact, feeds, shown)
 
     def _rooms(self, query: Query) -> Rooms:
         names = query.all("room")

@@ -79,19 +79,17 @@ def test_posted_link_gets_its_card_without_an_edited_mark(team, site):
     assert ("LinkPreview" in settled(team), is_kept(team), len(last(team)["Files"])) == (False, False, 1)
 
 
-@pytest.mark.parametrize("others", ["", "&conversation=true&previews=true", "&conversation=true&compact=true"])
-def test_only_sockets_that_ask_hear_of_a_late_card_live_or_on_resuming(team, site, others):
-    plain, asking = f"?epoch=0{others}", f"?late_previews=true{others}"
-    with team.socket(team.zoe, plain) as released, team.socket(team.zoe, asking) as new:
-        team.wait_subscribed(2)
+@pytest.mark.parametrize("flags", ["", "late_previews=true", "conversation=true", "conversation=true&compact=true"])
+def test_every_socket_hears_of_a_late_card_live_or_on_resuming(team, site, flags):
+    with team.socket(team.zoe, f"?{flags}") as live:
+        team.wait_subscribed(1)
         id = post(team, SLOW, SLOW)["ID"]
         site.released.set()
         message = settled(team)
         post(team, None, "end")
-        assert names(released) == ["Post"]
-        assert frames_until_end(new)[1:] == [("Changed", message)]
-    with team.socket(team.zoe, f"{plain}&since={id}") as released, team.socket(team.zoe, f"{asking}&since={id}") as new:
-        assert (names(released), frames_until_end(new)) == ([], [("Changed", message)])
+        assert frames_until_end(live)[1:] == [("Changed", message)]
+    with team.socket(team.zoe, f"?{flags}&since={id}") as resumed:
+        assert frames_until_end(resumed) == [("Changed", message)]
 
 
 def test_edit_before_the_card_is_kept_and_reaches_each_socket_once(team, site):
@@ -103,7 +101,7 @@ def test_edit_before_the_card_is_kept_and_reaches_each_socket_once(team, site):
         site.released.set()
         message = settled(team)
         post(team, None, "end")
-        assert names(live) == ["Edited"]
+        assert names(live) == ["Edited", "Changed"]
     assert (message["Message"], message["EditedAt"]) == (f"look: {SLOW}", edited_at)
     assert message["LinkPreview"] == SLOW_PREVIEW
     with team.socket(team.zoe, f"?since={id}") as away:
@@ -220,17 +218,17 @@ def test_site_is_asked_in_the_writers_language(team, site):
     assert site.headers[0]["Accept-Language"] == "pt-BR, *;q=0.5"
 
 
-def test_search_finds_a_message_once_by_the_title_of_its_card_if_asked_to(team):
-    def found(words, link_titles="true"):
-        answer = team.ask("GET", f"/search?q={words}&link_titles={link_titles}", team.zoe).raise_for_status().json()
+def test_search_finds_a_message_once_by_the_title_of_its_card(team):
+    def found(words):
+        answer = team.ask("GET", f"/search?q={words}", team.zoe).raise_for_status().json()
         return [row["Post"]["ID"] for row in answer]
 
     early = post(team, fetch(team)["Token"])["ID"]
     late = post(team, NEWS)["ID"]
     settled(team)
     assert found("night+trains") == found("news.test") == [late, early]
-    assert found("tickets") == found("night+trains", "false") == []
-    assert "link_titles=true" in team.ask("GET", "/search?q=alps&link_titles=true&limit=1", team.zoe).headers["link"]
+    assert found("tickets") == []
+    assert found("night+trains&link_titles=true") == [late, early]
     team.ask("DELETE", f"/rooms/{NAME}/messages/{late}/link-preview", team.yan).raise_for_status()
     assert found("alps") == [early]
 

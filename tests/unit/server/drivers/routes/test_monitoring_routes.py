@@ -13,6 +13,7 @@ from raftchat.config import Config
 from raftchat.server.core.http.problems import KINDS
 from raftchat.server.core.monitoring import counters
 from raftchat.server.drivers.openapi import document
+from raftchat.server.drivers.openapi_portable import with_wide_numbers
 from raftchat.server.drivers.routes import static
 from tests.support.rest import problem
 from tests.support.server.metrics import samples
@@ -154,7 +155,7 @@ def operations() -> Iterator[tuple[str, str, dict[str, Any]]]:
 
 @pytest.mark.slow
 def test_the_document_is_served_and_its_references_lead_somewhere(shared: Worker) -> None:
-    assert shared.client.get("/openapi.json").json() == DOCUMENT
+    assert shared.client.get("/openapi.json").json() == with_wide_numbers(DOCUMENT)
 
     def walk(value: Any) -> Iterator[str]:
         if isinstance(value, dict):

@@ -7,10 +7,10 @@ from tests.unit.server.social_team import team
 __all__ = ["team"]
 
 
-def test_only_public_rooms_are_named_and_only_to_sockets_that_ask(team):
+def test_only_public_rooms_are_named_and_only_to_sockets_that_watch_them(team):
     team.say("other", "hello")
     with (
-        team.socket("", "?removals=true") as guest,
+        team.socket("", "") as guest,
         team.socket(team.yan, "?removals=true&room=hall") as narrow,
         team.socket(team.yan, "") as plain,
     ):
@@ -19,4 +19,4 @@ def test_only_public_rooms_are_named_and_only_to_sockets_that_ask(team):
             team.commit(remove_room(name.encode()))
         assert team.told(guest, "RoomName") == ["hall", "other"]
         assert team.told(narrow, "Removed") == [True]
-        assert team.told(plain, "Removed") == []
+        assert team.told(plain, "Removed") == [True, True]

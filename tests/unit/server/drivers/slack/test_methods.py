@@ -281,7 +281,8 @@ def test_a_thread_goes_on_under_one_ts_after_retention_removed_its_first_message
     bot.chat_postMessage(channel=hall, text="one", thread_ts=root, reply_broadcast=True)
     room = space.state.rooms[b"hall"]
     space.commit(trim_rooms([trim_json(RoomTrim(b"hall", room.floor, room.last_id, 1, 1, room.last_id))]))
-    (reply,) = bot.conversations_history(channel=hall)["messages"]
+    reply, tombstone = bot.conversations_history(channel=hall)["messages"]
+    assert (tombstone["subtype"], tombstone["ts"]) == ("tombstone", reply["thread_ts"])
     posted = bot.chat_postMessage(channel=hall, text="two", thread_ts=reply["thread_ts"])
     assert posted["message"]["thread_ts"] == reply["thread_ts"]
     texts = [each["text"] for each in bot.conversations_replies(channel=hall, ts=reply["thread_ts"])["messages"]]
@@ -289,14 +290,14 @@ def test_a_thread_goes_on_under_one_ts_after_retention_removed_its_first_message
     assert error_of(bot.chat_update, channel=hall, ts=root, text="x") == "message_not_found"
 
 
-def test_history_lists_the_tombstone_of_a_thread_only_on_request(space: Workspace) -> None:
+def test_history_lists_the_tombstone_of_a_thread(space: Workspace) -> None:
     bot, hall = space.bot, space.hall
     before = bot.conversations_history(channel=hall)["messages"]
     root = bot.chat_postMessage(channel=hall, text="root")["ts"]
     reply = bot.chat_postMessage(channel=hall, text="one", thread_ts=root)["ts"]
     bot.chat_delete(channel=hall, ts=root)
-    assert bot.conversations_history(channel=hall)["messages"] == before
-    first, *others = bot.conversations_history(channel=hall, include_tombstones=True)["messages"]
+    first, *others = bot.conversations_history(channel=hall)["messages"]
+    assert bot.conversations_history(channel=hall, include_tombstones=True)["messages"] == [first, *others]
     assert first.items() >= {"subtype": "tombstone", "ts": root, "reply_count": 1, "latest_reply": reply}.items()
     assert others == before
     assert bot.conversations_replies(channel=hall, ts=root)["messages"][0] == first

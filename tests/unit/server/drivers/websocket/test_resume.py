@@ -132,13 +132,13 @@ def test_an_id_of_another_life_is_told(worker: Worker, query: str, reason: str) 
 @pytest.mark.parametrize(
     ("query", "since"),
     [
-        ("since=99&epoch=7&catch_up=true", 3),
+        ("since=99&epoch=7", 3),
         ("since=2&epoch=7&catch_up=true", 2),
-        ("since=2&epoch=8&catch_up=true", 4),
-        ("since=2&epoch=7", 4),
+        ("since=2&epoch=8", 4),
+        ("since=2&epoch=7", 2),
     ],
 )
-def test_catch_up_resumes_only_an_epoch_that_the_restored_backup_had(worker: Worker, query: str, since: int) -> None:
+def test_stream_resumes_only_an_epoch_that_the_restored_backup_had(worker: Worker, query: str, since: int) -> None:
     posts(worker, "a", 3)
     worker.server._replica.state.restores.kept[7] = 3
     with stream(worker, query) as resumed:
@@ -210,8 +210,9 @@ def test_what_is_removed_before_it_was_sent_is_told_on_the_way(worker: Worker) -
         assert ids(frames(resumed, 1)) == [2]
         command(worker, remove_room(b"a"))
         found = [2]
-        while "Post" in (frame := frames(resumed, 1)[0]):
-            found.append(frame["Post"]["ID"])
+        while "Reset" not in (frame := frames(resumed, 1)[0]):
+            if "Removed" not in frame:
+                found.append(frame["Post"]["ID"])
         assert found == list(range(2, found[-1] + 1))
         assert found[-1] < 1501
         assert frame["Reset"]["Reason"] == "trimmed"

@@ -24,7 +24,6 @@ from raftchat.chat import apply
 from raftchat.chat.commands import KIND_POST
 from raftchat.chat.conversation.expired_threads import ExpiredThreads
 from raftchat.chat.conversation.store import Changed
-from raftchat.chat.links.state import PreviewAdded
 from raftchat.chat.messages.message import fields_of
 from raftchat.chat.messages.rendering import name_json, render_messages
 from raftchat.chat.retention import retention
@@ -263,16 +262,16 @@ class Replica(SliceLoop):
 
     def _publish(self, applied: Slice) -> None:
         with self._sending:
-            source, sources = self._message_frames(applied, Detail.NOTHING), None
+            source, sources = self._message_frames(applied), None
             if applied.all_events:
                 sources = self._frames_by_detail(source, applied)
             self._hub.publish(source, applied.first_index, applied.last_index, self.state.access.rooms, sources)
 
-    def _message_frames(self, applied: Slice, detail: Detail) -> FrameSource:
+    def _message_frames(self, applied: Slice) -> FrameSource:
         source: FrameSource = self.reader
         if applied.edits:
             heard_until = applied.first_index - 1
-            source = EditedFrames(self.state.changes, self.reader, self.messages, self._rendering, heard_until, detail)
+            source = EditedFrames(self.state.changes, self.reader, self.messages, self._rendering, heard_until)
         if applied.all_events and (refused := applied.events(PostRefused)):
             source = FramesWithout(source, [post.id for post in refused])
         return source
@@ -284,16 +283,13 @@ class Replica(SliceLoop):
 
     def _frames_by_detail(self, source: FrameSource, applied: Slice) -> dict[Detail, FrameSource] | None:
         """Return the frames for each kind of socket, or None if all get those of `source`."""
-        changed, is_amended = set(applied.events(Changed)), bool(applied.events(PreviewAdded))
-        if not (changed or is_amended):
+        if not (changed := set(applied.events(Changed))):
             return None
         others = changed.difference(reaction.changed for reaction in differences(applied))
         shown = {Detail.NOTHING: [], Detail.WHOLE: sorted(changed), Detail.COMPACT: sorted(others)}
-        late = self._message_frames(applied, Detail.LATE_PREVIEWS) if is_amended else source
         return {
-            detail | extra: ConversationFrames(frames, changes, self._message_if_readable, self._rendering)
+            detail: ConversationFrames(source, changes, self._message_if_readable, self._rendering)
             for detail, changes in shown.items()
-            for extra, frames in ((Detail.NOTHING, source), (Detail.LATE_PREVIEWS, late))
         }
 
     def _message_if_readable(self, key: bytes, message_id: int) -> bytes | None:

@@ -10,7 +10,7 @@ import orjson
 from raftchat.chat.messages import rendering
 from raftchat.chat.messages.message_edits import Changes
 from raftchat.chat.messages.rendering import render_edited
-from raftchat.server.core.services.fanout.hub import Detail, FloorOf, FrameSource, Guard
+from raftchat.server.core.services.fanout.hub import FloorOf, FrameSource, Guard
 
 
 class Reader(FrameSource, rendering.Reader, Protocol):
@@ -46,11 +46,9 @@ class EditedFrames:
         messages: Callable[[bytes, Sequence[int]], bytes],
         guard: Guard,
         heard_until: int,
-        detail: Detail,
     ) -> None:
         """`messages`: `Replica.messages`. `heard_until`: the sockets surely got all edits up to this entry."""
         self._heard_until = heard_until
-        self._with_late_previews = Detail.LATE_PREVIEWS in detail
         self._messages = messages
         self._guard = guard
         self._changes = changes
@@ -95,19 +93,16 @@ class EditedFrames:
             if number == place:
                 post = render_edited(self._reader, number, change)
                 return [(change.key, b'{"RoomName":%b,"Post":%b}' % (name, post))]
-            if field := self._field_for(number, place):
-                message = self._messages(change.key, [number])[1:-1]
-                return [(change.key, b'{"RoomName":%b,"%b":%b,"Index":%d}' % (name, field, message, place))]
+            field, message = self._field_for(number, place), self._messages(change.key, [number])[1:-1]
+            return [(change.key, b'{"RoomName":%b,"%b":%b,"Index":%d}' % (name, field, message, place))]
         return []
 
-    def _field_for(self, message_id: int, edit_index: int) -> bytes | None:
-        """Return the name of an edit's frame, or None if it has none.
+    def _field_for(self, message_id: int, edit_index: int) -> bytes:
+        """Return the name of an edit's frame.
 
         A late preview is no edit. But if it follows one, that edit has no frame of its own any more, so the preview's
         frame stands in for it.
         """
         (edit,) = self._reader.entries(edit_index, edit_index)
         amends = orjson.loads(edit.value).get("Amends", 0) if b'"Amends":' in edit.value else 0
-        if not amends or amends > max(message_id, self._heard_until):
-            return b"Edited"
-        return b"Changed" if self._with_late_previews else None
+        return b"Edited" if not amends or amends > max(message_id, self._heard_until) else b"Changed"

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Container, Iterable, Mapping
 from contextlib import AbstractContextManager
-from enum import IntFlag
+from enum import IntEnum
 from struct import Struct
 from typing import Protocol
 
@@ -65,26 +65,14 @@ Rooms = frozenset[bytes] | None
 NONE: frozenset[bytes] = frozenset()
 
 
-class Detail(IntFlag):
-    """What a socket is told when a message's reactions, pin or replies change, or when it gets a link's preview."""
+class Detail(IntEnum):
+    """What a socket is told when a message's reactions, pin or replies change."""
 
     NOTHING = 0
     WHOLE = 1
     """The whole message."""
     COMPACT = 2
     """Likewise, but reactions come as differences (`reaction_frames.py`)."""
-    LATE_PREVIEWS = 4
-    """Beside any of the others: the whole message, when it gets its preview."""
-
-    @property
-    def of_conversation(self) -> Detail:
-        return self & ~Detail.LATE_PREVIEWS
-
-
-DETAILS = tuple(
-    each | late for each in (Detail.NOTHING, Detail.WHOLE, Detail.COMPACT) for late in (0, Detail.LATE_PREVIEWS)
-)
-"""All that a socket can have."""
 
 
 def frame_head(size: int) -> bytes:
@@ -212,9 +200,9 @@ class Hub:
         if conversation is None:
             self._publish(source.frames(first_index, last_index, names), first_index, private, None)
             return
-        for detail in DETAILS:
+        for detail in Detail:
             if self._details[detail]:
-                frames = conversation.get(detail, source).frames(first_index, last_index, names)
+                frames = conversation[detail].frames(first_index, last_index, names)
                 self._publish(frames, first_index, private, detail)
 
     def _publish(

@@ -93,8 +93,7 @@ async def _page(
     """The messages in the order of the walk, and the last ID that it passed, if more follow."""
     services, limit, pages = call.services, limit_of(call), Pages.of(call.services)
     how, messages = "after" if forward else "before", list[Json]()
-    # A program has to ask for them, because released versions listed none.
-    has_tombstones = thread is None and call.flag("include_tombstones")
+    has_tombstones = thread is None
 
     def shaped(served: Json) -> Json:
         return _tombstone(call, room, served) if "Gone" in served else call.shapes.message(room, served)
