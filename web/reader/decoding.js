@@ -5,7 +5,7 @@ export const TEXT_PART_BYTES = 512 * 1024;
 export const TABLE_PART_BYTES = 64 * 1024;
 const AHEAD_BYTES = 1024 * 1024;
 /** How many bytes a part may exceed its size by, to finish its last line. */
-export const OVERLAP_BYTES = 4 * 1024;
+const OVERLAP_BYTES = 4 * 1024;
 
 /** Returns "utf-16le" or "utf-16be" by a file's byte order mark, and otherwise "". @param {Uint8Array} head */
 export function utf16Of(head) {

@@ -12,7 +12,7 @@ import { byName, initials, lookalikeKey } from "../text/names.js";
 /** @typedef {{ User: string, ID?: number, Hook?: object, Guest?: boolean, Bot?: boolean, ByAssistant?: boolean }} Signed A message, perhaps an unsent one. */
 /** @typedef {{ person: Person, keys: string[], initials: string, hue: number }} Row */
 
-export const HUES = 12;
+const HUES = 12;
 const HUE_STEP = 5; // shares no divisor with HUES, and leads to a clearly different colour
 const LIKE_LATIN = /[\p{sc=Cyrillic}\p{sc=Greek}\p{sc=Armenian}\p{sc=Cherokee}\p{sc=Lisu}\p{sc=Coptic}]/u;
 

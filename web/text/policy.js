@@ -60,7 +60,7 @@ export function fromField({ kind, allowsZero }, { text, unit }) {
   return { value: kind === AGE ? `${amount}ms` : amount };
 }
 
-export const lossText = ({ Messages, Bytes }) => `${messagesText(Messages)} (${sizeText(Bytes)})`;
+const lossText = ({ Messages, Bytes }) => `${messagesText(Messages)} (${sizeText(Bytes)})`;
 
 // The result of a dry run, in words.
 export function previewText(preview) {

@@ -70,7 +70,6 @@ const PATHS = {
   send: "M4 4l17 8-17 8 3-8zM7 12h6",
   server: "M4 4h16v6.5H4zM4 13.5h16V20H4zM7.5 7.25h1M7.5 16.75h1",
   smile: `${circle(12, 12, 9)}M9 9.5v1M15 9.5v1M8.5 14.5q3.5 3.5 7 0`,
-  sort: "M4 7h16M4 12h11M4 17h6",
   star: radial(5, [[0, 9.5], [36, 4.7]]),
   struck: "M4 12h16M16.5 7c-2-3.5-9-2.5-9 1q0 1 1 2M7 17c2.5 3.5 10 2.5 9.5-2",
   table: "M4 5h16v14H4zM4 10h16M4 14.5h16M10 5v14",
@@ -84,7 +83,7 @@ const PATHS = {
   video: "M3 6.5h12.5v11H3zM15.5 10.5L21 7.5v9l-5.5-3",
 };
 
-const DIRECTIONAL = /forward|leave|list|next|previous|reply|send|sort/;
+const DIRECTIONAL = /forward|leave|list|next|previous|reply|send/;
 
 export const icon = (name) =>
   html`<svg class=${isRightToLeft && DIRECTIONAL.test(name) ? "icon mirrored" : "icon"} viewBox="0 0 24 24" aria-hidden="true"><path d=${PATHS[name]}></path></svg>`;
