@@ -66,4 +66,5 @@ def test_page_gets_its_frames_from_a_new_node_and_from_one_of_the_last_release(
         new.kill()
         used.clear()
         expect(page.locator("#state-text")).to_contain_text("on another server", timeout=60_000)
-        assert talk("at an older node", "🎉") == {"Present", "Reacted", "Read"}
+        # A resumed stream may repeat the first reaction, as `Changed`.
+        assert talk("at an older node", "🎉") - {"Changed"} == {"Present", "Reacted", "Read"}
