@@ -119,7 +119,7 @@ def test_the_manuals_python_bot_runs_on_the_wheel_and_passes_strict_mypy(wheel: 
     (tmp_path / "bot.py").write_text(manuals_bot("python"))
     require_pong(node, "pybot", python, "bot.py", cwd=tmp_path)
     # Strict mypy reports this comment unless it finds the mistake.
-    (tmp_path / "wrong.py").write_text('from bot import chat\nchat.post("a", 1)  # type: ignore[call-overload]\n')
+    (tmp_path / "wrong.py").write_text('from bot import chat\nchat.post("a", 1)  # type: ignore[arg-type]\n')
     run(sys.executable, "-m", "mypy", "--strict", "--python-executable", python, "bot.py", "wrong.py", cwd=tmp_path)
 
 

@@ -96,14 +96,17 @@ def test_each_mistake_in_a_new_file_is_reported(project: Path, command: list[str
 
 
 @ONE_RUN_OF_TSC
-def test_a_call_or_an_option_that_the_clients_types_lack_is_reported(project: Path) -> None:
-    source = (ROOT / "web/raftchat.js").read_text().replace("  unreact(", "  wave() {}\n  unreact(")
-    source = source.replace("setLogo(blob)", "setLogo(blob, motto)").replace(
-        "id, on = true }", "id, on = true, force }"
-    )
-    done = check(project, TYPES, {"web/raftchat.js": source})
-    assert done.returncode == 1
-    assert all(name in done.stdout for name in ('"wave"', '"setLogo 1"', '"pin 0.force"')), done.stdout
+@pytest.mark.parametrize(
+    ("old", "new", "reported"),
+    [
+        ("  unreact(", "  wave() {}\n  unreact(", "wave"),
+        ("setLogo(blob)", "setLogo(blob, motto)", "setLogo 1"),
+        ("id, on = true }", "id, on = true, force }", "pin 0.force"),
+    ],
+)
+def test_a_call_or_an_option_that_the_clients_types_lack_is_reported(project: Path, old, new, reported) -> None:
+    done = check(project, TYPES, {"web/raftchat.js": (ROOT / "web/raftchat.js").read_text().replace(old, new)})
+    assert re.findall(r"Type '\"(.*?)\"' does not satisfy", done.stdout) == [reported], done.stdout
 
 
 def test_a_broken_tsconfig_fails(project: Path) -> None:
