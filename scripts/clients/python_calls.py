@@ -93,6 +93,9 @@ def _result(call: PlainCall, types: PythonTypes) -> Type:
     if call.result == "None" or not answers:
         return Type("None")
     source, is_nullable = "_answer", len(answers) < len(choices_of(call.answer))
+    if call.result == "list":
+        item = types.of(answers[0]["items"])
+        return Type(f"list[{item.annotation}]", f"[{item.reader.format('each')} for each in _answer]")
     if call.result is None:
         kind = types.of(call.answer)
         if kind.annotation in python_names.WITH_ROOM:

@@ -569,13 +569,13 @@ class PlainCalls(AddressCalls):
         """
         await self._call("POST", "/login/forgot", body={"User": user})
 
-    async def former_domains(self) -> tuple[Mapping[str, Any], ...]:
+    async def former_domains(self) -> list[Mapping[str, Any]]:
         """The former values of `--domain` that are still served, and who uses them. `GET /team/former-domains`
 
         For administrators. A node without a leader answers from what it knows.
         """
         _answer = await self._call("GET", "/team/former-domains")
-        return tuple(_answer)
+        return [each for each in _answer]
 
     async def health(self) -> Mapping[str, Any]:
         """Whether the cluster is healthy, and what to do if not. `GET /team/health`
@@ -1039,7 +1039,7 @@ class PlainCalls(AddressCalls):
         """
         await self._call("DELETE", f"/invites/{int(invite_id)}")
 
-    async def room_reminders(self, room: str) -> tuple[RoomReminder, ...]:
+    async def room_reminders(self, room: str) -> list[RoomReminder]:
         """The reminders that a room will get. `GET /rooms/{room}/reminders`
 
         For accounts that may read the room, except external people. A reminder is left out while whoever set it
@@ -1049,7 +1049,7 @@ class PlainCalls(AddressCalls):
         """
         room = await self.resolve_room(room)
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/reminders")
-        return tuple([RoomReminder.from_json(each) for each in _answer])
+        return [RoomReminder.from_json(each) for each in _answer]
 
     async def room_settings(self, room: str) -> RoomSettings:
         """A room's settings, such as its title. `GET /rooms/{room}/settings`"""

@@ -507,7 +507,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.forgot_password(user=user))
 
-    def former_domains(self) -> tuple[Mapping[str, Any], ...]:
+    def former_domains(self) -> list[Mapping[str, Any]]:
         """The former values of `--domain` that are still served, and who uses them. `GET /team/former-domains`
 
         For administrators. A node without a leader answers from what it knows.
@@ -931,7 +931,7 @@ class SyncPlainCalls:
         """
         return self._loop.run(lambda: self._client.revoke_invite(invite_id=invite_id))
 
-    def room_reminders(self, room: str) -> tuple[RoomReminder, ...]:
+    def room_reminders(self, room: str) -> list[RoomReminder]:
         """The reminders that a room will get. `GET /rooms/{room}/reminders`
 
         For accounts that may read the room, except external people. A reminder is left out while whoever set it

@@ -67,7 +67,8 @@ class Call:
     """Another name, the first arguments, and perhaps the result: `close_poll(room, message_id: id, *, closed=True)`.
 
     After a colon stands the API's name of a renamed argument. Those that are not listed follow as keywords. With
-    `-> Topic`, Python returns only that field of the answer, and with `-> None` nothing. JavaScript returns the JSON.
+    `-> Topic`, Python returns only that field of the answer, with `-> None` nothing, and with `-> list` a list in
+    place of a tuple. JavaScript returns the JSON.
     """
     _: KW_ONLY
     takes_address: bool = False

@@ -71,7 +71,7 @@ async def _add(services: Services, request: Request) -> Response:
     "GET /rooms/{room}/reminders",
     "getRoomReminders",
     "The reminders that a room will get",
-    call=api.Call(takes_address=True),
+    call=api.Call("room_reminders(room) -> list", takes_address=True),
     answers=api.answer(api.array(RoomReminder), "In order of `ID`"),
     errors=(400, 401, 403, 404, 422, 503),
     description=(

@@ -596,7 +596,7 @@ def test_the_clients_modules_import_only_each_other_and_never_parse_markup() -> 
         reached.add(path)
         for name in re.findall(r'(?:from |\bimport\()"([^"]+)"', modules[path]):
             assert name.startswith("."), f"{path.name} imports {name}"
-            is_type = (path.parent / name).with_suffix(".d.ts").exists()
+            is_type = not (path.parent / name).exists() and (path.parent / name).with_suffix(".d.ts").exists()
             if not is_type and (path.parent / name).resolve() not in reached:
                 todo.append((path.parent / name).resolve())
     # The page only names the worker and its library. Prism can write HTML, but a worker has no document.

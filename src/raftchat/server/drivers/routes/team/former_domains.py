@@ -41,6 +41,7 @@ class FormerDomain(Shape):
     "GET /team/former-domains",
     "getFormerDomains",
     "The former values of `--domain` that are still served, and who uses them",
+    call=api.Call("former_domains() -> list"),
     answers=api.answer(api.array(FormerDomain)),
     errors=(401, 403, 503),
     description=f"{api.ADMINISTRATORS} A node without a leader answers from what it knows.",
