@@ -207,7 +207,7 @@ def test_a_phone_shows_direct_messages_first_and_what_is_unread_below(new_contex
     expect(page.locator("#menu")).to_have_accessible_name("Show rooms, 2 unread")
     show_sidebar(page)
     expect(page.locator("#rooms h2")).to_have_text(["Direct messages", "Rooms"])
-    expect(page.locator("#rooms a").first).to_have_text("Ben1")
+    expect(page.locator("#rooms a").first).to_have_accessible_name("Ben, 1 unread")
     expect(page.locator("#out-of-view .name")).to_have_text(["room-19"])
     assert_accessible(page)
     room_link(page, "room-19").scroll_into_view_if_needed()

@@ -29,14 +29,6 @@ def test_photos_are_a_grid_of_thumbnails_and_the_viewer_gets_the_preview(page: P
 
 
 @pytest.mark.sampled(group="short")
-def test_photo_is_posted_without_a_thumbnail_during_an_upgrade(page: Page, node: Node) -> None:
-    page.route("**/team/pictures?limits=true*", lambda route: route.fulfill(json={"Thumbnails": False}))
-    post_photos(page, 1, width=800)
-    assert "Thumbnail" not in node.history("general")[0]["Files"][0]
-    expect(page.locator(".file-picture img")).to_have_js_property("naturalWidth", 800)
-
-
-@pytest.mark.sampled(group="short")
 def test_few_pictures_load_at_once_and_those_that_leave_the_screen_are_aborted(page: Page, node: Node) -> None:
     with Person(node) as program:
         for first in (0, 5):

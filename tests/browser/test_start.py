@@ -94,7 +94,7 @@ def test_a_private_room_is_not_left_on_screen_if_it_is_lost_during_a_slow_load(a
 
 
 @pytest.mark.sampled(group="medium")
-def test_the_page_starts_if_an_older_node_or_the_network_fails_the_prefetch(ada, node):
+def test_the_page_starts_if_the_node_or_the_network_fails_the_prefetch(ada, node):
     node.must_post("general", "hello")
     for pattern, fail in (
         ("**/me/start?*", lambda route: route.fulfill(status=404, json={"code": "not_found"})),
