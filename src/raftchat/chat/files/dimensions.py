@@ -1,4 +1,7 @@
-"""Reads a picture's width and height from its header, so that clients can reserve its place. No pixel is decoded."""
+"""Reads a picture's width and height from its header, so that clients can reserve its place. No pixel is decoded.
+
+The library imagesize does not limit the segments of a JPEG, so a crafted one would hold up a worker.
+"""
 
 from __future__ import annotations
 
