@@ -96,8 +96,9 @@ def test_a_hash_opens_nothing(node: Node, zoe: Person, yan: Person, guest: Perso
         zoe.put("/rooms/board", json={"Private": True})
         for _ in ("uploaded", "posted"):
             assert [person.sees(secret) for person in (zoe, yan, guest, bot)] == [True, False, False, False]
-            for person in (yan, guest, bot):
+            for person in (yan, bot):
                 assert code(person.name("hall", file)) == (422, "file_unknown")
+            assert code(guest.post("/rooms/hall", json={"User": "guest", "Files": [file]})) == (422, "file_unknown")
             assert code(yan.name("hall", yan.upload(b"own") | {"Preview": file["Hash"]})) == (422, "file_unknown")
             assert zoe.name("board", file["Hash"]).status_code == 201
     assert code(yan.post("/rooms/board", files={"file": b"x"})) == (403, "room_private")

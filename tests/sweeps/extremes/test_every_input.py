@@ -290,7 +290,7 @@ def try_slack(team, extremes):
     }
     numeric, refusing = r"\b(?:(?:\w+_)?ts|timestamp|post_at|oldest|latest|length|limit)\b", set()
     for name, method in METHODS.items():
-        named = re.findall(f'"({numeric})"|(limit)_of|(thread)_', inspect.getsource(method.handler))
+        named = re.findall(f'"({numeric})"|(limit)_of|(thread_|reply_of)', inspect.getsource(method.handler))
         arguments = {"thread_ts" if each[2] else each[0] or each[1] for each in named}
         arguments |= {argument for argument, names in indirect.items() if name in names}
         if not arguments or name == "chat.delete":  # A deletion would leave the later methods no message.

@@ -169,7 +169,7 @@ def test_error_in_a_clients_frame_closes_only_that_socket(team, monkeypatch):
 
 
 def test_error_in_a_sockets_post_refuses_only_that_post(team, monkeypatch):
-    plant(monkeypatch, posts, "check", lambda *given: given[-1]["Message"] == "poison")
+    plant(monkeypatch, posts, "check", lambda *given: given[-1].draft.text == "poison")
     with team.listening(team.zoe, "") as stream:
         stream.send('{"RoomName":"hall","Message":"poison","Key":"k"}')
         while "Error" not in (frame := json.loads(stream.recv(10))):

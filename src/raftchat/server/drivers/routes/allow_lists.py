@@ -52,7 +52,9 @@ def list_change(
     added, removed = tuple(given(allow) or ()), tuple(given(deny) or ())
     new = edited(old if allowed is UNSET else allowed, added, removed)
     if len(new) > max(ALLOWED_MAX, len(old)):
-        raise Problem("allowed_invalid", f"The list can have at most {ALLOWED_MAX} entries.", kind="invalid_body")
+        raise Problem(
+            "allowed_invalid", "The list can have at most {max} entries.", kind="invalid_body", max=ALLOWED_MAX
+        )
     if allowed is not UNSET or (new != old and services.replica.state.level < EDITS_LEVEL):
         return new, ListChange(new)
     return new, ListChange(None) if new == old else ListChange(None, added, removed)
