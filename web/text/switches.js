@@ -35,7 +35,7 @@ export const ROOM_SWITCHES = [
     name: /* untranslated */ "Announcements",
     title: t("Who can post"),
     label: t("Announcements only"),
-    hint: t("Only owners and administrators. Everyone can reply."),
+    hint: t("If this is on, only owners and administrators can post. Everyone can reply."),
     audit: {
       on: ({ actor, of }) => tx("{actor} asked to limit the room {room} to announcements.", { actor, room: of }),
       off: ({ actor, of }) => tx("{actor} asked to let everyone post in the room {room}.", { actor, room: of }),
