@@ -2,6 +2,11 @@
 
 from msgspec import inspect
 
+from raftchat.chat.settings.declared import TeamSettings
+
+IN_TEAM_PROFILE = {name: field.default for name, field in TeamSettings.fields().items() if field.setting.is_public}
+"""The settings that a new team shows to everybody."""
+IN_TEAM_FRAME = {name: value for name, value in IN_TEAM_PROFILE.items() if value is not False}
 _OF_CHECKED_TEXTS = dict.fromkeys(("Language", "BrowserLanguage"), ("de", "fr"))
 
 

@@ -19,6 +19,7 @@ from raftchat.chat.cluster.feature_level import KNOWN, raise_level
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.commands import set_closed
 from raftchat.client import Client
+from tests.support.chat.settings import IN_TEAM_FRAME, IN_TEAM_PROFILE
 from tests.support.server.fake_raft import record
 from tests.support.server.people import FAST, PASSWORD, login
 from tests.support.server.sockets import frames_until_closed
@@ -108,7 +109,7 @@ def test_setup_without_the_member_leaves_the_team_open(team: Team) -> None:
         "Name": "",
         "Logo": None,
         "Closed": False,
-        "KeepOnDevices": True,
+        **IN_TEAM_PROFILE,
     }
     assert team.register("eve") == "member"
     assert "Closed" not in team.state.team.to_json()
@@ -128,15 +129,15 @@ def test_a_refused_setup_closes_nothing(team: Team) -> None:
 
 def test_missing_members_of_the_profile_stay(team: Team) -> None:
     team.set_up(Closed=True)
-    assert team.change(Name="Acme") == {"Name": "Acme", "Logo": None, "Closed": True, "KeepOnDevices": True}
+    assert team.change(Name="Acme") == {"Name": "Acme", "Logo": None, "Closed": True, **IN_TEAM_PROFILE}
     assert ChatState.decode(team.state.encode()).team.closed
     assert team.ask("PUT", "/team/profile", team.join("bob"), {"Closed": False}).json()["code"] == "admin_only"
     for wrong in (None, 0, "false"):
         assert team.change(Name="Other", Closed=wrong)["code"] == "closed_wrong_type"
     assert team.change(Name=7, Closed=False)["code"] == "name_wrong_type"
-    assert team.change(Closed=False) == {"Name": "Acme", "Logo": None, "Closed": False, "KeepOnDevices": True}
+    assert team.change(Closed=False) == {"Name": "Acme", "Logo": None, "Closed": False, **IN_TEAM_PROFILE}
     assert team.post(room="a").status_code == 201
-    assert team.change(Name="New", Closed=True) == {"Name": "New", "Logo": None, "Closed": True, "KeepOnDevices": True}
+    assert team.change(Name="New", Closed=True) == {"Name": "New", "Logo": None, "Closed": True, **IN_TEAM_PROFILE}
     audit = [each.what for each in team.worker.call(team.state.audit.records) if "team" in each.what]
     assert audit == ["close team and register admin", "name team", "open team", "name and close team"]
 
@@ -229,7 +230,7 @@ def test_open_sockets_stay_only_if_their_token_covers_their_rooms(team: Team) ->
     team.set_up()
     limited = team.ask("POST", "/me/tokens", team.ada, {"Label": "bot", "Rooms": ["b"]}).json()["Token"]
     with team.socket() as guest, team.socket() as bot, team.socket(query="?team=true") as member:
-        assert json.loads(member.recv(30)) == {"Team": {"Name": "", "KeepOnDevices": True}}
+        assert json.loads(member.recv(30)) == {"Team": {"Name": "", **IN_TEAM_FRAME}}
         for stream, token in ((bot, limited), (member, team.ada)):
             stream.send(json.dumps({"Token": token}))
             assert "Login" in json.loads(stream.recv(30))
@@ -237,7 +238,7 @@ def test_open_sockets_stay_only_if_their_token_covers_their_rooms(team: Team) ->
         team.close_elsewhere()
         team.worker.call(team.worker.raft.commit)
         assert frames_until_closed(guest) == frames_until_closed(bot) == ([], "1008 login_required")
-        assert json.loads(member.recv(30)) == {"Team": {"Name": "", "Closed": True, "KeepOnDevices": True}}
+        assert json.loads(member.recv(30)) == {"Team": {"Name": "", "Closed": True, **IN_TEAM_FRAME}}
         assert json.loads(member.recv(30))["Post"]["Message"] == "secret"
     with team.socket(query="?since=0") as late:
         late.send(FRAME)

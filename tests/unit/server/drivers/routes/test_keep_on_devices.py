@@ -5,6 +5,7 @@ import pytest
 from raftchat.chat.state import ChatState
 from raftchat.client import SyncClient
 from tests.support.blocks import next_frame
+from tests.support.chat.settings import IN_TEAM_FRAME
 from tests.support.server.people import FAST
 from tests.support.server.team import Door
 from tests.support.server.worker import running
@@ -22,11 +23,11 @@ def switch(door, token, is_on):
 
 def test_keeping_is_on_at_first_and_sockets_learn_each_change(door):
     with door.socket(door.ada, "?team=true") as socket:
-        assert next_frame(socket, "Team") == {"Name": "", "KeepOnDevices": True}
+        assert next_frame(socket, "Team") == {"Name": "", **IN_TEAM_FRAME}
         door.ask("PUT", "/team/profile", door.ada, {"Name": "Acme"})
-        assert next_frame(socket, "Team") == {"Name": "Acme", "KeepOnDevices": True}
+        assert next_frame(socket, "Team") == {"Name": "Acme", **IN_TEAM_FRAME}
         assert switch(door, door.ada, False).json()["KeepOnDevices"] is False
-        assert next_frame(socket, "Team") == {"Name": "Acme"}
+        assert next_frame(socket, "Team").keys() == {"Name", *IN_TEAM_FRAME} - {"KeepOnDevices"}
     copy = ChatState.decode(door.worker.call(door.state.encode))
     assert not copy.team_settings.current.keep_on_devices
 

@@ -5,6 +5,7 @@ from random import Random
 
 import pytest
 
+from raftchat.chat.settings.declared import PersonSettings
 from raftchat.chat.state import ChatState
 from raftchat.server.core.views import keyword_hits, tails, unread
 from tests.support.server.people import FAST
@@ -134,7 +135,8 @@ def test_keywords_show_to_nobody_else_and_open_no_private_room(office):
 def test_invalid_choice_is_explained_and_changes_nothing(office, settings, code, told):
     refusal = choose(office, TimeZone="Asia/Tokyo", **settings)
     assert (refusal["code"], told in refusal["detail"]) == (code, True), refusal
-    assert choose(office) == {"TimeZone": "", "QuietFrom": "", "QuietTo": "", "PausedUntil": None}
+    always = {"TimeZone": "", "QuietFrom": "", "QuietTo": "", "PausedUntil": None}
+    assert choose(office) == always | PersonSettings().in_brief()
 
 
 def test_default_holds_for_rooms_without_their_own_choice_but_not_for_direct_ones(office):

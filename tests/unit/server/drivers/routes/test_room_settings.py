@@ -17,6 +17,7 @@ from raftchat.chat.conversation.commands import react
 from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.topics import set_topic
+from raftchat.chat.settings.declared import RoomSettings
 from raftchat.chat.state import ChatState
 from raftchat.cli.room import room as room_command
 from raftchat.server.core.views import rooms as views
@@ -25,7 +26,7 @@ from tests.support.server.people import FAST
 from tests.support.server.team import ADMIN, NAME, Team
 from tests.support.server.worker import running
 
-PLAIN = {"Title": "", "Archived": False, "Announcements": False}
+PLAIN = RoomSettings().to_json()
 
 
 class Office(Team):

@@ -15,6 +15,7 @@ from raftchat.chat.state import ChatState
 from raftchat.chat.team import commands
 from raftchat.chat.team import team as team_part
 from raftchat.client import Client
+from tests.support.chat.settings import IN_TEAM_FRAME
 from tests.support.server.people import FAST, PASSWORD
 from tests.support.server.team import Door, Team
 from tests.support.server.worker import running
@@ -120,8 +121,8 @@ def test_the_python_client_and_the_socket(door: Door) -> None:
             assert await admin.invites() == ()
 
     with door.socket(door.ada, "?team=true") as asking, door.socket(door.ada) as plain:
-        assert json.loads(asking.recv(10)) == {"Team": {"Name": "", "Closed": True, "KeepOnDevices": True}}
+        assert json.loads(asking.recv(10)) == {"Team": {"Name": "", "Closed": True, **IN_TEAM_FRAME}}
         asyncio.run(use())
         door.post(door.ada, room="general")
-        assert json.loads(asking.recv(10)) == {"Team": {"Name": "Acme", "Closed": True, "KeepOnDevices": True}}
+        assert json.loads(asking.recv(10)) == {"Team": {"Name": "Acme", "Closed": True, **IN_TEAM_FRAME}}
         assert "Post" in json.loads(plain.recv(10))
