@@ -111,8 +111,10 @@ class Settings(msgspec.Struct, frozen=True, rename=stored_name):
 
     def to_row(self, columns: Sequence[str], *between: object) -> tuple[Any, ...]:
         """Return a snapshot's row: the values of `columns`, `between`, and an object if other values are chosen."""
-        values, others = self.to_json(), {name: value for name, value in self.chosen().items() if name not in columns}
-        return *(values[name] for name in columns), *between, *([dict(sorted(others.items()))] if others else ())
+        values, fields = self.to_json(), self.fields()
+        row = [values.pop(name) for name in columns]
+        others = {name: values[name] for name in sorted(values) if values[name] != fields[name].default}
+        return (*row, *between, others) if others else (*row, *between)
 
     @classmethod
     def from_row(cls, columns: Sequence[str], row: Sequence[Any]) -> Self:

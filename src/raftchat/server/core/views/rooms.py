@@ -28,6 +28,8 @@ def _time_text(time_ms: int) -> str:
 
 NEW_DAYS = 14
 _DEFAULT_SETTINGS = RoomSettings().in_brief()
+_in_brief = lru_cache(maxsize=4096)(RoomSettings.in_brief)
+"""Everybody's list has the same settings too."""
 
 
 def room_json(services: Services, session: Session | None, room: Room) -> dict[str, Any]:
@@ -56,7 +58,7 @@ def room_json(services: Services, session: Session | None, room: Room) -> dict[s
     if (settings := state.room_settings.of.get(key)) is None:
         shown |= _DEFAULT_SETTINGS
     else:
-        shown |= (settings if services.visibility.sees(session, key) else settings.public()).in_brief()
+        shown |= _in_brief(settings if services.visibility.sees(session, key) else settings.public())
     return shown
 
 
