@@ -25,6 +25,7 @@ import uvloop
 from raftchat import __version__, _log
 from raftchat.chat.cluster.feature_level import FIRST, KNOWN
 from raftchat.common.watched_threads import WatchedThread
+from raftchat.config import FEATURE_LEVEL_OLDEST
 from raftchat.console import logs
 from raftchat.console.exits import CORRUPT, RUNTIME, NodeFailed
 from raftchat.datadir import failing_disk
@@ -104,6 +105,8 @@ class RaftProcess:
         self._loop = asyncio.get_running_loop()
         self._iterations = IterationScheduler(self._loop, now_ms, self._iterate, self._deadline_ms)
         self._ready_sent = self._has_leader = False
+        self._ready_index = 0
+        """The commit index when this process first caught up with a leader."""
         self._recovery_log_ms = self._notify_ms = 0.0
         self._stopped = asyncio.Event()
         self._tasks: set[asyncio.Task[None]] = set()
@@ -207,7 +210,7 @@ class RaftProcess:
             lambda: self._raft.committed_membership,
             lambda index: self._send_control({"Type": "removed", "Index": index}),
             lambda: self._raft.is_new,
-            self._is_serving,
+            lambda: self._is_serving() or self._awaits_oldest_level(),
         )
         node = LocalNode(
             opened.identity.cluster_id,
@@ -460,7 +463,7 @@ class RaftProcess:
             self._has_leader = bool(raft.leader)
             self._send_control({"Type": "leader", "IsKnown": self._has_leader})
         if not self._ready_sent and self._driver.caught_up:
-            self._ready_sent = True
+            self._ready_sent, self._ready_index = True, raft.commit_index
             self._send_control({"Type": "ready"})
         self._shutdown_transfer.check()
 
@@ -527,6 +530,11 @@ class RaftProcess:
 
     def _is_serving(self) -> bool:
         return self._driver.caught_up and self._workers.are_serving
+
+    def _awaits_oldest_level(self) -> bool:
+        """Whether the workers cannot serve before the level rises. A leader of 0.6.0 would wait for them for ever."""
+        has_applied = self._ready_sent and self._maintenance.counters.applied_index >= self._ready_index
+        return has_applied and self._maintenance.state.level < FEATURE_LEVEL_OLDEST
 
     def _level(self) -> int:
         """The highest feature level that all members understand, learners included, by their last handshakes."""

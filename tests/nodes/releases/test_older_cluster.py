@@ -83,6 +83,23 @@ def test_older_node_that_returns_is_refused_and_logs_the_advice():
         assert forgotten.texts("ops") == ["without it"]
 
 
+def test_leader_of_0_6_0_raises_an_older_level_for_the_last_node_that_skips_its_version():
+    with Cluster(3, command=released.FIFTH.command()) as cluster:
+        *others, last = cluster.start()
+        last.must_post("ops", "before")
+        assert last.stop() == 0
+        for node in others:
+            assert node.stop() == 0
+            change_version(node, released.LATEST.command())
+            node.start()
+        for node in others:
+            node.wait_ready()
+        change_version(last, raft_chat())
+        last.start()
+        last.wait_ready()
+        assert (level(last), last.texts("ops")) == (FEATURE_LEVEL_OLDEST, ["before"])
+
+
 @pytest.mark.parametrize(
     ("release", "size"), [(released.FIFTH, 3), (released.FOURTH, 3), (released.FOURTH, 1)], ids=["0.5", "0.4", "alone"]
 )
