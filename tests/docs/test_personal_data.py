@@ -31,7 +31,7 @@ ROWS = {
 IMPERSONAL = """
     gaps policies removed_rooms feature_level orphans health join_tokens domain clock calls vacuum takeovers restores
     offsite_copies dismissals restart_turns time_corrections team_settings default_rooms audit_limit mail_settings
-    bucket expired_rooms due_notices
+    bucket expired_rooms due_notices migrations
 """
 OUTLAST_ACCOUNTS = "rooms changes answers purges link_previews topics room_settings emoji downloads"
 """The parts with personal data that the deletion of an account leaves alone. The page says that these stay."""

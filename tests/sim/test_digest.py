@@ -165,7 +165,7 @@ COMMANDS += (
 )
 COMMANDS += (bucket.Claim("https://s3.example.org/chat", "team", 0, "claim", "", 0, 1000).command(),)
 ONLY_ROWS = ["saved", "threads"]
-STATELESS = ["clock", "restores", "time_corrections", "downloads"]
+STATELESS = ["clock", "restores", "time_corrections", "downloads", "migrations"]
 NO_BOTS = dict.fromkeys(("Bots", "BotPasses", "BotPlaces", "BotEndpoints"))
 
 

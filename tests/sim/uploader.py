@@ -18,6 +18,7 @@ from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message, set_retention
 from raftchat.chat.files.attachments import attachment
 from raftchat.chat.files.commands import note_upload
+from raftchat.chat.files.state import Files
 from raftchat.chat.links import requests
 from raftchat.chat.links.state import SetLinkPreviews
 from raftchat.chat.long_json import dumps
@@ -318,9 +319,13 @@ class Uploader(Fault):
             scheduler.run_until(scheduler.now_us + SECOND)
             states = {node.id: node.maintenance.state.files for node in self._running()}
             acknowledged = {digest for *_, digest in self._posted}
-            if len({dumps(files.to_json()) for files in states.values()}) == 1 and all(
+            if len({_content(files) for files in states.values()}) == 1 and all(
                 acknowledged.intersection(files.on_disks()) <= self._disks[node] <= set(files.on_disks())
                 for node, files in states.items()
             ):
                 return
         require(False, f"the disks hold { ({node: len(disk) for node, disk in self._disks.items()}) } files in the end")
+
+
+def _content(files: Files) -> tuple[object, ...]:
+    return dumps(files.summary()), *((key, *rows) for key, rows in files.references.by_room())

@@ -270,7 +270,7 @@ _PIECES = "raftchat.chat.state:ChatState._pieces"
 def _left_out(member: str) -> tuple[Edit, ...]:
     return (
         Edit("raftchat.chat.part:Part.members", "if self.member and", f"if self.member not in ('', '{member}') and"),
-        Edit(_PIECES, "elif part and", f"elif part.member != '{member}' and part and"),
+        Edit("raftchat.chat.part:TablePart.members", "if self and", f"if self.member != '{member}' and self and"),
     )
 
 

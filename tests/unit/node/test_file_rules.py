@@ -60,8 +60,10 @@ def test_references_agree_with_a_list() -> None:
             references.limit_all(40, Budget(10**6))
             while size_of(b"a", b"b") > 40:
                 model = [row for row in model if row[1] != model[0][1]]
-            elements, references = list(references.to_json()), References(Table())
-            references.load(elements)
+            rooms, references = references.by_room(), References(Table())
+            for room, rows in rooms:
+                for message_id, _, digest, size_bytes in rows:
+                    references.add(room, message_id, digest.hex(), size_bytes)
         found = [(k, n, d) for d in sizes for k in references.rooms_of(d) for n in references.messages_of(k, d)]
         assert sorted(found) == sorted(model)
         assert list(references.messages()) == sorted({(n, k) for k, n, _ in model})

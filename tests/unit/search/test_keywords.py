@@ -203,10 +203,10 @@ def test_overlapping_keywords_match_like_a_naive_search_in_server_and_web_client
                 is_found = any(each.words in words_of(message) and each.literal in message.lower() for each in patterns)
                 assert index.matches(account, 1, message) == is_found, (own, message)
                 assert account in index.owners_in(message) or not is_found
-                cases.append((own, message))
+                cases.append(([to_builtins(patterns_sent(each)) for each in own], message))
                 expected.append(is_found)
     assert 0.2 < sum(expected) / len(expected) < 0.8
-    test = "([own, Message]) => keywordTest(own.map((Text) => ({ Text, After: 0 })))({ ID: 1, Message })"
+    test = "([own, Message]) => keywordTest(own.map((Patterns) => ({ Patterns, After: 0 })))({ ID: 1, Message })"
     assert in_the_page(test, cases) == expected
 
 
