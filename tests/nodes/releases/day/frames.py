@@ -46,9 +46,9 @@ class Socket:
             self.day.request("guest", "GET /team/profile")
             self.raw.send('{"Key":"end"}')
             frames += self._until(lambda frame: frame.get("Key") == "end")[:-1]
-        # The records of several rooms come in the order of a set.
-        runs = groupby(frames, lambda frame: "MyRoom" in frame)
-        self._record([each for _, run in runs for each in sorted(run, key=_name_of_room)])
+        # Between two messages, frames of different kinds have no promised order. Nor have the records of several rooms.
+        runs = groupby(frames, lambda frame: "Post" in frame)
+        self._record([each for _, run in runs for each in sorted(run, key=_kind_and_room)])
 
     def ends(self):
         frames, deadline_s = [], time.monotonic() + TIMEOUT_S
@@ -75,8 +75,8 @@ class Socket:
         self.day.succeeded |= {f"a node's {name}" for frame in frames for name in frame}
 
 
-def _name_of_room(frame):
-    return frame.get("MyRoom", {}).get("Name", "")
+def _kind_and_room(frame):
+    return next(name for name in frame if name != "RoomName"), frame.get("MyRoom", {}).get("Name", "")
 
 
 def play(day):

@@ -81,6 +81,15 @@ DIFFERENCES = {
     ),
     f"{_SCHEMAS} Transfer if: was *, is (nothing)": _ONLY_TO,
     f"{_SCHEMAS} Transfer then: was *, is (nothing)": _ONLY_TO,
+    '*: was "The body is *", is "The body is not JSON in UTF-8 (*': "One sentence covers all bodies that are no JSON.",
+    '* gets →* is {"RoomName": "shed", "Removed": true}': "Every socket is told when a room is removed.",
+    "* inputSchema properties LinkTitles: was *, is (nothing)": "The titles of links are always searched.",
+    'robot: Slack\'s conversations.history → body messages[14] of 16, now of 17: *, is *"tombstone"*': (
+        "As at Slack, a deleted message that has replies stays as a tombstone."
+    ),
+    '* was "[ERROR] docs/slack-bots.md *", is "[ERROR] docs/programs/slack-bots.md *"': "The manual has folders.",
+    'dan: raft-chat factor add-app * is "* 401: * `raft-chat user reset-link NAME`."': "It names the remedy.",
+    f"{_SCHEMAS} NotificationChoices properties Language description: *": "The setting is described once.",
     'the audit log\'s new acts →: was {}, is {"create hook": 5, "retry hook": 2, "remove hook": 2}': (
         "The audit log records hooks."
     ),
