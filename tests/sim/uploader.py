@@ -209,7 +209,8 @@ class Uploader(Fault):
             self._reached["late preview answered"] += 1
         elif sessions := list(state.accounts.sessions_by_id):
             post = Command(KIND_POST, b"links", encode_post("u", url, {"PreviewRequested": url}))
-            self._submit(node, post, principals.encode(state, principals.Kind.SESSION, sessions[-1]))
+            principal = principals.encode(principals.Kind.SESSION, sessions[-1])
+            self._submit(node, post, principal if state.level >= 6 else b"")
 
     def _replace_a_disk(self) -> None:
         simulation, nodes = self.simulation, self._running()

@@ -22,7 +22,6 @@ from raftchat.chat.accounts.logins import is_suspended, lacks_factor, login_of
 from raftchat.chat.commands import KIND_POST
 from raftchat.chat.entries import Entry
 from raftchat.chat.messages.keys import META_SIZE_BYTES
-from raftchat.chat.migrations import rules
 from raftchat.chat.rooms._posts import are_rightful
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.rooms.expired_rooms import is_awaited, is_missing_in_closed_team
@@ -48,14 +47,14 @@ class Kind(IntEnum):
     HOOK = 5
 
 
-def encode(state: ChatState, kind: Kind, id: int = 0) -> bytes:
+def encode(kind: Kind, id: int = 0) -> bytes:
     """Return a principal as the end of a record's `meta`."""
-    return (id << _KIND_BITS | kind).to_bytes(8, "little").rstrip(b"\0") if rules.PRINCIPALS.holds(state) else b""
+    return (id << _KIND_BITS | kind).to_bytes(8, "little").rstrip(b"\0")
 
 
 def of_guest(state: ChatState, *, may_use_any_name: bool) -> bytes:
     """Return the encoded principal of a guest whose name was checked against this state."""
-    return encode(state, Kind.GUEST, 0 if may_use_any_name else state.accounts.newest_id + 1)
+    return encode(Kind.GUEST, 0 if may_use_any_name else state.accounts.newest_id + 1)
 
 
 def in_meta(meta: bytes) -> int:

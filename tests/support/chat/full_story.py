@@ -121,17 +121,17 @@ class FullStory(Story):
     def _principal(self, command):
         """Return a random principal, mostly none. A separate generator leaves the rest of the story unchanged."""
         random, state = Random(self.log.last_index), self.state
+        if state.level < 6:
+            return b""
         if b'"PreviewRequested":' in command.value:
-            return principals.encode(
-                state, principals.Kind.SESSION, random.choice([*state.accounts.sessions_by_id] or [1])
-            )
+            return principals.encode(principals.Kind.SESSION, random.choice([*state.accounts.sessions_by_id] or [1]))
         if command.kind < KIND_POST or random.random() > (0.5 if command.kind == KIND_POST else 0.03):
             return b""
         sessions, known = state.accounts.sessions_by_id, [0, *state.accounts.by_id]
         kind, ids = random.choice(
             [*zip(principals.Kind, (known, sessions, sessions, known, state.hooks.by_id), strict=True)]
         )
-        return principals.encode(state, kind, random.choice([*ids, self.log.last_index]))
+        return principals.encode(kind, random.choice([*ids, self.log.last_index]))
 
     def _proposals(self):
         random, level = self.random, self.state.level

@@ -44,8 +44,6 @@ class FakeRaft(asyncio.Protocol):
         """How every proposal is answered, with its batch number, as if it was posted before."""
         self.keys: KeyTable | None = None
         """What a leader knows of idempotency keys; None: nothing."""
-        self.is_old = False
-        """The leader is of a version that takes no notice of a key's other form."""
         self.one_by_one = False
         """Batches of more than one record are to come again."""
         self.answer_proposals = True
@@ -142,7 +140,7 @@ class FakeRaft(asyncio.Protocol):
                 self._propose(*frames.decode_propose(body))
             elif kind == FrameType.PROPOSE_KEYED:
                 batch, records, others = decode_propose_keyed(body)
-                if self.keys is not None and not self.is_old:
+                if self.keys is not None:
                     records = memoryview(self.keys.in_known_form(records, others))
                 self._propose(batch, records)
             elif kind == FrameType.PROPOSE_NEXT:

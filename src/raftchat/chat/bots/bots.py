@@ -52,6 +52,7 @@ from raftchat.chat.events import (
     RoomRemoved,
 )
 from raftchat.chat.journal import Journal
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Digest, Filled, Omittable, Positive, Requested, Value
 
@@ -115,7 +116,6 @@ def create_bot(
     options: Options | None = None,
     http: Http | None = None,
 ) -> Command:
-    """Options other than the defaults need feature level 4, `http` needs level 5, and subscriptions need level 6."""
     given = None if options == Options() else options
     return CreateBot(name, tuple(guards(name)), tuple(commands), tokens, given, http, **requester(by)).command()
 
@@ -176,7 +176,7 @@ class Bots(Part):
 
         Programs from before feature level 4 rely on that. `since_ms`: when the bot, or a person's token, was made.
         """
-        is_older = state.level < 4 or since_ms < (state.feature_level.fourth_ms or 0)
+        is_older = not rules.ATTACHMENTS_APART.holds(state) or since_ms < (state.feature_level.fourth_ms or 0)
         return is_older or self.options_of(account.id).attachments_as_text
 
     def by_command(self, name: str) -> Bot | None:

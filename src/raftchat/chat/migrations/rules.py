@@ -41,6 +41,8 @@ LEAVING_ENDS_FOLLOWING = Rule(4)
 """Who leaves a room stops following its threads."""
 TEAM_EVENTS_FOR_BOTS = Rule(4)
 """All bots are told of new accounts and rooms."""
+ATTACHMENTS_APART = Rule(4)
+"""Slack's API gives new programs a message's attachments apart from its text. Before, they were its text."""
 VACUUM_IN_STEPS = Rule(4)
 """Later entries remove the rows of removed messages and deleted accounts. Before, one entry removed them all."""
 
@@ -74,8 +76,6 @@ RESTORE_NOTES_WHAT_WAS_ON = Rule(5)
 SAFEGUARDS_AFTER_LOSS = Rule(6)
 """A takeover ends invites and reset links, and pauses what lost entries may have cancelled. A restore holds back
 scheduled messages. Both record where the former history ended."""
-PRINCIPALS = Rule(6)
-"""An entry says by whose right it was written (`principals.py`)."""
 REFRESH_CHAINS = Rule(6)
 """An assistant can repeat a refresh whose answer was lost."""
 RENEWALS_OUTLAST_LOGINS = Rule(6)

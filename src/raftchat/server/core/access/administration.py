@@ -156,11 +156,11 @@ class Manager(NamedTuple):
         command = record(what, of, by, values) if room is None else note(room, what, of, by, values)
         await commit_account_change(services, self.session, command)
 
-    def principal(self, services: Services) -> bytes:
+    def principal(self) -> bytes:
         """Return the principal for the command that follows the audit record, as the right may end between the two."""
         if self.session is None or self.by.account != self.session.account.id:
             return b""  # A local client's right comes from its connection.
-        return principals.encode(services.replica.state, principals.Kind.MANAGER, self.session.id)
+        return principals.encode(principals.Kind.MANAGER, self.session.id)
 
 
 def cluster_manager(services: Services, caller: Caller) -> Manager:

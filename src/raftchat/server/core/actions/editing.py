@@ -97,7 +97,7 @@ async def close_poll(services: Services, writer: Writer, room: bytes, message_id
         await manager.audit(services, "close poll" if closed else "reopen poll", f"{room.decode()} {message_id}")
     draft = Draft(found.text, "", {"Poll": replace(poll, closed=closed).to_member()})
     command = edit_command(services, session, room, found, session.account.id, draft)
-    if await _commit(services, session, command, None, manager.principal(services) if manager else None) is None:
+    if await _commit(services, session, command, None, manager.principal() if manager else None) is None:
         raise message_not_found(room, message_id)
 
 
@@ -173,7 +173,7 @@ async def delete(services: Services, writer: Writer, room: bytes, message_id: in
         if stored_message(services, room, message_id) is None:
             return
         await manager.audit(services, "delete message", f"{room.decode()} {message_id}")
-        principal = manager.principal(services)
+        principal = manager.principal()
     await _commit(services, session, delete_message(room, message_id, by), key, principal)
 
 

@@ -266,8 +266,7 @@ def propose_post(
     hook: int = 0,
 ) -> None:
     """Add a checked post to the next batch. Call it right after `check`, before anything is awaited."""
-    state = services.replica.state
-    principal = principals.encode(state, principals.Kind.HOOK, hook) if hook else principal_of(services, session)
+    principal = principals.encode(principals.Kind.HOOK, hook) if hook else principal_of(services, session)
     owner = key_owner(services, session, value, hook) if key else b""
     propose(services, principal, key, Command(KIND_POST, room, value), decided, owner)
 

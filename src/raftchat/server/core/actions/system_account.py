@@ -30,7 +30,7 @@ async def sender_account(services: Services) -> Account:
     return state.health.sender
 
 
-def encode_notice(services: Services, sender: Account, text: str, members: Members | None = None) -> bytes:
+def encode_notice(sender: Account, text: str, members: Members | None = None) -> bytes:
     """The value of a post by the cluster's own account, which is a bot."""
     return encode_post(sender.name, text, {**(members or {}), "Bot": True})
 

@@ -63,10 +63,9 @@ def logged_in(caller: Caller) -> Session:
 
 def principal_of(services: Services, session: Session | None) -> bytes:
     """Return the principal of whoever writes in a room. Call it right after the checks, before anything is awaited."""
-    state = services.replica.state
     if session is None:
-        return principals.of_guest(state, may_use_any_name=services.auth == "open")
-    return principals.encode(state, principals.Kind.SESSION, session.id)
+        return principals.of_guest(services.replica.state, may_use_any_name=services.auth == "open")
+    return principals.encode(principals.Kind.SESSION, session.id)
 
 
 def key_owner(services: Services, session: Session | None, value: bytes = b"", hook: int = 0) -> bytes:

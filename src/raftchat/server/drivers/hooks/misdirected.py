@@ -82,4 +82,4 @@ async def _warn_owner(services: Services, hook: Hook) -> None:
                 member="`channel`",
             )
             sender = await sender_account(services)
-            await post_once(services, {sender.id, owner}, encode_notice(services, sender, text), f"hook {hook.id}")
+            await post_once(services, {sender.id, owner}, encode_notice(sender, text), f"hook {hook.id}")

@@ -88,4 +88,4 @@ async def tell_of_leaver(services: Services, account_id: int, revision: int) -> 
             " disable the account.",
             name=as_text(account.name),
         )
-        await post_once(services, {sender.id, admin}, encode_notice(services, sender, text), f"leaver {revision}")
+        await post_once(services, {sender.id, admin}, encode_notice(sender, text), f"leaver {revision}")

@@ -212,4 +212,4 @@ async def _commit(services: Services, manager: Manager, what: str, act: BucketAc
     url = services.config.files_bucket or services.replica.state.bucket.use.url
     await manager.audit(services, what, url[:200], {"URL": url, "Force": is_forced})
     # The principal stands for the session, which these commands have no member for.
-    await commit_account_change(services, None, act.command(), principal=manager.principal(services))
+    await commit_account_change(services, None, act.command(), principal=manager.principal())

@@ -132,7 +132,7 @@ async def _put_service(services: Services, request: Request) -> Response:
     if link_calls is not None:
         await manager.audit(services, "set calls", link_calls.template[:200], {"URL": link_calls.template})
         command = link_calls.command()
-        await commit_account_change(services, manager.session, command, principal=manager.principal(services))
+        await commit_account_change(services, manager.session, command, principal=manager.principal())
     return json_response(services, _shown(services))
 
 
@@ -158,7 +158,7 @@ async def _set_built_in(services: Services, manager: Manager, change: CallServic
     shown: Values = {"BuiltIn": after.is_on, "Servers": " ".join(after.servers), "RelayOnly": after.is_relay_only}
     await manager.audit(services, "set built-in calls", "", shown | {"NewSecret": bool(secret)})
     command.secret = secret and await SigningSecrets.of(services).store(secret)
-    await commit_account_change(services, manager.session, command.command(), principal=manager.principal(services))
+    await commit_account_change(services, manager.session, command.command(), principal=manager.principal())
 
 
 @api.Route(

@@ -15,7 +15,7 @@ ABOUT_UNTIL = f"For the role `external`: when the account is disabled. null: nev
 Until = Annotated[str | None, Rule(ABOUT_UNTIL)]
 
 
-async def checked_end_ms(services: Services, session: Session | None, role: Role, until: str | None = None) -> int:
+def checked_end_ms(services: Services, session: Session | None, role: Role, until: str | None = None) -> int:
     """Return when the access ends, or 0 for never. Raises Problem."""
     if until is None:
         return 0

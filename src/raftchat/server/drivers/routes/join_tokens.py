@@ -85,7 +85,7 @@ async def _create_join_token(services: Services, request: Request) -> Response:
     await commit_change(
         services,
         CreateToken(token.digest, manager.by.account, replaces or 0, replaced_url).command(),
-        principal=manager.principal(services),
+        principal=manager.principal(),
     )
     is_local = not port["HasKey"] or any(_is_loopback(url) for url in urls)
     ends_ms = services.replica.state.join_tokens.tokens[token.digest].created_ms + VALID_MS

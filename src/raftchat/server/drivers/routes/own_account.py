@@ -158,14 +158,14 @@ async def _register(services: Services, request: Request) -> Response:
         with _Registrations.of(services).limit.one(request.scope.get("client") if is_limited else None):
             return _created(services, await register_by_link(services, request.scope, body, invite, name, password))
     by = _registrar(services, request, role)
-    if until_ms := await checked_end_ms(services, session_of(request.scope), role, new.until):
+    if until_ms := checked_end_ms(services, session_of(request.scope), role, new.until):
         await services.require_level(REGISTER_UNTIL_LEVEL)
     if by is None:
         services.post_limit.check(request.scope.get("client"), session_of(request.scope))
     if services.replica.state.accounts.is_taken(name):
         raise name_taken(services, name)
     is_first = role is Role.ADMIN and not services.replica.state.accounts.admins
-    closed = await closed_of(services, body) if is_first else None
+    closed = closed_of(services, body) if is_first else None
     with _Registrations.of(services).limit.one(request.scope.get("client") if by is None else None):
         password_hash = await services.passwords.hash(password)
         if by is None or closed is None:

@@ -98,7 +98,7 @@ async def _delete_avatar(services: Services, request: Request) -> Response:
     if (account := services.replica.state.accounts.resolve(user_of_segment(request.path_params["user"]))) is None:
         raise Problem("account_not_found")
     await manager.audit(services, "remove avatar", account.name)
-    return await _delete(services, request, account.id, manager.principal(services))
+    return await _delete(services, request, account.id, manager.principal())
 
 
 @api.Route(
@@ -150,7 +150,7 @@ async def _delete_logo(services: Services, request: Request) -> Response:
     await settle_read(services, request)
     manager = cluster_manager(services, caller_of(request.scope))
     await manager.audit(services, "remove logo", "")
-    return await _delete(services, request, LOGO, manager.principal(services))
+    return await _delete(services, request, LOGO, manager.principal())
 
 
 @asynccontextmanager
@@ -181,7 +181,7 @@ async def stored_picture(
 
 async def _put(services: Services, request: Request, owner: int, manager: Manager | None = None) -> Response:
     async with stored_picture(services, request, manager, ("set logo", "")) as picture:
-        principal = manager.principal(services) if manager else b""
+        principal = manager.principal() if manager else b""
         await commit_account_change(
             services, session_of(request.scope), set_picture(owner, *picture), principal=principal
         )

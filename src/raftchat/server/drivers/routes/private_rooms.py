@@ -253,7 +253,7 @@ async def _put_room_member(services: Services, request: Request) -> Response:
     account = services.replica.state.accounts.resolve(user_of_segment(request.path_params["user"]))
     if account is None or not services.visibility.sees_person(session, account):
         raise Problem("account_not_found")
-    await _require_changeable(services, key)
+    _require_changeable(services, key)
     if role is not UNSET or account.id not in _members(services, key):
         await commit_account_change(
             services, session, commands.set_member(key, account.id, role or RoomRole.MEMBER, by)
@@ -286,7 +286,7 @@ async def _remove_room_member(services: Services, request: Request) -> Response:
         await leave_private(services, writer, key)
         return no_content(services)
     by = _owner_or_admin(services, request.scope, key, session, refusal=Problem("room_not_found"))
-    await _require_changeable(services, key)
+    _require_changeable(services, key)
     if account.id in _members(services, key):
         await commit_account_change(services, session, commands.remove_member(key, account.id, by))
     return no_content(services)
@@ -299,7 +299,7 @@ def _members(services: Services, key: bytes) -> Mapping[int, Member]:
     return (room and room.members) or {}
 
 
-async def _require_changeable(services: Services, key: bytes) -> None:
+def _require_changeable(services: Services, key: bytes) -> None:
     """Raises Problem if the room is in the trash, and has no members that can be changed there."""
     trash = services.replica.state.trash
     if trash.holds_public(key):

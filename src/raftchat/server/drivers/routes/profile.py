@@ -138,5 +138,5 @@ async def _put_other(services: Services, request: Request) -> Response:
     values: Values = {"Fields": list(to_builtins(new))}
     manager = cluster_manager(services, caller_of(request.scope))
     await manager.audit(services, "change profile", account.name, values)
-    await commit_account_change(services, manager.session, command, principal=manager.principal(services))
+    await commit_account_change(services, manager.session, command, principal=manager.principal())
     return json_response(services, _shown(services, account))

@@ -95,5 +95,5 @@ async def _release_turn(services: Services, request: Request) -> Response:
 async def _retry_versions(services: Services, request: Request) -> Response:
     manager = cluster_manager(services, caller_of(request.scope))
     await manager.audit(services, "retry upgrade", "")
-    await commit_account_change(services, None, ForgetFailures().command(), principal=manager.principal(services))
+    await commit_account_change(services, None, ForgetFailures().command(), principal=manager.principal())
     return no_content(services)

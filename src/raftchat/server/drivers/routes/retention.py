@@ -154,7 +154,7 @@ async def _put(services: Services, request: Request) -> Response:
     await manager.audit(services, "set retention", key.decode(), dict(policy.shown(cluster=not key)))
     # The log merges again, since another change may come first.
     command = set_retention(key, policy, keep=keep if services.replica.state.level >= KEEP_LEVEL else ())
-    await commit_change(services, command, principal=manager.principal(services))
+    await commit_change(services, command, principal=manager.principal())
     return json_response(services, {**_policy_json(services, key), **await _held_back(services, key, policy)})
 
 
@@ -231,7 +231,7 @@ async def _delete(services: Services, request: Request) -> Response:
         await services.wait_current()
     if _stored(services, key) is not None:
         await manager.audit(services, "remove retention", key.decode())
-        await commit_change(services, set_retention(key, None), principal=manager.principal(services))
+        await commit_change(services, set_retention(key, None), principal=manager.principal())
     return no_content(services)
 
 

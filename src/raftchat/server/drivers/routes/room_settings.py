@@ -109,7 +109,7 @@ async def _put_settings(services: Services, request: Request) -> Response:
         what, audited = RoomSettings.audited(changed, is_private=key in state.access.rooms)
         await manager.audit(services, what, key.decode(), audited)
         command = ChangeSettings.of(changed).command(key)
-        await commit_account_change(services, writer.session, command, principal=manager.principal(services))
+        await commit_account_change(services, writer.session, command, principal=manager.principal())
     new = state.room_settings.get(key)
     # Administrators also manage rooms that they may not read.
     is_hidden = services.visibility.is_hidden(writer.session, key)

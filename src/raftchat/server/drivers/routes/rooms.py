@@ -248,7 +248,7 @@ async def _remove_room(services: Services, scope: Scope, receive: Receive, send:
         await services.wait_current()
     if _exists(services, key):
         await manager.audit(services, "remove room", key.decode())
-        await commit_change(services, commands.remove_room(key), principal=manager.principal(services))
+        await commit_change(services, commands.remove_room(key), principal=manager.principal())
     await respond(send, 204, api_headers(services), b"")
 
 

@@ -40,5 +40,5 @@ async def _set_back(services: Services, request: Request) -> Response:
         raise Problem("log_time_not_ahead")
     await manager.audit(services, "confirm clocks", "", {})
     command = SetTimeBack(is_certain=True).command()
-    await commit_account_change(services, None, command, principal=manager.principal(services))
+    await commit_account_change(services, None, command, principal=manager.principal())
     return no_content(services)

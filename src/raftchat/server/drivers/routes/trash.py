@@ -80,7 +80,7 @@ async def _trash_room(services: Services, request: Request) -> Response:
     if key not in state.trash.rooms:
         await manager.audit(services, "move room to trash", key.decode())
         await commit_account_change(
-            services, None, TrashRoom(manager.by.account).command(key), principal=manager.principal(services)
+            services, None, TrashRoom(manager.by.account).command(key), principal=manager.principal()
         )
     return no_content(services)
 
@@ -103,7 +103,7 @@ async def _restore_room(services: Services, request: Request) -> Response:
     state = services.replica.state
     if key in state.trash.rooms:
         await manager.audit(services, "restore room", key.decode())
-        await commit_account_change(services, None, RestoreRoom().command(key), principal=manager.principal(services))
+        await commit_account_change(services, None, RestoreRoom().command(key), principal=manager.principal())
     elif not state.is_listed(key) or state.access.is_vacant(key):
         raise Problem("room_not_found", "The trash has no such room.")
     return no_content(services)

@@ -247,7 +247,7 @@ async def _set_role(services: Services, request: Request) -> Response:
     by, account = await admin_and_account(services, request)
     if new.role is Role.ADMIN:
         require_password_login(by, caller_of(request.scope))
-    until_ms = await checked_end_ms(services, session_of(request.scope), new.role, given(new.until))
+    until_ms = checked_end_ms(services, session_of(request.scope), new.role, given(new.until))
     if new.role is Role.EXTERNAL and new.until is UNSET:
         until_ms = account.until_ms
     return await _commit(services, request, commands.set_role(account.id, new.role, by, until_ms))

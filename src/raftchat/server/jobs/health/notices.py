@@ -56,7 +56,7 @@ async def deliver(services: Services, write: Callable[[Markdown], str], label: s
         await mail_notice(services, admin.id, texts[admin.id], label)
     sender = await sender_account(services)
     for admin_id, translated in texts.items():
-        await post_once(services, {sender.id, admin_id}, encode_notice(services, sender, translated), label)
+        await post_once(services, {sender.id, admin_id}, encode_notice(sender, translated), label)
 
 
 def _administrators(services: Services) -> list[Account]:

@@ -40,7 +40,7 @@ async def _tell(services: Services, by: int, failures: dict[int, Failure]) -> No
             sender = await sender_account(services)
             text = _text(Markdown(await load_catalog_for(state, reader)), news)
             label = f"mail {min(failures)}-{max(failures)}"
-            await post_once(services, {sender.id, reader}, encode_notice(services, sender, text), label)
+            await post_once(services, {sender.id, reader}, encode_notice(sender, text), label)
     await commit_change(services, FailuresTold(list(failures)).command())
 
 

@@ -165,7 +165,7 @@ class AccountDuties:
             text = write(Markdown(await load_catalog_for(services.replica.state, reader)))
             if pending.alert not in _NOT_MAILED:
                 await mail_notice(services, reader, text, f"alert {id}", is_alert=True)
-            await post_once(services, {sender.id, reader}, encode_notice(services, sender, text), f"alert {id}")
+            await post_once(services, {sender.id, reader}, encode_notice(sender, text), f"alert {id}")
         await commit_change(services, AlertPosted(id).command())
 
     def _message(self, pending: Pending) -> tuple[list[int], Callable[[Markdown], str]]:

@@ -171,7 +171,7 @@ class Timer:
             return "too_late"
         try:
             value = post_value_of(self._services, item, state.schedule.rows.content(item.id))
-            await self._post(item, item.key, value, principals.encode(state, principals.Kind.ACCOUNT, item.account))
+            await self._post(item, item.key, value, principals.encode(principals.Kind.ACCOUNT, item.account))
         except Problem as problem:
             if problem.retryable or problem.code == "unreadable":
                 raise
@@ -183,7 +183,7 @@ class Timer:
         sender = await sender_account(self._services)
         room = await direct_room(self._services, {sender.id, item.account})
         if self._waits(item):
-            await self._post(item, room, encode_notice(self._services, sender, *notice_of(self._services, item)))
+            await self._post(item, room, encode_notice(sender, *notice_of(self._services, item)))
 
     async def _post(self, item: Item, room: bytes, value: bytes, principal: bytes = b"") -> None:
         """On return it is applied here. Raises Problem."""

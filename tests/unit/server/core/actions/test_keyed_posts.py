@@ -72,7 +72,7 @@ def test_lagging_node_answers_a_retry_with_201_only_if_another_node_confirms_the
     tmp_path_factory: pytest.TempPathFactory, is_refused: bool
 ) -> None:
     with running(tmp_path_factory.mktemp("behind")) as behind, running(tmp_path_factory.mktemp("current")) as current:
-        ended_session = principals.encode(current.server._replica.state, principals.Kind.SESSION, 999)
+        ended_session = principals.encode(principals.Kind.SESSION, 999)
         post = pack(KIND_POST, b"keyed", encode_post("ada", "m"), ended_session if is_refused else b"")
         number, _ = behind.call(lambda: behind.raft.append(post))
         current.call(lambda: (current.raft.append(post), current.raft.commit()))

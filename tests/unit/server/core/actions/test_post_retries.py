@@ -166,21 +166,6 @@ def test_a_key_is_the_same_with_the_quotes_of_a_structured_field_and_without(
     assert len(ids(worker)) == 1
 
 
-@pytest.mark.parametrize("key", ["abc", '"abc"'])
-def test_a_key_that_an_older_version_has_stored_is_known_to_this_one_and_the_other_way_round(
-    worker: Worker, key: str
-) -> None:
-    """As each node of a cluster is upgraded in its turn, what leads may be of either."""
-    worker.raft.is_old = True
-    stored = by_rest(worker, key)
-    worker.raft.is_old = False
-    assert by_rest(worker, key) == stored
-    new = by_rest(worker, key.replace("abc", "def"))
-    worker.raft.is_old = True
-    assert by_rest(worker, key.replace("abc", "def")) == new
-    assert ids(worker) == [stored, new]
-
-
 @pytest.mark.parametrize(("key", "posted"), [("Idempotency-Key: abc", 1), ("X-Nothing: abc", 2)])
 def test_curl_repeats_a_post_of_unknown_outcome_and_a_key_keeps_it_from_doubling(
     tmp_path: Path, key: str, posted: int

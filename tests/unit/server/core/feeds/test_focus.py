@@ -181,7 +181,7 @@ def test_a_guest_gets_everything_until_it_logs_in_and_a_closed_socket_leaves_not
 
 def test_of_an_accounts_sockets_one_wins_each_claim(team):
     ids = [write(team, NAME, "@all") for _ in range(3)]
-    team.signal("claim", team.account("yan"), ids[0], "of an older node")
+    team.signal("claim", team.account("yan"), ids[0], "of another worker")
     with ExitStack() as stack:
         tokens = team.yan, team.yan, team.bob, ""
         sockets = [stack.enter_context(team.socket(token, f"?claims=true&room={NAME}")) for token in tokens]

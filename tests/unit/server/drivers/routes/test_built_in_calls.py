@@ -1,4 +1,4 @@
-"""Built-in calls as programs meet them: the line by REST, MCP and Slack's API, and the settings during an upgrade."""
+"""Built-in calls as programs meet them: the line by REST, MCP and Slack's API."""
 
 import pytest
 

@@ -15,6 +15,7 @@ from raftchat.chat.state import ChatState
 from raftchat.chat.team import commands
 from raftchat.chat.team import team as team_part
 from raftchat.client import Client
+from raftchat.config import FEATURE_LEVEL
 from tests.support.chat.settings import IN_TEAM_FRAME
 from tests.support.server.people import FAST, PASSWORD
 from tests.support.server.team import Door, Team
@@ -85,7 +86,7 @@ def test_an_invite_to_a_private_room_is_audited_and_ends_with_the_room(door: Doo
 def test_the_setup_code_makes_one_existing_account_the_administrator(tmp_path: Path) -> None:
     with running(tmp_path, config=FAST) as worker:
         team = Team(worker)
-        team.commit(raise_level(3, "code"))
+        team.commit(raise_level(FEATURE_LEVEL, "code"))
         code, api = team.state.team.setup_code, team.ask("POST", "/me/tokens", team.zoe, {}).json()["Token"]
         tries = [("", code), (api, code), (team.bob, "guess"), (team.bob, ""), (team.zoe, code), (team.bob, code)]
         answers = [team.ask("POST", "/team/setup", token, {"Setup": given}) for token, given in tries]

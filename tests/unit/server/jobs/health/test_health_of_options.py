@@ -77,7 +77,7 @@ def test_digest_of_sign_on_options_is_that_of_0_5_0_until_a_newer_option_is_set(
     assert _sign_on_digest(config) == "8932593c" != _sign_on_digest(replace(config, oidc_disable_leavers=True))
 
 
-def test_hint_names_the_options_that_differ_and_ignores_an_older_member(team_with, tmp_path):
+def test_hint_names_the_options_that_differ(team_with, tmp_path):
     def report(**options):
         fields = Vitals(Config(**options), str(tmp_path), [], {}, Counters()).fields()
         return {"Options": decode_members(memoryview(encode_members({"1": fields})))["1"]["Options"]}

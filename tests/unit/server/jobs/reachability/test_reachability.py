@@ -61,7 +61,7 @@ def state(routes):
         pytest.param([(OPEN,)] * 3, "unchecked", id="also through its router"),
         pytest.param([(OWN,)] + [(ONLY_PORT_80,)] * 3, "blocked", id="a single server shuts itself out too"),
         pytest.param([(SILENT, SILENT, SILENT)] * 5, "unchecked", id="NAT hides the address from all"),
-        pytest.param([(OWN, OPEN)] + [(None, SILENT)] * 5, "unchecked", id="its node is down or older"),
+        pytest.param([(OWN, OPEN)] + [(None, SILENT)] * 5, "unchecked", id="its node is down"),
         pytest.param([(SILENT, OPEN, SILENT)] + [(SILENT, None, SILENT)] * 5, "unchecked", id="the witness is down"),
     ],
 )

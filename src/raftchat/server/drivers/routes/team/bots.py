@@ -185,7 +185,7 @@ async def _create_bot(services: Services, request: Request) -> Response:
     require_password_login(by, caller_of(request.scope))
     new = await read_shape(request, services.config, NewBot)
     shown, tokens = _new_tokens(services)
-    commands, options = await _settings(services, new, None)
+    commands, options = _settings(services, new, None)
     called = await _http(services, request, new, None)
     command = create_bot(new.name, commands or (), tokens, by, options, called.http)
     bot = services.replica.state.bots.by_id.get(
@@ -212,7 +212,7 @@ async def _change_bot(services: Services, request: Request) -> Response:
     change = await read_shape(request, services.config, BotChange)
     by, bot = await _admin_and_bot(services, request)
     old = bot.options
-    commands, options = await _settings(services, change, bot)
+    commands, options = _settings(services, change, bot)
     called = await _http(services, request, change, bot)
     command = ChangeBot(bot.id, commands, given(change.disabled), None, options, called.http, **requester(by))
     if services.replica.state.level >= CHANGED_OPTIONS_LEVEL:
@@ -322,9 +322,7 @@ def _manifest_lists_http_events(services: Services, new: BotSettings, bot: Bot |
     return bool(events) or not new.manifest.is_for_socket_mode
 
 
-async def _settings(
-    services: Services, new: BotSettings, bot: Bot | None
-) -> tuple[tuple[str, ...] | None, Options | None]:
+def _settings(services: Services, new: BotSettings, bot: Bot | None) -> tuple[tuple[str, ...] | None, Options | None]:
     """The commands and the options. None: they stay. Raises Problem."""
     old = Options() if bot is None else bot.options
     commands, members = given(new.commands), to_builtins(old)

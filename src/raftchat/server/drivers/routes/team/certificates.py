@@ -96,7 +96,7 @@ async def _order_certificates(services: Services, request: Request) -> Response:
     manager = cluster_manager(services, caller_of(request.scope))
     _require_domain(services)
     await manager.audit(services, "order certificates", "")
-    await commit_change(services, OrderNow().command(), principal=manager.principal(services))
+    await commit_change(services, OrderNow().command(), principal=manager.principal())
     return no_content(services)
 
 
@@ -127,7 +127,7 @@ async def _replace_certificates(services: Services, request: Request) -> Respons
         )
     await manager.audit(services, "revoke certificates" if revokes else "replace certificates", "")
     act = ReplaceStolen(new_key(), services.config.acme_directory) if revokes else Replace()
-    await commit_change(services, act.command(), principal=manager.principal(services))
+    await commit_change(services, act.command(), principal=manager.principal())
     return no_content(services)
 
 

@@ -21,12 +21,11 @@ class Closing(Shape):
     closed: Closed | UnsetType = UNSET
 
 
-async def closed_of(services: Services, body: dict[str, Any]) -> bool | None:
+def closed_of(services: Services, body: dict[str, Any]) -> bool | None:
     """The value to commit; None if there is none. Raises Problem `closed_wrong_type`."""
     closed = parse(Closing, body, services.config).closed
     if closed is UNSET:
         return None
-    await services.wait_current()
     return closed or services.config.auth == "required"
 
 

@@ -129,7 +129,7 @@ async def _delete_emoji(services: Services, request: Request) -> Response:
 
 async def _commit(services: Services, caller: Caller, manager: Manager | None, command: Command) -> None:
     """Commit an emoji command. `manager` is None for a member, because the command itself checks a member's right."""
-    principal = manager.principal(services) if manager else b""
+    principal = manager.principal() if manager else b""
     await commit_account_change(services, caller.session, command, principal=principal)
 
 

@@ -81,7 +81,7 @@ async def _drop_former_domain(services: Services, request: Request) -> Response:
     await manager.audit(services, "drop domain", name)
     # The shared name goes last, so that a request that fails halfway can be repeated.
     for each in [*(each for each in state.domain.names if node_of(name, each) and each != own), name]:
-        await commit_change(services, Forget(each).command(), principal=manager.principal(services))
+        await commit_change(services, Forget(each).command(), principal=manager.principal())
     await commit_change(services, ForgetUses(name).command())
     return no_content(services)
 

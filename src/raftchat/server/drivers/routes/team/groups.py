@@ -88,7 +88,7 @@ async def _put_group(services: Services, request: Request) -> Response:
     }
     await manager.audit(services, "set group", name, values)
     await commit_account_change(
-        services, manager.session, set_group(name, after).command(), principal=manager.principal(services)
+        services, manager.session, set_group(name, after).command(), principal=manager.principal()
     )
     return json_response(services, Group(name, sorted(each.name for each in accounts)))
 
@@ -109,7 +109,7 @@ async def _delete_group(services: Services, request: Request) -> Response:
     if group := services.replica.state.groups.resolve(user_of_segment(request.path_params["name"])):
         await manager.audit(services, "remove group", group.name)
         await commit_account_change(
-            services, manager.session, set_group(group.name, None).command(), principal=manager.principal(services)
+            services, manager.session, set_group(group.name, None).command(), principal=manager.principal()
         )
     return no_content(services)
 

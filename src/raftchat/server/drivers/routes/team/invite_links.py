@@ -134,7 +134,7 @@ async def register_by_link(
         raise Problem("admin_only", "This link does not create an external account.")
     if services.replica.state.accounts.is_taken(name):
         raise name_taken(services, name)
-    closed = await closed_of(services, body) if invite is None else None
+    closed = closed_of(services, body) if invite is None else None
     password_hash, by = await services.passwords.hash(password), caller_of(scope).acting_as(LOOPBACK)
     if invite is not None:
         return await commit_account_change(services, None, accept(body["Invite"], name, password_hash, by.address))

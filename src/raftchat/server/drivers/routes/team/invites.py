@@ -221,7 +221,7 @@ async def _create_invite(services: Services, request: Request) -> Response:
         admit(services, caller_of(request.scope))
         _require_member_bounds(services, by, wish)
     await _require_joinable(services, session_of(request.scope), wish.rooms or [], must_exist=wish.role == "external")
-    until_ms = await checked_end_ms(services, session_of(request.scope), Role(wish.role), wish.until)
+    until_ms = checked_end_ms(services, session_of(request.scope), Role(wish.role), wish.until)
     lifetime_ms, is_external = wish.lifetime_ms or _LIFETIME_DAYS * 86_400_000, wish.role == "external"
     if wish.mail is not None:
         one = commands.CreateInvite("", lifetime_ms, 1, wish.rooms or [], is_external, until_ms, **requester(by))

@@ -100,7 +100,7 @@ async def _name_team(services: Services, request: Request) -> Response:
         raise missing("Name", body)
     if body.get("Closed") is False and services.config.auth == "required":
         raise Problem("auth_required")
-    closed = await closed_of(services, body)
+    closed = closed_of(services, body)
     if closed is not None:
         await commit_closing(services, session, set_closed(by, closed=closed, name=name))
     elif name is not None:

@@ -43,7 +43,7 @@ async def _set_up(services: Services, request: Request) -> Response:
     session = own_session(request, login=True)
     body, by = await read_object(request, services.config), caller_of(request.scope).acting_as(LOOPBACK)
     await require_valid(services, {"Setup": parse(SetupCode, body, services.config).setup})
-    closed = await closed_of(services, body)
+    closed = closed_of(services, body)
     # LOOPBACK loses its right with the first administrator, so only one of several requests succeeds.
     try:
         if closed is not None:
