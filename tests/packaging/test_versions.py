@@ -32,7 +32,7 @@ TESTS = ["tests/unit/server", "tests/unit/client"] if os.environ.get("VERSIONS_A
 def oldest() -> dict[str, str]:
     """Name → the oldest version allowed, of all that the server and the client need."""
     project = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
-    needed = [*project["dependencies"], *project["optional-dependencies"]["client"]]
+    needed = project["dependencies"]
     found = {}
     for requirement in needed:
         match = re.fullmatch(r"([\w-]+)>=([\d.]+)(?:,<[\d.]+)?", requirement)
@@ -56,7 +56,7 @@ def test_files_that_are_run_on_other_versions_exist() -> None:
 def test_a_workers_tests_pass(packages: Packages, tmp_path: Path, versions: dict[str, str]) -> None:
     constraints, installed = tmp_path / "constraints.txt", tmp_path / "installed"
     constraints.write_text("".join(f"{name}=={version}\n" for name, version in versions.items()))
-    what = f"raft-chat[client] @ {packages.wheel.as_uri()}"
+    what = f"raft-chat @ {packages.wheel.as_uri()}"
     run(
         sys.executable, "-m", "pip", "install", "--no-compile", "--target", installed, "--constraint", constraints, what
     )
