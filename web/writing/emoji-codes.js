@@ -1,4 +1,4 @@
-// Turns codes such as :tada: into emoji, by the names and rules of the server's slack_text/emoji_names.py.
+// Turns codes such as :tada: into emoji, by the names and rules of the server's chat/conversation/emoji_names.py.
 
 import { prose } from "./code.js";
 

@@ -64,7 +64,7 @@ from raftchat.datadir.lock import DirectoryLock, still_locks
 from raftchat.ipc.transfer_progress import OnProgress
 from raftchat.net import dns_command
 from raftchat.net.certificates import BadCertificate, server_context
-from raftchat.peers import calls
+from raftchat.peers import callers
 from raftchat.peers.listen import shown
 from raftchat.peers.security import PeerFiles, PeerSecurity
 from raftchat.supervisor.forks import Forks
@@ -461,7 +461,7 @@ def _bind_and_initialize(
     http = bind_http(own.hosts, own.port)
     log.info("Listening", extra={"peers": shown(peer), "clients": shown(http)})
     heard = calls.Calls(peer, node_id, security)
-    if is_new and not join and len(cluster) == 1 and calls.may_be_called(peer):
+    if is_new and not join and len(cluster) == 1 and callers.may_be_called(peer):
         join = _is_called(heard, key_path)
     if is_new and join:
         forks.discard()  # The package may be upgraded during the wait.
@@ -589,7 +589,7 @@ def _is_called(heard: calls.Calls, key_path: str) -> bool:
     if heard.urls:
         log.warning("This node has lost its directory, and recovers from its cluster", extra={"url": heard.urls[0]})
     elif heard.unproved is not None:
-        raise calls.lacks_key(heard.unproved, key_path)
+        raise callers.lacks_key(heard.unproved, key_path)
     return bool(heard.urls)
 
 

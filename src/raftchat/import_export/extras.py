@@ -9,6 +9,7 @@ from raftchat.chat.accounts.assistants import SetOAuth
 from raftchat.chat.accounts.names import check_account_name
 from raftchat.chat.accounts.profile_texts import fitted_time_zone
 from raftchat.chat.audit.limit import SetAuditLimit
+from raftchat.chat.conversation.emoji_names import emoji_of
 from raftchat.chat.conversation.mentions import means_everybody
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import ATTACHMENTS_MAX
@@ -31,7 +32,6 @@ from raftchat.import_export.roster import Roster
 from raftchat.import_export.sections import add_sections
 from raftchat.import_export.settings import merged
 from raftchat.import_export.staging import Staging
-from raftchat.slack_text.emoji_names import emoji_of
 
 _NO_MESSAGE = 1
 """The first entry is never a post. A reply to it stays a reply, and is not posted to the whole room."""

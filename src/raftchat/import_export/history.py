@@ -15,6 +15,7 @@ from raftchat.chat.accounts.names import check_account_name
 from raftchat.chat.attention.threads import accounts_in
 from raftchat.chat.commands import KIND_NOOP, Command, delete_message, edit_message
 from raftchat.chat.conversation.commands import is_emoji, pin, react
+from raftchat.chat.conversation.emoji_names import usual_form
 from raftchat.chat.conversation.mentions import EVERYBODY, fitting, mentions_in
 from raftchat.chat.conversation.polls import Poll, checked_poll, replaced_by
 from raftchat.chat.errors import Refused
@@ -41,7 +42,6 @@ from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.overlap import Copies, distinct
 from raftchat.import_export.roster import Roster
 from raftchat.import_export.staging import Ref
-from raftchat.slack_text.emoji_names import usual_form
 from raftchat.slack_text.markdown import without_half_link
 
 _LATER_LINK = "link to a later message"

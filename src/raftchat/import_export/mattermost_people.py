@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from datetime import datetime
 from typing import Any
 
+from raftchat.chat.conversation.emoji_names import emoji_of
 from raftchat.chat.rooms.record_rows import BY_DEFAULT, ONLY_MENTIONS
 from raftchat.common.units import TIME_MAX_MS
 from raftchat.import_export.choices import set_keywords, set_language
@@ -26,7 +27,6 @@ from raftchat.import_export.model import (
     text,
     unused_field,
 )
-from raftchat.slack_text.emoji_names import emoji_of
 
 _LEVELS = {"all": "all", "none": "nothing"}
 _LEVELS_IF_ALL = {"mention": ONLY_MENTIONS, "none": "nothing"}

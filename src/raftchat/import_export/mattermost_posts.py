@@ -8,11 +8,11 @@ from functools import partial
 from typing import Any
 
 from raftchat.chat.addresses import URL_SIZE_MAX
+from raftchat.chat.conversation.emoji_names import emoji_of, with_emoji
 from raftchat.import_export.mattermost_fields import unused_fields
 from raftchat.import_export.mattermost_people import file_at, read_ms
 from raftchat.import_export.mattermost_teams import Teams
 from raftchat.import_export.model import Item, Loss, Message, checked, text, unused_field
-from raftchat.slack_text.emoji_names import emoji_of, with_emoji
 from raftchat.slack_text.message import markdown_of
 
 _CODE = re.compile(r"(```.*?(?:```|\Z)|~~~.*?(?:~~~|\Z)|`[^`\n]+`)", re.DOTALL)

@@ -19,6 +19,7 @@ from typing import IO, Any
 
 import httpx2
 
+from raftchat.chat.conversation.emoji_names import emoji_of
 from raftchat.import_export import slack_fields
 from raftchat.import_export.choices import set_language
 from raftchat.import_export.link_finding import SlackLinks
@@ -49,7 +50,6 @@ from raftchat.import_export.slack_previews import first_preview
 from raftchat.net.dialling import client_context
 from raftchat.net.retry_after import retry_after_s
 from raftchat.slack_text.elements import has_controls
-from raftchat.slack_text.emoji_names import emoji_of
 from raftchat.slack_text.markdown import fenced, finished, link, literal
 from raftchat.slack_text.message import markdown_of
 from raftchat.slack_text.mrkdwn import url_of

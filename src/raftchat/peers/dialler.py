@@ -13,7 +13,7 @@ from urllib.parse import urlsplit
 
 from raftchat.console.logs import LogThrottle
 from raftchat.peers import handshake
-from raftchat.peers.calls import showing_dial
+from raftchat.peers.callers import showing_dial
 from raftchat.peers.connection import Outgoing
 from raftchat.peers.listen import address_text, is_loopback
 

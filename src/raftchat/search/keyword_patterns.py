@@ -8,11 +8,11 @@ from __future__ import annotations
 import unicodedata
 from typing import NamedTuple
 
+from raftchat.chat.conversation.emoji_names import with_emoji
 from raftchat.chat.patterns import lazy_pattern
 from raftchat.search._terms import words_of
 from raftchat.search.inflection import forms_of, singulars_of
 from raftchat.search.variants import SPELL_UMLAUTS, kana_spellings
-from raftchat.slack_text.emoji_names import with_emoji
 
 _INFLECTED_WORDS_MAX = 4
 _UMLAUTS_MAX = 2

@@ -10,8 +10,8 @@ from collections.abc import Iterator
 from itertools import groupby
 from typing import Any
 
+from raftchat.chat.conversation.emoji_names import emoji_of
 from raftchat.chat.patterns import lazy_pattern
-from raftchat.slack_text.emoji_names import emoji_of
 from raftchat.slack_text.markdown import bold, code, fenced, joined, link, literal, marked, quoted, side_by_side
 from raftchat.slack_text.mrkdwn import (
     Part,

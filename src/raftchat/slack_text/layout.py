@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from datetime import UTC, datetime
 from typing import Any
 
+from raftchat.chat.conversation.emoji_names import with_emoji
 from raftchat.slack_text.blocks import text_of
 from raftchat.slack_text.elements import CHILDREN_AT, ELEMENTS_AT, Json, all_blocks, elements_in, objects_in, type_of
-from raftchat.slack_text.emoji_names import with_emoji
 from raftchat.slack_text.markdown import finished, quoted
 from raftchat.slack_text.message import attachment_text
 from raftchat.slack_text.mrkdwn import Reading, string_of, unescaped, url_of

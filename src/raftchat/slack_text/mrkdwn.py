@@ -8,12 +8,12 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from typing import Any
 
+from raftchat.chat.conversation.emoji_names import with_emoji
 from raftchat.chat.conversation.escaping import as_mention, as_room, as_text
 from raftchat.chat.conversation.markdown_inline import AFTER_URL, HOST_IN_SENTENCE
 from raftchat.chat.conversation.mentions import may_mention
 from raftchat.chat.patterns import lazy_pattern
 from raftchat.config import NAME_SIZE_MAX_BYTES
-from raftchat.slack_text.emoji_names import with_emoji
 from raftchat.slack_text.markdown import (
     code,
     everybody_silenced,

@@ -366,7 +366,7 @@ def test_several_hosts_share_one_port(monkeypatch: pytest.MonkeyPatch, tmp_path:
 def test_a_first_node_that_others_can_reach_makes_its_key_and_keeps_it(
     started: list[NodeSettings], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("raftchat.peers.calls.WAIT_S", 0)
+    monkeypatch.setattr("raftchat.peers.callers.WAIT_S", 0)
     url, key = f"http://0.0.0.0:{free_port()}", Path("raft-chat-1/cluster.key").absolute()
     assert invoke("--cluster", f"http://127.0.0.1:{free_port()}", "--port", "0", "--data-dir", "local")[0] == 0
     assert invoke("--cluster", url, "--port", "0")[0] == 0

@@ -24,7 +24,7 @@ PACKAGES = {
     "raft": "",
     "chat": "table",
     "slack_text": "chat",
-    "search": "chat datadir _log log slack_text",
+    "search": "chat datadir _log log",
     "personal_data": "chat search _log",
     "net": "chat datadir",
     "ipc": "console",

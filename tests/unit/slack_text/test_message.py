@@ -8,7 +8,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from raftchat.slack_text.emoji_names import emoji_of
+from raftchat.chat.conversation.emoji_names import emoji_of
 from raftchat.slack_text.message import markdown_of
 from tests.support.stand_ins.slack_senders import SAMPLES, mrkdwn, plain
 

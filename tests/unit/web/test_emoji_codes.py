@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from raftchat.slack_text.emoji_names import all_names, with_emoji
+from raftchat.chat.conversation.emoji_names import all_names, with_emoji
 from tests.support.nodejs import NODEJS
 from tests.support.repository import ROOT
 

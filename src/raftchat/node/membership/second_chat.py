@@ -1,6 +1,6 @@
 """Notices that a single node runs at the address of a member of another cluster.
 
-That happens if the node has lost its directory, and started while the others could not call it (`peers/calls.py`).
+That happens if the node has lost its directory, and started while the others could not call it (`peers/callers.py`).
 It gives up its new chat only if nobody has used that, and the caller proves the cluster key. Otherwise it keeps
 running, and the caller's cluster reports the health problem `second_chat`.
 """
@@ -29,7 +29,7 @@ from raftchat.chat.schedule.clock import KIND_TICK
 from raftchat.console.logs import LogThrottle
 from raftchat.datadir.identity import Identity, joined_by
 from raftchat.datadir.ownership import Ask
-from raftchat.peers.calls import WAIT_S
+from raftchat.peers.callers import WAIT_S
 from raftchat.peers.handshake_messages import Call
 
 log = logging.getLogger(__name__)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.conversation import commands, polls
 from raftchat.chat.conversation.commands import Toggle
+from raftchat.chat.conversation.emoji_names import emoji_of, usual_form
 from raftchat.chat.team.emoji import name_in
 from raftchat.ipc.outcome import Failure, Posted
 from raftchat.server.core.access.commits import outcome_of
@@ -14,7 +15,6 @@ from raftchat.server.core.actions.read_access import Message, find_message, stor
 from raftchat.server.core.actions.writers import Writer, logged_in, principal_of
 from raftchat.server.core.http.problems import Problem, failed_change, refused_command
 from raftchat.server.core.services.services import Services
-from raftchat.slack_text.emoji_names import emoji_of, usual_form
 
 
 async def react(

@@ -15,6 +15,7 @@ from starlette.responses import Response
 
 from raftchat.chat.accounts.grant_kinds import GrantKind
 from raftchat.chat.addresses import URL_SIZE_MAX
+from raftchat.chat.conversation.emoji_names import emoji_of
 from raftchat.chat.errors import Refused
 from raftchat.chat.hooks.registry import Hook
 from raftchat.chat.text import check_user
@@ -43,7 +44,6 @@ from raftchat.server.drivers.hooks.payload import payload_of, refuse_dropped_res
 from raftchat.server.drivers.hooks.request_log import RequestLogs
 from raftchat.server.drivers.slack.conversion import to_message
 from raftchat.server.jobs.outgoing.hook_status import hook_status, session_for
-from raftchat.slack_text.emoji_names import emoji_of
 from raftchat.slack_text.markdown import shortened
 from raftchat.slack_text.mrkdwn import string_of
 

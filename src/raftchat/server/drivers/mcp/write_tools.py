@@ -7,6 +7,7 @@ from typing import Annotated
 
 from msgspec import UNSET, Meta, UnsetType, field
 
+from raftchat.chat.conversation.emoji_names import emoji_of
 from raftchat.server.core.actions.new_post import Draft, NewPost, Reply
 from raftchat.server.core.actions.posting import post
 from raftchat.server.core.actions.reacting import react
@@ -18,7 +19,6 @@ from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.drivers.mcp.bounds import FLAG, NUMBER, TEXT, described
 from raftchat.server.drivers.mcp.room_names import room_named, room_to_post_in
 from raftchat.server.drivers.mcp.tool import Context, Id, RoomKey, Tool
-from raftchat.slack_text.emoji_names import emoji_of
 
 _MESSAGE = Rule(lambda config: f"Markdown, at most {config.message_size_max_bytes:,} bytes. @name notifies a person.")
 _KEEP_UNREAD = Rule(

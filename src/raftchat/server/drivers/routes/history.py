@@ -13,7 +13,7 @@ from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.pages import PAGE, Pages
-from raftchat.server.drivers.routes.message_fields import served_schemas
+from raftchat.server.drivers.routes.message_schemas import served_schemas
 
 _CURSORS = {
     "before": "The newest messages with a lower ID. There need not be a message with this ID.",

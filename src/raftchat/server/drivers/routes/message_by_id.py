@@ -22,7 +22,7 @@ from raftchat.server.core.http.query import INDEX_MAX, whole_number
 from raftchat.server.core.http.shape import Shape
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.post_warnings import layout_warning
-from raftchat.server.drivers.routes.message_fields import layout_schemas
+from raftchat.server.drivers.routes.message_schemas import layout_schemas
 from raftchat.server.drivers.routes.new_message import text_shape
 from raftchat.server.drivers.routes.request import addressed_room_of, query_of
 

@@ -32,7 +32,7 @@ from raftchat.server.core.services.room_addresses import find_room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.posted import CREATED, REPLAYED, created
 from raftchat.server.drivers.post_warnings import REQUIRE_THREAD, has_preview, post_warnings
-from raftchat.server.drivers.routes.message_fields import (
+from raftchat.server.drivers.routes.message_schemas import (
     posted_schemas,
 )
 

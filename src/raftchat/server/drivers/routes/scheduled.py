@@ -36,7 +36,7 @@ from raftchat.server.core.services.room_addresses import find_room_meant
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.scheduled import LATE_MAX_HOURS, reason_of
 from raftchat.server.drivers.post_warnings import post_warnings
-from raftchat.server.drivers.routes.message_fields import posted_schemas, served_schemas
+from raftchat.server.drivers.routes.message_schemas import posted_schemas, served_schemas
 from raftchat.server.drivers.routes.new_message import text_shape
 from raftchat.server.drivers.routes.reminder_times import REPEAT, NewReminder, RepeatShape, read_reminder, read_when
 from raftchat.server.drivers.routes.request import own_session, own_time_ms, query_of, settle_read

@@ -24,6 +24,7 @@ import orjson
 from starlette.requests import Request
 from starlette.responses import Response
 
+from raftchat.chat.conversation.emoji_names import all_names
 from raftchat.languages.choice import closest, offered
 from raftchat.languages.po_file import load
 from raftchat.server.core.access.respond import text_headers
@@ -37,7 +38,6 @@ from raftchat.server.drivers.web_bundle.bundle import ASSETS, PAGE, SERVICE_WORK
 from raftchat.server.drivers.web_bundle.emoji_labels import labels_path, read_labels
 from raftchat.server.drivers.web_bundle.linker import LinkError
 from raftchat.server.drivers.web_bundle.translated import CATALOG, translated
-from raftchat.slack_text.emoji_names import all_names
 
 log = logging.getLogger(__name__)
 

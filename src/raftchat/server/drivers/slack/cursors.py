@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from base64 import b64decode, b64encode
 
-from raftchat.server.drivers.slack.calls import Call
 from raftchat.server.drivers.slack.errors import SlackError
 from raftchat.server.drivers.slack.shapes import Json
+from raftchat.server.drivers.slack.web_api import Call
 
 _LIMIT_MAX = 1000
 _PREFIX = "next:"

@@ -36,9 +36,9 @@ from raftchat.server.core.http.security import Headers
 from raftchat.server.core.services.bot_refusals import BotRefusals
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.slack import methods  # noqa: F401  It declares them.
-from raftchat.server.drivers.slack.calls import METHODS, Call
 from raftchat.server.drivers.slack.errors import SlackError, name_of
 from raftchat.server.drivers.slack.shapes import Json
+from raftchat.server.drivers.slack.web_api import METHODS, Call
 
 log = logging.getLogger(__name__)
 

@@ -14,10 +14,10 @@ from raftchat.chat.files.attachments import checked_name
 from raftchat.config import KIB
 from raftchat.server.core.actions.new_post import Draft
 from raftchat.server.core.files.rights import own_upload
-from raftchat.server.drivers.slack.calls import Call
 from raftchat.server.drivers.slack.conversion import reading_of, to_message
 from raftchat.server.drivers.slack.errors import SlackError
 from raftchat.server.drivers.slack.shapes import Json
+from raftchat.server.drivers.slack.web_api import Call
 from raftchat.slack_text.elements import add_ids, has_controls, objects_in
 from raftchat.slack_text.layout import layout_from
 from raftchat.slack_text.limits import ATTACHMENTS_MAX, faults_of_blocks

@@ -24,11 +24,11 @@ from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.services.bot_refusals import BotRefusals
 from raftchat.server.core.services.services import Services
-from raftchat.server.drivers.slack.calls import Call
 from raftchat.server.drivers.slack.drafts import linked_files, payload_of, required_draft
 from raftchat.server.drivers.slack.errors import SlackError, name_of
 from raftchat.server.drivers.slack.methods.chat import reply_of, update
 from raftchat.server.drivers.slack.shapes import Json
+from raftchat.server.drivers.slack.web_api import Call
 
 
 def find_pass(services: Services, secret: str) -> tuple[Pass, Session] | None:

@@ -16,8 +16,8 @@ from raftchat.chat.files.attachments import Attachment
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.slack_ts import message_ts, ts_of
 from raftchat.server.drivers.slack import ids
-from raftchat.server.drivers.slack.emoji_names import emoji_name
 from raftchat.server.drivers.slack.mrkdwn import Names, escaped, to_mrkdwn
+from raftchat.server.drivers.slack.short_names import emoji_name
 from raftchat.slack_text.elements import objects_in
 from raftchat.slack_text.text_block import is_verbatim, text_block
 

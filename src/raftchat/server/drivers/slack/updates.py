@@ -6,9 +6,9 @@ from collections.abc import Iterable
 
 from raftchat.server.core.actions.new_post import Draft
 from raftchat.server.core.actions.read_access import Message
-from raftchat.server.drivers.slack.calls import Call
 from raftchat.server.drivers.slack.drafts import draft_of, payload_of
 from raftchat.server.drivers.slack.shapes import Json, blocks_below, own_text, source_of
+from raftchat.server.drivers.slack.web_api import Call
 from raftchat.slack_text.text_block import text_block, verbatim_block
 
 _TEXTS = ("text", "markdown_text")

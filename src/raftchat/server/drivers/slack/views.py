@@ -12,10 +12,10 @@ from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.interaction import Offer, sealed_offer
 from raftchat.server.core.services.shown_views import ShownView, ShownViews
 from raftchat.server.drivers.slack import ids
-from raftchat.server.drivers.slack.calls import Call
 from raftchat.server.drivers.slack.drafts import checked_layout
 from raftchat.server.drivers.slack.errors import SlackError, invalid_argument
 from raftchat.server.drivers.slack.shapes import Json
+from raftchat.server.drivers.slack.web_api import Call
 from raftchat.slack_text.elements import add_ids, all_blocks, type_of
 from raftchat.slack_text.layout import label_of
 from raftchat.slack_text.limits import faults_of_view

@@ -35,7 +35,7 @@ from raftchat.server.core.http.problems import Problem, refused_name
 from raftchat.server.core.services.fanout.hub import Sink
 from raftchat.server.core.services.room_addresses import room_meant
 from raftchat.server.core.services.services import Services
-from raftchat.server.drivers.websocket.answers import SocketAnswers
+from raftchat.server.drivers.websocket.acks import SocketAnswers
 from raftchat.server.drivers.websocket.socket_login import SocketLogin
 
 _TOKEN = re.compile(rb'\s*\{\s*"Token"')

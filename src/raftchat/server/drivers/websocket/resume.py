@@ -20,7 +20,7 @@ from raftchat.server.core.services.fanout.conversation_frames import Conversatio
 from raftchat.server.core.services.fanout.edited_frames import EditedFrames
 from raftchat.server.core.services.fanout.hub import Detail, FrameSource, Rooms, frame_head, text_frame
 from raftchat.server.core.services.services import Services
-from raftchat.server.drivers.websocket.answers import SocketAnswers
+from raftchat.server.drivers.websocket.acks import SocketAnswers
 from raftchat.server.drivers.websocket.protocol import SocketProtocol
 from raftchat.server.drivers.websocket.socket_login import SocketLogin
 from raftchat.server.drivers.websocket.sockets import OpenSockets

@@ -46,7 +46,7 @@ from raftchat.server.core.services.room_addresses import room_meant
 from raftchat.server.core.services.search import reading
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.skipped_ids import kept_before
-from raftchat.server.drivers.websocket.answers import SocketAnswers
+from raftchat.server.drivers.websocket.acks import SocketAnswers
 from raftchat.server.drivers.websocket.calls import BuiltInCallsFeed
 from raftchat.server.drivers.websocket.claims import ClaimFeed
 from raftchat.server.drivers.websocket.frames import HeartbeatFrame, HelloFrame, LoginFrame, LoginUser, StreamStart

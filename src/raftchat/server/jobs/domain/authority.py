@@ -1,6 +1,6 @@
 """The requests to an ACME server (RFC 8555), by certbot's `acme`. All calls block, each for a few requests at most.
 
-Only the leader imports this module, at its first request (`calls.py`).
+Only the leader imports this module, at its first request (`blocking_steps.py`).
 """
 
 from __future__ import annotations
@@ -100,7 +100,7 @@ class Authority:
             if is_proved and needs_challenge:
                 self._placed = None
                 self._post(body.authorizations[0], messages.UpdateAuthorization(status=messages.STATUS_DEACTIVATED))
-                # `calls.py` repeats this call, which then places a new order.
+                # `blocking_steps.py` repeats this call, which then places a new order.
                 raise AuthorityFailed("lost", "it reuses an earlier challenge")
             # It is kept for DNS-01 too, in case a leader without the program continues the order.
             by_http = (each for each in authorization.challenges if isinstance(each.chall, challenges.HTTP01))

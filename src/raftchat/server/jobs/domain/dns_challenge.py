@@ -20,7 +20,7 @@ from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.files.worker_files import WorkerFiles
 from raftchat.server.core.services.services import Services
 from raftchat.server.jobs.domain import schedule
-from raftchat.server.jobs.domain.calls import in_thread
+from raftchat.server.jobs.domain.blocking_steps import in_thread
 from raftchat.server.jobs.domain.failures import AuthorityFailed
 
 log = logging.getLogger(__name__)

@@ -22,7 +22,7 @@ from raftchat.server.core.access.commits import commit_account_change, commit_ch
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.services import Services
 from raftchat.server.jobs.domain import schedule
-from raftchat.server.jobs.domain.calls import call, connect, new_key
+from raftchat.server.jobs.domain.blocking_steps import call, connect, new_key
 from raftchat.server.jobs.domain.dns_challenge import DnsChallenge
 from raftchat.server.jobs.domain.failures import OF_ADDRESSES, AuthorityFailed
 from raftchat.server.jobs.domain.names import Names

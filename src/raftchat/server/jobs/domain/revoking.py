@@ -9,7 +9,7 @@ from raftchat.config import Config
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.services.services import Services
 from raftchat.server.jobs.domain import schedule
-from raftchat.server.jobs.domain.calls import call, connect
+from raftchat.server.jobs.domain.blocking_steps import call, connect
 from raftchat.server.jobs.domain.failures import AuthorityFailed
 
 log = logging.getLogger(__name__)

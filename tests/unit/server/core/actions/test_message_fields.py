@@ -6,7 +6,7 @@ import pytest
 
 from raftchat.chat.messages.message import MEMBERS
 from raftchat.client import Message
-from raftchat.server.drivers.routes.message_fields import served_schemas
+from raftchat.server.drivers.routes.message_schemas import served_schemas
 
 PLAIN = {"ID": 9, "PostedAt": "2026-01-01T00:00:00.000Z", "User": "zoe", "Message": "hello"}
 JSON_TYPES = {bool: "boolean", int: "integer", float: "number", str: "string", list: "array", dict: "object"}
@@ -20,7 +20,7 @@ EXAMPLES["Files"] = [{"Hash": "0" * 64, "Name": "a.txt", "Type": "text/plain", "
 def test_every_member_has_a_served_schema(name: str) -> None:
     wanted = JSON_TYPES[MEMBERS[name]]
     assert served_schemas().get(name, {}).get("type") == wanted, (
-        f"give {name} a schema of type {wanted} in `served_schemas` of server/drivers/routes/message_fields.py"
+        f"give {name} a schema of type {wanted} in `served_schemas` of server/drivers/routes/message_schemas.py"
     )
 
 

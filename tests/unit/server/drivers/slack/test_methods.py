@@ -16,7 +16,7 @@ from raftchat.chat.messages.orphans import forget_orphans
 from raftchat.chat.team.emoji import SetEmoji
 from raftchat.chat.team.groups import set_group
 from raftchat.server.drivers.slack import shapes
-from raftchat.server.drivers.slack.calls import METHODS
+from raftchat.server.drivers.slack.web_api import METHODS
 from tests.support.rest import bearer
 from tests.support.server.fake_raft import TIME_MS
 from tests.support.server.slack_workspace import Workspace, error_of, running_workspace

@@ -17,8 +17,8 @@ from raftchat.chat.accounts.account_commands import LOOPBACK, By
 from raftchat.chat.files.attachments import ALT_MAX_BYTES
 from raftchat.chat.team.commands import set_closed
 from raftchat.server.drivers.slack import dispatch
-from raftchat.server.drivers.slack.calls import METHODS
 from raftchat.server.drivers.slack.upload_urls import upload_path
+from raftchat.server.drivers.slack.web_api import METHODS
 from tests.support.rest import bearer
 from tests.support.server.slack_workspace import Workspace, error_of, running_workspace
 from tests.support.server.team import NAME

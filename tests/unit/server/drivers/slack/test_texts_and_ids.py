@@ -8,12 +8,12 @@ from random import Random
 import emoji
 import pytest
 
+from raftchat.chat.conversation.emoji_names import emoji_of, usual_form
 from raftchat.chat.state import ChatState
 from raftchat.server.core.views.slack_ts import ts_of
 from raftchat.server.drivers.slack import ids
-from raftchat.server.drivers.slack.emoji_names import emoji_name
 from raftchat.server.drivers.slack.mrkdwn import Names, to_mrkdwn
-from raftchat.slack_text.emoji_names import emoji_of, usual_form
+from raftchat.server.drivers.slack.short_names import emoji_name
 from raftchat.slack_text.message import markdown_of
 
 USERS, CHANNELS = {"U1": "ann", "U2": "Bo Li", "U3": "a&b"}, {"C1": "hall", "C2": "dev-ops"}

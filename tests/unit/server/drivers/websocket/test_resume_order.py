@@ -25,7 +25,7 @@ from raftchat.ipc.outcome import Posted
 from raftchat.server.core.services.fanout.focus import Focuses
 from raftchat.server.core.services.fanout.hub import Detail, Hub
 from raftchat.server.core.services.visibility import Visibility
-from raftchat.server.drivers.websocket.answers import SocketAnswers
+from raftchat.server.drivers.websocket.acks import SocketAnswers
 from raftchat.server.drivers.websocket.resume import Resume
 from tests.support.server.fake_raft import TIME_MS, record
 from tests.support.server.faults import strict_faults

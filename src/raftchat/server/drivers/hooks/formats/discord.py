@@ -9,11 +9,11 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from raftchat.chat.conversation.emoji_names import with_emoji
 from raftchat.chat.patterns import lazy_pattern
 from raftchat.ipc.outcome import Posted
 from raftchat.server.drivers.hooks.formats.cards import Rendered, at, linked, text
 from raftchat.server.drivers.slack.clipping import Clipper
-from raftchat.slack_text.emoji_names import with_emoji
 from raftchat.slack_text.markdown import URL, bold, finished, joined, quoted, silenced
 from raftchat.slack_text.message import dot_of, dotted
 from raftchat.slack_text.mrkdwn import Part, date_of, parts_of, string_of

@@ -19,7 +19,7 @@ from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
-from raftchat.server.jobs.domain.calls import new_key
+from raftchat.server.jobs.domain.blocking_steps import new_key
 from raftchat.server.jobs.domain.schedule import pause_end_ms, planned_ms
 
 

@@ -8,6 +8,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.commands import Command
+from raftchat.chat.conversation.emoji_names import emoji_of
 from raftchat.chat.team.emoji import (
     EMOJI_MAX,
     NAME_MAX_BYTES,
@@ -32,7 +33,6 @@ from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.pictures import formats, stored_picture
 from raftchat.server.drivers.routes.request import settle_read
-from raftchat.slack_text.emoji_names import emoji_of
 
 declare("too_many_emoji", Kind(409, False, "The team has {max:,} emoji of its own.", max=EMOJI_MAX))
 declare(

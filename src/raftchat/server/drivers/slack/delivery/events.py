@@ -22,8 +22,8 @@ from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.time_slices import TimeSlices
 from raftchat.server.core.views.slack_ts import message_ts, ts_of
 from raftchat.server.drivers.slack import ids, users
-from raftchat.server.drivers.slack.emoji_names import emoji_name
 from raftchat.server.drivers.slack.shapes import Json, Shapes
+from raftchat.server.drivers.slack.short_names import emoji_name
 
 _MENTION = 1
 """The slot of a post's `app_mention`. Its `message` has slot 0."""

@@ -26,12 +26,12 @@ from raftchat.server.core.services.bot_refusals import BotRefusals
 from raftchat.server.core.services.interaction import Interaction, Reaction
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.translation import Markdown, load_catalog_for
-from raftchat.server.drivers.slack.calls import Call
 from raftchat.server.drivers.slack.delivery.payloads import Payloads, command_payload
 from raftchat.server.drivers.slack.errors import SlackError, name_of
 from raftchat.server.drivers.slack.responses import find_pass, respond
 from raftchat.server.drivers.slack.shapes import Json, Shapes
 from raftchat.server.drivers.slack.views import open_form, update_view
+from raftchat.server.drivers.slack.web_api import Call
 from raftchat.slack_text.layout import label_of
 
 log = logging.getLogger(__name__)

@@ -1,4 +1,4 @@
-"""The methods of Slack's Web API. Importing a module declares its methods (`calls.py`)."""
+"""The methods of Slack's Web API. Importing a module declares its methods (`web_api.py`)."""
 
 from raftchat.server.drivers.slack.methods import (
     agents,

@@ -15,7 +15,6 @@ from raftchat.server.core.feeds.answers import LINE_MAX, PROMPT_MAX, Hint, Promp
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.services.answer_tails import AnswerTails
 from raftchat.server.core.views.slack_ts import parent_of
-from raftchat.server.drivers.slack.calls import Call, method
 from raftchat.server.drivers.slack.conversion import reading_of, to_message
 from raftchat.server.drivers.slack.drafts import draft_of, payload_of
 from raftchat.server.drivers.slack.errors import SlackError, invalid_argument
@@ -27,6 +26,7 @@ from raftchat.server.drivers.slack.methods.chat import (
     share_linked,
 )
 from raftchat.server.drivers.slack.shapes import Json
+from raftchat.server.drivers.slack.web_api import Call, method
 from raftchat.slack_text.elements import objects_in
 from raftchat.slack_text.layout import label_of
 from raftchat.slack_text.markdown import finished, joined, literal

@@ -10,9 +10,9 @@ from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import digest_of
 from raftchat.server.core.actions.slash_commands import new_secret
 from raftchat.server.core.actions.writers import admit
-from raftchat.server.drivers.slack.calls import Call, method
 from raftchat.server.drivers.slack.errors import SlackError
 from raftchat.server.drivers.slack.shapes import Json
+from raftchat.server.drivers.slack.web_api import Call, method
 
 
 @method("apps.connections.open", own_token=True)

@@ -11,11 +11,11 @@ from raftchat.server.core.actions.read_access import stored_message
 from raftchat.server.core.actions.rooms import open_direct
 from raftchat.server.core.views.slack_ts import message_ts, parent_of
 from raftchat.server.drivers.slack import ids
-from raftchat.server.drivers.slack.calls import Call, method
 from raftchat.server.drivers.slack.drafts import linked_files, payload_of, required_draft
 from raftchat.server.drivers.slack.errors import SlackError
 from raftchat.server.drivers.slack.shapes import Json
 from raftchat.server.drivers.slack.updates import updated_draft
+from raftchat.server.drivers.slack.web_api import Call, method
 
 
 @method("chat.postMessage", writes=True)

@@ -24,12 +24,12 @@ from raftchat.server.core.actions.rooms import (
 from raftchat.server.core.services.time_slices import TimeSlices
 from raftchat.server.core.views.rooms import page_of_rooms, people_in
 from raftchat.server.drivers.slack import ids
-from raftchat.server.drivers.slack.calls import Call, method
 from raftchat.server.drivers.slack.conversion import to_message
 from raftchat.server.drivers.slack.cursors import cursor_of, limit_of, next_cursor
 from raftchat.server.drivers.slack.errors import SlackError
 from raftchat.server.drivers.slack.mrkdwn import escaped
 from raftchat.server.drivers.slack.shapes import Json
+from raftchat.server.drivers.slack.web_api import Call, method
 
 _TYPES = {"public_channel": "channel", "private_channel": "group", "im": "im", "mpim": "mpim"}
 _STEP = 1000

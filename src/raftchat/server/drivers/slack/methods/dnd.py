@@ -8,9 +8,9 @@ from itertools import pairwise
 from raftchat.chat.attention.quiet import Quiet
 from raftchat.chat.time_zones import zone_named
 from raftchat.server.core.access.rights import require_all_rooms
-from raftchat.server.drivers.slack.calls import Call, method
 from raftchat.server.drivers.slack.errors import SlackError
 from raftchat.server.drivers.slack.shapes import Json
+from raftchat.server.drivers.slack.web_api import Call, method
 
 _NO_SPAN = 1, 1
 """The start and end that Slack reports for a person without quiet times."""

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from raftchat.server.core.actions.slash_commands import show_to
-from raftchat.server.drivers.slack.calls import Call, method
 from raftchat.server.drivers.slack.drafts import linked_files, payload_of, required_draft
 from raftchat.server.drivers.slack.errors import SlackError
 from raftchat.server.drivers.slack.methods.chat import destination, reply_of
 from raftchat.server.drivers.slack.shapes import Json
+from raftchat.server.drivers.slack.web_api import Call, method
 
 
 @method("chat.postEphemeral", writes=True, errors={"account_not_found": "user_not_in_channel"})

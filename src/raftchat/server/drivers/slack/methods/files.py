@@ -19,13 +19,13 @@ from raftchat.server.core.files.rights import own_upload, readable_file, uploade
 from raftchat.server.core.files.storing import require_upload_quota
 from raftchat.server.core.http.problems import Problem, refused_body
 from raftchat.server.drivers.slack import ids
-from raftchat.server.drivers.slack.calls import Call, method
 from raftchat.server.drivers.slack.cursors import next_cursor
 from raftchat.server.drivers.slack.drafts import draft_of, payload_of
 from raftchat.server.drivers.slack.errors import SlackError, invalid_argument
 from raftchat.server.drivers.slack.methods.chat import destination, reply_of, served_message
 from raftchat.server.drivers.slack.shapes import Json, time_ms_of
 from raftchat.server.drivers.slack.upload_urls import TICKET, new_file_id, upload_path
+from raftchat.server.drivers.slack.web_api import Call, method
 
 _CHANNELS_MAX = 100
 _SHARES_READ_MAX = 2 * _CHANNELS_MAX

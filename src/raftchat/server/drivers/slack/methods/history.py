@@ -10,11 +10,11 @@ from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.services.time_slices import TimeSlices
 from raftchat.server.core.views.pages import PageRequest, Pages
 from raftchat.server.core.views.slack_ts import first_from, message_of, message_ts, microseconds
-from raftchat.server.drivers.slack.calls import Call, method
 from raftchat.server.drivers.slack.cursors import cursor_of, limit_of, next_cursor
 from raftchat.server.drivers.slack.errors import SlackError
 from raftchat.server.drivers.slack.methods.chat import served_message
 from raftchat.server.drivers.slack.shapes import Json
+from raftchat.server.drivers.slack.web_api import Call, method
 
 _STEP = 20
 """Messages that are read from the log at once."""

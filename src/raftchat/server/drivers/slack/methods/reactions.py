@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from raftchat.chat.conversation.commands import is_emoji
+from raftchat.chat.conversation.emoji_names import emoji_of
 from raftchat.chat.team.emoji import name_in
 from raftchat.server.core.actions.reacting import pin, react
 from raftchat.server.core.services.time_slices import TimeSlices
-from raftchat.server.drivers.slack.calls import Call, method
 from raftchat.server.drivers.slack.errors import SlackError
 from raftchat.server.drivers.slack.methods.chat import served_message
 from raftchat.server.drivers.slack.shapes import Json
-from raftchat.slack_text.emoji_names import emoji_of
+from raftchat.server.drivers.slack.web_api import Call, method
 
 
 @method("reactions.add", writes=True)

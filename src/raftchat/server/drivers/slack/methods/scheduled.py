@@ -10,12 +10,12 @@ from raftchat.server.core.actions.new_post import NewPost
 from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.views.slack_ts import microseconds
 from raftchat.server.drivers.slack import ids
-from raftchat.server.drivers.slack.calls import Call, method
 from raftchat.server.drivers.slack.cursors import cursor_of, limit_of, next_cursor
 from raftchat.server.drivers.slack.drafts import linked_files, payload_of, required_draft
 from raftchat.server.drivers.slack.errors import SlackError
 from raftchat.server.drivers.slack.methods.chat import destination, reply_of
 from raftchat.server.drivers.slack.shapes import Json
+from raftchat.server.drivers.slack.web_api import Call, method
 
 _AHEAD_MAX_MS = 120 * 86_400_000
 _PREFIX = "Q"

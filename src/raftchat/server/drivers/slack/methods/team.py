@@ -5,9 +5,9 @@ from __future__ import annotations
 from urllib.parse import quote, urlsplit
 
 from raftchat.server.drivers.slack import ids
-from raftchat.server.drivers.slack.calls import Call, method
 from raftchat.server.drivers.slack.errors import SlackError
 from raftchat.server.drivers.slack.shapes import Json
+from raftchat.server.drivers.slack.web_api import Call, method
 
 
 @method("auth.test")

@@ -7,10 +7,10 @@ from heapq import nsmallest
 from raftchat.chat.team.groups import Group
 from raftchat.server.core.access.rights import require_all_rooms
 from raftchat.server.drivers.slack import ids, users
-from raftchat.server.drivers.slack.calls import Call, method
 from raftchat.server.drivers.slack.cursors import cursor_of, limit_of, next_cursor
 from raftchat.server.drivers.slack.errors import SlackError
 from raftchat.server.drivers.slack.shapes import Json
+from raftchat.server.drivers.slack.web_api import Call, method
 
 _LISTED_MAX = 2000
 """Without a `limit` Slack lists everybody, and many programs never look for a cursor."""

@@ -6,10 +6,10 @@ import re
 
 from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.services.shown_views import ShownViews
-from raftchat.server.drivers.slack.calls import Call, method
 from raftchat.server.drivers.slack.errors import SlackError
 from raftchat.server.drivers.slack.shapes import Json
 from raftchat.server.drivers.slack.views import Trigger, home_id, open_form, person_of, update_view
+from raftchat.server.drivers.slack.web_api import Call, method
 
 _TRIGGER_MS = 30_000
 """Slack allows three seconds. A page keeps its trigger for longer."""

@@ -22,12 +22,12 @@ from raftchat.server.core.services.bot_sockets import BotSockets
 from raftchat.server.core.services.fanout.hub import text_frame
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.slack import ids
-from raftchat.server.drivers.slack.calls import base_url_of
 from raftchat.server.drivers.slack.delivery.requests import Requests
 from raftchat.server.drivers.slack.responses import find_pass
 from raftchat.server.drivers.slack.shapes import Shapes
 from raftchat.server.drivers.slack.socket_mode.connection import Connection
 from raftchat.server.drivers.slack.socket_mode.transport import Awaited, SocketTransport
+from raftchat.server.drivers.slack.web_api import base_url_of
 from raftchat.server.drivers.websocket.protocol import EXTENSION, SocketProtocol
 from raftchat.server.drivers.websocket.socket_login import SocketLogin
 from raftchat.server.drivers.websocket.sockets import OpenSockets

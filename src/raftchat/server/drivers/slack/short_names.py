@@ -1,4 +1,4 @@
-"""Slack's name of an emoji. `slack_text/emoji_names.py` has the other direction."""
+"""Slack's name of an emoji. `chat/conversation/emoji_names.py` has the other direction."""
 
 from __future__ import annotations
 
@@ -7,8 +7,8 @@ from functools import cache, lru_cache
 
 import emoji
 
+from raftchat.chat.conversation.emoji_names import emoji_of, usual_form
 from raftchat.chat.team.emoji import name_in
-from raftchat.slack_text.emoji_names import emoji_of, usual_form
 
 _TONE = re.compile("[\U0001f3fb-\U0001f3ff]")
 _FLAG = re.compile("[🇦-🇿]{2}")
