@@ -58,7 +58,7 @@ def test_one_page_leads_from_an_empty_server_through_a_restore_and_an_upgrade(tm
         server.type(restore.replace("/var/backups/raft-chat/latest", backup))
         assert f"/versions/{NEXT}-" not in program(server)
         log_in()
-        assert team.ask("GET", "/rooms/ops").json()[0]["Message"] == "0"
+        assert team.ask("GET", "/rooms/ops?after=0&limit=1").json()[0]["Message"] == "0"
 
         server.type("raft-chat certificate order")
         grow(net, servers)
