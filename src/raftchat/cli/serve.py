@@ -460,7 +460,7 @@ def _bind_and_initialize(
     peer = bind_peer(own, authenticates=security.authenticates, joins=join)
     http = bind_http(own.hosts, own.port)
     log.info("Listening", extra={"peers": shown(peer), "clients": shown(http)})
-    heard = calls.Calls(peer, node_id, security)
+    heard = callers.Calls(peer, node_id, security)
     if is_new and not join and len(cluster) == 1 and callers.may_be_called(peer):
         join = _is_called(heard, key_path)
     if is_new and join:
@@ -582,10 +582,10 @@ def _has_begun(cluster: list[str], node_id: int, ask: ownership.Ask) -> bool:
     return False
 
 
-def _is_called(heard: calls.Calls, key_path: str) -> bool:
+def _is_called(heard: callers.Calls, key_path: str) -> bool:
     """Whether a running cluster calls this node, which has then lost its directory. Raises NodeFailed."""
-    log.info("The directory is empty: waiting %d s for a cluster that has this node as its member", calls.WAIT_S)
-    heard.listen(calls.WAIT_S)
+    log.info("The directory is empty: waiting %d s for a cluster that has this node as its member", callers.WAIT_S)
+    heard.listen(callers.WAIT_S)
     if heard.urls:
         log.warning("This node has lost its directory, and recovers from its cluster", extra={"url": heard.urls[0]})
     elif heard.unproved is not None:
@@ -593,7 +593,7 @@ def _is_called(heard: calls.Calls, key_path: str) -> bool:
     return bool(heard.urls)
 
 
-def _join(data_dir: str, node_id: int, cluster: list[str], ask: ownership.Ask, heard: calls.Calls) -> None:
+def _join(data_dir: str, node_id: int, cluster: list[str], ask: ownership.Ask, heard: callers.Calls) -> None:
     """Wait until this node is a member, then initialise its directory. SIGTERM ends the wait with exit code 0."""
     # Imported late: it is rarely needed, and would delay every start.
     from raftchat.peers.cluster_info import wait_until_member

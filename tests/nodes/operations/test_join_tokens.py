@@ -11,6 +11,7 @@ import httpx2
 import pytest
 
 from raftchat.ipc.join_requests import JoinRequest
+from raftchat.net import dial_back
 from raftchat.net.join_token import JoinToken
 from raftchat.peers import join_port
 from tests.support.certificates import Authority
@@ -119,7 +120,11 @@ def test_a_join_can_be_repeated_by_its_newcomer_until_that_is_removed(new_cluste
     token, url, peer = JoinToken.parse(invite(cluster[1])), cluster.new_peer_url(), urlsplit(cluster.peers[0])
 
     def ask(claim):
-        with socket.create_connection((peer.hostname, peer.port), 10) as sock:
+        listening = [socket.create_server((urlsplit(url).hostname, urlsplit(url).port))]
+        with (
+            dial_back.answering(listening, claim * 16),
+            socket.create_connection((peer.hostname, peer.port), 10) as sock,
+        ):
             return join_port.ask(sock, peer.netloc, token.fingerprint, JoinRequest(token.secret, claim * 16, url))
 
     assert ask(b"a") == ask(b"a")
