@@ -113,7 +113,7 @@ async def prepare(services: Services, writer: Writer, room: bytes, new: NewPost)
 
 
 async def receive(services: Services, writer: Writer, room: bytes, upload: Upload) -> NewPost:
-    """`settle` for a post that brings its files along. On return a majority stores them. Raises Problem."""
+    """`settle` for a post that brings its files along. On return a majority stores them. Raises as `check` does."""
     await settle_if_refused(services, writer.session, room)
     _require_right(services, writer.session, room)  # Before any file is received.
     async with upload as (new, files):
@@ -131,7 +131,10 @@ async def receive(services: Services, writer: Writer, room: bytes, upload: Uploa
 
 
 def check(services: Services, writer: Writer, room: bytes, new: NewPost) -> bytes:
-    """Return the record's value of a post without attachments. The writer's account joins the room. Raises Problem."""
+    """Return the record's value of a post without attachments. The writer's account joins the room.
+
+    Raises Problem. A caller with an idempotency key passes `ParentGone` to `first_answer`.
+    """
     require_current(services, session := writer.session)
     value = _checked_value(services, session, room, new)
     if session is not None:

@@ -119,18 +119,18 @@ async def _post_message(services: Services, scope: Scope, receive: Receive, send
     writer = admit(services, Caller(session_of(scope), scope.get("client")))
     key = idempotency_key(scope["headers"], services.config.key_size_max_bytes)
     session, boundary = writer.session, form_boundary(scope)
-    if boundary is not None:
-        room = await find_room_meant(services, session, services.room_of_segment(segment))
-        new = await posting.receive(services, writer, room, _form(services, scope, receive, room, boundary))
-        began_s = services.clock_s()  # The time of an upload says nothing about the node.
-    else:
-        body = await read_body(scope, receive, services.config.body_size_max_bytes)
-        room = services.room_of_segment(segment)
-        new = parse_post(services, session, room, json_of(body))
-        room = await find_room_meant(services, session, room)
-        await posting.settle(services, writer, room, new)
     warnings = []
     try:
+        if boundary is not None:
+            room = await find_room_meant(services, session, services.room_of_segment(segment))
+            new = await posting.receive(services, writer, room, _form(services, scope, receive, room, boundary))
+            began_s = services.clock_s()  # The time of an upload says nothing about the node.
+        else:
+            body = await read_body(scope, receive, services.config.body_size_max_bytes)
+            room = services.room_of_segment(segment)
+            new = parse_post(services, session, room, json_of(body))
+            room = await find_room_meant(services, session, room)
+            await posting.settle(services, writer, room, new)
         value = await posting.prepare(services, writer, room, new)
         warnings = post_warnings(session, new, has_preview=has_preview(value))
         outcome = await posting.commit(services, session, room, value, key)

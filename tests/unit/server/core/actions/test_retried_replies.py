@@ -1,10 +1,13 @@
 """A reply that is sent again under its key gets the first answer, although its parent has been deleted since."""
 
 import json
+from unittest.mock import AsyncMock
 
 import pytest
 from websockets.sync.client import connect
 
+from raftchat.ipc.file_requests import Holding
+from raftchat.server.core.services.link.raft_link import RaftLink
 from tests.support.rest import bearer
 from tests.support.server.closed_team import founded
 from tests.support.server.mcp import request as rpc
@@ -26,6 +29,11 @@ def by_json_with_query(team, parent, text):
 
 def by_form(team, parent, text):
     return ask(team, "/rooms/hall", files={"Message": (None, text), "ReplyTo": (None, str(parent))})
+
+
+def by_form_with_file(team, parent, text):
+    parts = {"Message": (None, text), "ReplyTo": (None, str(parent)), "Files": ("report.txt", b"all green")}
+    return ask(team, "/rooms/hall", files=parts)
 
 
 def by_hook(team, parent, text):
@@ -53,11 +61,15 @@ def by_assistant(team, parent, text):
     return "message_not_found" if result.get("isError") else result["structuredContent"]["ID"]
 
 
-WAYS = (by_json, by_json_with_query, by_form, by_hook, by_poll, by_streamed_answer, by_socket, by_assistant)
+WAYS = (
+    *(by_json, by_json_with_query, by_form, by_form_with_file),
+    *(by_hook, by_poll, by_streamed_answer, by_socket, by_assistant),
+)
 
 
 @pytest.fixture
-def team(tmp_path):
+def team(tmp_path, monkeypatch):
+    monkeypatch.setattr(RaftLink, "files", AsyncMock(return_value=(Holding.STORED, b"")))
     with founded(tmp_path) as team:
         team.worker.call(team.worker.raft.know_keys)
         yield team
