@@ -328,7 +328,7 @@ def test_an_upgrade_that_is_left_unfinished_is_told(new_cluster):
     restart(cluster[1])
     upgrade(cluster[3])
     wait_for("health", lambda: admin.health()["Verdict"] == "ok")
-    assert admin.told("versions differ") == ["Warning:"]
+    wait_for("the end is told", lambda: admin.told("versions differ") == ["Warning:", "Resolved."])
 
 
 @pytest.mark.deep

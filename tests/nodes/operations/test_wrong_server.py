@@ -27,8 +27,8 @@ def error_s(text):
     return datetime.fromisoformat(text).timestamp() - time.time()
 
 
-def use_release(node):
-    node.command = [*released.LATEST.command(), *node.command[list(node.command).index("--id") :]]
+def use_release(node, release=released.LATEST):
+    node.command = [*release.command(), *node.command[list(node.command).index("--id") :]]
 
 
 def post(node, token):
@@ -87,14 +87,14 @@ def test_leader_booted_with_a_wrong_clock_expires_no_login_and_misdates_nothing(
 
 @deep
 @pytest.mark.parametrize("size", [1, 3])
-def test_log_dated_ahead_under_the_last_release_is_set_back_after_the_upgrade(new_cluster, size):
+def test_log_dated_ahead_under_0_5_0_is_set_back_after_the_upgrade(new_cluster, size):
     cluster = new_cluster(size)
     for node in cluster:
         with_limits(node, **QUICK)
         with_settable_clock(node)
     commands = [node.command for node in cluster]
     for node in cluster:
-        use_release(node)
+        use_release(node, released.FIFTH)
     cluster.start()
     admin = Admin(cluster)
     register(admin.node, "bob", token=admin.token)
@@ -113,8 +113,7 @@ def test_log_dated_ahead_under_the_last_release_is_set_back_after_the_upgrade(ne
     for node, command in zip(cluster, commands, strict=True):
         node.stop()
         node.command = command
-        node.start()
-        node.wait_ready()
+    cluster.start()
     wait_for("the correction", lambda: admin.run("set-time-back", "--yes").returncode == 0, 60)
     wait_for("the notice", lambda: "Time corrected:" in admin.told("wrong clock"), 60)
     for _ in range(2):
