@@ -217,6 +217,7 @@ function switchWordings({ name, label, audit }, isOfRoom) {
   const general = ({ actor, of }) => (isOfRoom
     ? tx("{actor} asked to change the setting “{setting}” of the room {room}.", { actor, setting, room: of })
     : tx("{actor} changed the team’s setting “{setting}”.", { actor, setting }));
+  /* untranslated */
   return /** @type {[string, Sentence][]} */ ([
     [`${words} on`, audit?.on ?? general], [`${words} off`, audit?.off ?? general], [`(?:set ${words}|${words} (?:on|off) as creator)`, general],
   ]);
