@@ -179,8 +179,7 @@ class AdminLost(NamedTuple):
 
 
 class AccountReset(NamedTuple):
-    """An event: an administrator or a reset link replaced the password, perhaps after a
-    theft."""
+    """An event: an administrator or a reset link replaced the password, perhaps after a theft."""
 
     account: int
     entry: Entry

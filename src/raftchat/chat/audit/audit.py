@@ -87,9 +87,8 @@ class Audit(TablePart):
                 at -= 1
             for new in range(at, len(records)):
                 self._journal.note(Audited(records[new], records is self.of_admins))
-                if not rules.AUDIT_IN_TABLE.holds(
-                    state
-                ):  # A node that starts from a snapshot must carry over the same.
+                if not rules.AUDIT_IN_TABLE.holds(state):
+                    # A node that starts from a snapshot must carry over the same.
                     records[new] = AuditRecord(*records[new].old_fields())
         if rules.AUDIT_IN_TABLE.holds(state):
             self._store(state)
