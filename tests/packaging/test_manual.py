@@ -88,7 +88,7 @@ def test_the_manual_word_for_word(operator: Operator, figure: Callable[[str], No
     operator.follow(on("each server", "Upgrades"))
     operator.check_chat("upgrade")
     operator.follow(*blocks("A lost or damaged directory"))
-    operator.check_chat("lost directory")
+    operator.check_chat("directory")
     watched = f"http://10.0.0.{PROXY}:9090/api/v1/query?query=sum(raftchat_raft_up)==3"
     wait_for("Prometheus sees all", lambda: (found := visitor.ask(watched)) and found["data"]["result"], 90, 1)
     check_restore(operator)
