@@ -91,12 +91,6 @@ RELEASES = (
     Release("0.5.0", "8aab677c", feature_level=5),
     Release("0.6.0", "94cd0c53", feature_level=6),
 )
-FIRST = RELEASES[0]
-"""Only for tests that need a node without search, or one at feature level 1."""
-SECOND = RELEASES[1]
-"""Only for tests that need a node at feature level 2."""
-THIRD = RELEASES[2]
-"""Only for tests that need a node at feature level 3, without health reports or encryption between peers."""
 FOURTH = RELEASES[3]
 """Only for tests that need a node at feature level 4."""
 FIFTH = RELEASES[4]
