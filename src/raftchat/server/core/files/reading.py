@@ -118,11 +118,13 @@ class FileReader:
         return {} if stored is None else {"Object": tuple(stored)}
 
     async def _may_retry(self) -> bool:
-        """After wrong bytes, have the file's object checked, once. If it is damaged, the next try asks the peers."""
-        if self._has_retried or not (in_bucket := self._in_bucket()):
+        """After wrong bytes, allow one more try. That asks the peers if a check finds the file's object damaged."""
+        if self._has_retried:
             return False
         self._has_retried = True
-        await self._link.files({"Want": "check", **in_bucket})
+        # Without an object the try is still worth it: the leader may just have recorded the damaged one as lost.
+        if in_bucket := self._in_bucket():
+            await self._link.files({"Want": "check", **in_bucket})
         return True
 
     async def _own_piece(self, number: int, accepts: Callable[[bytes], bool]) -> bytes | None:

@@ -17,6 +17,7 @@ from raftchat.chat.files.commands import LOGO, set_picture
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES
 from raftchat.server.core.files import reading
 from raftchat.server.core.files.checksums import Checksums, KnownFiles
+from raftchat.server.core.services.link.raft_link import RaftLink
 from tests.support.rest import bearer, problem
 from tests.support.server.files import Archive, archive
 
@@ -132,6 +133,22 @@ def test_no_range_comes_from_a_damaged_copy_of_a_peer(archive: Archive, was_serv
         assert FILM[part].startswith(received(archive, copy, headers))
     archive.at_peer[copy.name] = FILM
     assert received(archive, copy, {}) == FILM
+
+
+@pytest.mark.parametrize("data", [FILM[:100], FILM[: PIECE_MAX_BYTES + 100]], ids=["one piece", "two pieces"])
+def test_read_is_repeated_if_the_source_of_its_wrong_bytes_is_dropped_meanwhile(archive, monkeypatch, data):
+    """The leader may record a damaged object as lost during the read. The file then seems not to be in the bucket."""
+    copy = posted(archive, data)
+    copy.unlink()
+    archive.at_peer[copy.name] = flipped(data, 0)
+
+    async def answer_once_wrongly(link, request):
+        answer = await archive.answer(request)
+        archive.at_peer[copy.name] = data
+        return answer
+
+    monkeypatch.setattr(RaftLink, "files", answer_once_wrongly)
+    assert archive.worker.client.get(url(copy)).content == data
 
 
 def test_damaged_previews_avatars_and_logos_are_not_served(archive: Archive) -> None:
