@@ -157,7 +157,11 @@ def habits_of(node: Node) -> dict[str, Any]:
             "reminded": [each.message.reminder["ID"] == first.id for each in chat.inbox() if each.message.reminder],
             "own": (chat.profile().status_until, chat.settings().quiet_days, chat.settings().language),
             "scheduled": [
-                (replace(item, id=0, reply_to=0, saved_id=0), item.reply_to == first.id, item.saved_id == first.id)
+                (
+                    replace(item, error_detail=None, id=0, reply_to=0, saved_id=0),
+                    item.reply_to == first.id,
+                    item.saved_id == first.id,
+                )
                 for item in chat.scheduled()
             ],
         }
