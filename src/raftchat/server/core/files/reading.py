@@ -33,7 +33,7 @@ class FileReader:
         self._path = WorkerFiles.of(services).store.path(self._digest)
         self._numbers = range(-(-self._size_bytes // PIECE_MAX_BYTES))
         self._checksums: Checksums | None = None
-        self._has_retried = False
+        self._has_asked_bucket = self._has_retried = False
         self._damaged: Stamp | None = None
         """This copy is avoided to the end of the request, however long the peers take."""
 
@@ -100,7 +100,8 @@ class FileReader:
             return data
         part = self._part(number)
         request = {"Want": "piece", "Hash": self._digest, "Offset": part.start, "Size": len(part)}
-        holding, data = await self._link.files(request | self._in_bucket())
+        self._has_asked_bucket |= bool(in_bucket := self._in_bucket())
+        holding, data = await self._link.files(request | in_bucket)
         if holding is Holding.NOWHERE:
             raise Problem("file_gone")
         if holding is not Holding.STORED and self._in_bucket():
@@ -118,12 +119,12 @@ class FileReader:
         return {} if stored is None else {"Object": tuple(stored)}
 
     async def _may_retry(self) -> bool:
-        """After wrong bytes, allow one more try. That asks the peers if a check finds the file's object damaged."""
-        if self._has_retried:
+        """After wrong bytes, have the file's object checked, once. If it is damaged, the next try asks the peers."""
+        # The leader may just have recorded the object as lost, and then the state no longer has it.
+        if self._has_retried or not ((in_bucket := self._in_bucket()) or self._has_asked_bucket):
             return False
         self._has_retried = True
-        # Without an object the try is still worth it: the leader may just have recorded the damaged one as lost.
-        if in_bucket := self._in_bucket():
+        if in_bucket:
             await self._link.files({"Want": "check", **in_bucket})
         return True
 

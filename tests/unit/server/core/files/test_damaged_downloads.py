@@ -14,6 +14,7 @@ import httpx2
 import pytest
 
 from raftchat.chat.files.commands import LOGO, set_picture
+from raftchat.chat.files.objects import BucketObject, Objects
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES
 from raftchat.server.core.files import reading
 from raftchat.server.core.files.checksums import Checksums, KnownFiles
@@ -136,15 +137,17 @@ def test_no_range_comes_from_a_damaged_copy_of_a_peer(archive: Archive, was_serv
 
 
 @pytest.mark.parametrize("data", [FILM[:100], FILM[: PIECE_MAX_BYTES + 100]], ids=["one piece", "two pieces"])
-def test_read_is_repeated_if_the_source_of_its_wrong_bytes_is_dropped_meanwhile(archive, monkeypatch, data):
-    """The leader may record a damaged object as lost during the read. The file then seems not to be in the bucket."""
+def test_read_is_repeated_if_its_damaged_object_is_recorded_as_lost_meanwhile(archive, monkeypatch, data):
     copy = posted(archive, data)
     copy.unlink()
     archive.at_peer[copy.name] = flipped(data, 0)
+    objects = {copy.name: BucketObject(copy.name, 0, len(data))}
+    monkeypatch.setattr(Objects, "get", lambda _, digest: objects.get(digest))
 
     async def answer_once_wrongly(link, request):
         answer = await archive.answer(request)
         archive.at_peer[copy.name] = data
+        objects.clear()
         return answer
 
     monkeypatch.setattr(RaftLink, "files", answer_once_wrongly)
