@@ -459,9 +459,11 @@ class RaftProcess:
         if raft.commit_index != self._notified_index or self._driver.disk_state != self._notified_disk:
             self._notified_index, self._notified_disk = raft.commit_index, self._driver.disk_state
             self._maintenance.committed()
-        if not self._ready_sent and self._has_leader != bool(raft.leader):
+        if self._has_leader != bool(raft.leader):
             self._has_leader = bool(raft.leader)
-            self._send_control({"Type": "leader", "IsKnown": self._has_leader})
+            self._histories.note_leader()
+            if not self._ready_sent:
+                self._send_control({"Type": "leader", "IsKnown": self._has_leader})
         if not self._ready_sent and self._driver.caught_up:
             self._ready_sent, self._ready_index = True, raft.commit_index
             self._send_control({"Type": "ready"})

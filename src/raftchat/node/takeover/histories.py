@@ -108,6 +108,13 @@ class Histories:
         nodes = [each for each in self._nodes.values() if each.presence != "running" or each.epoch in self._goes_on]
         return {"OtherHistories": msgspec.to_builtins(nodes)} if nodes else {}
 
+    def note_leader(self) -> None:
+        """Count this history as serving now, if it has a leader. Call it when the leader changes."""
+        if self._host.raft.leader:
+            if (now_ms := boot_ms()) > self._led_ms + self._gap_ms:
+                self._led_since_ms = now_ms
+            self._led_ms = now_ms
+
     def refused_by(self, url: str) -> None:
         """Schedule a query of the node at `url`, which says that it has ended this node's epoch."""
         if not any(each.url == url and each.presence == "running" for each in self._nodes.values()):
@@ -124,7 +131,7 @@ class Histories:
     async def run(self) -> None:
         search_s = round_s = -inf
         while True:
-            self._served_ms()
+            self.note_leader()
             urls, self._to_ask = self._to_ask, set()
             if (now_s := time.monotonic()) >= round_s + ROUND_S:
                 round_s = now_s
@@ -159,12 +166,8 @@ class Histories:
     # This node's history
 
     def _served_ms(self) -> int:
-        if not self._host.raft.leader:
-            return 0
-        if (now_ms := boot_ms()) > self._led_ms + self._gap_ms:
-            self._led_since_ms = now_ms
-        self._led_ms = now_ms
-        return max(1, round(now_ms - self._led_since_ms))
+        self.note_leader()
+        return max(1, round(self._led_ms - self._led_since_ms)) if self._host.raft.leader else 0
 
     def _forks(self) -> dict[int, Fork]:
         entries, takeovers, forks = self._host.log, self._host.state().takeovers, {}
