@@ -105,6 +105,21 @@ def test_undo_takes_back_the_last_done_even_if_an_earlier_one_is_answered_later(
     assert unread(morning.ada) == [lunch]
 
 
+def test_done_removes_a_conversation_whose_items_were_read_again_before_the_answer_came(morning, node):
+    page, held = morning.page, []
+    chatter(node, 3)
+    morning.say("general", "@Ada look")
+    open_page(page, "inbox")
+    room, direct = map(morning.card, ("general", "Bob"))
+    expect(page.locator("#inbox .text")).to_have_count(1)
+    page.route("**/me/rooms/general/done", lambda route: held.append(route))
+    room.get_by_role("button", name="Done").click()
+    morning.say(morning.direct, "Lunch?")
+    expect(direct).to_be_visible()
+    held.pop().fulfill(status=204)  # So the answer comes before the stream has the room's new record.
+    expect(room).to_have_count(0)
+
+
 @pytest.mark.sampled(group="short")
 def test_the_inbox_and_the_open_room_share_one_draft(morning):
     page = morning.page

@@ -85,8 +85,11 @@ export class Card {
     const text = t("Done. The room stays unread.");
     if (!items.length) return { text };
     await inbox.markDone(room, last);
-    // The room's new record may come later than this answer.
-    const show = (/** @type {boolean} */ Read) => items.forEach((item) => Object.assign(item, { Read }));
+    // The room's new record may come later than this answer. The items may have been read again meanwhile.
+    const ids = new Set(items.map(({ Post }) => Post.ID));
+    const show = (/** @type {boolean} */ Read) => {
+      for (const item of this.conversation.items) if (ids.has(item.Post.ID)) item.Read = Read;
+    };
     show(true);
     return { text, undo: () => inbox.markDone(room, doneID).then(() => show(false)) };
   }
