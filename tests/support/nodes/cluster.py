@@ -211,8 +211,11 @@ class Node:
         """SIGKILL to all processes at once, as a power cut of the machine minus the disk."""
         if self.running():
             with contextlib.suppress(RuntimeError, psutil.NoSuchProcess):
+                self.processes().supervisor.suspend()  # Or it would replace the child that dies first.
                 self.processes()
         self._kill_known()
+        # A dying process keeps its ports and locks until the kernel has freed its memory.
+        wait_for(f"the processes of node {self.id} end", lambda: not self.leftovers(), STOP_TIMEOUT_S)
 
     def stop(self) -> int:
         """SIGTERM to the supervisor; its exit code."""
