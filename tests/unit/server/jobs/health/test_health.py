@@ -230,7 +230,7 @@ def test_reminder_comes_once_a_day_although_the_timestamps_of_the_log_stand_stil
     team.reports[3] = None
     team.announce()
     for days in (1, 2):
-        time_passes(team.worker, DAY_MS / 1000)
+        time_passes(team.worker, DAY_MS / 1000 + MINUTE_S)  # The last notice came a moment after its timestamp.
         for _ in range(3):
             asyncio.run_coroutine_threadsafe(team.watch.check(), team.worker._loop).result(30)
         assert len(team.notices()) == 1 + days
@@ -293,7 +293,7 @@ def test_only_the_leader_tells_and_its_successor_goes_on_counting(team, monkeypa
     team.reports[3] = None
     team.check()
     team.worker.call(lambda: team.worker.raft.lead(2))
-    assert team.check(5 * MINUTE_S) == []
+    assert team.check(5 * MINUTE_S + 10) == []
     FirstSeen.of(services)._seen.clear()  # It is another worker now, which has only heard the signal.
     services.signals.received(signals[0])
     team.worker.call(team.worker.raft.lead)
@@ -381,7 +381,7 @@ def test_notice_is_stored_as_english_text_while_a_member_may_run_the_last_releas
     team.reports[3] = None
     team.check()
     with pytest.raises(Problem):
-        team.check(5 * MINUTE_S)
+        team.check(5 * MINUTE_S + 10)
     assert team.state.health.notice.text.startswith("**Warning:** Node 3 ")
 
 
@@ -398,7 +398,7 @@ def test_a_new_leader_finishes_a_notice_without_repeating_it(team, monkeypatch):
     team.check()
     with monkeypatch.context() as patch, pytest.raises(Problem):  # noqa: PT012
         patch.setattr(notices, "post_once", post_and_fail)
-        team.check(5 * MINUTE_S)
+        team.check(5 * MINUTE_S + 10)
     team.worker.raft.refuse = None
     assert (len(team.notices()), team.notices(team.zoe)) == (1, [])
     team.elect()
