@@ -29,6 +29,11 @@ if not FRESH:
     providers._get_local_constants = lambda: providers._local_constants
 
 
+def pytest_configure(config: pytest.Config) -> None:
+    # Hypothesis looks for the owner of its generator with `gc.get_referrers`, which does not see frozen objects.
+    config.addinivalue_line("filterwarnings", "ignore:It looks like `register_random` was passed an object")
+
+
 @pytest.hookimpl(wrapper=True)
 def pytest_collection() -> Generator[None, object, object]:
     """Modules and test items live until the end. The garbage collector need not look at them again and again."""
