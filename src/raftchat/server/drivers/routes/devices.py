@@ -18,7 +18,6 @@ from raftchat.config import Config
 from raftchat.server.core.access.commits import commit_account_change, commit_change
 from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.respond import json_response, no_content
-from raftchat.server.core.access.rights import require_all_rooms
 from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api, problems
 from raftchat.server.core.http.body import read_shape
@@ -28,7 +27,7 @@ from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.link.pending import rfc3339
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.translation import load_catalog_for
-from raftchat.server.drivers.routes.request import own_session, settle_read
+from raftchat.server.drivers.routes.request import account_session, settle_read
 from raftchat.server.drivers.routes.team.invites import own_address
 from raftchat.server.drivers.routes.team.push import ensure_key
 from raftchat.server.jobs.outgoing import request as outgoing
@@ -109,7 +108,7 @@ class Activity(Shape):
 
 def _session(request: Request) -> Session:
     """For the short-lived token that a page shows to other nodes, its login."""
-    require_all_rooms(session := own_session(request))
+    session = account_session(request)
     if session.account.is_bot:
         raise Problem("not_for_bots")
     return login_of(session) or session

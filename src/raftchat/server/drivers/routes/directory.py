@@ -12,14 +12,18 @@ from raftchat.config import NAME_SIZE_MAX_BYTES, Config
 from raftchat.search.names import contains
 from raftchat.server.core.access.identity import require_current
 from raftchat.server.core.access.respond import json_response
-from raftchat.server.core.access.rights import require_all_rooms
 from raftchat.server.core.http import api
 from raftchat.server.core.http.api import Json
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.time_slices import TimeSlices
 from raftchat.server.core.views.directory import LISTED_MAX, Directory, version_of
 from raftchat.server.core.views.profiles import people_json, sees_email
-from raftchat.server.drivers.routes.request import client_of, own_session, query_of, settle_read
+from raftchat.server.drivers.routes.request import (
+    account_session,
+    client_of,
+    query_of,
+    settle_read,
+)
 from raftchat.server.drivers.routes.static import accepts_gzip
 
 CONTAINS = api.query(
@@ -45,7 +49,7 @@ _STEP = 500
     ],
 )
 async def _find_people(services: Services, request: Request) -> Response:
-    require_all_rooms(session := own_session(request))
+    session = account_session(request)
     query = query_of(services, request)
     limit = query.limit(services.config.users_limit_default, services.config.users_limit_max)
     await services.wait_readable(query.local(), query.min_index())
@@ -73,7 +77,7 @@ async def _find_people(services: Services, request: Request) -> Response:
     parameters=api.CONSISTENCY,
 )
 async def _get_people(services: Services, request: Request) -> Response:
-    require_all_rooms(session := own_session(request))
+    session = account_session(request)
     await settle_read(services, request)
     require_current(services, session)
     if (people := services.visibility.people(session)) is not None:

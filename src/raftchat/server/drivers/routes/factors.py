@@ -15,7 +15,6 @@ from raftchat.common.units import rfc3339
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response, no_content
-from raftchat.server.core.access.rights import require_all_rooms
 from raftchat.server.core.actions.credential_checks import TypedCode, confirm_password
 from raftchat.server.core.factors import codes
 from raftchat.server.core.http import api
@@ -25,7 +24,7 @@ from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.http.qr import QrRows, qr_rows
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
-from raftchat.server.drivers.routes.request import own_session, query_of, settle_read
+from raftchat.server.drivers.routes.request import account_session, own_session, query_of, settle_read
 
 declare("totp_not_begun", Kind(409, False, "The setup of this authenticator app has expired. Begin it again."))
 declare("no_factor", Kind(409, False, "This account has no second factor."))
@@ -118,7 +117,7 @@ def subject(request: Request, session: Session) -> tuple[int, str]:
     before_factor=True,
 )
 async def _get_factors(services: Services, request: Request) -> Response:
-    require_all_rooms(session := own_session(request))
+    session = account_session(request)
     await settle_read(services, request)
     factors, account = services.replica.state.factors, session.account
     own = factors.of(account.id)

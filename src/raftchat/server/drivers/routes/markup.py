@@ -7,15 +7,12 @@ from starlette.responses import Response
 
 from raftchat.chat.accounts.markup import SetMarkup
 from raftchat.server.core.access.commits import commit_account_change
-from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response
-from raftchat.server.core.access.rights import require_all_rooms
-from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.feeds.markup import WritingChoices
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.services.services import Services
-from raftchat.server.drivers.routes.request import own_session, settle_read
+from raftchat.server.drivers.routes.request import account_session, admit_to_account, settle_read
 
 
 @api.Route(
@@ -28,7 +25,7 @@ from raftchat.server.drivers.routes.request import own_session, settle_read
     parameters=api.CONSISTENCY,
 )
 async def _get_writing(services: Services, request: Request) -> Response:
-    require_all_rooms(session := own_session(request))
+    session = account_session(request)
     await settle_read(services, request)
     return json_response(services, WritingChoices(services.replica.state.markup.marks_of(session.account.id)))
 
@@ -44,8 +41,7 @@ async def _get_writing(services: Services, request: Request) -> Response:
     body=api.json_body(WritingChoices),
 )
 async def _put_writing(services: Services, request: Request) -> Response:
-    require_all_rooms(session := own_session(request))
-    admit(services, caller_of(request.scope))
+    session = admit_to_account(services, request)
     chosen = await read_shape(request, services.config, WritingChoices)
     await commit_account_change(services, session, SetMarkup(session.account.id, chosen.marks).command())
     return json_response(services, chosen)

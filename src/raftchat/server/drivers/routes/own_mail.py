@@ -8,7 +8,7 @@ from msgspec import UNSET, Meta, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.accounts.accounts import Account, Session
+from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.mail.commands import QueueConfirmation
 from raftchat.chat.mail.mailboxes import Confirm, RemoveAddress, SetMissed
 from raftchat.chat.team.commands import code_digest
@@ -17,9 +17,7 @@ from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.login_methods import may_use_password
 from raftchat.server.core.access.respond import json_response
-from raftchat.server.core.access.rights import require_all_rooms
 from raftchat.server.core.actions.credential_checks import confirm_password
-from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.passwords import TypedPassword
@@ -28,7 +26,7 @@ from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.mail.secret import new_link
 from raftchat.server.core.services.services import Services
 from raftchat.server.drivers.routes.mail_fields import MailAddress
-from raftchat.server.drivers.routes.request import own_session, settle_read
+from raftchat.server.drivers.routes.request import account_session, admit_to_account, settle_read
 from raftchat.server.jobs.mail.schedule import is_delayed
 
 declare("mail_link_invalid", Kind(403, False, "This link is incomplete, used or replaced, or is another account's."))
@@ -83,12 +81,6 @@ def _response(services: Services, account: Account, status: int = 200) -> Respon
     return json_response(services, shown, status)
 
 
-def _writing_session(services: Services, request: Request, *, login: bool) -> Session:
-    require_all_rooms(session := own_session(request, login=login))
-    admit(services, caller_of(request.scope))
-    return session
-
-
 @api.Route(
     "GET /me/mail",
     "getMyMail",
@@ -98,7 +90,7 @@ def _writing_session(services: Services, request: Request, *, login: bool) -> Se
     parameters=api.CONSISTENCY,
 )
 async def _get_own(services: Services, request: Request) -> Response:
-    require_all_rooms(session := own_session(request))
+    session = account_session(request)
     await settle_read(services, request)
     require_current(services, session)
     return _response(services, session.account)
@@ -113,7 +105,7 @@ async def _get_own(services: Services, request: Request) -> Response:
     body=api.json_body(MyMailChange),
 )
 async def _put_own(services: Services, request: Request) -> Response:
-    session = _writing_session(services, request, login=False)
+    session = admit_to_account(services, request, login=False)
     change = await read_shape(request, services.config, MyMailChange)
     await commit_account_change(services, session, SetMissed(session.account.id, change.missed).command())
     return _response(services, session.account)
@@ -130,7 +122,7 @@ async def _put_own(services: Services, request: Request) -> Response:
     body=api.json_body(NewMailAddress),
 )
 async def _begin(services: Services, request: Request) -> Response:
-    session = _writing_session(services, request, login=True)
+    session = admit_to_account(services, request, login=True)
     new, account = await read_shape(request, services.config, NewMailAddress), session.account
     await services.wait_current()
     key, digest = new_link(services)
@@ -157,7 +149,7 @@ async def _begin(services: Services, request: Request) -> Response:
     body=api.json_body(MailCode),
 )
 async def _confirm(services: Services, request: Request) -> Response:
-    session = _writing_session(services, request, login=True)
+    session = admit_to_account(services, request, login=True)
     digest = code_digest((await read_shape(request, services.config, MailCode)).code)
     command = Confirm(session.account.id, digest, caller_of(request.scope).host).command()
     await commit_account_change(services, session, command)
@@ -174,7 +166,7 @@ async def _confirm(services: Services, request: Request) -> Response:
     description="It needs a login. The address is told.",
 )
 async def _remove(services: Services, request: Request) -> Response:
-    session = _writing_session(services, request, login=True)
+    session = admit_to_account(services, request, login=True)
     by = caller_of(request.scope).acting_as(session.account.id)
     await commit_account_change(services, session, RemoveAddress(session.account.id, *by).command())
     return _response(services, session.account)

@@ -22,11 +22,8 @@ from raftchat.common.units import TIME_MAX_MS
 from raftchat.config import Config
 from raftchat.search.keywords import checked_keywords
 from raftchat.server.core.access.commits import commit_account_change
-from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response
-from raftchat.server.core.access.rights import require_all_rooms
 from raftchat.server.core.actions.settings import storable
-from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.problems import Kind, declare, refused_body
@@ -34,7 +31,7 @@ from raftchat.server.core.http.setting_shapes import settings_in, with_settings
 from raftchat.server.core.http.shape import Rule, Shape, given
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.accounts import settings_json
-from raftchat.server.drivers.routes.request import own_session, settle_read
+from raftchat.server.drivers.routes.request import account_session, admit_to_account, settle_read
 
 declare("language_invalid", Kind(422, False, "A language is a BCP 47 tag such as `de` or `pt-BR`, or empty."))
 
@@ -120,7 +117,7 @@ def _commands(account: int, new: OwnSettings) -> list[Command]:
     parameters=api.CONSISTENCY,
 )
 async def _get_settings(services: Services, request: Request) -> Response:
-    require_all_rooms(session := own_session(request))
+    session = account_session(request)
     await settle_read(services, request)
     return json_response(services, settings_json(services, session.account.id))
 
@@ -136,8 +133,7 @@ async def _get_settings(services: Services, request: Request) -> Response:
     body=api.json_body(OwnSettings),
 )
 async def _put_settings(services: Services, request: Request) -> Response:
-    require_all_rooms(session := own_session(request))
-    admit(services, caller_of(request.scope))
+    session = admit_to_account(services, request)
     new = await read_shape(request, services.config, OwnSettings)
     commands = _commands(session.account.id, new)
     if values := await storable(services, PersonSettings, settings_in(new, PersonSettings)):

@@ -9,7 +9,7 @@ from starlette.responses import Response
 
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response, no_content
-from raftchat.server.core.access.rights import require_all_rooms, require_room, settle_if_refused
+from raftchat.server.core.access.rights import require_room, settle_if_refused
 from raftchat.server.core.actions.notification_claims import fields_of, is_due
 from raftchat.server.core.actions.read_access import find_room
 from raftchat.server.core.feeds.presence import EXPIRY_S, INTERVAL_S, PresenceFeed
@@ -20,7 +20,7 @@ from raftchat.server.core.http.problems import Problem, no_leader
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.claims import REMEMBERED_MAX, Claims
 from raftchat.server.core.services.services import Services
-from raftchat.server.drivers.routes.request import addressed_room_of, own_session
+from raftchat.server.drivers.routes.request import account_session, addressed_room_of, own_session
 
 
 class NotificationClaim(Shape):
@@ -49,7 +49,7 @@ class Notification(Shape):
     ),
 )
 async def _get_presence(services: Services, request: Request) -> Response:
-    require_all_rooms(session := own_session(request))
+    session = account_session(request)
     names = PresenceFeed.of(services).online_among(services.visibility.people(session))
     return json_response(services, [{"User": name} for name in sorted(names)])
 

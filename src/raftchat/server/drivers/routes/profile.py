@@ -18,8 +18,6 @@ from raftchat.server.core.access.administration import administrator, cluster_ma
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.respond import json_response
-from raftchat.server.core.access.rights import require_all_rooms
-from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_object, read_shape
 from raftchat.server.core.http.problems import Problem, refused_body
@@ -27,7 +25,12 @@ from raftchat.server.core.http.shape import Rule, Shape, given, parse
 from raftchat.server.core.http.times import FUTURE
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.profiles import people_json
-from raftchat.server.drivers.routes.request import own_session, own_time_ms, settle_read
+from raftchat.server.drivers.routes.request import (
+    account_session,
+    admit_to_account,
+    own_time_ms,
+    settle_read,
+)
 from raftchat.server.drivers.routes.user_admin import admin_and_account
 
 _ERRORS = (400, 401, 403, 408, 409, 413, 415, 422, 503, 507)
@@ -82,7 +85,7 @@ def _shown(services: Services, account: Account) -> dict[str, Any]:
     parameters=api.CONSISTENCY,
 )
 async def _get_own(services: Services, request: Request) -> Response:
-    require_all_rooms(session := own_session(request))
+    session = account_session(request)
     await settle_read(services, request)
     require_current(services, session)
     return json_response(services, _shown(services, session.account))
@@ -99,8 +102,7 @@ async def _get_own(services: Services, request: Request) -> Response:
     body=api.json_body(NewProfile, StatusEnd),
 )
 async def _put_own(services: Services, request: Request) -> Response:
-    require_all_rooms(session := own_session(request))
-    admit(services, caller_of(request.scope))
+    session = admit_to_account(services, request)
     body = await read_object(request, services.config)
     new, end = parse(NewProfile, body, services.config), parse(StatusEnd, body, services.config)
     command = profile_command(session.account, new, await _until_ms(services, session, end))

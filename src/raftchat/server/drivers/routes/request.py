@@ -5,8 +5,9 @@ from __future__ import annotations
 from starlette.requests import Request
 
 from raftchat.chat.accounts.accounts import Session
-from raftchat.server.core.access.identity import requester_of, session_of
-from raftchat.server.core.access.rights import login_required, refuse_api_token
+from raftchat.server.core.access.identity import caller_of, requester_of, session_of
+from raftchat.server.core.access.rights import login_required, refuse_api_token, require_all_rooms
+from raftchat.server.core.actions.writers import admit
 from raftchat.server.core.http.query import Query
 from raftchat.server.core.http.times import time_ms_of
 from raftchat.server.core.services.read_queue import Requester
@@ -41,6 +42,19 @@ def own_session(request: Request, *, login: bool = False) -> Session:
         raise login_required()
     if login:
         refuse_api_token(session)
+    return session
+
+
+def account_session(request: Request, *, login: bool = False) -> Session:
+    """Return `own_session` for a request about the whole account, which a token for some rooms may not make."""
+    require_all_rooms(session := own_session(request, login=login))
+    return session
+
+
+def admit_to_account(services: Services, request: Request, *, login: bool = False) -> Session:
+    """Return `account_session` for a request that changes the account, and `admit` that write. Raises Problem."""
+    session = account_session(request, login=login)
+    admit(services, caller_of(request.scope))
     return session
 
 

@@ -23,7 +23,7 @@ from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.http.shape import Rule, Shape, given
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.sections import Section, sections_of
-from raftchat.server.drivers.routes.request import own_session, settle_read
+from raftchat.server.drivers.routes.request import account_session, settle_read
 
 declare("section_invalid", Kind(422, False, "The section's name is empty, too long, or has an invisible character."))
 declare("section_not_found", Kind(404, False, "You have no such section. Perhaps it was removed on another device."))
@@ -56,7 +56,7 @@ class SectionOrder(Shape):
     parameters=api.CONSISTENCY,
 )
 async def _get_sections(services: Services, request: Request) -> Response:
-    require_all_rooms(session := own_session(request))
+    session = account_session(request)
     await settle_read(services, request)
     require_current(services, session)
     return json_response(services, sections_of(services.replica.state, session.account.id))
@@ -74,7 +74,7 @@ async def _get_sections(services: Services, request: Request) -> Response:
     body=api.json_body(SectionChange),
 )
 async def _change_section(services: Services, request: Request) -> Response:
-    require_all_rooms(session := own_session(request))
+    session = account_session(request)
     change = await read_shape(request, services.config, SectionChange)
     name = None if change.name is UNSET else _checked_name(change.name)
     if (id := await _admit(services, request, session)) is None:
@@ -95,7 +95,7 @@ async def _change_section(services: Services, request: Request) -> Response:
     parameters=[_ID],
 )
 async def _delete_section(services: Services, request: Request) -> Response:
-    require_all_rooms(session := own_session(request))
+    session = account_session(request)
     if (id := await _admit(services, request, session)) is not None:
         await commit_account_change(services, session, sections.RemoveSection(session.account.id, id).command())
     return no_content(services)
@@ -115,7 +115,7 @@ async def _delete_section(services: Services, request: Request) -> Response:
     body=api.json_body(SectionOrder),
 )
 async def _order_sections(services: Services, request: Request) -> Response:
-    require_all_rooms(session := own_session(request))
+    session = account_session(request)
     order = await read_shape(request, services.config, SectionOrder)
     services.post_limit.check(request.scope.get("client"), session)
     await services.wait_current()

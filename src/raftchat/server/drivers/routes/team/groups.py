@@ -18,7 +18,6 @@ from raftchat.server.core.access.administration import cluster_manager
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, require_current
 from raftchat.server.core.access.respond import json_response, no_content
-from raftchat.server.core.access.rights import require_all_rooms
 from raftchat.server.core.feeds.team_lists import GroupsFeed
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
@@ -26,7 +25,7 @@ from raftchat.server.core.http.problems import Kind, Problem, declare, refused_n
 from raftchat.server.core.http.query import user_of_segment
 from raftchat.server.core.http.shape import Rule, Shape
 from raftchat.server.core.services.services import Services
-from raftchat.server.drivers.routes.request import own_session, settle_read
+from raftchat.server.drivers.routes.request import account_session, settle_read
 
 declare("too_many_groups", Kind(409, False, "The team has {max:,} groups.", max=GROUPS_MAX))
 
@@ -53,7 +52,7 @@ class Group(Shape):
     parameters=api.CONSISTENCY,
 )
 async def _get_groups(services: Services, request: Request) -> Response:
-    require_all_rooms(session := own_session(request))
+    session = account_session(request)
     await settle_read(services, request)
     require_current(services, session)
     return json_response(services, [] if session.account.is_external else GroupsFeed.of(services).body())

@@ -13,13 +13,12 @@ from raftchat.server.core.access.administration import administrator, require_pa
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response
-from raftchat.server.core.access.rights import require_all_rooms
 from raftchat.server.core.feeds.member_rights import MemberRights
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.shape import Rule, Shape, given
 from raftchat.server.core.services.services import Services
-from raftchat.server.drivers.routes.request import own_session, query_of, settle_read
+from raftchat.server.drivers.routes.request import account_session, query_of, settle_read
 
 _Switch = bool | UnsetType
 
@@ -81,7 +80,7 @@ async def _put_switches(services: Services, request: Request) -> Response:
     parameters=api.CONSISTENCY,
 )
 async def _get_own_rights(services: Services, request: Request) -> Response:
-    require_all_rooms(session := own_session(request))
+    session = account_session(request)
     await settle_read(services, request)
     state, account = services.replica.state, session.account.id
     rights = state.member_rights
