@@ -7,6 +7,7 @@ import ast
 import json
 import re
 import textwrap
+from dataclasses import replace
 
 from .calls import PlainCall
 from .forms import Field
@@ -18,13 +19,13 @@ _ABOUT_KEY = "/** The idempotency key. By default it is random. */\nkey?: string
 
 
 def table(calls: list[PlainCall]) -> str:
-    rows = "".join(f"  {camel_case(call.name)}: {_row(call)},\n" for call in calls)
+    rows = "".join(f"  {call.name}: {_row(call)},\n" for call in map(_renamed, calls))
     head = f'// The calls that are one request each. {_NOTICE}\n\nimport {{ classOf }} from "./raftchat-call-table.js";'
     return f"{head}\n\nexport const PlainCalls = classOf({{\n{rows}}});\n"
 
 
 def declarations(calls: list[PlainCall]) -> str:
-    methods = textwrap.indent("\n".join(map(_overloads, calls)), "  ")
+    methods = textwrap.indent("\n".join(_overloads(_renamed(call)) for call in calls), "  ")
     head = f'// The types of the plain calls. {_NOTICE}\n\nimport type * as api from "./protocol.js";'
     return f"{head}\n\nexport class PlainCalls {{\n{methods}}}\n"
 
@@ -33,21 +34,23 @@ def camel_case(name: str) -> str:
     return re.sub("_(.?)", lambda found: found[1].upper(), name)
 
 
-def _name(argument: Field) -> str:
-    """Any ID is `id`, so that one `{ room, id }` fits all calls about a message."""
-    return "id" if argument.api_name in ("id", "ID") else camel_case(argument.name)
+def _renamed(call: PlainCall) -> PlainCall:
+    """Return the call with JavaScript's names. A sole ID is `id`, so that `{ room, id }` fits all calls on messages."""
+    ids = [each for each in call.arguments if each.api_name in ("id", "ID")]
+    arguments = [replace(each, name="id" if ids == [each] else camel_case(each.name)) for each in call.arguments]
+    return replace(call, name=camel_case(call.name), arguments=arguments)
 
 
 def _row(call: PlainCall) -> str:
     """A `Row` of raftchat-call-table.js."""
-    in_path = {each.api_name: _name(each) for each in call.arguments if each.place == "path"}
+    in_path = {each.api_name: each.name for each in call.arguments if each.place == "path"}
     path = re.sub(r"{(\w+)}", lambda found: f"{{{in_path[found[1]]}}}", call.route.path[1:])
     options = {
-        "positional": [_name(each) for each in call.arguments if each.is_positional],
-        "query": {_name(each): each.api_name for each in call.arguments if each.place == "query"},
-        "body": {_name(each): each.api_name for each in call.arguments if each.place == "body"},
+        "positional": [each.name for each in call.arguments if each.is_positional],
+        "query": {each.name: each.api_name for each in call.arguments if each.place == "query"},
+        "body": {each.name: each.api_name for each in call.arguments if each.place == "body"},
         "defaults": {
-            _name(each): ast.literal_eval(each.default) for each in call.arguments if each.default not in (None, "None")
+            each.name: ast.literal_eval(each.default) for each in call.arguments if each.default not in (None, "None")
         },
         "hasKey": call.has_key,
         "takesAddress": call.declared.takes_address,
@@ -70,18 +73,17 @@ def _overloads(call: PlainCall) -> str:
     """The first arguments may be given by position, or by name like the others."""
     positional = [each for each in call.arguments if each.is_positional]
     named = [each for each in call.arguments if not each.is_positional]
-    first = [f"{_name(each)}{'?' * (not _is_needed(each))}: {_type(each)}" for each in positional]
+    first = [f"{each.name}{'?' * (not _is_needed(each))}: {_type(each)}" for each in positional]
     forms = [first + _options(named, call.has_key)] + [_options(call.arguments, call.has_key)] * bool(positional)
     result = f'Promise<api.Answers["{call.route.method}"]["{key_of(call.route.path)}"]>'
     comment = _comment("\n\n".join(call.paragraphs))
-    return "".join(f"{comment}{camel_case(call.name)}({', '.join(form)}): {result};\n" for form in forms)
+    return "".join(f"{comment}{call.name}({', '.join(form)}): {result};\n" for form in forms)
 
 
 def _options(arguments: list[Field], has_key: bool) -> list[str]:
     """The parameter for these named arguments, if there are any."""
     fields = "".join(
-        f"{_comment(each.description)}{_name(each)}{'?' * (not _is_needed(each))}: {_type(each)};\n"
-        for each in arguments
+        f"{_comment(each.description)}{each.name}{'?' * (not _is_needed(each))}: {_type(each)};\n" for each in arguments
     )
     fields += _ABOUT_KEY * has_key
     mark = "?" * (not any(map(_is_needed, arguments)))

@@ -79,7 +79,8 @@ def _accepted(schema: Json, types: PythonTypes) -> list[str]:
     for each in choices_of(types.resolved(schema)):
         each = types.resolved(each)
         if "enum" in each:
-            kinds.append(f"Literal[{', '.join(map(json.dumps, each['enum'])).replace('true', 'True')}]")
+            values = (json.dumps(value) if isinstance(value, str) else repr(value) for value in each["enum"])
+            kinds.append(f"Literal[{', '.join(values)}]")
         elif each.get("type") == "array":
             kinds.append(f"Iterable[{' | '.join(_accepted(each['items'], types))}]")
         else:

@@ -4,7 +4,7 @@ import json
 import shutil
 import subprocess
 import sys
-from typing import Annotated
+from typing import Annotated, Literal
 from urllib.parse import unquote
 
 import pytest
@@ -26,16 +26,16 @@ IN_PYTHON = """
 import asyncio, sys
 from datetime import UTC, datetime
 import raftchat.client
-from raftchat.client import Client, Motto, SyncClient
+from raftchat.client import Client, Haiku, SyncClient
 
 assert raftchat.client.__file__.startswith(sys.path[1]), raftchat.client.__file__
 noon = datetime(2030, 1, 1, 12, tzinfo=UTC)
 with SyncClient(sys.argv[1]) as chat:
-    motto = chat.set_motto("a b", "Onward", authors="ada", shown_until=noon, loud=True)
-    assert motto == Motto("a b", "ONWARD", ("ada",), noon, "given"), motto
-    assert chat.set_motto("r", "Hush").end == "left out"
-    assert asyncio.run(Client(sys.argv[1]).set_motto("r", text="Hush", shown_until="")).end == "null"
-    assert "Set a room's motto" in chat.set_motto.__doc__
+    haiku = chat.set_haiku("a b", "Onward", authors="ada", shown_until=noon, loud=True)
+    assert haiku == Haiku("a b", "ONWARD", ("ada",), noon, "given"), haiku
+    assert chat.set_haiku("r", "Hush").end == "left out"
+    assert asyncio.run(Client(sys.argv[1]).set_haiku("r", text="Hush", shown_until="")).end == "null"
+    assert "Set a room's haiku" in chat.set_haiku.__doc__
 """
 IN_JAVASCRIPT = """
 import assert from "node:assert/strict";
@@ -43,21 +43,21 @@ import { RaftChat } from "./web/raftchat.js";
 
 const chat = new RaftChat({ nodes: process.argv[1] });
 const noon = new Date("2030-01-01T12:00:00Z");
-const motto = await chat.setMotto("a b", "Onward", { authors: ["ada"], shownUntil: noon, loud: true });
+const haiku = await chat.setHaiku("a b", "Onward", { authors: ["ada"], shownUntil: noon, loud: true });
 const expected = { RoomName: "a b", Text: "ONWARD", Authors: ["ada"], ShownUntil: noon.toISOString(), End: "given" };
-assert.deepEqual(motto, expected);
-assert.equal((await chat.setMotto({ room: "r", text: "Hush" })).End, "left out");
-assert.equal((await chat.setMotto({ room: "r", text: "Hush", shownUntil: null })).End, "null");
+assert.deepEqual(haiku, expected);
+assert.equal((await chat.setHaiku({ room: "r", text: "Hush" })).End, "left out");
+assert.equal((await chat.setHaiku({ room: "r", text: "Hush", shownUntil: null })).End, "null");
 """
 
 
-class NewMotto(Shape):
+class NewHaiku(Shape):
     text: str
     authors: list[str] = []  # noqa: RUF012
     shown_until: Annotated[api.Time | UnsetType | None, Rule("null: for ever.")] = UNSET
 
 
-class Motto(Shape):
+class Haiku(Shape):
     room_name: str
     text: str
     authors: list[str]
@@ -65,26 +65,31 @@ class Motto(Shape):
     end: str
 
 
-async def put_motto(services, request):
-    motto = await read_shape(request, services.config, NewMotto)
-    text = motto.text.upper() if request.query_params.get("loud") == "true" else motto.text
-    end = {UNSET: "left out", None: "null"}.get(motto.shown_until, "given")
+class ChosenHaiku(Shape):
+    id: api.Id
+    verdict: Literal["untrue"]
+
+
+async def put_haiku(services, request):
+    haiku = await read_shape(request, services.config, NewHaiku)
+    text = haiku.text.upper() if request.query_params.get("loud") == "true" else haiku.text
+    end = {UNSET: "left out", None: "null"}.get(haiku.shown_until, "given")
     return json_response(
-        services, Motto(unquote(request.path_params["room"]), text, motto.authors, motto.shown_until or None, end)
+        services, Haiku(unquote(request.path_params["room"]), text, haiku.authors, haiku.shown_until or None, end)
     )
 
 
 @pytest.fixture
 def declare(monkeypatch):
-    """Declares the route of mottos until the test ends."""
+    """Declares the route of haikus until the test ends."""
     declared_routes()
     monkeypatch.setattr(api, "ROUTES", dict(api.ROUTES))
     monkeypatch.setattr(api, "SHAPES", dict(api.SHAPES))
 
-    def declare(request="PUT /rooms/{room}/motto", operation_id="putMotto", **options):
-        parts = {"body": api.json_body(NewMotto), "answers": api.answer(Motto)}
+    def declare(request="PUT /rooms/{room}/haiku", operation_id="putHaiku", **options):
+        parts = {"body": api.json_body(NewHaiku), "answers": api.answer(Haiku)}
         parts["parameters"] = [api.flag("loud", "In capitals.")]
-        api.Route(request, operation_id, "Set a room's motto", **parts | options)(put_motto)
+        api.Route(request, operation_id, "Set a room's haiku", **parts | options)(put_haiku)
 
     return declare
 
@@ -112,16 +117,30 @@ def test_new_route_gets_a_working_call_in_both_clients(declare, tmp_path):
         url = f"http://127.0.0.1:{worker.port}"
         subprocess.run([sys.executable, "-c", IN_PYTHON, url], env={"PYTHONPATH": copy / "src"}, check=True)
         subprocess.run([NODEJS, "--input-type=module", "-e", IN_JAVASCRIPT, url], cwd=copy, check=True)
-    assert "setMotto(room: string, text: string, options?: {" in (copy / "web/raftchat-plain-calls.d.ts").read_text()
+    assert "setHaiku(room: string, text: string, options?: {" in (copy / "web/raftchat-plain-calls.d.ts").read_text()
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("call", "is_repeated"), [(api.Call(), False), (api.Call(is_repeatable=True), True)])
 def test_new_post_is_repeated_only_if_its_route_allows_it(declare, call, is_repeated):
-    declare("POST /rooms/{room}/motto", "addMotto", call=call)
+    declare("POST /rooms/{room}/haiku", "addHaiku", call=call)
     calls = clients.files()["src/raftchat/client/generated/calls.py"]
-    method = calls.partition("async def add_motto(")[2].partition("async def ")[0]
-    assert ("/motto" in method, "idempotent=False" not in method) == (True, is_repeated)
+    method = calls.partition("async def add_haiku(")[2].partition("async def ")[0]
+    assert ("/haiku" in method, "idempotent=False" not in method) == (True, is_repeated)
+
+
+@pytest.mark.slow
+def test_two_ids_of_a_route_are_two_arguments_in_javascript(declare):
+    call, ids = api.Call("set_haiku(message_id: id, haiku_id: ID)"), [api.path("id", api.INDEX, "The message's ID.")]
+    declare("PUT /haikus/{id}", call=call, parameters=ids, body=api.json_body(ChosenHaiku))
+    row = '"haikus/{messageId}", {positional: ["messageId", "haikuId"], body: {haikuId: "ID"'
+    assert row in clients.files()["web/raftchat-plain-calls.js"]
+
+
+@pytest.mark.slow
+def test_python_signature_has_the_choices_of_a_field_as_they_are_declared(declare):
+    declare(body=api.json_body(ChosenHaiku))
+    assert 'verdict: Literal["untrue"]' in clients.files()["src/raftchat/client/generated/calls.py"]
 
 
 @pytest.mark.slow
@@ -129,9 +148,9 @@ def test_new_post_is_repeated_only_if_its_route_allows_it(declare, call, is_repe
     ("options", "error"),
     [
         ({"operation_id": "getHealth2", "call": api.Call("health()")}, "both have the call health"),
-        ({"call": api.Call("set_motto(room, txet)")}, "txet must mean exactly one of these: .*text: Text"),
-        ({"call": api.Call("set_motto(room, loud: Text)")}, "two arguments named loud"),
-        ({"call": api.Call("set_motto(room, text) -> Colour")}, "does not always answer with the field Colour"),
+        ({"call": api.Call("set_haiku(room, txet)")}, "txet must mean exactly one of these: .*text: Text"),
+        ({"call": api.Call("set_haiku(room, loud: Text)")}, "two arguments named loud"),
+        ({"call": api.Call("set_haiku(room, text) -> Colour")}, "does not always answer with the field Colour"),
     ],
 )
 def test_generator_names_the_mistake_in_a_declaration(declare, options, error):
