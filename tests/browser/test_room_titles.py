@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import expect
 
-from tests.browser.looks import assert_accessible
+from tests.browser.looks import PHONE, assert_accessible
 from tests.browser.messages import choose, row
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import enter, open_settings, room_link, visit_as
@@ -38,6 +38,20 @@ def test_a_member_sees_the_title_and_may_write_only_what_the_room_takes(new_cont
         expect(page.get_by_role("menu")).not_to_contain_text(label)
     page.get_by_role("menuitem", name="More…").click()
     expect(page.get_by_role("menuitem")).to_have_text(["Forward", "Copy text", "About the author"])
+
+
+def test_saved_note_of_a_switch_covers_no_setting_on_a_phone(new_context: NewContext, node: Node) -> None:
+    register(node, "root", Role="admin")
+    device(node, "root")("POST", "/rooms/news", Message="hello")
+    page = visit_as(new_context(**PHONE).pages[0], node, "root", "/#/news")
+    page.set_viewport_size({"width": 390, "height": 500})
+    open_settings(page)
+    page.get_by_label("Announcements only").check()
+    expect(page.locator("#settings-status")).to_have_text("Saved.")
+    page.locator("#settings-remove").scroll_into_view_if_needed()
+    note, settings = (page.locator(each).bounding_box() for each in ("#settings-status", "#settings-facts"))
+    assert settings["y"] < 0
+    assert note["y"] + note["height"] <= settings["y"]
 
 
 @pytest.mark.deep
