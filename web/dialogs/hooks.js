@@ -43,7 +43,6 @@ export class RoomHooks {
   #problem = null; // why the last refresh failed
   #made = null; // the new hook, while its secret is shown
   #app;
-  #api;
   #turn = 0;
   #timer = 0;
   #form = new Form("hooks", () => this.#dialog.draw());
@@ -64,14 +63,13 @@ export class RoomHooks {
       <textarea id=${id} name="allowed" rows="5" dir="ltr" spellcheck="false" autocapitalize="none" autofocus
         aria-invalid=${invalid} aria-describedby=${noteID} .defaultValue=${this.#policy?.Allowed.join("\n")}></textarea>
     `),
-    send: ({ allowed }) => this.#api.setHookPolicy({ allowed: allowed.split(/\s+/).filter(Boolean) }),
+    send: ({ allowed }) => this.#app.chat.setHookPolicy({ allowed: allowed.split(/\s+/).filter(Boolean) }),
     done: () => this.#load(),
     failed: (problem) => this.#form.fail(problem),
   });
 
   constructor(app) {
-    const { store, chat } = (this.#app = app);
-    this.#api = chat;
+    const { store } = (this.#app = app);
     // The next person at this browser must not see a secret.
     let owner = store.account?.ID;
     const follow = () => {
@@ -97,7 +95,7 @@ export class RoomHooks {
     clearTimeout(this.#timer);
     const turn = ++this.#turn;
     const isAdmin = this.#app.store.account?.Role === "admin";
-    const asked = Promise.all([this.#api.listHooks(this.#room), isAdmin ? this.#api.hookPolicy() : null]);
+    const asked = Promise.all([this.#app.chat.listHooks(this.#room), isAdmin ? this.#app.chat.hookPolicy() : null]);
     const found = await asked.catch((problem) => [this.#hooks, this.#policy, problem]);
     if (turn !== this.#turn || !this.#dialog.open) return;
     [this.#hooks, this.#policy, this.#problem] = found;
@@ -112,7 +110,7 @@ export class RoomHooks {
       yes: t("Add webhook"),
       fields,
       send: ({ label, target, word }) =>
-        this.#api.createHook({ room: this.#room, label: label.trim(), target, word: word?.trim() }),
+        this.#app.chat.createHook({ room: this.#room, label: label.trim(), target, word: word?.trim() }),
       done: (_, made) => {
         this.#made = made;
         this.#result.show("#hook-copy");
@@ -153,8 +151,8 @@ export class RoomHooks {
     const mayChange = Boolean(this.#isOwner || this.#policy || CreatedBy === this.#app.store.account?.User);
     const error = ["active", "stopped"].includes(Status) && Deliveries[0]?.Error;
     const options = { explain: t("The webhook stops working at once. Messages stay."), yes: t("Remove"), danger: true };
-    const remove = () => this.#change(() => this.#api.deleteHook(hook), t("{webhook} was removed.", { webhook: name }), t("Remove {name}?", { name }), options);
-    const retry = () => this.#change(() => this.#api.retryHook(hook), t("Retrying {webhook}.", { webhook: name }));
+    const remove = () => this.#change(() => this.#app.chat.deleteHook(hook), t("{webhook} was removed.", { webhook: name }), t("Remove {name}?", { name }), options);
+    const retry = () => this.#change(() => this.#app.chat.retryHook(hook), t("Retrying {webhook}.", { webhook: name }));
     const button = (label, spoken, run) =>
       html`<button type="button" aria-label=${spoken} @click=${run}>${label}</button>`;
     const time = momentText(new Date(CreatedAt));
@@ -186,7 +184,7 @@ export class RoomHooks {
     const restored = Enabled ? "" : t("Incoming webhooks that a restore turned off will work again too.");
     const explain = sentences(t("Messages posted while outgoing webhooks are off are never sent."), restored);
     const options = { explain, yes };
-    const call = () => this.#api.setHookPolicy({ enabled: !Enabled });
+    const call = () => this.#app.chat.setHookPolicy({ enabled: !Enabled });
     const turn = () => this.#change(call, done, question, options);
     return html`<section class="section-head">
       <div>

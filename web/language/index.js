@@ -12,7 +12,7 @@ export function mountLanguage(app) {
   let account = 0; // whose choices came last
   renewCookie();
   store.on("logout", () => setCookie(""));
-  chat.onFrame("notifications", "Notifications", ({ Notifications: { Language = "", BrowserLanguage = "" } }) => {
+  chat.onFrame("notifications", "Notifications", ({ Notifications: { Language, BrowserLanguage } }) => {
     const isFirst = account !== store.account?.ID;
     // A language that this browser does not list may be that of a borrowed computer, which the person cannot read.
     const isUnread = isFirst && ![language, ...navigator.languages].some((each) => each.startsWith(BrowserLanguage.split("-")[0]));

@@ -16,7 +16,7 @@ const newRoom = () => ({
   title: "", // shown instead of the name
   archived: false,
   settings: {}, // all of them, by their names in the API; a boolean that is missing is false
-  areSettingsLive: false, // the stream has told these three
+  areSettingsLive: false, // the stream has told the three above
   external: false, // an external person can read it
   isNotes: false, // a direct room of the user alone
   isNew: false, // somebody else began it lately

@@ -8,7 +8,7 @@ import { substringFinder } from "./substrings.js";
  * @param {import("../protocol.js").Keyword[]} keywords
  */
 export function keywordTest(keywords) {
-  const patterns = keywords.flatMap(({ After, Patterns = [] }) =>
+  const patterns = keywords.flatMap(({ After, Patterns }) =>
     Patterns.flatMap(({ Phrases, Literal: literal }) => Phrases.map((phrase) => ({ After, words: ` ${phrase} `, literal }))));
   const findWords = substringFinder(patterns.map(({ words }) => words));
   const findLiterals = substringFinder(patterns.map(({ literal }) => literal));
