@@ -38,7 +38,7 @@ def json_line(value: object) -> str:
 
 
 def read_text(path: str) -> str:
-    """A file in UTF-8, or in UTF-16 as PowerShell writes it, with `\\n` line ends. Raises OSError and ValueError."""
+    """Read UTF-8, or UTF-16 as PowerShell writes it, and end all lines with `\\n`. Raises OSError and ValueError."""
     data = Path(path).read_bytes()
     try:
         text = data.decode("utf-16" if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8-sig")

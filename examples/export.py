@@ -38,7 +38,7 @@ async def describe(chat: Client, name: str) -> dict[str, Any]:
 
 
 async def unless_missing(request: Awaitable[Any]) -> Any:
-    """None if there is no such thing: a public room has no members."""
+    """Return the request's result, or None if there is no such thing, such as the members of a public room."""
     try:
         return await request
     except Refused as refused:

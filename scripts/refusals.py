@@ -10,15 +10,15 @@ from typing import NamedTuple
 
 _SOURCE = Path(__file__).resolve().parents[1] / "src" / "raftchat"
 _CLASSES = {"Refused": "", "Problem": "", "BadQuery": "invalid_search", "NoPreview": "no_link_preview"}
-"""The exceptions, and the code of those that have only one."""
+"""The names of the exceptions that refuse a request, each with its error code if it has only one."""
 
 
 class Refusal(NamedTuple):
-    """Whatever is known only at run time is `…`."""
+    """A refusal as the source spells it out. `…` stands for whatever is known only at run time."""
 
     code: str
     detail: str
-    """Its template. Empty: that of its kind."""
+    """The template of the error's detail. Empty: that of its code in `KINDS`."""
     values: dict[str, str]
 
 

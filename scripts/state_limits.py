@@ -75,7 +75,7 @@ NEWEST = {
     "audit.rows.DAILY_MAX": "audit records a day that are sure to stay, of an account that is no administrator",
     "cluster.time_corrections.CORRECTIONS_MAX": "corrections of the log's time that searches by date take into account",
     "audit.rows.SURPLUS_MAX": "further audit records of such an account",
-    "audit.audit.LISTED_MAX": "audit records of administrators, and as many of others, until all nodes run 0.5.0",
+    "audit.audit.LISTED_MAX": "audit records of administrators, and as many of others, that 0.4.0 and older kept",
     "attention.read_before.THREADS_BACK_MAX": "threads that one account marked as unread after marking all as read",
     "attention.done_marks.OWN_MARKS_MAX": "unread rooms in which one account has marked its inbox's items as done",
     "accounts.live_tokens.TOKENS_MAX": (

@@ -7,7 +7,7 @@ import { Problem } from "./raftchat-request.js";
 const UNSEEN = ["room_not_found", "room_forbidden"];
 const HIDDEN = ["room_private", "room_in_trash"];
 
-// The calls by hand that write or read messages. `post` and `send` resolve their room at each attempt.
+// The hand-written calls that write or read messages. `post` and `send` resolve their room at each attempt.
 const ADDRESSED = "messages messageAt edit react pin pins claimNotification setMyRoom schedule postPoll myThreads setThread roomFiles";
 const OPTIONALLY_ADDRESSED = "remind";
 // Those that create or configure a room, and so take its name literally.
@@ -52,7 +52,7 @@ export async function resolveRoom(chat, address) {
 }
 
 /**
- * Makes the calls by hand check their room, which is their first argument or its `room`, and resolve it if it is an address.
+ * Makes the hand-written calls check their room, which is their first argument or its `room`, and resolve it if it is an address.
  * @param {any} calls The prototype of RaftChat.
  */
 export function acceptAddresses(calls) {

@@ -95,7 +95,7 @@ export class Calls extends PlainCalls {
 
   // ---- groups, the team's emoji, and calls
 
-  /** Null removes it. @param {string} name @param {string[] | null} users */
+  /** Sets the people of a group. Null removes the group. @param {string} name @param {string[] | null} users */
   setGroup(name, users) {
     return this.#call(users ? "PUT" : "DELETE", `team/groups/${part(name)}`, users ? { Users: users } : undefined);
   }
@@ -170,7 +170,7 @@ export class Calls extends PlainCalls {
     return this.#call("PUT", roomPath(room), { Create: true });
   }
 
-  /** Empty if the room has none. @param {string} room */
+  /** Resolves to the room's topic, which is empty if it has none. @param {string} room */
   async topic(room) {
     return (await this.#call("GET", `${roomPath(room)}/topic`)).Topic;
   }
@@ -316,7 +316,7 @@ export class Calls extends PlainCalls {
     return this.#call("GET", "invites", undefined, { list: true });
   }
 
-  /** { users, more } @param {{ contains?: string, after?: string, limit?: number }} [query] */
+  /** Resolves to { users, more }: a page of accounts. @param {{ contains?: string, after?: string, limit?: number }} [query] */
   async users(query = {}) {
     const response = await this.#response("GET", "users", undefined, query);
     return { users: await response.json(), more: response.headers.has("Link") };

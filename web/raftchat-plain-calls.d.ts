@@ -48,7 +48,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   addToAnswer(room: string, id: number, text?: string, options?: {
-    /** It is the last. */
+    /** This piece is the last, and ends the message. */
     end?: boolean;
     /** With `End`: shown below the text. */
     layout?: api.Layout;
@@ -71,7 +71,7 @@ export class PlainCalls {
     id: number;
     /** Markdown. It may be empty. All pieces together have the limits of a message. */
     text?: string;
-    /** It is the last. */
+    /** This piece is the last, and ends the message. */
     end?: boolean;
     /** With `End`: shown below the text. */
     layout?: api.Layout;
@@ -1122,7 +1122,7 @@ export class PlainCalls {
    * request can be repeated. You get a direct message about each address that is refused.
    */
   mailLinks(options?: {
-    /** Of the mails, such as `de`. Missing: your own language. */
+    /** The language of the mails, such as `de`. Missing: your own. */
     language?: string;
     /** Only say who would get a mail. */
     dryRun?: boolean;
@@ -1418,7 +1418,7 @@ export class PlainCalls {
    * 204 also if the account has no such device.
    */
   removeDevice(options: {
-    /** Of the device. */
+    /** The device's ID. */
     id: number;
   }): Promise<api.Answers["DELETE"]["me/devices/{}"]>;
 
@@ -1811,7 +1811,7 @@ export class PlainCalls {
    */
   runCommand(options: {
     room: string;
-    /** With its slash: `/deploy`. */
+    /** The command's name with its slash, such as `/deploy`. */
     command: string;
     /** What was typed after it. It has the limits of a message, but may be empty. */
     text?: string;
@@ -2012,8 +2012,8 @@ export class PlainCalls {
    */
   setCalls(options?: {
     /**
-     * Of the meeting service, such as `https://meet.example.org/{id}`. Each call puts 128 random bits there. Empty:
-     * there is none.
+     * The meeting service's URL, such as `https://meet.example.org/{id}`. Each call puts 128 random bits in place of
+     * `{id}`. Empty: there is none.
      */
     url?: string;
     /** Up to 8 people can talk in the page itself. */
@@ -2059,7 +2059,7 @@ export class PlainCalls {
     allowed?: readonly string[];
     /** Entries to add to `Allowed`. Unlike a whole list, this undoes no other request. */
     allow?: readonly string[];
-    /** Entries to remove from `Allowed`, likewise. */
+    /** Entries to remove from `Allowed`. Unlike a whole list, this undoes no other request. */
     deny?: readonly string[];
   }): Promise<api.Answers["PUT"]["hooks/outgoing"]>;
 
@@ -2075,7 +2075,7 @@ export class PlainCalls {
    * For administrators. It sets one field of `PUT /team/settings`, and answers with the team's profile.
    */
   setKeepOnDevices(options: {
-    /** The web client may keep recent messages on people's devices. Default: `true`. */
+    /** The web client may keep recent messages on people's devices. At first `true`. */
     keep: boolean;
   }): Promise<api.Answers["PUT"]["team/devices"]>;
 
@@ -2095,7 +2095,7 @@ export class PlainCalls {
     allowed?: readonly string[];
     /** Entries to add to `Allowed`. Unlike a whole list, this undoes no other request. */
     allow?: readonly string[];
-    /** Entries to remove from `Allowed`, likewise. */
+    /** Entries to remove from `Allowed`. Unlike a whole list, this undoes no other request. */
     deny?: readonly string[];
   }): Promise<api.Answers["PUT"]["team/link-previews"]>;
 
@@ -2230,7 +2230,7 @@ export class PlainCalls {
     timeZone?: string;
     /** Such as `19:00`, in `TimeZone` or else UTC. From then until `QuietTo`, nothing rings. */
     quietFrom?: string;
-    /** If one of the two is empty, there are no quiet hours. */
+    /** When the quiet hours end. If it or `QuietFrom` is empty, there are none. */
     quietTo?: string;
     /** Nothing rings before this time. null: no pause. */
     pausedUntil?: Date | string | null;
@@ -2242,11 +2242,11 @@ export class PlainCalls {
      * keyword stands in quotation marks.
      */
     keywords?: readonly string[];
-    /** Which messages notify in rooms without their own choice, except direct ones. Default: `mentions`. */
+    /** Which messages notify in rooms without their own choice, except direct ones. At first `mentions`. */
     notify?: "all" | "mentions" | "nothing";
     /** A mention by name reaches the account in muted rooms too. */
     nameInMuted?: boolean;
-    /** The sound of notifications. Only an open page plays `chime`. Default: `system`. */
+    /** The sound of notifications. Only an open page plays `chime`. At first `system`. */
     sound?: "chime" | "none" | "system";
     /**
      * The language of the web client, pushes and notices, such as `de`. `/web/languages.json` lists those with a
@@ -2263,7 +2263,7 @@ export class PlainCalls {
    * For administrators. Fields that are left out keep their values.
    */
   setTeamSettings(options?: {
-    /** The web client may keep recent messages on people's devices. Default: `true`. */
+    /** The web client may keep recent messages on people's devices. At first `true`. */
     keepOnDevices?: boolean;
   }): Promise<api.Answers["PUT"]["team/settings"]>;
 
@@ -2334,7 +2334,7 @@ export class PlainCalls {
   /**
    * The account's settings. `GET /me/settings`
    *
-   * `Keywords` and the fields after it are left out at their defaults, unless that is `true`.
+   * `Keywords` and each field after it is left out while it has its default, unless that is `true`.
    */
   settings(): Promise<api.Answers["GET"]["me/settings"]>;
 
@@ -2363,7 +2363,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   startAnswer(room: string, text?: string, options?: {
-    /** An index in the Raft log. IDs are unique, ascending and the same on all nodes. */
+    /** An ID is an index in the Raft log, so IDs are unique, ascending and the same on all nodes. */
     replyTo?: number | null;
     threadOnly?: boolean;
     /** Refuses a `ReplyTo` that is 0, empty or false. One whose message is gone is always refused. */
@@ -2383,7 +2383,7 @@ export class PlainCalls {
     room: string;
     /** Markdown. It may be empty. All pieces together have the limits of a message. */
     text?: string;
-    /** An index in the Raft log. IDs are unique, ascending and the same on all nodes. */
+    /** An ID is an index in the Raft log, so IDs are unique, ascending and the same on all nodes. */
     replyTo?: number | null;
     threadOnly?: boolean;
     /** Refuses a `ReplyTo` that is 0, empty or false. One whose message is gone is always refused. */
@@ -2491,7 +2491,7 @@ export class PlainCalls {
    * At most once in 2 s, also in quiet hours. 404 and 410 remove the device.
    */
   testDevice(options: {
-    /** Of the device. */
+    /** The device's ID. */
     id: number;
   }): Promise<api.Answers["POST"]["me/devices/{}/test"]>;
 
@@ -2509,7 +2509,7 @@ export class PlainCalls {
    * asked sends it. A failure is 409 `mail_not_sent`, with the reason.
    */
   testMail(options?: {
-    /** Missing: your own address. */
+    /** The address that gets the test. Missing: your own. */
     to?: string;
   }): Promise<api.Answers["POST"]["team/mail/test"]>;
 
@@ -2525,7 +2525,7 @@ export class PlainCalls {
    * For administrators. `{"To":2}` names the voter. With `{}`, or without a body, it is the most up-to-date voter.
    */
   transferLeadership(options?: {
-    /** 0: the most up-to-date voter. */
+    /** The number of the voter that is to lead. 0: the most up-to-date one. */
     to?: number;
   }): Promise<api.Answers["POST"]["raft/transfer"]>;
 
@@ -2643,7 +2643,7 @@ export class PlainCalls {
    * counts again. It counts for `--post-rate`.
    */
   useOffer(options: {
-    /** Of a `View` or an `Ephemeral` frame. */
+    /** The `Offer` that came in a `View` or an `Ephemeral` frame. */
     offer: string;
     operation?: "click" | "close" | "submit";
     /** The `Name` of the block. */
@@ -2667,7 +2667,7 @@ export class PlainCalls {
    * `room` may be an address, such as `@bob` or `#general`.
    */
   useShortcut(bot: string, name: string, options?: {
-    /** An index in the Raft log. IDs are unique, ascending and the same on all nodes. */
+    /** An ID is an index in the Raft log, so IDs are unique, ascending and the same on all nodes. */
     id?: number | null;
     /** With `ID`, for a shortcut on messages. */
     room?: string;
@@ -2686,7 +2686,7 @@ export class PlainCalls {
     /** The account's name, in any case. */
     bot: string;
     name: string;
-    /** An index in the Raft log. IDs are unique, ascending and the same on all nodes. */
+    /** An ID is an index in the Raft log, so IDs are unique, ascending and the same on all nodes. */
     id?: number | null;
     /** With `ID`, for a shortcut on messages. */
     room?: string;

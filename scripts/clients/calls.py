@@ -22,11 +22,11 @@ class PlainCall:
     declared: api.Call
     arguments: list[Field]
     has_key: bool
-    """It sends an `Idempotency-Key`, and takes it as the argument `key`."""
+    """Whether the call sends an `Idempotency-Key`, which it takes as the argument `key`."""
     answer: Json
     """The schema of its successful answers. null stands for one without a body."""
     result: str | None
-    """What the form has after its arrow."""
+    """What Python returns in place of the whole answer: the text after `->` in `api.Call.form`."""
     description: str
 
     @property
@@ -37,7 +37,7 @@ class PlainCall:
 
     @property
     def paragraphs(self) -> list[str]:
-        """Its documentation, without that of the arguments."""
+        """The paragraphs of the call's documentation, without those about its arguments."""
         texts = [f"{self.route.summary}. `{self.route.request}`", *self.description.split("\n\n")]
         if self.declared.takes_address:
             texts.append("`room` may be an address, such as `@bob` or `#general`.")
@@ -45,7 +45,7 @@ class PlainCall:
 
 
 def plain_calls(document: Json, language: str) -> list[PlainCall]:
-    """In order of name. Raises ValueError for a route whose call needs a declaration."""
+    """Return one client's plain calls, in order of name. Raises ValueError for a route that needs an `api.Call`."""
     calls: dict[str, PlainCall] = {}
     for route, _ in declared_routes():
         if route.call is not None and route.call.only in (None, language) and _is_plain(route):
@@ -56,7 +56,10 @@ def plain_calls(document: Json, language: str) -> list[PlainCall]:
 
 
 def _is_plain(route: api.Route) -> bool:
-    """Pages, files and redirects need code of their own. `test_complete.py` fails if a client lacks it."""
+    """Whether a route's call can be generated, which those with pages, files or redirects cannot.
+
+    `test_complete.py` fails if a client lacks such a call.
+    """
     answers = _successes(route)
     is_json = all(each.get("content", {}).keys() <= {_JSON} for each in [*answers, route.body or {}])
     has_pages = any("Link" in each.get("headers", ()) for each in answers)
@@ -108,5 +111,5 @@ def _default_name(route: api.Route) -> str:
 
 
 def _is_object(field: Field, schemas: Json) -> bool:
-    """In JavaScript, such an argument would pass for the object with the named arguments."""
+    """Whether the field is a JSON object. By position, JavaScript would take it for the named arguments."""
     return any(schemas.get(name_of(each), each).get("type") == "object" for each in choices_of(field.schema))

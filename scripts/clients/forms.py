@@ -25,10 +25,10 @@ class Field:
     schema: Json
     is_required: bool
     place: str = "body"
-    """Or `path` or `query`."""
+    """Where the request has the field: `body`, `path` or `query`."""
     is_positional: bool = False
     default: str | None = None
-    """As source code, if the form gives one."""
+    """The default that the form gives the field, as source code."""
 
     @property
     def is_nullable(self) -> bool:
@@ -36,7 +36,7 @@ class Field:
 
     @property
     def is_time(self) -> bool:
-        """Many times have no `format`, since requests may leave out the offset."""
+        """Whether the field is a point in time. Its name counts too: a time without an offset has no `format`."""
         is_text = any(each.get("type") == "string" for each in choices_of(self.schema))
         return is_text and (self.schema.get("format") == "date-time" or self.api_name.endswith(("At", "Until")))
 
@@ -52,7 +52,7 @@ class Form:
         self._text, self._arguments = text, head.args
         self.name = head.name
         self.result = _source(head.returns)
-        """What stands after the arrow."""
+        """The form's text after `->`, or None."""
 
     def listed(self, fields: Sequence[Field]) -> list[Field]:
         """The fields that the form names, in its order. Raises ValueError."""
@@ -87,7 +87,7 @@ def others(fields: Sequence[Field], listed: Sequence[Field]) -> list[Field]:
 
 
 def python_name(api_name: str) -> str:
-    """`LastReplyID` is `last_reply_id`, and `RequestURLs` is `request_urls`."""
+    """Return a name of the API in snake case: `LastReplyID` is `last_reply_id`, `RequestURLs` is `request_urls`."""
     words = re.findall(r"[A-Z]{2,}s?(?![a-z])|[A-Z]?[a-z0-9]+|[A-Z]", api_name)
     name = _RENAMED.get(api_name) or "_".join(words).lower()
     return f"{name}_" if keyword.iskeyword(name) else name

@@ -42,7 +42,7 @@ def _renamed(call: PlainCall) -> PlainCall:
 
 
 def _row(call: PlainCall) -> str:
-    """A `Row` of raftchat-call-table.js."""
+    """Return the source of the call's row in the table: a `Row` of raftchat-call-table.js."""
     in_path = {each.api_name: each.name for each in call.arguments if each.place == "path"}
     path = re.sub(r"{(\w+)}", lambda found: f"{{{in_path[found[1]]}}}", call.route.path[1:])
     options = {
@@ -70,7 +70,7 @@ def _type(argument: Field) -> str:
 
 
 def _overloads(call: PlainCall) -> str:
-    """The first arguments may be given by position, or by name like the others."""
+    """Return the call's TypeScript signatures: one with its first arguments by position, and one with all by name."""
     positional = [each for each in call.arguments if each.is_positional]
     named = [each for each in call.arguments if not each.is_positional]
     first = [f"{each.name}{'?' * (not _is_needed(each))}: {_type(each)}" for each in positional]
@@ -81,7 +81,7 @@ def _overloads(call: PlainCall) -> str:
 
 
 def _options(arguments: list[Field], has_key: bool) -> list[str]:
-    """The parameter for these named arguments, if there are any."""
+    """Return the parameter `options` with these named arguments, as a list that is empty if there are none."""
     fields = "".join(
         f"{_comment(each.description)}{each.name}{'?' * (not _is_needed(each))}: {_type(each)};\n" for each in arguments
     )

@@ -27,7 +27,7 @@ _SIMPLE = {"string": "string", "integer": "number", "number": "number", "boolean
 
 
 def type_of(schema: Json, *, prefix: str = "", is_input: bool = False) -> str:
-    """Raises KeyError for a schema that says nothing, so that no field becomes `any` in silence.
+    """Return a schema's TypeScript type. Raises KeyError if it names none, so that no field becomes `any` in silence.
 
     `prefix`: of the names of other schemas. `is_input`: the value is an argument, so its arrays may be read-only.
     """
@@ -55,7 +55,7 @@ def type_of(schema: Json, *, prefix: str = "", is_input: bool = False) -> str:
 
 
 def key_of(path: str) -> str:
-    """A route's key in `Answers`."""
+    """Return a route's key in the type `Answers`: `/rooms/{room}` is `rooms/{}`."""
     return re.sub(r"{\w+}", "{}", path[1:])
 
 

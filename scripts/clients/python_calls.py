@@ -40,7 +40,7 @@ def sync_module(calls: list[PlainCall], types: PythonTypes) -> str:
 
 
 def _head(keyword: str, call: PlainCall, types: PythonTypes) -> str:
-    """The signature and the docstring."""
+    """Return the source of a method's signature and docstring. `keyword` is `def` or `async def`."""
     positional = [_parameter(each, types) for each in call.arguments if each.is_positional]
     named = [_parameter(each, types) for each in call.arguments if not each.is_positional]
     named += ["key: str | None = None"] * call.has_key
@@ -55,12 +55,15 @@ def _note(argument: Field) -> str:
 
 
 def _is_omissible(argument: Field) -> bool:
-    """None leaves it out of the request."""
+    """Whether None for this argument leaves its field out of the request."""
     return argument.default == "None" or not (argument.is_required or argument.is_positional or argument.default)
 
 
 def _is_removable(argument: Field) -> bool:
-    """null differs from leaving it out, as its description then says. But None already means to leave it out."""
+    """Whether the argument takes "" to send null, because its None already leaves the field out.
+
+    That is needed where null has a meaning of its own, which is recognised by the word in the field's description.
+    """
     return _is_omissible(argument) and argument.is_nullable and "null" in argument.description.lower()
 
 
@@ -89,7 +92,7 @@ def _accepted(schema: Json, types: PythonTypes) -> list[str]:
 
 
 def _result(call: PlainCall, types: PythonTypes) -> Type:
-    """Its reader takes the whole answer, which is the variable `_answer`."""
+    """Return the type of a call's result. Its `reader` makes the result from the whole answer, in `_answer`."""
     answers = [each for each in choices_of(call.answer) if each.get("type") != "null"]
     if call.result == "None" or not answers:
         return Type("None")
@@ -143,7 +146,7 @@ def _path(call: PlainCall) -> str:
 
 
 def _sent(argument: Field, types: PythonTypes) -> str:
-    """The value for `Connection._call`, which leaves out None."""
+    """Return the expression that passes an argument to `Connection._call`, which leaves out None."""
     code = f"_null_if_empty({argument.name})" if _is_removable(argument) else argument.name
     if any(kind.startswith(("Iterable[str", 'Iterable[Literal["')) for kind in _accepted(argument.schema, types)):
         code = f"_names({code})"

@@ -1,4 +1,4 @@
-"""Where the Python client's classes differ from the rule, since programs use them. A new shape needs no entry."""
+"""The Python client's classes whose names or fields do not follow from their shapes. A new shape needs no entry."""
 
 from __future__ import annotations
 

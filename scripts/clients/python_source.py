@@ -11,7 +11,7 @@ _NOTICE = "`make reference` writes this file from the server's declarations."
 
 
 def module(summary: str, imports: Mapping[str, Sequence[str]], body: str) -> str:
-    """`imports`: the names that the body may use, by their module. Only those that its code uses are imported."""
+    """Return a module's source. Of `imports`, which has names by their module, it imports those that `body` uses."""
     used = set(re.findall(r"\w+", re.sub(r'(?s)""".*?"""', "", body)))
     wanted = {source: [each for each in names if each.split()[-1] in used] for source, names in imports.items()}
     lines = [
@@ -24,7 +24,7 @@ def module(summary: str, imports: Mapping[str, Sequence[str]], body: str) -> str
 
 
 def bracketed(opening: str, items: Iterable[str], closing: str, level: int) -> str:
-    """On one line if that fits, and otherwise with a line for each item. `level`: of the indentation."""
+    """Return a list in brackets: on one line if that fits, else with a line for each item. `level`: the indentation."""
     items, margin = list(items), "    " * level
     line = f"{margin}{opening}{', '.join(items)}{closing}"
     if len(line) <= _WIDTH and "\n" not in line:

@@ -26,7 +26,7 @@ class Type:
     reader: str = "{}"
     """Code that makes the value from its JSON, for which `{}` stands."""
     writer: str = "{}"
-    """The reverse."""
+    """Code that makes the JSON from the value, for which `{}` stands."""
 
 
 @dataclass(frozen=True)
@@ -36,7 +36,7 @@ class _Attribute:
     missing: str
     """The value if the answer lacks the field, as source code."""
     is_optional: bool
-    """The annotation allows None."""
+    """Whether the attribute's annotation allows None."""
 
     @property
     def has_default(self) -> bool:
@@ -56,20 +56,23 @@ class PythonTypes:
 
     @property
     def imports(self) -> dict[str, list[str]]:
-        """The classes so far, by their module."""
+        """The names of the classes that were needed so far, by their module."""
         return _by_hand() | {"raftchat.client.generated.answers": sorted(self._classes)}
 
     def resolved(self, schema: Json) -> Json:
         return dict(self._schemas.get(name_of(schema), schema))
 
     def of_field(self, field: Field, owner: str = "") -> Type:
-        """Without null."""
+        """Return the Python type of a field of the schema `owner`, without None."""
         if field.is_time:
             return Type("datetime", "datetime.fromisoformat({})", "utc_text({})")
         return self.of(field.schema, f"{owner}.{field.api_name}")
 
     def of(self, schema: Json, place: str = "") -> Type:
-        """Without null. `place`: the schema and field that it stands in, by which a form can name it."""
+        """Return a schema's Python type, without None.
+
+        `place` is the schema and field that it stands in, such as `Message.Reactions`, by which a form can name it.
+        """
         choices = [each for each in choices_of(schema) if each.get("type") != "null"]
         types = list(dict.fromkeys(self._of_one(each, place) for each in choices))
         if len(types) == 1:

@@ -1,4 +1,4 @@
-"""Makes a bot, as an administrator would."""
+"""Creates a bot for a test, as an administrator would."""
 
 from __future__ import annotations
 

@@ -169,7 +169,7 @@ test("the released page's marks are carried over once, for their account and epo
   }
 });
 
-test("a refused change is undone", async () => {
+test("a change of a room that the node refuses is undone", async () => {
   const chat = new Cluster("a");
   const later = await tab(chat);
   await later.session.setRoom("a", { Starred: true });

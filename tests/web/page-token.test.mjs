@@ -145,7 +145,7 @@ test("logging out elsewhere sends the page token, which ends its login", async (
   assert.equal(chat.account, null);
 });
 
-test("where the own node gives no page token, it is waited for", async () => {
+test("if the page's own node gives no page token, the page waits for that node", async () => {
   const { world, chat, given } = await page({ "a:1/me/page-token": [404, { code: "not_found" }] });
   await homeDies({ world, given });
   assert.equal(world.socket.url.host, "a:1");

@@ -113,7 +113,7 @@ class Part:
         self._journal = journal
 
     def limit(self, present: int, *, old: int) -> int:
-        """The value in force of a limit that was lower once."""
+        """Return the limit that holds for the current entry: `old` at feature levels 1 and 2, and later `present`."""
         return old if self.has_old_limits else present
 
     def messages(self) -> Iterable[tuple[int, bytes]]:
@@ -138,7 +138,7 @@ class Part:
         return {self.member: self.to_json()} if self.member and self else {}
 
     def load_members(self, document: Mapping[str, Any], state: ChatState) -> None:
-        """The inverse of `members`. Raises like `load`."""
+        """Load the part from a snapshot's JSON, as `members` wrote it. Raises like `load`."""
         if self.member in document:
             self.load(document[self.member], state)
 
@@ -162,7 +162,7 @@ class TablePart(Part):
         raise NotImplementedError
 
     def summary(self) -> Any:
-        """The value of `member`: all but the rows. None leaves the member out."""
+        """Return what a snapshot's JSON has of the part, which is all but its rows. None leaves its member out."""
         return None
 
     def load_summary(self, value: Any, state: ChatState) -> None:

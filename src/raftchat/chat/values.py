@@ -111,7 +111,7 @@ def _shapes() -> dict[int, type[Value]]:
     """By kind. All parts are imported before the first command is made."""
 
     def below(base: type[Value]) -> list[type[Value]]:
-        """Return the last subclasses that declare a kind."""
+        """Return the subclasses of `base` that declare a kind, except those with a subclass that declares one too."""
         return [shape for each in base.__subclasses__() for shape in below(each) or [each] if "kind" in vars(shape)]
 
     return {shape.kind: shape for shape in below(Value)}

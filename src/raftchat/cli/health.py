@@ -11,7 +11,7 @@ WIDTH = 80
 
 
 def fetch(url: str) -> dict[str, Any]:
-    """Raises RequestFailed."""
+    """Return the cluster's health, as the node at `url` reports it. Raises RequestFailed."""
     fields = ("Verdict", "Survives", "Problems", "Hints", "Backups", "PublicAccess")
     return api.require_object(url, api.ask(url, "/team/health"), *fields)
 

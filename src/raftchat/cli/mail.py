@@ -123,7 +123,7 @@ def status(url: str, as_json: bool) -> None:
 
 
 def _settings(url: str) -> dict[str, Any]:
-    """Raises RequestFailed."""
+    """Return the team's mail settings. Raises RequestFailed."""
     return api.require_object(url, api.ask(url, _PATH), *_FIELDS, "FailedAt", "Confirmed", "WithoutLink")
 
 

@@ -37,7 +37,7 @@ class NodeProcess(NamedTuple):
 
     @property
     def can_reexecute(self) -> bool:
-        """Whether it handles REEXEC_SIGNAL, which would kill a node that is still starting."""
+        """Whether the node handles REEXEC_SIGNAL yet. The signal would kill one that is still starting."""
         return bool(int(self._status("SigCgt")[0], 16) >> (REEXEC_SIGNAL - 1) & 1)
 
     def check_options(self, python: str = "") -> str:

@@ -160,7 +160,10 @@ def _hook_text(hook: dict[str, Any]) -> str:
 
 
 def _hooks_of(url: str, path: str, *, are_needed: bool) -> list[dict[str, Any]]:
-    """An administrator who has just disabled their own account cannot list them."""
+    """Return an account's hooks. Unless they `are_needed`, a failed request gives none.
+
+    It fails for an administrator who has just disabled their own account.
+    """
     try:
         return api.require_objects(url, api.ask(url, f"{path}/hooks"), "ID", "RoomName", "Label", "MayTake")
     except api.RequestFailed:

@@ -1,4 +1,4 @@
-"""The client's calls by hand about accounts, logins and tokens."""
+"""The client's hand-written calls about accounts, logins and tokens."""
 
 from __future__ import annotations
 

@@ -30,5 +30,5 @@ class InviteMethods:
 
     @property
     def external(self: Any) -> bool:
-        """Whether it creates external accounts."""
+        """Whether the invite creates external accounts."""
         return bool(self.role == "external")

@@ -1,4 +1,4 @@
-"""The client's calls by hand with which administrators manage bots."""
+"""The client's hand-written calls with which administrators manage bots."""
 
 from __future__ import annotations
 

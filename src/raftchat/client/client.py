@@ -1,4 +1,4 @@
-"""`Client`: all calls in one class. The plain ones are generated, and those by hand have a module for each subject."""
+"""`Client`: all calls in one class. The plain ones are generated, the others have a module for each subject."""
 
 from __future__ import annotations
 

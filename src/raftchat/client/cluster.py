@@ -1,4 +1,4 @@
-"""The client's calls by hand for operators: new nodes, retention and the audit log.
+"""The client's hand-written calls for operators: new nodes, retention and the audit log.
 
 Their values are those of the API's JSON, which docs/reference/bodies.md describes.
 """

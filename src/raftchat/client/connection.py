@@ -153,7 +153,7 @@ class Connection:
         body: Mapping[str, object] | None = None,
         **options: Any,
     ) -> Any:
-        """Like `_request`, from JSON to JSON. Parameters and fields that are None are left out. None: no body came."""
+        """Send JSON by `_request`, and return the answer's JSON or None. Parameters and fields of None are left out."""
         params, json = as_json(only_given(query or {})), body and as_json(only_given(body))
         response = await self._request(method, path, params=params, json=json, **options)
         warn_of_dropped_fields(response.headers)

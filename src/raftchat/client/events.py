@@ -176,7 +176,7 @@ class UsedCommand:
     room: str
     user: str
     name: str
-    """With its slash: `/deploy`."""
+    """The command's name with its slash, such as `/deploy`."""
     text: str
     thread: int | None
 
@@ -199,7 +199,7 @@ class ThreadChanged:
 
     room: str
     id: int
-    """Of its first message."""
+    """The ID of the thread's first message."""
     following: bool
     read_id: int
 

@@ -1,4 +1,4 @@
-"""The client's calls by hand about the inbox and threads."""
+"""The client's hand-written calls about the inbox and threads."""
 
 from __future__ import annotations
 

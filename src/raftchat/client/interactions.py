@@ -1,4 +1,4 @@
-"""The client's calls by hand with which a person uses what a bot offers, and with which a bot gives hints."""
+"""The client's hand-written calls with which a person uses what a bot offers, and with which a bot gives hints."""
 
 from __future__ import annotations
 

@@ -7,7 +7,7 @@ from datetime import datetime
 from typing import Any
 
 NULL = object()
-"""Is sent as null, whereas None is left out."""
+"""Stands for a value that is sent as null, since None is left out of a request."""
 
 
 def as_json(value: object) -> Any:
@@ -35,7 +35,7 @@ def null_if_empty(value: object) -> object:
 
 
 def names(given: object) -> object:
-    """For a list of names. A text is one name, although it is a sequence too."""
+    """Return a single name as a list of one, and anything else as it is. Iterating over it would give its letters."""
     return [given] if isinstance(given, str) else given
 
 
@@ -50,5 +50,5 @@ def time_text(at: datetime) -> str:
 
 
 def utc_text(at: datetime) -> str:
-    """A time of an answer, as the node has written it."""
+    """Return a time from an answer in the form in which the node wrote it."""
     return at.isoformat(timespec="milliseconds").replace("+00:00", "Z")

@@ -1,4 +1,4 @@
-"""The client's calls by hand that post, change and read messages."""
+"""The client's hand-written calls that post, change and read messages."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The client's calls by hand about rooms and their members."""
+"""The client's hand-written calls about rooms and their members."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The client's calls by hand about what is posted later: scheduled messages and reminders."""
+"""The client's hand-written calls about what is posted later: scheduled messages and reminders."""
 
 from __future__ import annotations
 

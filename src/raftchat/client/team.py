@@ -1,4 +1,4 @@
-"""The client's calls by hand about the team: its profile, invite links, groups and emoji."""
+"""The client's hand-written calls about the team: its profile, invite links, groups and emoji."""
 
 from __future__ import annotations
 

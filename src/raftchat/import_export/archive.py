@@ -233,5 +233,5 @@ def _decoded(data: bytes | str) -> Any:
 
 
 def composed(name: str) -> str:
-    """macOS stores the letters of file names decomposed."""
+    """Return a file's name in Unicode's NFC. macOS stores the letters of names decomposed."""
     return unicodedata.normalize("NFC", name)

@@ -245,7 +245,10 @@ class _Export:
             yield line
 
     def _line(self, exported: Exported) -> dict[str, Any]:
-        """With the members that the parts of the state add, unless they are empty. A setting's default may not be."""
+        """Return an export's line with the members that the parts of the state add.
+
+        Empty members are left out, except settings, for which false or an empty text may differ from the default.
+        """
         self._state.tell(exported)
         settings = _SETTINGS.get(type(exported), ())
         return {name: value for name, value in exported.line.items() if value or name in settings}

@@ -111,7 +111,7 @@ class Roster:
         """The private rooms of each name and set of members."""
         self._authors: dict[tuple[str, bool], str] = {}
         self._room_settings: dict[bytes, list[Json]] = defaultdict(list)
-        """What each export says of a room."""
+        """By a room's key, the settings that each export gives that room."""
         self._public: set[tuple[int, bytes]] = set()
         """The public rooms so far, each with the number of its export."""
         self.attention = Attention(log, lose, keeps_unread=len({source for source, _ in staging.items(Person)}) == 1)

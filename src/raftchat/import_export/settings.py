@@ -26,7 +26,10 @@ def settings_in(line: Mapping[str, Any], scope: type[Settings]) -> Json:
 
 
 def merged(scope: type[Settings], exports: Sequence[Json], lose: Lose, owner: str) -> Json:
-    """Return the settings that differ from their defaults, given each export's. `owner` names them in the report."""
+    """Merge the settings of several exports, and return those that differ from their defaults.
+
+    `owner` names their team, room or person in the report of losses.
+    """
     values = {}
     for name, field in scope.fields().items():
         chosen = [each for each in _valid(field, exports, lose, owner) if each != field.default]

@@ -19,7 +19,7 @@ SEPARATORS = {",": "a comma", ";": "a semicolon", "\t": "a tab"}
 
 class Row(NamedTuple):
     number: int
-    """Of its first line."""
+    """The number of the row's first line in the file."""
     cells: list[str]
     text: str
 
@@ -31,16 +31,18 @@ class Table(NamedTuple):
     text: str
     separator: str
     columns: list[int]
-    """Where the wanted titles are. Empty if no line has them all."""
+    """The position of each wanted column, from 0. Empty if no line has all their titles."""
     width: int
-    """How many titles there are."""
+    """The number of cells in the line of titles; 0 without one."""
     heading: list[Row]
     """The rows above the titles."""
     rows: list[Row]
 
 
 def read_table(path: str, *wanted: Sequence[str]) -> Table:
-    """`wanted`: the titles that each needed column may have, the best first. Skips empty rows. Raises BadExport.
+    """Read a CSV file without its empty rows, and find the wanted columns by their titles. Raises BadExport.
+
+    `wanted` has the titles that each of these columns may have, the best first.
 
     The line of titles decides the separator. Without one, it is the first separator of the first row.
     """

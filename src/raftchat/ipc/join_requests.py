@@ -40,7 +40,7 @@ class JoinAnswer(Struct, rename="pascal", omit_defaults=True):
     """By their names in a configuration file, as they were typed."""
     optional: dict[str, OptionValue] = {}
     bucket: dict[str, OptionValue] = {}
-    """A member of 0.6.0 sends some options in these two."""
+    """Further options. A member of 0.6.0 sends some here and in `optional`, instead of in `options`."""
     files: dict[str, bytes] = {}
     """The content for each option that names a file."""
     notes: list[str] | None = None

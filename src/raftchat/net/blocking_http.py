@@ -22,12 +22,12 @@ class Response(NamedTuple):
     status: int
     reason: str
     headers: dict[str, str]
-    """By their names in lower case."""
+    """The response's headers, by their names in lower case."""
     body: bytes
 
 
 def unverified_context() -> ssl.SSLContext:
-    """Accepts any certificate."""
+    """Return a TLS context that accepts any certificate."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     return context
@@ -83,7 +83,7 @@ def request(
 
 
 class _Stream(httpcore2.NetworkStream):
-    """The socket keeps its own timeout, and raises its own errors."""
+    """Gives httpcore2 a connected socket, which keeps its own timeout and raises its own errors."""
 
     def __init__(self, sock: socket.socket) -> None:
         self._sock = sock

@@ -140,7 +140,7 @@ def level_of(headers: dict[bytes, bytes]) -> int:
 
 
 def too_old(node: str) -> str:
-    """Say what to do about a node below `FEATURE_LEVEL_OLDEST`."""
+    """Return the sentence that tells the operator what to do about a node below `FEATURE_LEVEL_OLDEST`."""
     return (
         f"{node} runs a version before {RELEASE_OLDEST}, which cannot run beside this one: "
         "stop all nodes, upgrade all of them, and then start them again."

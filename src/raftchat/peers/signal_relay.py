@@ -38,5 +38,5 @@ class SignalRelay:
         self._to_workers(payload)
 
     def _send(self, member: int, signal: Signal) -> bool:
-        """False for this node itself, and for a member that is unreachable."""
+        """Send a signal to a member. Returns False for this node itself, and for a member that is unreachable."""
         return self._peers.send(member, signal)

@@ -62,7 +62,7 @@ def test_capture_shows_no_message_and_no_file():
 
 
 @pytest.mark.deep
-def test_messages_files_and_snapshots_are_hidden_also_beside_the_last_release():
+def test_messages_files_and_snapshots_are_encrypted_also_to_the_last_release():
     with NetworkCluster(3) as cluster, captured(cluster.link(3)) as seen:
         run(cluster[3], released.LATEST.command())
         token = account(cluster.start()[1], "ann")

@@ -318,7 +318,7 @@ def test_a_rolling_upgrade_and_restarts_tell_nobody(new_cluster):
 
 
 @pytest.mark.deep
-def test_an_upgrade_that_is_left_unfinished_is_told(new_cluster):
+def test_administrators_are_told_of_an_unfinished_upgrade(new_cluster):
     cluster = as_released(new_cluster(3))
     admin = Admin(cluster)
     for node in cluster.nodes[:2]:

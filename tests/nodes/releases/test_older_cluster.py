@@ -28,7 +28,7 @@ def level(node):
 
 
 @pytest.mark.parametrize("release", OLDER, ids=lambda release: release.version)
-def test_node_upgraded_by_hand_changes_nothing_and_the_advised_step_works(release, tmp_path):
+def test_node_upgraded_beside_too_old_ones_changes_nothing_and_its_advice_works(release, tmp_path):
     command("key", "new", key := tmp_path / "cluster.key")
     with Cluster(3, "--cluster-key-file", str(key), "--segment-size", "1MiB", command=release.command()) as cluster:
         first, second, third = cluster.start()

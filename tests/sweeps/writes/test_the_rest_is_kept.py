@@ -307,7 +307,7 @@ def test_concurrent_changes_of_retention_both_stay(new_team):
         ("previews", "/team/link-previews", SetLinkPreviews(LOCAL_ADMIN, "a" * 64, allowed=[])),
     ],
 )
-def test_entry_that_is_allowed_meanwhile_brings_no_denied_one_back(new_team, command, path, emptying):
+def test_simultaneous_allow_and_deny_both_change_an_allow_list(new_team, command, path, emptying):
     new_team.must(f"PUT {path}", {"Allowed": [ORIGIN]})
     with during(new_team.worker, Wait.COMMIT, emptying.command()):
         new_team.operator.done(*command.split(), "--allow", OTHER_ORIGIN)

@@ -36,7 +36,7 @@ def check(tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize("answers", [(None, CURRENT, OLDER), (OLDER, None, None)])
-def test_running_older_member_stops_the_start_with_the_remedy(check, answers):
+def test_node_refuses_to_start_beside_a_too_old_member_and_names_the_remedy(check, answers):
     with pytest.raises(NodeFailed, match=rf"Node {answers.index(OLDER) + 1} at .* before 0\.6\.0.*stop all nodes"):
         check(*answers)
 

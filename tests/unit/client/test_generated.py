@@ -122,7 +122,7 @@ def test_new_route_gets_a_working_call_in_both_clients(declare, tmp_path):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("call", "is_repeated"), [(api.Call(), False), (api.Call(is_repeatable=True), True)])
-def test_new_post_is_repeated_only_if_its_route_allows_it(declare, call, is_repeated):
+def test_generated_call_repeats_a_post_request_only_if_its_route_allows_it(declare, call, is_repeated):
     declare("POST /rooms/{room}/haiku", "addHaiku", call=call)
     calls = clients.files()["src/raftchat/client/generated/calls.py"]
     method = calls.partition("async def add_haiku(")[2].partition("async def ")[0]
@@ -171,7 +171,7 @@ def test_secrets_of_an_answer_stay_out_of_its_repr():
     assert "s3cret" not in repr(Bot.from_json(dict.fromkeys(("Token", "AppToken", "SigningSecret"), "s3cret")))
 
 
-def test_message_gives_back_its_json():
+def test_message_to_json_returns_the_json_that_it_was_made_from():
     file = {"Hash": "0" * 64, "Name": "a", "Type": "text/plain", "Size": 0}
     value = {"ID": 7, "PostedAt": "2030-01-01T12:00:00.250Z", "User": "ada", "Message": "", "Files": [file]}
     value |= {"Mentions": ["bob"], "Reactions": [{"Emoji": "👍", "Count": 1, "Users": ["bob"]}], "Hook": {"ID": 3}}

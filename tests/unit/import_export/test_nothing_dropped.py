@@ -54,7 +54,7 @@ def test_garbled_folder_stops_the_import_until_it_is_renamed(tmp_path, folder):
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "cp437"])
-def test_names_that_a_zip_does_not_declare_must_be_utf_8(tmp_path, encoding):
+def test_zip_that_declares_no_encoding_must_have_file_names_in_utf_8(tmp_path, encoding):
     name = "größe".encode(encoding)
     more = {"channels.json": [{"id": "C2", "name": "größe"}], f"{'#' * len(name)}/1.json": [said(1, "hi")]}
     _, path = source = slack(tmp_path, more=more)

@@ -90,7 +90,7 @@ def test_unclear_lines_are_named_and_not_quoted(tmp_path, typed, why):
         ("name;password\r\nzoë;correct horse".encode("cp1252"), "save it as UTF-8 .line 2"),
     ],
 )
-def test_file_that_could_be_misread_is_refused_with_its_line(tmp_path, content, why):
+def test_ambiguous_file_of_passwords_is_refused_with_the_number_of_the_line(tmp_path, content, why):
     with pytest.raises(BadExport, match=why) as raised:
         read(tmp_path, content)
     assert "horse" not in str(raised.value).replace(str(tmp_path), "")

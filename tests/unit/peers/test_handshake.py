@@ -45,7 +45,7 @@ def test_two_members_meet_however_the_bytes_are_cut(step: int) -> None:
 
 
 def announcing(level: int | None, said: bytes) -> bytes:
-    """None: as 0.1.0, which has no such header."""
+    """Return a handshake's bytes with this feature level. None removes the header, which 0.1.0 does not send."""
     line = b"raft-chat-level: %d\r\n" % KNOWN
     assert said.count(line) == 1
     return said.replace(line, b"" if level is None else b"raft-chat-level: %d\r\n" % level)

@@ -284,7 +284,7 @@ def beside_certificates() -> ClusterKeys:
     return keys
 
 
-def test_key_encrypts_unless_certificates_do() -> None:
+def test_cluster_key_encrypts_a_connection_unless_certificates_do() -> None:
     for keys, encrypts in ((KEY, True), (beside_certificates(), False)):
         assert [welcome.tls is not None for welcome in met(dialled(keys), accepted(keys))] == [encrypts] * 2
 

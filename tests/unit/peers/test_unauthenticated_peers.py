@@ -198,7 +198,7 @@ def test_strangers_change_nothing_and_are_told_once(caplog: pytest.LogCaptureFix
 
 
 def test_frames_of_somebody_in_between_end_the_connection(caplog: pytest.LogCaptureFixture) -> None:
-    """Certificates do not tell members apart, so beside them no record counts that is not the next of this session."""
+    """Certificates do not tell members apart, so even with them only the session's next sealed record is accepted."""
     beside_certificates = PeerSecurity(ClusterKeys([b"k" * 32]))
     beside_certificates.keys.tls = None
     frames = [b"".join(encode(AppendReply(2, term, True, term))) for term in range(1, 4)]

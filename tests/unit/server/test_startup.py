@@ -112,7 +112,7 @@ def waiting_read(opening: Worker) -> Callable[[], httpx2.Response]:
     return answer
 
 
-def test_the_wait_ends_where_the_log_has_only_the_feature_level(opening: Worker) -> None:
+def test_read_at_a_starting_worker_is_answered_once_the_log_has_its_feature_level(opening: Worker) -> None:
     answer = waiting_read(opening)
     opening.call(lambda: opening.raft.tell(1))  # type: ignore[attr-defined]
     assert answer.result(20).json() == []
@@ -172,7 +172,7 @@ def test_what_a_socket_posts_after_a_crash_waits_for_what_the_leader_knows(crash
     assert not crashed.raft.proposals
 
 
-def test_from_then_on_posts_and_reads_take_the_short_way(crashed: Worker) -> None:
+def test_posts_take_the_fast_path_once_a_restarted_worker_has_caught_up(crashed: Worker) -> None:
     def way() -> str:
         (connection,) = crashed.call(lambda: list(crashed.server._server.server_state.connections))
         return type(connection.cycle).__name__  # type: ignore[union-attr]

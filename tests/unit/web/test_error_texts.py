@@ -50,7 +50,7 @@ ONLY_BY_BUGS = (
     *("An administrator has just changed", "The chat's address cannot have a query", "A mailed invite is for one"),
     *("You have no address here", "Closed is for the first administrator"),
 )
-"""How the details begin that need no translation although their code is not above. Only a bug or a race causes them."""
+"""The beginnings of the details that need no translation, because only a bug or a race causes them."""
 REPETITIONS = (
     *("… is empty", "The section's name is empty", "Only administrators and external people have passwords"),
     *("The account or the cluster has too many uploads", "The account has too many logins", "Pushes are off"),
@@ -58,7 +58,7 @@ REPETITIONS = (
     *("An outgoing hook needs its receiver's URL", "Calls are limited to a relay", "Relay only needs a server"),
     *("This account sends too many frames", "You have joined too many calls"),
 )
-"""How the details begin that say no more than their code's translated text."""
+"""The beginnings of the details that say no more than their code's translated text."""
 UNKNOWN = "«Something went wrong.»"
 ANY_FIELD = "«This value is not valid.»"
 

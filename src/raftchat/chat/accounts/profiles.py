@@ -60,7 +60,7 @@ class SetProfile(Requested):
     email: Omittable[str] = None
     time_zone: Omittable[str] = None
     status_until_ms: Omittable[Annotated[int, msgspec.Meta(ge=0, lt=1 << 48)]] = None
-    """0: the status has no end, as a new one without this."""
+    """When the status ends. 0: never. A new status without this field has no end either."""
 
 
 def set_profile(

@@ -52,7 +52,7 @@ PINS_MAX = 1_000
 EMOJI_MAX = 20_000
 """Different ones in use. Unicode recommends about 4,000."""
 _INDEX_LIMIT = 1 << 47
-"""Above the IDs of messages, unless the log is longer still."""
+"""A number above the ID of every message, as long as the log has fewer than 2⁴⁷ entries."""
 
 
 class Changed(NamedTuple):

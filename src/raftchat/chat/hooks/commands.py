@@ -22,7 +22,7 @@ OFF = -1
 class HookAct(Requested, tag_field="Act", kw_only=True):
     kind = KIND_HOOK
     address: str = field(name="From", default="")
-    """The requester's, for the audit log. From level 7 on."""
+    """The requester's network address, for the audit log. From level 7 on."""
 
 
 class CreateHook(HookAct, tag="create"):
@@ -55,7 +55,7 @@ class AllowTargets(HookAct, tag="allow"):
     allowed: Omittable[list[str]] = None
     allow: tuple[str, ...] = ()
     deny: tuple[str, ...] = ()
-    """These two need `EDITS_LEVEL`."""
+    """Entries to remove from the allow list. Like `allow`, which adds some, it needs `EDITS_LEVEL`."""
 
 
 class SwitchOutgoing(HookAct, tag="switch"):
@@ -107,7 +107,7 @@ def retry_hook(key: bytes, hook: int, *, address: str = "") -> Command:
 
 
 def take_hook(key: bytes, hook: int, by: int) -> Command:
-    """Make the administrator `by` its creator."""
+    """Return the command that makes the administrator `by` the hook's creator."""
     return TakeHook(hook, by).command(key)
 
 

@@ -44,7 +44,7 @@ class SetLinkPreviews(Requested):
     allowed: Omittable[list[str]] = None
     allow: tuple[str, ...] = ()
     deny: tuple[str, ...] = ()
-    """These two need `EDITS_LEVEL`."""
+    """Entries to remove from the allow list. Like `allow`, which adds some, it needs `EDITS_LEVEL`."""
 
 
 class LinkPreviewsChanged(NamedTuple):

@@ -56,7 +56,7 @@ class Changes(TablePart, ChangeRows):
         self._deleted: Counter[bytes] = Counter()
         """How many of these are deleted."""
         self.quotas: Quotas | None = Quotas()
-        """None once the old limits have ended."""
+        """The quotas on edits and deletions of feature levels 1 and 2. None from level 3 on."""
 
     def __bool__(self) -> bool:
         return bool(self._changed)

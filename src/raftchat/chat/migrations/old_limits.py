@@ -28,18 +28,18 @@ AVATARS_MAX = 3_000
 TOPICS_MAX = 20_000
 """Rooms that have a topic, or had one."""
 PRIVATE_ROOMS_MAX = 100_000
-"""Direct rooms count too."""
+"""The limit of private rooms, including direct ones."""
 MEMBERS_MAX = 1_000_000
-"""Of all private and direct rooms together."""
+"""The limit of the members of all private and direct rooms together."""
 RECORDS_MAX = 250_000
 """Records of rooms, such as read marks, of all accounts together."""
 OWN_RECORDS_MAX = 10_000
 CONVERSATION_ROWS_MAX = 5_000_000
-"""Beyond it, pins are refused, and replies are posted but join no thread."""
+"""The limit of the rows of reactions, pins and replies. Beyond it, pins are refused, and replies join no thread."""
 ROWS_FOR_REACTIONS_MAX = 4_000_000
 """Reactions are refused earlier, so that they cannot use up the rows of threads."""
 _INDEX_END = 1 << 47
-"""A stamp of the conversation had 48 bits."""
+"""From this index on, no pin or reply was stored, because their rows had 48 bits for a stamp."""
 
 
 def follow_level(state: ChatState) -> None:

@@ -40,19 +40,19 @@ def version(state: ChatState) -> int:
 
 
 def members(part: Part, state: ChatState) -> dict[str, Any]:
-    """The part's share of the JSON."""
+    """Return a part's share of an old snapshot's JSON."""
     if part.member not in _ENCODERS:
         return part.members()
     return {part.member: _ENCODERS[part.member](state)} if part else {}
 
 
 def packed_rows(state: ChatState) -> Iterable[bytes]:
-    """The bytes that follow the JSON."""
+    """Return the rows of reactions, pins and replies, as they follow an old snapshot's JSON."""
     return state.conversation.rows.pieces()
 
 
 def load_members(part: Part, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
-    """The inverse of `members` and `packed_rows`. Raises like `Part.load`."""
+    """Load a part from an old snapshot, as `members` and `packed_rows` wrote it. Raises like `Part.load`."""
     if part.member not in _LOADERS:
         part.load_members(document, state)
     elif part.member in document:

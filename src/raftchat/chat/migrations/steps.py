@@ -87,12 +87,12 @@ def _read_grantors_from_audit(state: ChatState, raised: LevelRaised) -> None:
 
 
 def _restart_time_in_trash(state: ChatState, raised: LevelRaised) -> None:
-    """The older state cannot tell whether it was just restored."""
+    """Let the rooms in the trash begin their time anew, since the older state cannot tell if it was just restored."""
     state.trash.keep_all(UNDATED)
 
 
 def _hold_back_scheduled_after_restore(state: ChatState, raised: LevelRaised) -> None:
-    """The restore of an older backup could not hold them back."""
+    """Hold back the scheduled messages of a cluster that was just restored: an older backup's restore could not."""
     schedule = state.schedule
     is_recent = schedule.restored_ms > 0 and raised.entry.time_ms < schedule.restored_ms + _UPGRADE_AFTER_RESTORE_MS
     if schedule.is_just_restored or is_recent:
@@ -100,9 +100,10 @@ def _hold_back_scheduled_after_restore(state: ChatState, raised: LevelRaised) ->
 
 
 def _infer_what_restore_turned_off(state: ChatState, raised: LevelRaised) -> None:
-    """A restore ends all sessions, so a restored cluster is recognised by having no old one.
+    """Record which hooks, pushes and bots a restore has turned off, if the cluster looks restored.
 
-    People may have logged in before the level rose, which waited for the last restored member.
+    A restore ends all sessions, so a restored cluster is recognised by having no old one. People may have logged in
+    before the level rose, which waited for the last restored member.
     """
     if any(each.created_ms < raised.entry.time_ms - _NEW_SESSION_MS for each in state.accounts.sessions.values()):
         return
@@ -117,7 +118,7 @@ def _infer_what_restore_turned_off(state: ChatState, raised: LevelRaised) -> Non
 
 
 def _recover_names_of_expired_rooms(state: ChatState, raised: LevelRaised) -> None:
-    """They are known only by what still names them."""
+    """Remember the rooms that retention has removed, as far as a token, a policy or settings still name them."""
     if state.policies.cluster or state.policies.rooms:
         of_tokens = (key for session in state.accounts.sessions_by_id.values() for key in session.rooms or ())
         for key in sorted({*of_tokens, *state.room_settings.of, *state.policies.rooms}):
@@ -166,7 +167,7 @@ _STEPS: list[tuple[int, Callable[[ChatState, LevelRaised], None]]] = [
 
 
 class Migrations(Part):
-    """It has no data of its own."""
+    """The part that runs the steps when the feature level rises. It has no data of its own."""
 
     unaffected_by = OF_EVERY_PART
 

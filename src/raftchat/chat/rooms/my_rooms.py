@@ -164,7 +164,7 @@ class MyRooms(TablePart, RecordRows):
         self._created_keys: list[bytes] = []
         """Sorted."""
         self.quota: old_limits.RecordQuota | None = old_limits.RecordQuota()
-        """None once the old limits have ended."""
+        """The quota on records of feature levels 1 and 2. None from level 3 on."""
 
     def __bool__(self) -> bool:
         """Whether there is anything to put into a snapshot."""

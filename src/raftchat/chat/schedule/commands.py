@@ -105,4 +105,4 @@ class Fail(ScheduleAct, tag="fail"):
     changed_at: Natural
     code: Annotated[str, Meta(pattern=rf"\A{FAILURE_PATTERN}\Z")]
     told: bool = False
-    """Its writer has had the notice, as before an import."""
+    """Whether the writer has already been told of the failure, as in the cluster that an import comes from."""

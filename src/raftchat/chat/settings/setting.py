@@ -34,7 +34,7 @@ class Setting:
     """What a setting's type and default do not say."""
 
     description: str
-    """For the reference of the API."""
+    """What the setting does, for the API's reference and the clients' documentation."""
     _: KW_ONLY
     level: int
     """The feature level that a change waits for. A new setting has the one that no release has yet."""
@@ -52,14 +52,14 @@ class Setting:
     actions: tuple[str, str] | None = None
     """Of a boolean: the audit log's actions for true and false, instead of `slow mode on` and `slow mode off`."""
     stored_as: str = ""
-    """Its name in a command, if that differs."""
+    """The setting's name in a command of the log, if that differs from its name elsewhere."""
 
 
 class Field(NamedTuple):
     attribute: str
     name: str
     type: Any
-    """With its limits."""
+    """The setting's type, annotated with its limits."""
     default: Any
     setting: Setting
 
@@ -69,7 +69,7 @@ class Field(NamedTuple):
         return get_args(self.type)[0] if get_origin(self.type) is Annotated else self.type
 
     def action(self, value: Any) -> str:
-        """What the audit log calls a change to this value. None: the log must not tell the value."""
+        """Return what the audit log calls a change to this value. Pass None if the log must not tell the value."""
         words = self.attribute.replace("_", " ")
         on, off = self.setting.actions or (f"{words} on", f"{words} off")
         return (on if value else off) if type(value) is bool else f"set {words}"
@@ -80,7 +80,7 @@ class Settings(msgspec.Struct, frozen=True, rename=stored_name):
 
     @classmethod
     def fields(cls) -> Mapping[str, Field]:
-        """By name, in the order of the declaration."""
+        """Return the scope's settings by their names, in the order of the declaration."""
         return _fields_of(cls)
 
     def to_json(self) -> Json:
@@ -118,13 +118,13 @@ class Settings(msgspec.Struct, frozen=True, rename=stored_name):
 
     @classmethod
     def from_row(cls, columns: Sequence[str], row: Sequence[Any]) -> Self:
-        """The inverse of `to_row`, without `between`. Raises ValueError or TypeError if the row is malformed."""
+        """Read a snapshot's row, from which the caller has taken `between`. Raises ValueError or TypeError."""
         (others,) = row[len(columns) :] or [{}]
         return cls.from_json(dict(zip(columns, row[: len(columns)], strict=True)) | others)
 
     @classmethod
     def from_json(cls, values: Json) -> Self:
-        """Raises ValueError if a value is invalid, or is that of no setting."""
+        """Return the settings with these values. Raises ValueError if one is invalid, or is that of no setting."""
         if unknown := values.keys() - cls.fields().keys():
             raise ValueError(f"there is no setting {min(unknown)}")
         return msgspec.convert(values, cls)
@@ -156,7 +156,7 @@ class Change(Requested):
 
     @classmethod
     def of(cls, values: Json, **others: Any) -> Self:
-        """`others`: the command's own fields."""
+        """Return the command that sets these values. `others` are the command's own fields, such as `by`."""
         attributes = {field.name: field.attribute for field in cls.settings}
         return cls(**others, **{attributes[name]: value for name, value in values.items()})
 

@@ -1,4 +1,4 @@
-"""The limits and checks of the settings that are texts. They are no options: nodes with other values would diverge."""
+"""The limits and checks of titles, keywords and languages. The limits are fixed: nodes that differ would diverge."""
 
 from __future__ import annotations
 

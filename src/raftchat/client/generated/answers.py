@@ -75,7 +75,7 @@ class Account:
     disabled: bool
     created_at: datetime
     until: datetime | None = None
-    """Only if an external account is disabled at a set time."""
+    """When the external account is disabled. Left out if it has no such end."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Account:
@@ -114,13 +114,13 @@ class Bot:
     commands: tuple[str, ...]
     disabled: bool
     has_tokens: bool
-    """False after a restore, an import or a revocation."""
+    """Whether the bot has tokens, which a restore, an import or a revocation ends."""
     token: str | None = field(repr=False)
     """For `Authorization: Bearer`. It is shown only once."""
     app_token: str | None = field(repr=False)
     """For Slack's Socket Mode. It is shown only once."""
     subscriptions: tuple[str, ...] | None
-    """Missing if it gets all events."""
+    """The only events that the bot gets. Missing if it gets all."""
     created_at: datetime
     invited_only: bool = False
     """It is only in the public rooms that it was added to, or has joined."""
@@ -171,13 +171,13 @@ class BotStatus:
     unacknowledged: int
     """Events that it has received, and will get again."""
     refused: tuple[Mapping[str, Any], ...] = field(hash=False)
-    """The last 20 since this node started, newest first."""
+    """The bot's last 20 refused calls since this node started, newest first."""
     sockets: Mapping[str, Any] = field(hash=False)
-    """Its open ones, on all nodes."""
+    """How many sockets the bot has open, on all nodes."""
     warnings: tuple[str, ...] = ()
     """Plain text, for example that it has two sockets, or lost events."""
     http: Mapping[str, Any] | None = field(default=None, hash=False)
-    """If it has request URLs."""
+    """How the calls to its request URLs go, if it has any."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> BotStatus:
@@ -210,8 +210,8 @@ class CallCredentials:
 @dataclass(frozen=True, slots=True)
 class CallSettings:
     url: str = field(default="", repr=False)
-    """Of the meeting service, such as `https://meet.example.org/{id}`. Each call puts 128 random bits there. Empty:
-    there is none.
+    """The meeting service's URL, such as `https://meet.example.org/{id}`. Each call puts 128 random bits in place of
+    `{id}`. Empty: there is none.
     """
     built_in: bool = False
     """Up to 8 people can talk in the page itself."""
@@ -252,7 +252,7 @@ class DefaultRooms:
 @dataclass(frozen=True, slots=True)
 class Delivery:
     message_id: int
-    """An index in the Raft log. IDs are unique, ascending and the same on all nodes."""
+    """An ID is an index in the Raft log, so IDs are unique, ascending and the same on all nodes."""
     tried_at: datetime
     attempts: int = 0
     status: int | None = None
@@ -275,7 +275,7 @@ class Delivery:
 @dataclass(frozen=True, slots=True)
 class Device:
     id: int
-    """An index in the Raft log. IDs are unique, ascending and the same on all nodes."""
+    """An ID is an index in the Raft log, so IDs are unique, ascending and the same on all nodes."""
     service: str
     """The origin of its endpoint. The rest is a secret."""
     login: str
@@ -284,7 +284,7 @@ class Device:
     """It belongs to the login of this request."""
     created_at: datetime
     tried_at: datetime | None = None
-    """Of the last push. null: there was none."""
+    """When the last push was tried. null: there was none."""
     error: str = ""
     """Why that push failed. Empty if the service took it."""
 
@@ -343,9 +343,9 @@ class Grant:
     """Its kind and a number, such as `token-17`."""
     kind: str = ""
     description: str = ""
-    """For people. Its wording may change."""
+    """What the grant is, in words for people, which may change."""
     created_at: datetime | None = None
-    """null for a reset link, sign-on and mail."""
+    """When it was made. null for a reset link, sign-on and mail."""
     stopped_by: tuple[str, ...] = ()
     """After these changes of the account it does not work."""
     orphaned: bool = False
@@ -373,11 +373,11 @@ class Grant:
 @dataclass(frozen=True, slots=True)
 class Hook:
     id: int
-    """An index in the Raft log. IDs are unique, ascending and the same on all nodes."""
+    """An ID is an index in the Raft log, so IDs are unique, ascending and the same on all nodes."""
     label: str
     """At most 255 bytes of UTF-8, without control or invisible characters."""
     created_by: str | None
-    """null: a client on a node's machine."""
+    """The name of its creator. null: a client on a node's machine."""
     created_at: datetime
     status: str = ""
     """`active`: it works; `suspended`: its creator is disabled or external, cannot see the room, or must confirm it
@@ -393,7 +393,7 @@ class Hook:
     target: str | None = None
     """Outgoing: the receiver's URL. Others than the creator get only its origin."""
     deliveries: tuple[Delivery, ...] = ()
-    """Newest first."""
+    """Outgoing: the last deliveries, newest first."""
     waits_for: int | None = None
     """Outgoing: a streamed answer that must end first."""
     requests: tuple[HookRequests, ...] = ()
@@ -459,9 +459,9 @@ class HookRequests:
 class IceServer:
     urls: tuple[str, ...] = ()
     username: str = ''
-    """Of TURN servers."""
+    """The name with which to log in to a TURN server."""
     credential: str = field(default='', repr=False)
-    """It is valid for 60 minutes."""
+    """The TURN server's password, valid for 60 minutes."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> IceServer:
@@ -491,26 +491,26 @@ class InboxItem:
 @dataclass(frozen=True, slots=True)
 class Invite(InviteMethods):
     id: int
-    """An index in the Raft log. IDs are unique, ascending and the same on all nodes."""
+    """An ID is an index in the Raft log, so IDs are unique, ascending and the same on all nodes."""
     url: str | None = field(repr=False)
-    """It ends with the code."""
+    """The invite link, which ends with its secret code."""
     by: str
     created_at: datetime
     expires_at: datetime
     uses: int | None = None
-    """null: no limit."""
+    """How many accounts the invite may create. null: no limit."""
     used: int = 0
     rooms: tuple[str, ...] = ()
     state: str = ""
     """`void`: its creator no longer administers."""
     role: str | None = None
-    """Only for an invite for external people."""
+    """`external` for an invite for external people, and otherwise left out."""
     until: datetime | None = None
-    """Only if an external account is disabled at a set time."""
+    """When the external account is disabled. Left out if it has no such end."""
     mail: str | None = None
     """The address to which it was mailed, until it is used."""
     mail_waits: bool = False
-    """Only while the mail server has not taken its mail."""
+    """`true` until the mail server has taken the invite's mail."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Invite:
@@ -644,16 +644,16 @@ class MemberRights:
 @dataclass(frozen=True, slots=True)
 class Message(MessageMethods):
     id: int
-    """An index in the Raft log. IDs are unique, ascending and the same on all nodes."""
+    """An ID is an index in the Raft log, so IDs are unique, ascending and the same on all nodes."""
     user: str
-    """1 to 255 bytes of UTF-8, without control or invisible characters. Empty only with `Gone`."""
+    """The author's name: 1 to 255 bytes of UTF-8, without control or invisible characters. Empty only with `Gone`."""
     text: str
-    """Empty only with `Files` or `Gone`."""
+    """The text, in Markdown. Empty only with `Files` or `Gone`."""
     posted_at: datetime
     edited_at: datetime | None = None
     """Only of a message that was edited: the time of the last edit."""
     replies: int = 0
-    """Only of a thread's first message."""
+    """The number of replies in its thread. Only a thread's first message has it."""
     reply_to: int | None = None
     """The message that this answers. It may be gone by now."""
     thread: int | None = None
@@ -702,15 +702,15 @@ class Message(MessageMethods):
     guest: bool = False
     """It was posted without a login, in a team that had an administrator. `User` proves nothing."""
     pinned: bool = False
-    """Only of a pinned message, and then true."""
+    """`true` if the message is pinned, and otherwise left out."""
     last_reply_id: int | None = None
-    """Only with `Replies`."""
+    """The ID of its thread's newest reply. Only with `Replies`."""
     gone: str | None = None
     """Only with `placeholders=true`: why this first message of a thread is gone. If retention removed it, `PostedAt`
     is that of the room's oldest message.
     """
     reactions: tuple[Reaction, ...] = ()
-    """In order of each emoji's oldest reaction."""
+    """Who has reacted with which emoji, in order of each emoji's oldest reaction."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Message:
@@ -854,14 +854,14 @@ class MyMail:
 class MyThread:
     room: str = ""
     id: int = 0
-    """Of its first message."""
+    """The ID of the thread's first message."""
     following: bool = False
     read_id: int = 0
     unread: int = 0
     """Replies of others that were not seen, here or in the room. At most 100."""
     replies: int = 0
     last_reply_at: datetime | None = None
-    """null without replies."""
+    """When the newest reply was posted. null without replies."""
     people: tuple[str, ...] = ()
     """The `User` of the newest replies, the latest first; at most 3."""
 
@@ -908,7 +908,7 @@ class OwnRights:
 @dataclass(frozen=True, slots=True)
 class Passkey:
     id: int
-    """An index in the Raft log. IDs are unique, ascending and the same on all nodes."""
+    """An ID is an index in the Raft log, so IDs are unique, ascending and the same on all nodes."""
     label: str
     site: str
     """The host name at which it works, with the names of the nodes below it."""
@@ -932,7 +932,7 @@ class Profile(ProfileMethods):
     """What is empty or false is left out."""
 
     id: int = 0
-    """The account's. A message with a lower ID is of an earlier holder of the name."""
+    """The account's ID. A message with a lower one is of an earlier holder of the name."""
     user: str = ""
     """The name that logs in, is mentioned and signs a message."""
     role: str = ""
@@ -943,9 +943,9 @@ class Profile(ProfileMethods):
     status: str = ''
     """A short note, perhaps after an emoji."""
     time_zone: str = ''
-    """An IANA name."""
+    """The person's time zone, as an IANA name."""
     email: str = ''
-    """Only for its owner and for administrators."""
+    """The mail address. Only its owner and administrators get it."""
     status_until: datetime | None = None
     """When the status ends."""
     disabled: bool = False
@@ -977,9 +977,9 @@ class Profile(ProfileMethods):
 @dataclass(frozen=True, slots=True)
 class PushAnswer:
     status: int = 0
-    """What the service answered. 0: nothing."""
+    """The HTTP status of the push service's answer. 0: it gave none."""
     error: str = ""
-    """Empty if it took the push."""
+    """Why the push failed. Empty if the service took it."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> PushAnswer:
@@ -1058,7 +1058,7 @@ class Reaction:
 @dataclass(frozen=True, slots=True)
 class ResetLink:
     url: str = field(repr=False)
-    """It ends with the code."""
+    """The reset link, which ends with its secret code."""
     expires_at: datetime
 
     @classmethod
@@ -1072,25 +1072,31 @@ class Room:
     name: str
     """1 to 255 bytes of UTF-8, without control or invisible characters. Neither `.` nor `..`, and no `/`."""
     messages: int
-    """0: none yet, or retention removed them."""
+    """How many it has. 0: none yet, or retention removed them."""
     size_bytes: int
-    """In the log, headers included."""
+    """The size of its messages in the log, headers included."""
     first_id: int
-    """0: the room has no message."""
+    """The ID of its oldest message. 0: it has none."""
     last_id: int
-    """0: a created or private room without posts."""
+    """The ID of its last post. 0: it never had one."""
     last_posted_at: datetime
     """For a room without posts: when it was created."""
     topic: str = ''
-    """Only if the room has one, and you may read it."""
+    """Left out if the room has no topic, or you may not read it."""
     direct: tuple[str, ...] = ()
     """The people of a direct room."""
     title: str = ''
-    """As in the room's settings, but left out at a default other than `true`."""
+    """Shown instead of the name, which stays the room's address. Empty: none. Left out at its default, unless that
+    is `true`.
+    """
     archived: bool = False
-    """As in the room's settings, but left out at a default other than `true`."""
+    """The room is read and searched, and its messages can be deleted. Posts, edits, reactions, pins and topics get
+    403 `room_archived`. Left out at its default, unless that is `true`.
+    """
     announcements: bool = False
-    """As in the room's settings, but left out at a default other than `true`."""
+    """Only owners, administrators and their hooks can post (403 `announcements_only`). All may reply and react. Left
+    out at its default, unless that is `true`.
+    """
     external: bool = False
     """`true` if an external person may read the room."""
     retention: Mapping[str, Any] | None = field(default=None, hash=False)
@@ -1191,7 +1197,7 @@ class RoomSettings:
 @dataclass(frozen=True, slots=True)
 class Scheduled:
     id: int
-    """An index in the Raft log. IDs are unique, ascending and the same on all nodes."""
+    """An ID is an index in the Raft log, so IDs are unique, ascending and the same on all nodes."""
     kind: str
     at: datetime
     text: str = ""
@@ -1215,7 +1221,7 @@ class Scheduled:
     error: str | None = None
     """The code of why it was not posted."""
     error_detail: str | None = None
-    """The same in words."""
+    """Why it was not posted, in words."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Scheduled:
@@ -1249,7 +1255,7 @@ class Section:
     rooms: tuple[str, ...] = ()
     """The names of its rooms, also of those that were left or are in the trash."""
     position: int = 0
-    """From 1, if `PUT /me/section-order` has given it one."""
+    """Its place in the sidebar, from 1, if `PUT /me/section-order` has given it one."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Section:
@@ -1269,7 +1275,7 @@ class Session:
     kind: str
     label: str
     rooms: tuple[str, ...] | None
-    """Only these rooms. null: all."""
+    """The rooms to which the token is limited. null: all."""
     created_at: datetime
     expires_at: datetime
     current: bool = False
@@ -1277,7 +1283,7 @@ class Session:
     read_only: bool = False
     """The token changes nothing."""
     created_by: str | None = None
-    """Only for a token that somebody else made. Empty: a deleted account, or a local client."""
+    """Who made the token, if that was somebody else. Empty: a deleted account, or a local client."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Session:
@@ -1302,7 +1308,7 @@ class Settings:
     quiet_from: str = ''
     """Such as `19:00`, in `TimeZone` or else UTC. From then until `QuietTo`, nothing rings."""
     quiet_to: str = ''
-    """If one of the two is empty, there are no quiet hours."""
+    """When the quiet hours end. If it or `QuietFrom` is empty, there are none."""
     paused_until: datetime | None = None
     """Nothing rings before this time. null: no pause."""
     quiet_days: tuple[str, ...] = ()
@@ -1313,11 +1319,11 @@ class Settings:
     keyword stands in quotation marks.
     """
     notify: str = 'mentions'
-    """Which messages notify in rooms without their own choice, except direct ones. Default: `mentions`."""
+    """Which messages notify in rooms without their own choice, except direct ones. At first `mentions`."""
     name_in_muted: bool = False
     """A mention by name reaches the account in muted rooms too."""
     sound: str = 'system'
-    """The sound of notifications. Only an open page plays `chime`. Default: `system`."""
+    """The sound of notifications. Only an open page plays `chime`. At first `system`."""
     language: str = ''
     """The language of the web client, pushes and notices, such as `de`. `/web/languages.json` lists those with a
     translation. Empty, or any other: the browser's. Bots always get English.
@@ -1364,9 +1370,9 @@ class TeamProfile:
     logo: str | None = None
     """The hash of `/team/logo`."""
     mail: bool = False
-    """Only while the chat sends mail."""
+    """`true` while the chat sends mail, and otherwise left out."""
     keep_on_devices: bool = False
-    """The web client may keep recent messages on people's devices. Default: `true`."""
+    """The web client may keep recent messages on people's devices. At first `true`."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> TeamProfile:
@@ -1377,7 +1383,7 @@ class TeamProfile:
 @dataclass(frozen=True, slots=True)
 class TeamSettings:
     keep_on_devices: bool = False
-    """The web client may keep recent messages on people's devices. Default: `true`."""
+    """The web client may keep recent messages on people's devices. At first `true`."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> TeamSettings:
@@ -1388,11 +1394,11 @@ class TeamSettings:
 @dataclass(frozen=True, slots=True)
 class TotpSecret:
     secret: str = field(default="", repr=False)
-    """In base32. Codes have 6 digits, last 30 seconds and use SHA-1."""
+    """The app's secret, in base32. Codes have 6 digits, last 30 seconds and use SHA-1."""
     uri: str = field(default="", repr=False)
-    """`otpauth://…`, for authenticator apps."""
+    """The secret as an `otpauth://` link, which sets up an authenticator app."""
     qr: tuple[str, ...] = field(default=(), repr=False)
-    """With `qr`: the rows of its QR code, `1` for dark, with its margin."""
+    """With `qr=true`: the link as a QR code with its margin, in rows of `0` and `1` (dark)."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> TotpSecret:
@@ -1404,10 +1410,10 @@ class TotpSecret:
 class UnsentInvite:
     mail: str = ""
     code: str = field(default="", repr=False)
-    """As a problem's, such as `too_many_mails`."""
+    """The code of the error, such as `too_many_mails`."""
     detail: str = ""
     values: Mapping[str, Any] | None = field(default=None, hash=False)
-    """As a problem's."""
+    """What the error's `Detail` names, such as a limit."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> UnsentInvite:
@@ -1418,14 +1424,14 @@ class UnsentInvite:
 @dataclass(frozen=True, slots=True)
 class UserHook:
     id: int = 0
-    """An index in the Raft log. IDs are unique, ascending and the same on all nodes."""
+    """An ID is an index in the Raft log, so IDs are unique, ascending and the same on all nodes."""
     room: str = ""
     label: str = ""
     """At most 255 bytes of UTF-8, without control or invisible characters."""
     target: str | None = None
     """The origin of the receiver. null: an incoming hook."""
     may_take: bool = False
-    """False in a private room that you are not a member of."""
+    """Whether you may take it over: not in a private room of which you are no member."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> UserHook:

@@ -87,7 +87,7 @@ class PlainCalls(AddressCalls):
 
         - `message_id`: The message's ID.
         - `text`: Markdown. It may be empty. All pieces together have the limits of a message.
-        - `end`: It is the last.
+        - `end`: This piece is the last, and ends the message.
         - `layout`: With `End`: shown below the text.
         - `key`: after `Unknown`, repeat the call with that error's `key`, and it takes effect once.
         """
@@ -238,7 +238,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
-        - `message_id`: An index in the Raft log. IDs are unique, ascending and the same on all nodes.
+        - `message_id`: An ID is an index in the Raft log, so IDs are unique, ascending and the same on all nodes.
         - `if_meant`: `true`: only if a push would be sent for the message, given the account's settings and quiet
         hours.
         """
@@ -629,7 +629,7 @@ class PlainCalls(AddressCalls):
         sign-on gets a reset link for 30 days at the address in its profile, unless a mailed one is still valid.
         So the request can be repeated. You get a direct message about each address that is refused.
 
-        - `language`: Of the mails, such as `de`. Missing: your own language.
+        - `language`: The language of the mails, such as `de`. Missing: your own.
         - `dry_run`: Only say who would get a mail.
         """
         _answer = await self._call(
@@ -720,7 +720,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
-        - `time`: With its offset from UTC.
+        - `time`: The time to look for, with its offset from UTC.
         """
         room = await self.resolve_room(room)
         _answer = await self._call("GET", f"/rooms/{_segment(room)}/at", query={"time": time})
@@ -863,7 +863,7 @@ class PlainCalls(AddressCalls):
 
         204 also if the account has no such device.
 
-        - `device_id`: Of the device.
+        - `device_id`: The device's ID.
         """
         await self._call("DELETE", f"/me/devices/{int(device_id)}")
 
@@ -1072,7 +1072,7 @@ class PlainCalls(AddressCalls):
 
         `room` may be an address, such as `@bob` or `#general`.
 
-        - `command`: With its slash: `/deploy`.
+        - `command`: The command's name with its slash, such as `/deploy`.
         - `text`: What was typed after it. It has the limits of a message, but may be empty.
         - `thread`: A message of the thread in which the bot's answers should appear.
         - `trigger`: A random name. A form that the bot opens in return comes as a `View` frame with this
@@ -1165,8 +1165,8 @@ class PlainCalls(AddressCalls):
         For administrators. What is left out stays as it is. The service must open a meeting for any new name, as
         Jitsi Meet does.
 
-        - `url`: Of the meeting service, such as `https://meet.example.org/{id}`. Each call puts 128 random bits
-        there. Empty: there is none.
+        - `url`: The meeting service's URL, such as `https://meet.example.org/{id}`. Each call puts 128 random
+        bits in place of `{id}`. Empty: there is none.
         - `built_in`: Up to 8 people can talk in the page itself.
         - `servers`: STUN and TURN servers for built-in calls, such as `turn:turn.example.org:3478`.
         - `secret`: coturn's `static-auth-secret`. No answer, backup or export has it.
@@ -1213,7 +1213,7 @@ class PlainCalls(AddressCalls):
         - `allowed`: Origins of receivers (`https://bot.example.org`), at first none. A name that leads to an
         internal address also needs that address or its network (10.0.0.0/24).
         - `allow`: Entries to add to `Allowed`. Unlike a whole list, this undoes no other request.
-        - `deny`: Entries to remove from `Allowed`, likewise.
+        - `deny`: Entries to remove from `Allowed`. Unlike a whole list, this undoes no other request.
         """
         _answer = await self._call(
             "PUT",
@@ -1227,7 +1227,7 @@ class PlainCalls(AddressCalls):
 
         For administrators. It sets one field of `PUT /team/settings`, and answers with the team's profile.
 
-        - `keep`: The web client may keep recent messages on people's devices. Default: `true`.
+        - `keep`: The web client may keep recent messages on people's devices. At first `true`.
         """
         _answer = await self._call("PUT", "/team/devices", body={"KeepOnDevices": keep})
         return TeamProfile.from_json(_answer)
@@ -1250,7 +1250,7 @@ class PlainCalls(AddressCalls):
         to (10.0.0.0/24). Every member can read the titles, descriptions and pictures there. The list of hooks
         does not count.
         - `allow`: Entries to add to `Allowed`. Unlike a whole list, this undoes no other request.
-        - `deny`: Entries to remove from `Allowed`, likewise.
+        - `deny`: Entries to remove from `Allowed`. Unlike a whole list, this undoes no other request.
         """
         _answer = await self._call(
             "PUT",
@@ -1448,16 +1448,16 @@ class PlainCalls(AddressCalls):
 
         - `time_zone`: An IANA name, such as Europe/Berlin. Empty: none.
         - `quiet_from`: Such as `19:00`, in `TimeZone` or else UTC. From then until `QuietTo`, nothing rings.
-        - `quiet_to`: If one of the two is empty, there are no quiet hours.
+        - `quiet_to`: When the quiet hours end. If it or `QuietFrom` is empty, there are none.
         - `paused_until`: Nothing rings before this time. null: no pause. An empty text is sent as null.
         - `quiet_days`: Nothing rings on these days, in `TimeZone`. Answers leave it out if there are none.
         - `keywords`: At most 50 words or phrases, of up to 50 characters and without commas. A later message that
         has one reaches the account as `@all` would. Case and accents do not matter. Plurals and other forms count
         too, unless the keyword stands in quotation marks.
-        - `notify`: Which messages notify in rooms without their own choice, except direct ones. Default:
+        - `notify`: Which messages notify in rooms without their own choice, except direct ones. At first
         `mentions`.
         - `name_in_muted`: A mention by name reaches the account in muted rooms too.
-        - `sound`: The sound of notifications. Only an open page plays `chime`. Default: `system`.
+        - `sound`: The sound of notifications. Only an open page plays `chime`. At first `system`.
         - `language`: The language of the web client, pushes and notices, such as `de`. `/web/languages.json`
         lists those with a translation. Empty, or any other: the browser's. Bots always get English.
         - `browser_language`: The language of pushes and notices without `Language`. The web client sets it to the
@@ -1487,7 +1487,7 @@ class PlainCalls(AddressCalls):
 
         For administrators. Fields that are left out keep their values.
 
-        - `keep_on_devices`: The web client may keep recent messages on people's devices. Default: `true`.
+        - `keep_on_devices`: The web client may keep recent messages on people's devices. At first `true`.
         """
         _answer = await self._call("PUT", "/team/settings", body={"KeepOnDevices": keep_on_devices})
         return TeamSettings.from_json(_answer)
@@ -1553,7 +1553,7 @@ class PlainCalls(AddressCalls):
     async def settings(self) -> Settings:
         """The account's settings. `GET /me/settings`
 
-        `Keywords` and the fields after it are left out at their defaults, unless that is `true`.
+        `Keywords` and each field after it is left out while it has its default, unless that is `true`.
         """
         _answer = await self._call("GET", "/me/settings")
         return Settings.from_json(_answer)
@@ -1586,7 +1586,7 @@ class PlainCalls(AddressCalls):
         `room` may be an address, such as `@bob` or `#general`.
 
         - `text`: Markdown. It may be empty. All pieces together have the limits of a message.
-        - `reply_to`: An index in the Raft log. IDs are unique, ascending and the same on all nodes.
+        - `reply_to`: An ID is an index in the Raft log, so IDs are unique, ascending and the same on all nodes.
         - `require_thread`: Refuses a `ReplyTo` that is 0, empty or false. One whose message is gone is always
         refused.
         - `key`: after `Unknown`, repeat the call with that error's `key`, and it takes effect once.
@@ -1667,7 +1667,7 @@ class PlainCalls(AddressCalls):
 
         At most once in 2 s, also in quiet hours. 404 and 410 remove the device.
 
-        - `device_id`: Of the device.
+        - `device_id`: The device's ID.
         """
         _answer = await self._call("POST", f"/me/devices/{int(device_id)}/test", is_slow=True)
         return PushAnswer.from_json(_answer)
@@ -1678,7 +1678,7 @@ class PlainCalls(AddressCalls):
         For administrators. An API token may not do this, because the mail server sees reset links. The node that
         is asked sends it. A failure is 409 `mail_not_sent`, with the reason.
 
-        - `to`: Missing: your own address.
+        - `to`: The address that gets the test. Missing: your own.
         """
         _answer = await self._call("POST", "/team/mail/test", body={"To": to}, idempotent=False, is_slow=True)
         _result: str = _answer["To"]
@@ -1696,7 +1696,7 @@ class PlainCalls(AddressCalls):
         For administrators. `{"To":2}` names the voter. With `{}`, or without a body, it is the most up-to-date
         voter.
 
-        - `to`: 0: the most up-to-date voter.
+        - `to`: The number of the voter that is to lead. 0: the most up-to-date one.
         """
         await self._call("POST", "/raft/transfer", body={"To": to}, idempotent=False, is_slow=True)
 
@@ -1779,7 +1779,7 @@ class PlainCalls(AddressCalls):
         `room` may be an address, such as `@bob` or `#general`.
 
         - `bot`: The account's name, in any case.
-        - `message_id`: An index in the Raft log. IDs are unique, ascending and the same on all nodes.
+        - `message_id`: An ID is an index in the Raft log, so IDs are unique, ascending and the same on all nodes.
         - `room`: With `ID`, for a shortcut on messages.
         - `trigger`: A random name. A form that the bot opens in return comes as a `View` frame with this
         `Trigger`.

@@ -50,7 +50,7 @@ _MAY_BE_ALIVE = {
     NoView.LOCKED: "Compare those of both nodes",
     NoView.TOO_OLD: "Upgrade it first",
 }
-"""With what to do about it."""
+"""The failures to answer after which a node may still be alive, each with the advice for the operator."""
 
 
 class Verdict:

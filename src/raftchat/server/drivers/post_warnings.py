@@ -15,7 +15,7 @@ def layout_warning(session: Session | None, layout: Layout | None) -> Headers:
 
 
 def post_warnings(session: Session | None, new: NewPost, *, has_preview: bool) -> Headers:
-    """Return the headers that tell what an accepted post lacks. `has_preview`: it has one, or will get one."""
+    """Return the headers that warn of a dropped preview or layout. `has_preview`: the post has one, or will get one."""
     preview_warning = [(b"x-link-preview", b"dropped")] if new.preview is not None and not has_preview else []
     return [*preview_warning, *layout_warning(session, new.layout)]
 

@@ -147,7 +147,7 @@ def test_a_directory_of_an_earlier_version_opens_whole(new_cluster: Callable[...
         assert told(bob) == {**expected, "new": [1, [[new, "bob", "hello", False]] * 2]}
 
 
-def test_each_release_has_its_samples() -> None:
+def test_each_release_has_a_sample_of_its_stored_data() -> None:
     assert [made.name for made in FORMATS] == [str(release.feature_level) for release in RELEASES]
 
 

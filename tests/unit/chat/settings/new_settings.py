@@ -26,7 +26,7 @@ TEAM, ROOM, PRIVATE, OWN = "/team/settings", "/rooms/hall/settings", f"/rooms/{N
 
 
 class Office(Team):
-    """bob is its administrator, and yan has created the public room `hall`."""
+    """A team whose administrator is bob, and in which yan has created the public room `hall`."""
 
     def change(self, path, token, **values):
         return self.ask("PUT", path, token, values).json()

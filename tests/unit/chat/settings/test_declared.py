@@ -30,7 +30,7 @@ LINES = {TeamSettings: "head", RoomSettings: "room", PersonSettings: "account"}
 
 
 @pytest.mark.slow
-def test_everything_follows_from_a_new_declaration():
+def test_new_setting_needs_nothing_but_its_declaration():
     command = [sys.executable, "-m", "tests.unit.chat.settings.with_new_settings"]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr

@@ -42,14 +42,14 @@ class Draft(Struct, frozen=True):
     mentioning: str | None = None
     """The part of the text that may mention somebody, such as `Converted.mentions` of a Slack payload. None: all."""
     members: Members = MappingProxyType({})
-    """Those that are resolved already, such as a driver's `Poll`."""
+    """The message's members that are resolved already, such as a driver's `Poll`."""
 
 
 class Reply(Struct, frozen=True):
     parent: int
     thread_only: bool = False
     keep_unread: bool | None = None
-    """None: by the kind of the writer's token."""
+    """Whether the reply leaves its thread unread for its writer. None: the kind of the writer's token decides."""
 
 
 class Layout(Struct, frozen=True):
@@ -64,9 +64,9 @@ class NewPost(Struct, frozen=True):
     draft: Draft
     reply: Reply | None = None
     user: str | None = None
-    """None: the name of the writer's account."""
+    """The name under which it is posted. None: that of the writer's account."""
     files: Sequence[Any] = ()
-    """As the client names them, not yet checked."""
+    """The attached files as the client names them, not yet checked."""
     preview: str | None = None
     """The token of a link's preview, or the link."""
     layout: Layout | None = None
@@ -109,7 +109,7 @@ def _parsed(services: Services, session: Session | None, room: bytes, body: obje
 
 
 def reply_to(parent: int | None, thread_only: bool = False, keep_unread: bool | None = None) -> Reply | None:
-    """Return None without a parent. Raises Problem if the post was then meant to stay in a thread."""
+    """Return a post's `Reply`, or None without a parent. Raises Problem if it was then meant to stay in a thread."""
     if not parent and thread_only:
         raise _parent_missing()
     return Reply(parent, thread_only, keep_unread) if parent else None
@@ -147,7 +147,7 @@ def _parent_missing() -> Problem:
 
 
 def _files(body: dict[str, Any]) -> Sequence[Any]:
-    """A `Files` without any digest is some program's own field, and is ignored like all unknown ones."""
+    """Return the files that a body attaches. A `Files` without any digest is a program's own field, and gives none."""
     if type(files := body.get("Files")) is not list:
         return ()
     return files if any(is_digest(each.get("Hash") if type(each) is dict else each) for each in files) else ()

@@ -58,14 +58,14 @@ from raftchat.server.core.services.room_addresses import refuse_account, refuse_
 from raftchat.server.core.services.services import Services
 
 Upload = AbstractAsyncContextManager[tuple[NewPost, Sequence[IncomingFile]]]
-"""Entering it receives a post and its files. Leaving it drops the files that were not stored."""
+"""A context manager that receives a post and its files. On exit, it drops the files that were not stored."""
 
 
 class ParentGone(Problem):
     """Refuses a reply, unless it repeats one that was posted while its parent was there (`first_answer`)."""
 
     def __init__(self, room: bytes, parent: int, value: bytes) -> None:
-        """`value`: the post without its thread, as idempotency keys compare it. It must never be proposed."""
+        """`value` is the post without its thread, as idempotency keys compare it. It must never be proposed."""
         super().__init__("message_not_found", f"{message_not_found(room, parent).detail} {WITHOUT_PARENT}")
         self.room, self.value = room, value
 
@@ -104,7 +104,7 @@ async def settle(services: Services, writer: Writer, room: bytes, new: NewPost) 
 
 
 async def prepare(services: Services, writer: Writer, room: bytes, new: NewPost) -> bytes:
-    """`check` for a post that may have attachments, for which it waits."""
+    """Wait for the post's attachments, if it has any, and then return its record's value as `check` does."""
     if new.has_attachments:
         require_current(services, writer.session)
         _require_right(services, writer.session, room)  # A post that is refused must keep no files.
@@ -113,7 +113,10 @@ async def prepare(services: Services, writer: Writer, room: bytes, new: NewPost)
 
 
 async def receive(services: Services, writer: Writer, room: bytes, upload: Upload) -> NewPost:
-    """`settle` for a post that brings its files along. On return a majority stores them. Raises as `check` does."""
+    """Receive a post with its files, and return it once a majority stores them. Raises as `check` does.
+
+    It catches up with the leader where that is needed, in place of `settle`.
+    """
     await settle_if_refused(services, writer.session, room)
     _require_right(services, writer.session, room)  # Before any file is received.
     async with upload as (new, files):

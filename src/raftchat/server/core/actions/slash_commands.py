@@ -41,7 +41,7 @@ class Use(Struct):
     text: str
     trigger: str = ""
     asker: int = 0
-    """Set by `BotCalls`."""
+    """The number by which the asking worker waits for the answer. `BotCalls` sets it."""
 
 
 def bots_in(services: Services, session: Session, room: bytes) -> list[Bot]:

@@ -48,7 +48,7 @@ Finish = Callable[[str], Awaitable[Draft]]
 async def start_answer(
     services: Services, writer: Writer, room: bytes, reply: Reply | None, text: str, key: bytes | None
 ) -> Posted:
-    """`text`: the first piece, which may be empty. Raises Problem."""
+    """Post a bot's streamed answer. `text` is its first piece, which may be empty. Raises Problem."""
     bot = logged_in_bot(writer).account.id
     await reach_room(services, writer, room)
     if sum(answer.bot == bot for answer in services.replica.state.answers.open.values()) >= OPEN_MAX:

@@ -26,8 +26,8 @@ declare("call_relay_missing", Kind(409, False, "Calls are limited to a relay, an
 
 class IceServer(Shape, omit_defaults=True):
     urls: list[str] = msgspec.field(name="URLs")
-    username: Annotated[str, Rule("Of TURN servers.")] = ""
-    credential: Annotated[str, Rule(f"It is valid for {LIFETIME_S // 60} minutes.")] = ""
+    username: Annotated[str, Rule("The name with which to log in to a TURN server.")] = ""
+    credential: Annotated[str, Rule(f"The TURN server's password, valid for {LIFETIME_S // 60} minutes.")] = ""
 
 
 def checked_servers(given: Sequence[str]) -> tuple[str, ...]:

@@ -129,7 +129,7 @@ class Feed(Feature, abstract=True):
 
     flag: ClassVar[str]
     needs_flag: ClassVar[bool] = True
-    """False: every socket gets the frames. They must be rare, and none may come at the start."""
+    """Whether only sockets with its flag get the frames. If all do, the frames must be rare, and none at the start."""
     frames: ClassVar[tuple[type[Frame], ...]]
     takes: ClassVar[tuple[type[Frame], ...]] = ()
     """The frames that clients with the flag may send."""

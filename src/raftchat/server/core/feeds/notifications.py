@@ -23,7 +23,7 @@ class KeywordPattern(Shape):
 class Keyword(Shape):
     text: str
     after: Annotated[int, Rule("The keyword counts in messages with a higher ID.")]
-    patterns: Annotated[list[KeywordPattern], Rule("What rings for it.")]
+    patterns: Annotated[list[KeywordPattern], Rule("The forms of the keyword that count in a message.")]
 
 
 class NotificationChoices(Shape):

@@ -77,7 +77,7 @@ def whole_form(body: bytes, boundary: bytes) -> list[tuple[Disposition, bytearra
 
 
 def disposition_of(headers: PartHeaders) -> Disposition:
-    """Names are UTF-8. Other bytes become U+FFFD, so that a file is never lost for its name."""
+    """Read a part's `Content-Disposition`. Bytes that are not UTF-8 become U+FFFD, so no file is lost for its name."""
     header = headers.get(b"content-disposition", b"")
     options = {name: value.decode(errors="replace") for name, value in parse_options_header(header)[1].items()}
     name = _extended_name(header)
@@ -87,7 +87,10 @@ def disposition_of(headers: PartHeaders) -> Disposition:
 
 
 def _extended_name(header: bytes) -> str | None:
-    """.NET and old versions of requests send `filename*`. RFC 7578 forbids it, so python-multipart skips it."""
+    """Return the name in `filename*`, which .NET and old versions of requests send.
+
+    RFC 7578 forbids that parameter, so python-multipart skips it.
+    """
     if b"filename*" not in header.lower():
         return None
     message = Message()

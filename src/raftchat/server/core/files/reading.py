@@ -1,7 +1,7 @@
 """Reads verified pieces of a file: from this node's disk, or else from a peer or the bucket.
 
 A file of one piece is compared with its SHA-256 at each read. A larger one is hashed once, before its first byte is
-served, and each piece is then compared with its checksum (`services/file_checksums.py`).
+served, and each piece is then compared with its checksum (`checksums.py`).
 """
 
 from __future__ import annotations

@@ -78,7 +78,7 @@ class Call:
     is_slow: bool = False
     """A healthy node may take longer than `timeout_s` to answer, so Python waits for its whole `patience_s`."""
     only: Literal["python", "javascript"] | None = None
-    """The other client has the call by hand, or not at all."""
+    """The only client for which the call is generated. The other has a hand-written one, or none."""
 
 
 @dataclass(frozen=True)
@@ -104,7 +104,7 @@ class Route:
     """Of path, query and headers, but for `{room}` and `{user}`. A write refuses other query parameters."""
     body: Json | None = None
     call: Call | None = Call()
-    """None: the clients have its call by hand, or have none."""
+    """How the clients offer the route. None: no call is generated, so they have a hand-written one, or none."""
     access: Access = Access.USUAL
     also_reads: bool = False
     """A POST that may read or write, as the calls of another protocol do. Only such a route is open to a
@@ -160,7 +160,7 @@ LIMIT: Json = INDEX | {"minimum": 1}
 ID: Json = {
     "type": "integer",
     "minimum": 1,
-    "description": "An index in the Raft log. IDs are unique, ascending and the same on all nodes.",
+    "description": "An ID is an index in the Raft log, so IDs are unique, ascending and the same on all nodes.",
 }
 TIME: Json = {"type": "string", "format": "date-time"}
 INDEX_HEADER: Json = {"X-Raft-Index": {"$ref": "#/components/headers/RaftIndex"}}

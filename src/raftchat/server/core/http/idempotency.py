@@ -1,5 +1,4 @@
-"""The `Idempotency-Key` header: its description and its form. `server/core/actions/idempotency.py` gives it its
-effect."""
+"""The `Idempotency-Key` header: its description and its form. `node/idempotency_keys.py` gives it its effect."""
 
 from __future__ import annotations
 

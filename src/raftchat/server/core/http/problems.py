@@ -30,7 +30,7 @@ class Kind:
         self.meaning = filled(meaning, values)
         """The text in the reference, and the default `detail` of a problem."""
         self.values = values
-        """They go with that `detail`."""
+        """The values of a problem that has `meaning` as its `detail`."""
 
 
 _LIMITS = Config()

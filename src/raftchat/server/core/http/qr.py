@@ -9,7 +9,9 @@ from msgspec import UNSET, UnsetType
 
 from raftchat.server.core.http.shape import Rule
 
-QrRows = Annotated[list[str] | UnsetType, Rule("With `qr`: the rows of its QR code, `1` for dark, with its margin.")]
+QrRows = Annotated[
+    list[str] | UnsetType, Rule("With `qr=true`: the link as a QR code with its margin, in rows of `0` and `1` (dark).")
+]
 
 
 async def qr_rows(text: str, *, is_wanted: bool) -> list[str] | UnsetType:

@@ -38,7 +38,7 @@ def with_settings[S: Shape](
 
 
 def settings_in(body: Shape, scope: type[Settings]) -> Json:
-    """Return the settings that a parsed request gives."""
+    """Return the values of the scope's settings that a request's body sets, by their names in the API."""
     given = {name: getattr(body, field.attribute, UNSET) for name, field in scope.fields().items()}
     return {name: value for name, value in given.items() if value is not UNSET}
 
@@ -46,7 +46,7 @@ def settings_in(body: Shape, scope: type[Settings]) -> Json:
 def _rule_of(field: Field) -> Rule:
     description, check = field.setting.description, field.setting.check
     if get_origin(field.type) is Literal:
-        return Rule(f"{description} Default: `{field.default}`.", code=f"{field.attribute}_invalid")
+        return Rule(f"{description} At first `{field.default}`.", code=f"{field.attribute}_invalid")
     if check is None:
-        return Rule(f"{description} Default: `true`." if field.default is True else description)
+        return Rule(f"{description} At first `true`." if field.default is True else description)
     return Rule(description, check=lambda value, _: check(value), sent_as=field.plain_type)

@@ -27,7 +27,7 @@ class Signals:
         self._handlers[name] = (handler, types)
 
     def send(self, name: str, *values: object, ordered: bool = False) -> None:
-        """It may be lost."""
+        """Send a signal to all workers of the cluster. It may be lost."""
         self._link.send_signal(orjson.dumps([name, *values]), ordered=ordered)
 
     def received(self, payload: bytes) -> None:

@@ -24,7 +24,9 @@ UserName = Annotated[
 Token = Annotated[str, Rule("For `Authorization: Bearer`. It is shown only once.")]
 
 
-EndOfAccess = Annotated[api.Time | UnsetType, Rule("Only if an external account is disabled at a set time.")]
+EndOfAccess = Annotated[
+    api.Time | UnsetType, Rule("When the external account is disabled. Left out if it has no such end.")
+]
 FactorRequired = Annotated[bool | UnsetType, Rule("Only while the login can do nothing but set up a second factor.")]
 
 
@@ -51,7 +53,7 @@ class SessionShape(Shape):
     id: int
     kind: SessionKind
     label: str
-    rooms: Annotated[list[str] | None, Rule("Only these rooms. null: all.")]
+    rooms: Annotated[list[str] | None, Rule("The rooms to which the token is limited. null: all.")]
     created_at: api.Time
     expires_at: api.Time
     current: Annotated[bool, Rule("The session of this request.")]
@@ -82,7 +84,8 @@ class AssistantNetwork(Shape):
 
 class ListedSession(SessionShape):
     created_by: Annotated[
-        str | UnsetType, Rule("Only for a token that somebody else made. Empty: a deleted account, or a local client.")
+        str | UnsetType,
+        Rule("Who made the token, if that was somebody else. Empty: a deleted account, or a local client."),
     ] = UNSET
     networks: Annotated[
         list[AssistantNetwork] | UnsetType,

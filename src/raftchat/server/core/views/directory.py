@@ -1,4 +1,4 @@
-"""The list of all people, from which clients take the names that they show. `feeds/people.py` sends its changes.
+"""The list of all people, from which clients take the names that they show. `feeds/directory.py` sends changes.
 
 Messages carry no display names. A socket that reconnects is told only the list's version, so a node's death causes no
 downloads.

@@ -35,8 +35,8 @@ _LEAVING = (AccountChange.DISABLE, AccountChange.DELETE)
 class Grant(Shape):
     id: Annotated[str, Rule("Its kind and a number, such as `token-17`.")]
     kind: GrantKind
-    description: Annotated[str, Rule("For people. Its wording may change.")]
-    created_at: Annotated[api.Time | None, Rule("null for a reset link, sign-on and mail.")]
+    description: Annotated[str, Rule("What the grant is, in words for people, which may change.")]
+    created_at: Annotated[api.Time | None, Rule("When it was made. null for a reset link, sign-on and mail.")]
     stopped_by: Annotated[Sequence[AccountChange], Rule("After these changes of the account it does not work.")]
     orphaned: Annotated[bool, Rule("Its maker is unknown or deleted, so it is listed with every administrator.")]
     suspended: Annotated[bool, Rule("A reset has suspended it. It works again once it is confirmed.")] = False

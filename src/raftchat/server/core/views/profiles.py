@@ -32,15 +32,15 @@ def _schemas(config: Config) -> Json:
         return {"type": kind, "description": description}
 
     members = {
-        "ID": member("integer", "The account's. A message with a lower ID is of an earlier holder of the name."),
+        "ID": member("integer", "The account's ID. A message with a lower one is of an earlier holder of the name."),
         "User": member("string", "The name that logs in, is mentioned and signs a message."),
         "Role": {"enum": list(Role)},
         "DisplayName": member("string", "Show it in place of `User`, but not for a message with `Hook` or `Guest`."),
         "Title": member("string", "What the person does."),
         "Status": member("string", "A short note, perhaps after an emoji."),
         "StatusUntil": api.TIME | {"description": "When the status ends."},
-        "TimeZone": member("string", "An IANA name."),
-        "Email": member("string", "Only for its owner and for administrators."),
+        "TimeZone": member("string", "The person's time zone, as an IANA name."),
+        "Email": member("string", "The mail address. Only its owner and administrators get it."),
         "Disabled": member("boolean", "The person has left."),
         "Bot": member("boolean", "A program uses the account."),
         "Ambiguous": member("boolean", "The name could pass for another's, or for a program's: show `User` beside it."),

@@ -29,7 +29,7 @@ def _time_text(time_ms: int) -> str:
 NEW_DAYS = 14
 _DEFAULT_SETTINGS = RoomSettings().in_brief()
 _in_brief = lru_cache(maxsize=4096)(RoomSettings.in_brief)
-"""Everybody's list has the same settings too."""
+"""Caches `in_brief`, because all people's lists of rooms show the same settings."""
 
 
 def room_json(services: Services, session: Session | None, room: Room) -> dict[str, Any]:

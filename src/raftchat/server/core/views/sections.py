@@ -15,7 +15,9 @@ class Section(Shape):
     name: str
     collapsed: bool
     rooms: Annotated[list[str], Rule("The names of its rooms, also of those that were left or are in the trash.")]
-    position: Annotated[int | UnsetType, Rule("From 1, if `PUT /me/section-order` has given it one.")] = UNSET
+    position: Annotated[
+        int | UnsetType, Rule("Its place in the sidebar, from 1, if `PUT /me/section-order` has given it one.")
+    ] = UNSET
 
 
 def sections_of(state: ChatState, account: int) -> list[Section]:

@@ -8,7 +8,7 @@ It keeps no state, so any node answers any request. `server/drivers/routes/mcp.p
 | `protocol` | JSON-RPC and the revisions of MCP |
 | `methods` | the handshakes, and how tools are listed and called |
 | `tool` | how a tool is declared |
-| `reading`, `files`, `writing` | the tools |
+| `read_tools`, `files`, `write_tools` | the tools |
 | `room_names` | what `@name` and `#name` mean |
 | `bounds` | what a model is shown of messages, and how much |
 

@@ -30,7 +30,9 @@ _Entries = Annotated[list[str], Meta(max_length=ALLOWED_MAX)]
 Allow = Annotated[
     _Entries, allow_list_rule("Entries to add to `Allowed`. Unlike a whole list, this undoes no other request.")
 ]
-Deny = Annotated[_Entries, allow_list_rule("Entries to remove from `Allowed`, likewise.")]
+Deny = Annotated[
+    _Entries, allow_list_rule("Entries to remove from `Allowed`. Unlike a whole list, this undoes no other request.")
+]
 
 
 class ListChange(NamedTuple):

@@ -37,7 +37,7 @@ class NewAnswer(Shape):
 
 class AnswerPiece(Shape):
     text: _Piece = ""
-    end: Annotated[bool, Rule("It is the last.")] = False
+    end: Annotated[bool, Rule("This piece is the last, and ends the message.")] = False
     layout: Annotated[list[Any] | UnsetType, Rule("With `End`: shown below the text.", schema=api.ref("Layout"))] = (
         UNSET
     )

@@ -46,7 +46,8 @@ _SECRET = re.compile(r"[!-~]{16,256}")
 
 
 _URL = Rule(
-    f"Of the meeting service, such as `https://meet.example.org/{PLACEHOLDER}`. Each call puts 128 random bits there."
+    f"The meeting service's URL, such as `https://meet.example.org/{PLACEHOLDER}`."
+    f" Each call puts 128 random bits in place of `{PLACEHOLDER}`."
     " Empty: there is none.",
     schema={"maxLength": TEMPLATE_MAX_CHARACTERS},
 )

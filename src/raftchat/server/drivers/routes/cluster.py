@@ -85,7 +85,7 @@ _FILES: Json = {
 }
 _SHARED = {
     "type": "string",
-    "description": "`flag=digest` for each further option that should be equal. Missing before version 0.6.",
+    "description": "`flag=digest` for each further option that should be equal.",
 }
 _DISK, _DAMAGE, _BACKUP = api.ref(MemberDisk), api.ref(MemberDamage), api.ref(MemberBackup)
 _BUCKET = api.ref(MemberBucket)
@@ -130,7 +130,9 @@ async def cluster_status(services: Services, request: Request) -> dict[str, Any]
 
 
 class Transfer(Shape):
-    to: Annotated[int, Meta(ge=0, le=NODE_LIMIT - 1), Rule("0: the most up-to-date voter.")] = 0
+    to: Annotated[
+        int, Meta(ge=0, le=NODE_LIMIT - 1), Rule("The number of the voter that is to lead. 0: the most up-to-date one.")
+    ] = 0
 
     extra_schema: ClassVar[Json] = {"additionalProperties": False}
 
@@ -424,10 +426,10 @@ def _self_reported_properties() -> Json:
     text = {"type": "string"}
     domain = text | {"description": "Its `--domain` and `--acme-directory`; empty: it has no domain."}
     return {
-        "Files": _FILES | {"description": "Its uploaded files. Missing: it did not answer."},
+        "Files": _FILES | {"description": "The member's uploaded files. Missing if it did not answer."},
         "Options": {
             "type": "object",
-            "description": "Its `--auth` and `--cluster`. Missing: it did not answer.",
+            "description": "The member's `--auth` and `--cluster`. Missing if it did not answer.",
             "properties": {"Auth": text, "Cluster": text, "SignOn": digest, "Domain": domain, "Shared": _SHARED},
         },
         "Version": {"type": "string", "description": "This and the next six are missing if `Options` is."},

@@ -45,7 +45,7 @@ problems.declare(
 _PAGE = r"^https?://[!$-.0-;=@-~][!$-;=@-~]{0,500}$"
 _TEST_PAUSE_S = 2
 problems.declare("too_many_tests", problems.Kind(429, True, f"Wait {_TEST_PAUSE_S} s between two tests of pushes."))
-_DEVICE_ID = api.path("id", api.ID, "Of the device.")
+_DEVICE_ID = api.path("id", api.ID, "The device's ID.")
 
 
 def _checked_endpoint(url: str, config: Config) -> None:
@@ -93,13 +93,13 @@ class DeviceShape(Shape):
     login: Annotated[str, Rule("The label of the login with which it ends.")]
     current: Annotated[bool, Rule("It belongs to the login of this request.")]
     created_at: str
-    tried_at: Annotated[str | None, Rule("Of the last push. null: there was none.")]
+    tried_at: Annotated[str | None, Rule("When the last push was tried. null: there was none.")]
     error: Annotated[str, Rule("Why that push failed. Empty if the service took it.")]
 
 
 class PushTest(Shape):
-    status: Annotated[int, Rule("What the service answered. 0: nothing.")]
-    error: Annotated[str, Rule("Empty if it took the push.")]
+    status: Annotated[int, Rule("The HTTP status of the push service's answer. 0: it gave none.")]
+    error: Annotated[str, Rule("Why the push failed. Empty if the service took it.")]
 
 
 class Activity(Shape):

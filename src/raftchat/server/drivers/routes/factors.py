@@ -41,8 +41,10 @@ class Confirmation(Shape):
 
 
 class TotpSecret(Shape, kw_only=True):
-    secret: Annotated[str, Rule("In base32. Codes have 6 digits, last 30 seconds and use SHA-1.")]
-    uri: Annotated[str, Rule("`otpauth://…`, for authenticator apps.")] = field(name="URI")
+    secret: Annotated[str, Rule("The app's secret, in base32. Codes have 6 digits, last 30 seconds and use SHA-1.")]
+    uri: Annotated[str, Rule("The secret as an `otpauth://` link, which sets up an authenticator app.")] = field(
+        name="URI"
+    )
     qr: QrRows
 
 

@@ -79,10 +79,13 @@ def _schemas(config: Config) -> Json:
     text = {
         "type": "string",
         "maxLength": config.message_size_max_bytes,
-        "description": "Empty only with `Files` or `Gone`.",
+        "description": "The text, in Markdown. Empty only with `Files` or `Gone`.",
     }
     user = api.name_shape(config)
-    user |= {"pattern": f"^$|{user['pattern']}", "description": f"{user['description']} Empty only with `Gone`."}
+    user |= {
+        "pattern": f"^$|{user['pattern']}",
+        "description": f"The author's name: {user['description']} Empty only with `Gone`.",
+    }
     message = api.shape(
         {"ID": api.ID, "PostedAt": api.TIME, "User": user, "Message": text},
         **served_schemas(),
@@ -95,16 +98,20 @@ def _conversation_shapes() -> dict[str, Json]:
     count = {"type": "integer", "minimum": 1}
     users = {"type": "array", "items": {"type": "string"}}
     reaction = api.shape({"Emoji": {"type": "string"}, "Count": count, "Users": users})
-    replies = "Only of a thread's first message."
+    replies = "The number of replies in its thread. Only a thread's first message has it."
     return {
-        "Pinned": {"type": "boolean", "description": "Only of a pinned message, and then true."},
+        "Pinned": {"type": "boolean", "description": "`true` if the message is pinned, and otherwise left out."},
         "Replies": count | {"description": replies},
-        "LastReplyID": api.ID | {"description": "Only with `Replies`."},
+        "LastReplyID": api.ID | {"description": "The ID of its thread's newest reply. Only with `Replies`."},
         "Gone": {
             "type": "string",
             "enum": [DELETED, EXPIRED],
             "description": "Only with `placeholders=true`: why this first message of a thread is gone. If retention"
             " removed it, `PostedAt` is that of the room's oldest message.",
         },
-        "Reactions": {"type": "array", "items": reaction, "description": "In order of each emoji's oldest reaction."},
+        "Reactions": {
+            "type": "array",
+            "items": reaction,
+            "description": "Who has reacted with which emoji, in order of each emoji's oldest reaction.",
+        },
     }

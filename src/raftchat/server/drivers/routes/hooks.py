@@ -90,7 +90,7 @@ class HookRequests(Shape):
 class HookShape(Shape):
     id: api.Id
     label: api.Label
-    created_by: Annotated[str | None, Rule("null: a client on a node's machine.")]
+    created_by: Annotated[str | None, Rule("The name of its creator. null: a client on a node's machine.")]
     created_at: api.Time
     status: Annotated[str, _STATUS]
     url: Annotated[str | UnsetType, Rule("Incoming: where to post. Its path works on every node.")] = UNSET
@@ -99,9 +99,12 @@ class HookShape(Shape):
         str | UnsetType, Rule("Outgoing: the receiver's URL. Others than the creator get only its origin.")
     ] = UNSET
     word: _Word | UnsetType = UNSET
-    deliveries: Annotated[list[DeliveryShape], Meta(max_length=DELIVERIES_MAX), Rule("Newest first.")] | UnsetType = (
-        UNSET
-    )
+    deliveries: (
+        Annotated[
+            list[DeliveryShape], Meta(max_length=DELIVERIES_MAX), Rule("Outgoing: the last deliveries, newest first.")
+        ]
+        | UnsetType
+    ) = UNSET
     waits_for: Annotated[api.Id | UnsetType, Rule("Outgoing: a streamed answer that must end first.")] = UNSET
     requests: (
         Annotated[

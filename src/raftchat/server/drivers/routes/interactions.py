@@ -49,7 +49,7 @@ class ControlUse(Shape, kw_only=True):
 
 
 class OfferUse(ControlUse):
-    offer: Annotated[str, Rule("Of a `View` or an `Ephemeral` frame.")]
+    offer: Annotated[str, Rule("The `Offer` that came in a `View` or an `Ephemeral` frame.")]
     operation: Literal["click", "submit", "close"] = "click"
 
 

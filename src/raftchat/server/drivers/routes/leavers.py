@@ -32,7 +32,7 @@ class AccountHook(Shape):
     room_name: str
     label: api.Label
     target: Annotated[str | None, Rule("The origin of the receiver. null: an incoming hook.")]
-    may_take: Annotated[bool, Rule("False in a private room that you are not a member of.")]
+    may_take: Annotated[bool, Rule("Whether you may take it over: not in a private room of which you are no member.")]
 
 
 class SoleRoom(Shape):

@@ -37,5 +37,5 @@ def _checked_language(tag: str, config: Config) -> str:
 
 MailAddress = Annotated[str, Meta(max_length=EMAIL_MAX), Rule(check=checked_address, schema={"format": "email"})]
 MailLanguage = Annotated[
-    str | UnsetType, Rule("Of the mails, such as `de`. Missing: your own language.", check=_checked_language)
+    str | UnsetType, Rule("The language of the mails, such as `de`. Missing: your own.", check=_checked_language)
 ]

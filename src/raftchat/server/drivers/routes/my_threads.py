@@ -46,12 +46,12 @@ class ThreadChange(Shape):
 
 class MyThread(Shape):
     room_name: str
-    id: Annotated[api.Id, Rule("Of its first message.")]
+    id: Annotated[api.Id, Rule("The ID of the thread's first message.")]
     following: bool
     read_id: int
     unread: Annotated[int, Rule(f"Replies of others that were not seen, here or in the room. At most {UNREAD_MAX}.")]
     replies: int
-    last_reply_at: Annotated[str | None, Rule("null without replies.")]
+    last_reply_at: Annotated[str | None, Rule("When the newest reply was posted. null without replies.")]
     people: Annotated[
         Sequence[str], Rule(f"The `User` of the newest replies, the latest first; at most {_PEOPLE_MAX}.")
     ]

@@ -75,7 +75,9 @@ class OwnSettings(Shape):
     quiet_from: Annotated[
         _TimeOfDay, Rule("Such as `19:00`, in `TimeZone` or else UTC. From then until `QuietTo`, nothing rings.")
     ] = UNSET
-    quiet_to: Annotated[_TimeOfDay, Rule("If one of the two is empty, there are no quiet hours.")] = UNSET
+    quiet_to: Annotated[
+        _TimeOfDay, Rule("When the quiet hours end. If it or `QuietFrom` is empty, there are none.")
+    ] = UNSET
     paused_until: Annotated[
         str | UnsetType | None,
         Rule("Nothing rings before this time. null: no pause.", check=_checked_time, schema={"format": "date-time"}),
@@ -113,7 +115,7 @@ def _commands(account: int, new: OwnSettings) -> list[Command]:
     call=api.Call("settings()"),
     answers=api.answer(OwnSettings),
     errors=(400, 401, 403, 503),
-    description="`Keywords` and the fields after it are left out at their defaults, unless that is `true`.",
+    description="`Keywords` and each field after it is left out while it has its default, unless that is `true`.",
     parameters=api.CONSISTENCY,
 )
 async def _get_settings(services: Services, request: Request) -> Response:

@@ -200,5 +200,8 @@ def _schemas(config: Config) -> Json:
         "Avatars": {"type": "object", "additionalProperties": HASH, "description": "By the account's name."},
         "MaxUpload": {"type": "integer", "description": "`--max-upload` of this node, in bytes."},
     }
-    thumbnails = {"type": "boolean", "description": "True: a file may have a `Thumbnail`."}
+    thumbnails = {
+        "type": "boolean",
+        "description": "Only with `limits`, and always `true`: files may have a `Thumbnail`.",
+    }
     return {"Pictures": api.shape(members, Thumbnails=thumbnails)}

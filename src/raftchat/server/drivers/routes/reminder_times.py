@@ -27,7 +27,7 @@ declare("repeat_invalid", Kind(422, False, "`Repeat` is malformed, or this item 
 
 
 class RepeatShape(Shape):
-    every: Annotated[Every, Rule("The plurals need `Interval`. They, `year` and `Week` need version 0.6.0.")]
+    every: Annotated[Every, Rule("How often it repeats. The plurals, such as `weeks`, need `Interval`.")]
     time: Annotated[
         str,
         Rule(

@@ -39,7 +39,7 @@ class NewResetLink(Shape):
 
 
 class ResetLink(Shape):
-    url: Annotated[str, Rule("It ends with the code.")]
+    url: Annotated[str, Rule("The reset link, which ends with its secret code.")]
     expires_at: api.Time
 
 

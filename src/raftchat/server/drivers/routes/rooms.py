@@ -46,15 +46,23 @@ def details_shape(config: Config, more: Json) -> Json:
     return api.shape(
         {
             "Name": api.room_shape(config),
-            "Messages": {"type": "integer", "minimum": 0, "description": "0: none yet, or retention removed them."},
-            "Bytes": {"type": "integer", "description": "In the log, headers included."},
-            "FirstID": {"type": "integer", "minimum": 0, "description": "0: the room has no message."},
-            "LastID": api.ID | {"minimum": 0, "description": "0: a created or private room without posts."},
+            "Messages": {
+                "type": "integer",
+                "minimum": 0,
+                "description": "How many it has. 0: none yet, or retention removed them.",
+            },
+            "Bytes": {"type": "integer", "description": "The size of its messages in the log, headers included."},
+            "FirstID": {
+                "type": "integer",
+                "minimum": 0,
+                "description": "The ID of its oldest message. 0: it has none.",
+            },
+            "LastID": api.ID | {"minimum": 0, "description": "The ID of its last post. 0: it never had one."},
             "LastPostedAt": (api.TIME | {"description": "For a room without posts: when it was created."}),
             **more,
         },
         **{
-            name: schema | {"description": "As in the room's settings, but left out at a default other than `true`."}
+            name: schema | {"description": f"{schema['description']} Left out at its default, unless that is `true`."}
             for name, schema in schema_of(config, RoomSettingsChange)["properties"].items()
         },
         External={"type": "boolean", "description": "`true` if an external person may read the room."},
@@ -77,7 +85,7 @@ def details_shape(config: Config, more: Json) -> Json:
             "type": "boolean",
             "description": "In your own list, `true` for a direct room from your `Joined: false` to its next message.",
         },
-        Topic={"type": "string", "description": "Only if the room has one, and you may read it."},
+        Topic={"type": "string", "description": "Left out if the room has no topic, or you may not read it."},
         Direct={"type": ["array", "null"], "items": {"type": "string"}, "description": "The people of a direct room."},
         Private={"type": "boolean", "description": "`true` for a private room."},
         Role={"enum": ["owner", "member", None], "description": "Your role in a private room. null: none."},

@@ -232,6 +232,6 @@ def _schemas(config: Config) -> Json:
             Files=api.array("File"),
             **{name: served_schemas()[name] for name in ("LinkPreview", "Layout", "Fallback", "Source")},
             Error=text | {"description": "The code of why it was not posted."},
-            ErrorDetail=text | {"description": "The same in words."},
+            ErrorDetail=text | {"description": "Why it was not posted, in words."},
         ),
     }

@@ -143,7 +143,10 @@ async def _results(services: Services, request: Request, given: Query, wanted: l
     answers=api.answer(api.shape({"ID": api.ID | {"type": ["integer", "null"]}}), "For `around`"),
     errors=(400, 401, 403, 422, 503),
     description="If all messages are older, the ID is that of the last one. It is null if the room has no messages.",
-    parameters=[api.query("time", api.TIME, "With its offset from UTC.") | {"required": True}, *api.CONSISTENCY],
+    parameters=[
+        api.query("time", api.TIME, "The time to look for, with its offset from UTC.") | {"required": True},
+        *api.CONSISTENCY,
+    ],
 )
 async def _get_message_at(services: Services, request: Request) -> Response:
     session = session_of(request.scope)

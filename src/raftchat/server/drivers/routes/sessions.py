@@ -108,7 +108,9 @@ def _lifetimes(config: Config) -> str:
 
 
 TokenLifetime = Annotated[LifetimeMs, Rule(_lifetimes)]
-TokenRooms = Annotated[Annotated[list[str], Meta(min_length=1)] | None, ROOMS, Rule("Only these rooms. null: all.")]
+TokenRooms = Annotated[
+    Annotated[list[str], Meta(min_length=1)] | None, ROOMS, Rule("The rooms to which the token is limited. null: all.")
+]
 
 
 class TokenWish(Shape):

@@ -28,7 +28,7 @@ class SlashCommand(Shape):
 
 
 class CommandUse(Shape):
-    command: Annotated[str, Rule("With its slash: `/deploy`.")]
+    command: Annotated[str, Rule("The command's name with its slash, such as `/deploy`.")]
     text: Annotated[str, Rule("What was typed after it. It has the limits of a message, but may be empty.")] = ""
     thread: Annotated[api.Id | None, Rule("A message of the thread in which the bot's answers should appear.")] = None
     trigger: Trigger = ""

@@ -133,7 +133,10 @@ class _Module:
         return pairs
 
     def minified(self, edits: Iterable[tuple[int, int, str]] = ()) -> str:
-        """Return the source, minified. An edit is a start, an end, and the new text."""
+        """Return the module's source without its comments and spare white space, and with these edits made.
+
+        Each edit replaces the source between a start and an end offset by a text.
+        """
         masks = [(start, end, _MASK) for start, end in self._literals]
         code: list[str] = []
         copied = 0

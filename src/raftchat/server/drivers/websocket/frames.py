@@ -116,7 +116,9 @@ class FrameProblem(Shape):
     code: str = field(name="code")
     detail: str = field(name="detail")
     retryable: bool = field(name="retryable")
-    values: Annotated[Json | UnsetType, Rule("As in problem details.")] = field(name="values", default=UNSET)
+    values: Annotated[Json | UnsetType, Rule("What `detail` names, such as a limit or a `cause`.")] = field(
+        name="values", default=UNSET
+    )
 
 
 class ReadMark(Shape):

@@ -1,5 +1,5 @@
 """The cluster's health: what counts as a problem, and how administrators are told.
 
-members' reports ──▶ checks.py ──▶ report.py ──▶ GET /team/health, `status`, /metrics, the web client
+members' reports ──▶ checks/ ────▶ report.py ──▶ GET /team/health, `status`, /metrics, the web client
                                         └──────▶ watch.py ──▶ notices.py ──▶ the administrators' inboxes
 """

@@ -8,7 +8,7 @@ from raftchat.server.core.services.translation import Markdown
 
 
 def written(text: NoticeText, words: Markdown) -> str:
-    """Return a notice as Markdown, whose beginning is what a phone shows."""
+    """Return a notice as Markdown in the reader's language. A phone's notification shows its beginning."""
     return "\n\n".join("\n".join(_lines(each, words)) for each in Paragraph.all_of(text))
 
 

@@ -36,7 +36,7 @@ def site(monkeypatch):
 
 
 @pytest.fixture
-def old_team(tmp_path, site):
+def team_without_previews(tmp_path, site):
     """A team without link previews, whose administrator is bob."""
     with running_archive(tmp_path) as team:
         team.commit(accounts.set_role(team.account("bob"), accounts.Role.ADMIN, ADMIN))

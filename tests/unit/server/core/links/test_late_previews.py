@@ -32,9 +32,9 @@ SLOW_PREVIEW = PREVIEW | {"URL": SLOW}
 
 
 @pytest.fixture
-def team(old_team):
-    put_settings(old_team, On=True)
-    return old_team
+def team(team_without_previews):
+    put_settings(team_without_previews, On=True)
+    return team_without_previews
 
 
 def waiting(team):
@@ -80,7 +80,7 @@ def test_posted_link_gets_its_card_without_an_edited_mark(team, site):
 
 
 @pytest.mark.parametrize("flags", ["", "late_previews=true", "conversation=true", "conversation=true&compact=true"])
-def test_every_socket_hears_of_a_late_card_live_or_on_resuming(team, site, flags):
+def test_every_socket_hears_of_a_late_preview_live_or_on_resuming(team, site, flags):
     with team.socket(team.zoe, f"?{flags}") as live:
         team.wait_subscribed(1)
         id = post(team, SLOW, SLOW)["ID"]
@@ -218,7 +218,7 @@ def test_site_is_asked_in_the_writers_language(team, site):
     assert site.headers[0]["Accept-Language"] == "pt-BR, *;q=0.5"
 
 
-def test_search_finds_a_message_once_by_the_title_of_its_card(team):
+def test_search_finds_a_message_once_by_the_title_of_its_preview(team):
     def found(words):
         answer = team.ask("GET", f"/search?q={words}", team.zoe).raise_for_status().json()
         return [row["Post"]["ID"] for row in answer]

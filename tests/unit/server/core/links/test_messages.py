@@ -30,13 +30,13 @@ from tests.unit.server.core.links.support import NEWS, WIKI
 
 
 @pytest.fixture
-def team(old_team):
-    assert put_settings(old_team, On=True) == {"On": True, "Allowed": []}
-    return old_team
+def team(team_without_previews):
+    assert put_settings(team_without_previews, On=True) == {"On": True, "Allowed": []}
+    return team_without_previews
 
 
-def test_nothing_is_fetched_until_an_administrator_says_so_and_never_for_guests(old_team, site):
-    team = old_team
+def test_nothing_is_fetched_until_an_administrator_says_so_and_never_for_guests(team_without_previews, site):
+    team = team_without_previews
     assert "LinkPreview" not in post(team, "a program's own field")
     assert team.ask("PUT", "/team/link-previews", team.yan, {"On": True}).status_code == 403
     assert put_settings(team, Allowed=WIKI) == {"On": False, "Allowed": WIKI}

@@ -39,7 +39,7 @@ def test_the_payload_may_be_a_part_of_a_form(filename: str | None) -> None:
     assert payload_of(httpx2.Request("POST", "/", files=parts).read()) == {"text": "1+1\r\n\r\n--ü"}
 
 
-def test_form_for_discord_may_have_letters_that_are_not_encoded() -> None:
+def test_form_for_discord_may_have_letters_that_are_not_percent_encoded() -> None:
     payload = payload_of("username=J%C3%BCrg&content=grün+1%2B1&avatar_url=".encode())
     assert (payload["username"], payload["content"]) == ("Jürg", "grün 1+1")
 

@@ -65,7 +65,7 @@ def test_only_the_page_for_popups_lacks_an_opener_policy_and_only_while_oauth_is
     assert policies() == ["same-origin", "same-origin"]
 
 
-def test_the_switch_is_off_at_first_and_needs_an_administrator(tmp_path):
+def test_oauth_is_off_at_first_and_only_an_administrator_turns_it_on(tmp_path):
     with office_in(tmp_path) as office:
         assert turn(office, True, office.zoe).json()["code"] == "admin_only"
         assert office.ask("GET", "/team/assistants", office.root).json()["OAuth"] is False

@@ -99,7 +99,7 @@ def test_a_starting_node_answers_a_refresh_with_temporarily_unavailable(office, 
     assert helper.refresh(tokens) == "temporarily_unavailable"
 
 
-def test_tokens_that_were_issued_before_level_6_get_its_rules(tmp_path, monkeypatch):
+def test_refresh_token_from_before_level_6_can_be_used_again_after_the_upgrade(tmp_path, monkeypatch):
     with office_in(tmp_path) as office:
         turn(office, True)
         helper = Assistant(office.worker.client)

@@ -87,7 +87,7 @@ def test_leaver_without_a_login_loses_api_tokens_after_a_day(new_company: NewCom
     assert company.ada.get("/audit").json()[-1]["What"] == "disable by sign-on"
 
 
-def test_account_stays_enabled_without_the_option(new_company: NewCompany) -> None:
+def test_leavers_account_stays_enabled_without_oidc_disable_leavers(new_company: NewCompany) -> None:
     company = new_company(oidc_disable_leavers=False)
     del company.provider.refresh_tokens["ann"]
     company.go_by(1, 12, 12)

@@ -133,7 +133,7 @@ def test_a_thread_lists_its_replies_after_retention_removed_its_first_message(ta
     assert [talk.ids(f"hall?thread={number}") for number in (root, other, first)] == [[last], [aside], []]
 
 
-def test_an_expired_thread_takes_replies_and_a_branch_of_level_2_goes_on(talk: Talk) -> None:
+def test_expired_thread_takes_replies_and_so_does_one_that_level_2_split_from_it(talk: Talk) -> None:
     root = talk.send("root")
     first, second = talk.send("first", ReplyTo=root), talk.send("second", ReplyTo=root)
     expire_first(talk, first)

@@ -58,7 +58,7 @@ def test_kernel_is_not_asked_again_after_it_has_refused_or_killed_the_asker(monk
 
 
 @pytest.mark.slow
-def test_hint_appears_if_no_member_has_a_synchronized_clock_and_is_dismissed(team):
+def test_hint_that_no_member_has_a_synchronized_clock_appears_and_can_be_dismissed(team):
     def dismiss():
         return team.ask("POST", "/team/health/dismiss", team.ada, {"Code": "clock_not_synchronized"})
 

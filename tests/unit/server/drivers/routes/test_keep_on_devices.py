@@ -21,7 +21,7 @@ def switch(door, token, is_on):
     return door.ask("PUT", "/team/devices", token, {"KeepOnDevices": is_on})
 
 
-def test_keeping_is_on_at_first_and_sockets_learn_each_change(door):
+def test_keep_on_devices_is_on_at_first_and_sockets_learn_each_change(door):
     with door.socket(door.ada, "?team=true") as socket:
         assert next_frame(socket, "Team") == {"Name": "", **IN_TEAM_FRAME}
         door.ask("PUT", "/team/profile", door.ada, {"Name": "Acme"})

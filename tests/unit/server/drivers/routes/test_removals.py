@@ -7,7 +7,7 @@ from tests.unit.server.social_team import team
 __all__ = ["team"]
 
 
-def test_only_public_rooms_are_named_and_only_to_sockets_that_watch_them(team):
+def test_removed_frame_names_only_public_rooms_and_reaches_only_sockets_that_watch_them(team):
     team.say("other", "hello")
     with (
         team.socket("", "") as guest,

@@ -21,7 +21,7 @@ def posted(archive: Archive, members: dict[str, Any]) -> dict[str, Any]:
     return file
 
 
-def test_length_and_waveform_are_stored(archive: Archive) -> None:
+def test_length_and_waveform_of_a_voice_note_are_stored(archive: Archive) -> None:
     file = posted(archive, SOUND)
     assert file.items() >= SOUND.items()
     assert File.from_json(file).to_json() == file

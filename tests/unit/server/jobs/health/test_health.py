@@ -638,7 +638,7 @@ def test_the_cluster_is_called_healthy_only_with_the_end_of_its_last_problem(tea
     assert ("healthy again" in first, "healthy again" in last) == (False, True)
 
 
-def test_the_reference_has_every_code():
+def test_reference_lists_every_code_of_a_health_problem_or_hint():
     manual = (ROOT / "docs/reference/health.md").read_text("utf-8")
     assert [code for code in CODES if f"`{code}`" not in manual] == []
 

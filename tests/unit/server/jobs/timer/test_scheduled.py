@@ -188,7 +188,7 @@ def test_a_message_that_cannot_be_posted_stays_and_its_writer_is_told_once(desk,
     assert ([each["Message"] for each in desk.posts()], desk.listed()) == (["the secret"], [])
 
 
-def test_an_import_holds_back_only_what_was_due_before_it(desk):
+def test_import_holds_back_only_the_scheduled_messages_that_were_due_before_it(desk):
     desk.schedule("later", seconds=120)
     hurried = desk.schedule("now", seconds=999)
     desk.ask("POST", "/me/reminders", Message="overdue", At=at(30))

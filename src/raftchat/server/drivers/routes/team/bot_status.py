@@ -48,10 +48,14 @@ class BotStatus(Shape):
     connected: Annotated[bool, Rule("It has a socket of any kind, or took its last request by HTTP.")]
     waiting: Annotated[int, Rule(f"Events of Slack's API that it has not received. At most {_COUNTED_MAX:,}.")]
     unacknowledged: Annotated[int, Rule("Events that it has received, and will get again.")]
-    refused: Annotated[list[RefusedCall], Rule(f"The last {KEPT_MAX} since this node started, newest first.")]
-    sockets: Annotated[BotSocketCounts, Rule("Its open ones, on all nodes.")]
+    refused: Annotated[
+        list[RefusedCall], Rule(f"The bot's last {KEPT_MAX} refused calls since this node started, newest first.")
+    ]
+    sockets: Annotated[BotSocketCounts, Rule("How many sockets the bot has open, on all nodes.")]
     warnings: Annotated[list[str], Rule("Plain text, for example that it has two sockets, or lost events.")]
-    http: Annotated[BotHttpStatus | UnsetType, Rule("If it has request URLs.")] = field(default=UNSET, name="HTTP")
+    http: Annotated[BotHttpStatus | UnsetType, Rule("How the calls to its request URLs go, if it has any.")] = field(
+        default=UNSET, name="HTTP"
+    )
 
 
 async def bot_status(services: Services, request: Request, bot: Bot) -> BotStatus:

@@ -107,14 +107,16 @@ class BotShape(Shape, kw_only=True):
     name: UserName
     commands: Sequence[str]
     disabled: bool
-    has_tokens: Annotated[bool, Rule("False after a restore, an import or a revocation.")]
+    has_tokens: Annotated[bool, Rule("Whether the bot has tokens, which a restore, an import or a revocation ends.")]
     created_at: api.Time
     invited_only: Annotated[bool, _INVITED_ONLY]
     reads_emails: Annotated[bool, _READS_EMAILS]
     home: bool
     assistant: bool
     shortcuts: Sequence[BotShortcut]
-    subscriptions: Annotated[Sequence[EventName] | UnsetType, Rule("Missing if it gets all events.")] = UNSET
+    subscriptions: Annotated[
+        Sequence[EventName] | UnsetType, Rule("The only events that the bot gets. Missing if it gets all.")
+    ] = UNSET
     request_urls: BotUrls | UnsetType = field(default=UNSET, name="RequestURLs")
     address: Annotated[str | UnsetType, Rule("Where its program reaches the chat, if that is stored.")] = UNSET
     signing_secret: Annotated[

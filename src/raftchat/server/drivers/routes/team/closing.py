@@ -22,7 +22,7 @@ class Closing(Shape):
 
 
 def closed_of(services: Services, body: dict[str, Any]) -> bool | None:
-    """The value to commit; None if there is none. Raises Problem `closed_wrong_type`."""
+    """Return whether the body closes the team, or None if it lacks `Closed`. Raises Problem `closed_wrong_type`."""
     closed = parse(Closing, body, services.config).closed
     if closed is UNSET:
         return None

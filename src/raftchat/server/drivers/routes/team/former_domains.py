@@ -33,7 +33,9 @@ class FormerDomainUser(Shape):
 
 class FormerDomain(Shape):
     name: str
-    watched: Annotated[bool, Rule("Whether uses are noted. They are not until a change of the domain is complete.")]
+    watched: Annotated[
+        bool, Rule("Whether `Users` is being recorded, which begins once the change of the domain is complete.")
+    ]
     users: Annotated[list[FormerDomainUser], Rule("Who has used this domain or its nodes' names, at any node.")]
 
 

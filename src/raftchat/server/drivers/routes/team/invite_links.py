@@ -42,7 +42,9 @@ class LinkCode(Shape):
 class LinkFacts(Shape):
     invited_by: str
     rooms: Sequence[str]
-    may_close: Annotated[bool | UnsetType, Rule("Only for a setup link, and then true.")] = UNSET
+    may_close: Annotated[
+        bool | UnsetType, Rule("`true` for a setup link, with which the team can be closed. Otherwise left out.")
+    ] = UNSET
     external: Annotated[bool | UnsetType, Rule("Only if the invite creates external accounts.")] = UNSET
     until: EndOfAccess = UNSET
     default_rooms: Annotated[

@@ -83,7 +83,9 @@ def _checked_addresses(addresses: list[str], config: Config) -> list[str]:
     return list(first.values())
 
 
-_Uses = Annotated[Annotated[int, Meta(ge=1, le=ACCOUNTS_MAX)] | None, Rule("null: no limit.")]
+_Uses = Annotated[
+    Annotated[int, Meta(ge=1, le=ACCOUNTS_MAX)] | None, Rule("How many accounts the invite may create. null: no limit.")
+]
 _Role = Literal["member", "external"]
 _JOINED = Rule("New accounts join these, even private ones.", schema=lambda config: {"items": api.room_shape(config)})
 
@@ -110,8 +112,7 @@ class InviteWish(Shape):
     mail: Annotated[
         Annotated[list[str], Meta(min_length=1, max_length=_MAILS_MAX)] | None,
         Rule(
-            "Addresses, each of which is mailed an invite for one person. The answer is then 202. A node before version"
-            " 0.6.0 ignores this field.",
+            "Addresses, each of which is mailed an invite for one person. The answer is then 202.",
             check=_checked_addresses,
         ),
     ] = None
@@ -127,10 +128,12 @@ class InviteShape(Shape, kw_only=True):
     used: int
     rooms: Sequence[str]
     state: Annotated[str, Rule("`void`: its creator no longer administers.", schema={"enum": list(_STATES.values())})]
-    role: Annotated[_Role | UnsetType, Rule("Only for an invite for external people.")] = UNSET
+    role: Annotated[
+        _Role | UnsetType, Rule("`external` for an invite for external people, and otherwise left out.")
+    ] = UNSET
     until: EndOfAccess = UNSET
     mail: Annotated[str | UnsetType, Rule("The address to which it was mailed, until it is used.")] = UNSET
-    mail_waits: Annotated[bool | UnsetType, Rule("Only while the mail server has not taken its mail.")] = UNSET
+    mail_waits: Annotated[bool | UnsetType, Rule("`true` until the mail server has taken the invite's mail.")] = UNSET
 
     @classmethod
     def of(cls, services: Services, invite: Invite, **more: Any) -> Self:
@@ -151,15 +154,15 @@ class InviteShape(Shape, kw_only=True):
 
 
 class NewInvite(InviteShape, kw_only=True):
-    url: Annotated[str, Rule("It ends with the code.")]
+    url: Annotated[str, Rule("The invite link, which ends with its secret code.")]
     qr: QrRows = UNSET
 
 
 class UnsentInvite(Shape):
     mail: str
-    code: Annotated[str, Rule("As a problem's, such as `too_many_mails`.")]
+    code: Annotated[str, Rule("The code of the error, such as `too_many_mails`.")]
     detail: str
-    values: Annotated[Json | UnsetType, Rule("As a problem's.")] = UNSET
+    values: Annotated[Json | UnsetType, Rule("What the error's `Detail` names, such as a limit.")] = UNSET
 
 
 class MailedInvites(Shape):

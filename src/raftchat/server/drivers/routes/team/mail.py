@@ -89,7 +89,7 @@ class TeamMail(Shape, kw_only=True):
 
 
 class MailTest(Shape):
-    to: Annotated[MailAddress | UnsetType, Rule("Missing: your own address.")] = UNSET
+    to: Annotated[MailAddress | UnsetType, Rule("The address that gets the test. Missing: your own.")] = UNSET
 
 
 class MailTested(Shape):

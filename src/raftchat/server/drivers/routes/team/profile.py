@@ -53,7 +53,7 @@ class Team(Shape):
     name: _Name
     logo: Annotated[str | None, Rule("The hash of `/team/logo`.")]
     closed: Closed
-    mail: Annotated[bool | UnsetType, Rule("Only while the chat sends mail.")] = UNSET
+    mail: Annotated[bool | UnsetType, Rule("`true` while the chat sends mail, and otherwise left out.")] = UNSET
 
 
 def team_of(services: Services) -> Team:
