@@ -22,7 +22,7 @@ from raftchat.chat.accounts.names import looks
 from raftchat.common import text_files
 from raftchat.config import NAME_SIZE_MAX_BYTES, Config
 from raftchat.import_export.model import BadExport
-from raftchat.import_export.tables import SEPARATORS, Row, is_comment, read_table
+from raftchat.import_export.tables import SEPARATORS, Row, read_table
 
 _NAME_TITLES = ("user", "username", "user name", "login", "account", "name")
 _PASSWORD_TITLES = ("password", "first password", "initial password")
@@ -47,17 +47,17 @@ class FirstPasswords:
         self._path, self._config = path, config
         self._hasher = PasswordHasher(config.password_passes, config.password_memory_kib, parallelism=1)
         os.close(private_opener(path, os.O_CREAT | os.O_RDONLY))
-        self._table = read_table(path, _NAME_TITLES, _PASSWORD_TITLES)
+        self._table = read_table(path, _NAME_TITLES, _PASSWORD_TITLES, has_comments=True)
         self._lines: dict[str, list[_Line]] = defaultdict(list)
         """By `looks` of the name."""
         self._used: set[int] = set()
         self._new: dict[str, str] = {}
         faults: dict[str, list[int]] = defaultdict(list)
-        for row in (row for row in self._table.heading if not is_comment(row.text)):
+        for row in self._table.heading:
             with suppress(ValueError):
                 self._parse(row)
                 faults["it stands above the line of titles; move or remove it"].append(row.number)
-        for row in (row for row in self._table.rows if not is_comment(row.text)):
+        for row in self._table.rows:
             try:
                 line = self._parse(row)
                 self._lines[_key(line.name)].append(line)

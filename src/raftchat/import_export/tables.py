@@ -39,10 +39,11 @@ class Table(NamedTuple):
     rows: list[Row]
 
 
-def read_table(path: str, *wanted: Sequence[str]) -> Table:
+def read_table(path: str, *wanted: Sequence[str], has_comments: bool = False) -> Table:
     """Read a CSV file without its empty rows, and find the wanted columns by their titles. Raises BadExport.
 
-    `wanted` has the titles that each of these columns may have, the best first.
+    `wanted` has the titles that each of these columns may have, the best first. `has_comments`: skip the
+    rows that begin with `#`.
 
     The line of titles decides the separator. Without one, it is the first separator of the first row.
     """
@@ -52,32 +53,33 @@ def read_table(path: str, *wanted: Sequence[str]) -> Table:
         raise BadExport(str(error)) from None
     # Excel hides a first line such as `sep=;`.
     lines = ["\n" if line.startswith("sep=") else line.rstrip(" ") + "\n" for line in text.split("\n")]
+    comments = {at for at, line in enumerate(lines) if has_comments and line.lstrip().startswith("#")}
     for number, line in enumerate(lines, 1):
         for separator in SEPARATORS:
             titles = [looks(cell) for cell in _cells(line, separator)]
             columns = [next((titles.index(name) for name in names if name in titles), -1) for names in wanted]
-            if -1 not in columns:
-                rows = list(_rows(path, lines, separator))
+            # Spreadsheets have the title `#` for the numbers of their rows.
+            if -1 not in columns and (number - 1 not in comments or titles[0] == "#"):
+                rows = list(_rows(path, lines, comments, separator))
                 heading, below = (
                     [row for row in rows if row.number < number],
                     [row for row in rows if row.number > number],
                 )
                 return Table(text, separator, columns, len(titles), heading, below)
-    first = next((line.strip() for line in lines if line.strip() and not is_comment(line)), "")
+    first = next((line.strip() for at, line in enumerate(lines) if line.strip() and at not in comments), "")
     separator = min(SEPARATORS, key=lambda each: len(_cells(first, each)[0]))
-    return Table(text, separator, [], 0, [], list(_rows(path, lines, separator)))
-
-
-def is_comment(line: str) -> bool:
-    return line.lstrip().startswith("#")
+    return Table(text, separator, [], 0, [], list(_rows(path, lines, comments, separator)))
 
 
 def _cells(line: str, separator: str) -> list[str]:
     return next(csv.reader([line[: csv.field_size_limit()]], delimiter=separator, skipinitialspace=True)) or [""]
 
 
-def _rows(path: str, lines: list[str], separator: str) -> Iterator[Row]:
-    reader, start = csv.reader(lines, delimiter=separator, skipinitialspace=True, strict=True), 0
+def _rows(path: str, lines: list[str], comments: set[int], separator: str) -> Iterator[Row]:
+    start = 0
+    # A comment's quotes must not reach `csv`. But a line within a quoted cell is no comment: no row starts there.
+    read = ("\n" if at == start and at in comments else line for at, line in enumerate(lines))
+    reader = csv.reader(read, delimiter=separator, skipinitialspace=True, strict=True)
     try:
         for cells in reader:
             if any(cell.strip() for cell in cells):
