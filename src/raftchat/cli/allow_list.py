@@ -41,7 +41,4 @@ def change_settings(
         change |= {name: sorted(entries) for name, entries in (("Allow", allow), ("Deny", deny)) if entries}
         if change:
             settings = api.require_object(url, api.send(url, path, "PUT", change), "Allowed", switch)
-        if deny & set(settings["Allowed"]) or allow - deny - set(settings["Allowed"]):
-            # That release ignores the fields that it does not know.
-            raise api.RequestFailed("the list has not changed as asked; if the node runs 0.6.0, upgrade it first")
     return settings[switch], settings["Allowed"]
