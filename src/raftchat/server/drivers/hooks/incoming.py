@@ -40,7 +40,7 @@ from raftchat.server.drivers.hooks.formats.choice import DISCORD, FORMATS, Forma
 from raftchat.server.drivers.hooks.formats.discord import message_object
 from raftchat.server.drivers.hooks.formats.gitlab import is_tag_event
 from raftchat.server.drivers.hooks.misdirected import refuse_misdirected
-from raftchat.server.drivers.hooks.payload import payload_of, refuse_dropped_restriction
+from raftchat.server.drivers.hooks.payload import NOT_UTF8, payload_of, refuse_dropped_restriction
 from raftchat.server.drivers.hooks.request_log import RequestLogs
 from raftchat.server.drivers.slack.conversion import to_message
 from raftchat.server.jobs.outgoing.hook_status import hook_status, session_for
@@ -139,7 +139,8 @@ async def _post(services: Services, request: Request) -> Response:
     sent = await read_body(request.scope, request.receive, config.hook_body_size_max_bytes)
     # A large one would hold up the worker's other clients.
     is_large = len(sent) > config.message_size_max_bytes
-    payload = await asyncio.to_thread(payload_of, sent) if is_large else payload_of(sent)
+    content_type = request.headers.get("content-type", "")
+    payload = await asyncio.to_thread(payload_of, sent, content_type) if is_large else payload_of(sent, content_type)
     format, message = await _read(services, request, hook, payload, is_large=is_large)
     if format in (None, DISCORD):
         refuse_dropped_restriction(payload)
@@ -212,6 +213,8 @@ def _reason(problem: Problem, format: str | None) -> str:
     reason = _REASONS.get(problem.code, meaning)
     if problem.code == "message_empty" and format in (_SLACK, *FORMATS):
         reason = f"The payload has nothing to show in the format /{format}. Check the end of the hook's URL."
+    if problem.values.get("cause") == NOT_UTF8:
+        reason = "The payload is not UTF-8, and `Content-Type` does not name its charset."
     return f"{problem.status} {problem.code}: {reason}"
 
 

@@ -12,6 +12,7 @@ from typing import Any
 from urllib.parse import parse_qsl, unquote_to_bytes
 
 import webencodings
+from python_multipart.multipart import parse_options_header
 
 from raftchat.chat.errors import Refused
 from raftchat.server.core.files.form_parts import whole_form
@@ -20,6 +21,8 @@ from raftchat.server.core.http.problems import Problem, refused_body
 from raftchat.server.core.http.unknown_names import RESTRICTIONS, dropped_restriction
 from raftchat.server.drivers.hooks.formats.discord import FILES
 
+NOT_UTF8 = "not_utf8"
+"""The `cause` of an `invalid_json` for bytes that are neither UTF-8 nor of the charset that the request names."""
 _FORM = re.compile(rb"(?:\w++=[^&]*+&){0,100}?payload=")
 _BOUNDARY = re.compile(rb"--([^\r\n]{1,70})\r\n")
 _FIELDS_MAX = 200
@@ -36,29 +39,29 @@ _BEFORE_TEXT = re.compile(rf'\s*\{{\s*(?:{_SETTING}\s*,\s*){{0,6}}"text"\s*:\s*"
 _AFTER_TEXT = re.compile(rf'"\s*+(?:,\s*+{_SETTING}\s*+){{0,6}}\}}\s*+\Z')
 
 
-def payload_of(body: bytes) -> dict[str, Any]:
-    """Content-Type is ignored, because curl calls every body a form. Raises Problem."""
+def payload_of(body: bytes, content_type: str = "") -> dict[str, Any]:
+    """Of `content_type`, only the charset counts, because curl calls every body a form. Raises Problem."""
     if form := _FORM.match(body):
         body = body[form.end() :]
         # `curl -d 'payload={"text":"1+1 & more"}'` does not encode the field.
         if not (b'"' in body and body.rstrip().endswith(b"}")):
             body = unquote_to_bytes(body.partition(b"&")[0].replace(b"+", b" "))
-        return _object_of(body)
+        return _object_of(body, content_type)
     fields, files = _form_of(body)
     if "payload" in fields:  # As of `curl -F`.
         try:
-            return _object_of(fields["payload"])
+            return _object_of(fields["payload"], content_type)
         except Problem as problem:
-            if problem.code != "invalid_json":
+            if problem.code != "invalid_json" or problem.values.get("cause") == NOT_UTF8:
                 raise
             advice = "The form needs JSON in `payload`. curl -F cuts it at a semicolon: use --form-string."
             raise Problem(problem.code, advice) from None
     if "payload_json" in fields:
-        message = _object_of(fields["payload_json"])
+        message = _object_of(fields["payload_json"], content_type)
     elif "content" in fields:
-        message = {name: fields.get(name, b"").decode(errors="replace") for name in _DISCORD_FIELDS}
+        message = {name: _text_of(fields.get(name, b""), content_type) for name in _DISCORD_FIELDS}
     else:
-        return _object_of(body)
+        return _object_of(body, content_type)
     return message | {FILES: [{"name": name} for name in files]}
 
 
@@ -77,22 +80,38 @@ def _form_of(body: bytes) -> tuple[dict[str, bytes], list[str]]:
     return {}, []
 
 
-def _object_of(body: bytes) -> dict[str, Any]:
+def _object_of(body: bytes, content_type: str) -> dict[str, Any]:
     """Return the body's JSON object, mended if necessary. Raises Problem."""
     try:
         payload = json_of(body)
     except Problem:
-        if (payload := _mended(body)) is None:
+        if (payload := _mended(_text_of(body, content_type))) is None:
             raise
     if type(payload) is not dict:
         raise refused_body(Refused("body_wrong_type", 'The payload must be a JSON object like {"text":"hello"}.'))
     return payload
 
 
-def _mended(body: bytes) -> Any:
+def _text_of(data: bytes, content_type: str) -> str:
+    """Decode as UTF-8, or else by a byte order mark or the named charset. Raises Problem."""
+    # Some libraries name ISO-8859-1 for whatever bytes they are given.
+    if not data.isascii():
+        with suppress(UnicodeDecodeError):
+            return data.decode("utf-8-sig")
+    charset = parse_options_header(content_type)[1].get(b"charset", b"").decode("latin-1")
+    try:
+        text: str = webencodings.decode(data, webencodings.lookup(charset) or "utf-8", "strict")[0]
+    except UnicodeDecodeError as error:
+        detail = (
+            f"The payload is not JSON in UTF-8: byte {error.start} is of another encoding, or of a letter that is cut"
+            " off. Send UTF-8, or name the encoding, as in `Content-Type: application/json; charset=windows-1252`."
+        )
+        raise Problem("invalid_json", detail, cause=NOT_UTF8) from None
+    return text
+
+
+def _mended(text: str) -> Any:
     """None if it remains no JSON."""
-    # A log that a script has cut within a letter, or wrote in another encoding, must not cost the alert.
-    text, _ = webencodings.decode(body, "utf-8", "replace")
     for mend in (_with_usual_tokens, _with_quotes_escaped):
         with suppress(ValueError, RecursionError):
             # Unlike orjson, this takes line breaks and other control characters inside strings.

@@ -22,15 +22,45 @@ from raftchat.server.drivers.hooks.payload import payload_of
         (b'{text: "it\'s: 1", mrkdwn: false}', "it's: 1"),
         (b'{"text":"cannot open "a.txt": gone"}', 'cannot open "a.txt": gone'),
         (b'{"username":"cron","text":"got {"a":"b","c":"d"}\n", "icon_emoji":":x:"}', 'got {"a":"b","c":"d"}\n'),
-        ('{"text":"grün"}'.encode("cp1252"), "gr\ufffdn"),
         ('{"text":"größe"}'.encode("utf-16"), "größe"),
         ('\ufeff{"text":"größe\n"}'.encode(), "größe\n"),
-        (b'{"text":"\xc3\xbc cut \xc3"}', "ü cut \ufffd"),
         (rb'{"text":"cut \ud83d"}', "cut \ud83d"),
     ],
 )
 def test_faults_of_scripts_are_mended(body: bytes, text: str) -> None:
     assert payload_of(body)["text"] == text
+
+
+IN_WINDOWS_1252 = [
+    b'{"text":"gr\xfcn \x80"}',
+    b"payload=%7B%22text%22%3A%22gr%FCn+%80%22%7D",
+    b"content=gr%FCn+%80",
+    httpx2.Request("POST", "/", files={"payload": (None, b'{"text":"gr\xfcn \x80"}')}).read(),
+]
+SHAPES = ["JSON", "form", "form for Discord", "multipart"]
+
+
+@pytest.mark.parametrize("charset", ["windows-1252", '"ISO-8859-1"'])
+@pytest.mark.parametrize("body", IN_WINDOWS_1252, ids=SHAPES)
+def test_payload_is_decoded_by_the_charset_that_its_request_names(body: bytes, charset: str) -> None:
+    assert "grün €" in payload_of(body, f"application/json; Charset={charset}").values()
+
+
+@pytest.mark.parametrize("content_type", ["", "text/plain; charset=utf-8", "text/plain; charset=zlib"])
+@pytest.mark.parametrize("body", [*IN_WINDOWS_1252, b'{"text":"\xc3\xbc cut \xc3"}'], ids=[*SHAPES, "cut letter"])
+def test_payload_that_is_not_utf8_is_refused_unless_its_charset_is_named(body: bytes, content_type: str) -> None:
+    with pytest.raises(Problem, match=r"not JSON in UTF-8: byte \d+.*charset=windows-1252") as refused:
+        payload_of(body, content_type)
+    assert refused.value.code == "invalid_json"
+
+
+@pytest.mark.parametrize("text", ["grün", "grün\n"])
+def test_utf8_stays_utf8_whatever_charset_the_request_names(text: str) -> None:
+    assert payload_of(f'{{"text":"{text}"}}'.encode(), "text/plain; charset=ISO-8859-1") == {"text": text}
+
+
+def test_utf16_needs_no_byte_order_mark_if_the_request_names_it() -> None:
+    assert payload_of('{"text":"a"}'.encode("utf-16-le"), "application/json; charset=utf-16") == {"text": "a"}
 
 
 @pytest.mark.parametrize("filename", [None, "alert.json"])
