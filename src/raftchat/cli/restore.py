@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import secrets
 import shlex
+from collections.abc import Collection
 from contextlib import nullcontext
 
 import click
@@ -18,7 +19,7 @@ from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.restore_installed import InstalledRestore
 from raftchat.cli.settings import option, typed_values
 from raftchat.cli.start_line import tell_start
-from raftchat.datadir import pings
+from raftchat.datadir import pings, saved_options
 from raftchat.datadir.id_gap import INDEX_MAX, SKIPPED_IDS
 from raftchat.datadir.segment_files import new_segment_id
 
@@ -139,6 +140,7 @@ def restore(
             source, directory, new, on_progress, up_to_fault=up_to_fault, up_to_entry=up_to_entry, without=without
         )
     _report(made, target, was_cut=up_to_entry is not None)
+    _report_pings(target, service.node.options if service else ())
     _report_ids(made, max(ids_above, used_id), is_installed=installed)
     flags = _flags_for_others(made, ids_above, up_to_fault=up_to_fault, no_retention=no_retention)
     flags = ["--cluster", ",".join(cluster), *flags, "--epoch", str(made.identity.epoch)]
@@ -206,7 +208,13 @@ def _report(made: Restored, target: str, *, was_cut: bool) -> None:
     for line in made.ended:
         output.echo(line)
     bucket_reliance.tell_after_restore(made.in_bucket)
-    output.echo(f"paused: pings of --ping-url; unless this is a drill, delete {target}/{pings.PAUSED}")
+
+
+def _report_pings(target: str, installed: Collection[str]) -> None:
+    """Print that pings are paused, unless the copy's options and the `installed` ones show that there are none."""
+    former = saved_options.load(target, saved_options.FORMER)
+    if not former or "ping-url" in {*former, *installed}:
+        output.echo(f"paused: pings of --ping-url; unless this is a drill, delete {target}/{pings.PAUSED}")
 
 
 def _report_ids(made: Restored, used_id: int, *, is_installed: bool) -> None:

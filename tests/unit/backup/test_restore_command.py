@@ -17,7 +17,7 @@ from raftchat.chat.hooks.commands import create_hook
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.commands import invite, set_closed
-from raftchat.datadir import snapshot
+from raftchat.datadir import pings, saved_options, snapshot
 from tests.support.command_line import invoke
 from tests.unit.backup.edited_directory import Node
 
@@ -53,6 +53,20 @@ def test_accounts_are_restored_without_logins_tokens_and_invites(tmp_path: Path,
         assert (ann.name, ann.role, ann.password_hash) == ("ann", Role.ADMIN, "her hash")
         assert not state.accounts.sessions
         assert not state.team.invites
+
+
+@pytest.mark.parametrize(
+    ("options", "is_told"), [({"port": 1}, False), ({"port": 1, "ping-url": "https://m.example"}, True), (None, True)]
+)
+def test_restore_tells_of_paused_pings_only_if_the_node_may_have_pinged(
+    tmp_path: Path, options: dict[str, object] | None, is_told: bool
+) -> None:
+    node = Node(tmp_path / "node", lambda node: node.post("c"))
+    if options is not None:
+        saved_options.store(str(node.path), options)
+    result = invoke("restore", str(node.path), "--data-dir", str(tmp_path / "new"))
+    assert (result.exit_code, "paused: pings" in result.output) == (0, is_told)
+    assert pings.is_paused(str(tmp_path / "new"))
 
 
 def test_policies_are_restored_paused_unless_no_retention_is_given(tmp_path: Path) -> None:
