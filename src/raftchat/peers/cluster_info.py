@@ -33,6 +33,10 @@ class NodeTooOld(ValueError):
     """The node that answered cannot run beside this version."""
 
 
+class AccessDenied(ValueError):
+    """The node that answered does not accept this node's key, or its user."""
+
+
 def encode(view: ClusterView) -> bytes:
     return orjson.dumps(
         {
@@ -86,7 +90,7 @@ def fetch(url: str, node_id: int, security: PeerSecurity, history: History | Non
     try:
         return decode(blocking_connection.ask(url, TIMEOUT_S, security, node_id, history))
     except HandshakeFailed as error:
-        raise ValueError(str(error)) from None
+        raise (AccessDenied if error.status in (401, 403) else ValueError)(str(error)) from None
 
 
 def wait_until_member(

@@ -38,6 +38,8 @@ until its own log has caught up. Until then, the URL in the request also overrid
 A node of an epoch that `raft-chat recover` has ended is refused with `Raft-Chat-Epoch-Ended`, whoever has its id or the
 dialled address by now. It then compares the two histories (`node/takeover/histories.py`).
 
+A node that has run in another cluster is refused with `Raft-Chat-Other-Cluster`.
+
 `GET /raft/cluster` without an upgrade returns the cluster's id and members (`cluster_info.py`). If the cluster has a
 key, this requires the proof too. A node of another epoch describes itself in the request's `Raft-Chat-History`.
 
@@ -70,7 +72,6 @@ from raftchat.peers.handshake_messages import (
     NONCE,
     NOT_MEMBER_AT,
     OTHER_CLUSTER,
-    OTHER_KEY,
     PROOF,
     PROTOCOL,
     RAFT,
@@ -210,9 +211,12 @@ class Dialled:
         # Anybody could claim that this node was removed. Believe it only with a proof of the key.
         at = number(fields(answer).get(NOT_MEMBER_AT)) if proved else None
         text = text or answer.reason.decode("ascii", "replace")
+        has_other_key = answer.status_code == 401 and bool(self._request_transcript)  # It has refused our proof.
         raise HandshakeFailed(
             f"{answer.status_code} {text}",
             closed=answer.status_code == 503,
+            status=answer.status_code,
+            differs_in="key" if has_other_key else "cluster" if OTHER_CLUSTER in fields(answer) else "",
             not_member_at=at,
             has_epoch_ended=proved and EPOCH_ENDED in fields(answer),
         )
@@ -390,7 +394,7 @@ class Accepted:
         key = self._keys.proved(headers.get(PROOF, b""), DIALLED, transcript)
         if key is None or headers.get(CHALLENGE) != self._nonce:
             # A valid proof for another challenge is a replay.
-            refusal = (OTHER_KEY, "another key")
+            refusal = ("This proves another key than this cluster's.", "another key")
             if key is not None:
                 refusal = ("This proof was made for another connection.", "replayed")
             return self._refuse(401, *refusal, [("WWW-Authenticate", "Raft-Chat-Key")])
@@ -451,7 +455,7 @@ class Accepted:
             return self._refuse(400, "Raft-Chat-Cluster, Raft-Chat-Node and Raft-Chat-To are needed.", "headers")
         self._report_call(headers, is_proved=True)
         if cluster != self._cluster_id:
-            return self._refuse(*self._other_cluster(cluster[:64], headers.get(b"raft-chat-new") == b"1"))
+            return self._refuse_other_cluster(cluster[:64], headers.get(b"raft-chat-new") == b"1")
         if number(headers.get(b"raft-chat-epoch")) in self._ended_epochs:
             return self._refuse_former_member(sender, headers)
         if (problem := other_epoch(self._epoch, headers)) is not None:
@@ -523,22 +527,24 @@ class Accepted:
         reply = self._http.send(h11.InformationalResponse(status_code=101, headers=headers))
         return Welcome(0, reply or b"", b"", JOIN, tls=self._for_newcomers())
 
-    def _other_cluster(self, theirs: str, is_new: bool) -> tuple[int, str, str]:
-        """Status, text and kind of the refusal for another cluster id. A new node finds its cluster by itself."""
+    def _refuse_other_cluster(self, theirs: str, is_new: bool) -> Refused:
+        """Refuse a node with another cluster id. A new node finds its cluster by itself."""
         if is_new != self._is_new():
             text = f"This node is of cluster {self._cluster_id}, and yours is new: it joins once it is a member here."
             if not is_new:
                 text = "This node is new, and looks for its cluster."
-            return 503, text, LOOKS_FOR_ITS_CLUSTER
+            return self._refuse(503, text, LOOKS_FOR_ITS_CLUSTER)
         if is_new:
-            return 403, "This node was started with another --cluster list than yours: give both the same.", "cluster"
-        return (
+            text = "This node was started with another --cluster list than yours: give both the same."
+            return self._refuse(403, text, "cluster")
+        return self._refuse(
             403,
-            f"{OTHER_CLUSTER} {self._cluster_id}, not {theirs}: "
+            f"This node is of cluster {self._cluster_id}, not {theirs}: "
             "the nodes were first started with different --cluster lists, or one of the clusters was restored. "
             "Correct the URLs of the one that is at a wrong address. One that is to belong here starts with an "
             "empty --data-dir; nodes that are restored together need the same copy, flags and --epoch.",
             "cluster",
+            [(OTHER_CLUSTER.decode(), "1")],
         )
 
     def _refuse(self, status: int, text: str, kind: str, headers: list[tuple[str, str]] | None = None) -> Refused:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Literal
 from urllib.parse import urlsplit
 
 from msgspec import Struct
@@ -25,8 +25,6 @@ JOIN = "/raft/join"
 """The request target of a server that has a join token, and no key yet (`join_port.py`)."""
 LOOKS_FOR_ITS_CLUSTER = "looks for its cluster"
 """A harmless `Refused.kind`: one of the two nodes is new and has not found its cluster yet."""
-OTHER_KEY, OTHER_CLUSTER = "This proves another key than this cluster's.", "This node is of cluster"
-"""The first words of the refusals for a wrong key and a wrong cluster. Diallers match them, so they must not change."""
 REFUSAL_TEXT_MAX_BYTES = 1000
 UNPROVED_MAX_BYTES = 16 * 1024
 """The most that is read from a client before it proves the key."""
@@ -34,6 +32,7 @@ UNPROVED_MAX_BYTES = 16 * 1024
 NONCE, CHALLENGE, PROOF = b"raft-chat-nonce", b"raft-chat-challenge", b"raft-chat-proof"
 NOT_MEMBER_AT = b"raft-chat-not-member-at"
 EPOCH_ENDED = b"raft-chat-epoch-ended"
+OTHER_CLUSTER = b"raft-chat-other-cluster"
 HISTORY = b"raft-chat-history"
 LEVEL = b"raft-chat-level"
 TLS = b"raft-chat-tls"
@@ -47,22 +46,27 @@ class HandshakeFailed(Exception):
     """The peer refused, or is not a node. The message includes the peer's reason, if it gave one."""
 
     def __init__(
-        self, reason: str, *, closed: bool = False, not_member_at: int | None = None, has_epoch_ended: bool = False
+        self,
+        reason: str,
+        *,
+        closed: bool = False,
+        status: int = 0,
+        differs_in: Literal["key", "cluster", ""] = "",
+        not_member_at: int | None = None,
+        has_epoch_ended: bool = False,
     ) -> None:
-        """`closed`: the failure is temporary, as when the peer is stopping. `not_member_at`: index of a committed
-        membership without this node, according to the peer. `has_epoch_ended`: the peer says that the cluster was
-        recovered without this node. With a cluster key, the peer must have proved both."""
+        """`closed`: the failure is temporary, as when the peer is stopping. `status`: of the peer's refusal.
+        `differs_in`: the peer has refused because it has another key, or is of another cluster.
+
+        `not_member_at`: index of a committed membership without this node, according to the peer. `has_epoch_ended`:
+        the peer says that the cluster was recovered without this node. With a cluster key, the peer must have proved
+        these two."""
         super().__init__(reason)
         self.closed = closed
+        self.status = status
+        self.differs_in = differs_in
         self.not_member_at = not_member_at
         self.has_epoch_ended = has_epoch_ended
-
-    @property
-    def differs_in(self) -> str:
-        """`key` or `cluster`, if a node has refused because it has another one. Otherwise empty."""
-        if str(self).startswith(f"401 {OTHER_KEY}"):
-            return "key"
-        return "cluster" if str(self).startswith(f"403 {OTHER_CLUSTER}") else ""
 
 
 def hung_up() -> HandshakeFailed:

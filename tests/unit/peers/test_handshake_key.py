@@ -111,6 +111,32 @@ def test_another_key_is_refused_and_nothing_is_learned() -> None:
     assert b"c1" not in refused.reply
 
 
+def failure(one: Dialled, other: Accepted) -> HandshakeFailed:
+    """Run a handshake that `other` refuses."""
+    outcome = other.feed(one.request)
+    if isinstance(outcome, Continue):
+        outcome = other.feed(one.feed(outcome.data).data)
+    with pytest.raises(HandshakeFailed) as failed:
+        one.feed(outcome.reply)
+    return failed.value
+
+
+@pytest.mark.parametrize(
+    ("ours", "theirs", "status", "differs_in"),
+    [
+        (OLD, {}, 401, "key"),
+        (KEY, {"cluster": "c2"}, 403, "cluster"),
+        (None, {"keys": None, "cluster": "c2"}, 403, "cluster"),
+        (None, {}, 401, ""),
+        (KEY, {"keys": None}, 403, ""),
+        (KEY, {"node": 3}, 421, ""),
+    ],
+)
+def test_dialler_learns_whether_its_peer_has_another_key_or_cluster(ours, theirs, status, differs_in) -> None:
+    failed = failure(dialled(ours), accepted(**theirs))
+    assert (failed.status, failed.differs_in) == (status, differs_in)
+
+
 def test_who_has_no_key_is_told_what_to_do() -> None:
     one = dialled(None)
     status, refused = refusal(accepted().feed(one.request))

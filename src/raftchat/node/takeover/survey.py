@@ -32,8 +32,10 @@ def _ask(url: str, node_id: int, security: PeerSecurity) -> Answer:
         return cluster_info.fetch(url, node_id, security)
     except cluster_info.NodeTooOld:
         return NoView.TOO_OLD
+    except cluster_info.AccessDenied:
+        return NoView.LOCKED
     except TimeoutError:
         return NoView.HANGS
     except (OSError, ValueError) as error:
         is_of_tls = isinstance(error, ssl.SSLError) and not isinstance(error, ssl.SSLEOFError)
-        return NoView.LOCKED if is_of_tls or str(error).startswith(("401 ", "403 ")) else NoView.BROKEN
+        return NoView.LOCKED if is_of_tls else NoView.BROKEN
