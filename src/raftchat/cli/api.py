@@ -7,7 +7,7 @@ import os
 import re
 import socket
 import ssl
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any, NamedTuple
 from urllib.parse import quote, urlsplit
@@ -459,7 +459,7 @@ def tls_context(url: str) -> ssl.SSLContext | None:
 class _Problem(NamedTuple):
     detail: str
     code: str = ""
-    cause: str = ""
+    values: Mapping[str, Any] = {}
     retryable: bool = False
 
 
@@ -467,16 +467,18 @@ def _problem(response: blocking_http.Response) -> _Problem:
     """Parse a problem document. The detail of any other answer is the HTTP reason phrase."""
     try:
         sent = json.loads(response.body)
-        code, cause = str(sent.get("code", "")), str(sent.get("values", {}).get("cause", ""))
-        return _Problem(str(sent["detail"]), code, cause, bool(sent.get("retryable")))
+        code, values = str(sent.get("code", "")), {**sent.get("values", {})}
+        return _Problem(str(sent["detail"]), code, values, bool(sent.get("retryable")))
     except ValueError, KeyError, TypeError, AttributeError:
         return _Problem(response.reason)
 
 
-def with_remedy(detail: str, code: str, cause: str = "", retryable: bool = False) -> str:
+def with_remedy(detail: str, code: str, values: Mapping[str, Any], retryable: bool = False) -> str:
     """A problem's detail, with advice for the command line in place of that for programs."""
-    if code in ("login_required", "token_invalid") and cause != "bot_token":
-        return f"{detail.partition(':')[0].rstrip('.')}: {_LOG_IN}"
+    if "how_to_log_in" in values:
+        return detail.replace(str(values["how_to_log_in"]), f"{_LOG_IN}.")
+    if code in ("login_required", "token_invalid") and values.get("cause") != "bot_token":
+        return f"{detail.rstrip('.')}: {_LOG_IN}"
     if code == "code_required":
         return "This account has a second factor: give --code. With only a passkey, get a code in the web client."
     if code == "login_failed":
@@ -487,4 +489,4 @@ def with_remedy(detail: str, code: str, cause: str = "", retryable: bool = False
         detail += " Run `raft-chat user role NAME external --until DAY`."
     if code == "no_leader":
         detail += " `raft-chat status` shows which nodes are missing."
-    return f"{detail} This may be tried again." if retryable and "again" not in detail else detail
+    return f"{detail} This may be tried again." if retryable else detail

@@ -63,7 +63,7 @@ def connected(urls: list[str], timeout_ms: int) -> Iterator[SyncClient]:
                 yield chat
         except Refused as error:
             problem = error.problem
-            message = api.with_remedy(problem.detail, problem.code, str(problem.values.get("cause", "")))
+            message = api.with_remedy(problem.detail, problem.code, problem.values)
             raise api.RequestFailed(message, problem.code, problem.detail) from None
         except Unreachable as error:
             raise api.RequestFailed(f"{error}; check --url, or try again later") from None

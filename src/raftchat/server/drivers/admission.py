@@ -144,5 +144,5 @@ async def _require_lost(services: Services, member: Member) -> None:
     try:
         await require_copied(services, member.id)
     except Problem as problem:
-        command = f"`raft-chat member remove {member.id} --force`"
-        raise Problem(problem.code, problem.detail.replace("--force", command)) from None
+        step = f"Replacing node {member.id} begins with `raft-chat member remove {member.id}`, which is refused."
+        raise Problem(problem.code, f"{step} {problem.detail}") from None

@@ -15,7 +15,7 @@ _HOW_TO_LOG_IN = (
     "POST /login with your account's User and Password as JSON, then send the answer's Token in the header "
     "Authorization: Bearer TOKEN."
 )
-"""The advice in a 401. Keep it after the first colon: the command line replaces that part with its own advice."""
+"""The advice in a 401. It is also the value `how_to_log_in`, so that the command line can give its own instead."""
 
 
 def is_api_token(session: Session | None) -> bool:
@@ -71,13 +71,13 @@ def auth_open() -> Problem:
 def login_required(whose: str = "") -> Problem:
     """`whose`: the end of "This needs a token …", if not every account's token is enough."""
     token = f"a token {whose}" if whose else "a token"
-    return Problem("login_required", f"This needs {token}: {_HOW_TO_LOG_IN}")
+    return Problem("login_required", f"This needs {token}: {_HOW_TO_LOG_IN}", how_to_log_in=_HOW_TO_LOG_IN)
 
 
 def closed_to_guests(services: Services) -> Problem:
     """Return the 401 for a request that a guest could make if the team were open."""
     detail = f"This chat is closed to guests, so this needs a token: {_HOW_TO_LOG_IN} {how_to_open(services)}"
-    return Problem("login_required", detail)
+    return Problem("login_required", detail, how_to_log_in=_HOW_TO_LOG_IN)
 
 
 def how_to_open(services: Services) -> str:

@@ -128,11 +128,11 @@ class Names:
         is_stale = self._survey.needs_port and name in dict(self._verdict.stale)
         return is_stale and all(who <= 0 for who in self._survey.at(name).values())
 
-    async def diagnosis(self, name: str) -> str:
-        """Say why an authority might not reach the name. Empty if there is no visible reason."""
+    async def fresh_survey(self, name: str) -> Survey:
+        """Find out anew where the name leads, to see why an authority might not reach it."""
         # The last survey may be older than the record that the authority has seen.
         names = sorted({name, *(each for each, found in self._survey.addresses.items() if found)})
-        return (await survey(Probes.of(self._services), names, self._probing)).diagnosis(name)
+        return await survey(Probes.of(self._services), names, self._probing)
 
     def _former_names(self, members: Members) -> dict[str, int]:
         """Return the names of former domains that are kept, each with its node, or with 0 if it is a shared name."""

@@ -204,11 +204,11 @@ class Ordering:
         if failure.cause == "record":
             failure.diagnosis = sighting
         elif failure.cause in OF_ADDRESSES:
-            failure.diagnosis = await self._names.diagnosis(name)
-            if "no DNS record" in failure.diagnosis:
+            found = await self._names.fresh_survey(name)
+            if found.addresses[name] == []:
                 failure.cause = "dns"  # Some authorities report that as a failed connection.
-            elif failure.cause != "port" and "Port 80" in failure.diagnosis:
-                failure.diagnosis = ""  # Behind some routers, no node reaches its own public address.
+            # Behind some routers, no node reaches its own public address. So a silent port 80 explains no other cause.
+            failure.diagnosis = found.diagnosis(name) if failure.cause == "port" else found.why_elsewhere(name)
         now_ms = self._services.time_ms()
         await self._postpone(schedule.postponed(name, self._row(name), failure, self._first_pause_ms(), now_ms))
 

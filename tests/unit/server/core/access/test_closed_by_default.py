@@ -17,6 +17,7 @@ from raftchat.chat.retention.policy import Policy
 from raftchat.chat.team.commands import set_closed, set_up
 from raftchat.server.jobs.health import news
 from tests.support.rest import bearer
+from tests.support.server.operator import Operator
 from tests.support.server.people import FAST, PASSWORD, login, register
 from tests.support.server.sockets import frames_until_closed, watching
 from tests.support.server.team import PROXY
@@ -79,6 +80,15 @@ def new_chat(tmp_path):
             return chat
 
         yield start
+
+
+def test_command_of_a_guest_names_its_own_way_to_log_in_and_the_step_that_opens_the_team(new_chat, tmp_path):
+    chat = new_chat()
+    chat.commit(ADA)
+    said = Operator(chat.worker, tmp_path).run("room", "list").stderr
+    assert "closed to guests, so this needs a token: `raft-chat token login NAME" in said
+    assert "`raft-chat team open`" in said
+    assert "POST /login" not in said
 
 
 class TestBeforeSetup:

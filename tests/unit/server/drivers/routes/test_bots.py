@@ -268,5 +268,5 @@ def test_the_command_and_the_python_client_show_and_change_subscriptions(shop: W
 def test_a_dead_token_of_a_bot_is_told_to_get_new_tokens_and_not_to_log_in(shop: Workshop) -> None:
     said = {prefix: shop.ask("GET", "/me", prefix + "0" * 64).json() for prefix in ("xoxb-", "rct_")}
     assert said["rct_"]["detail"].endswith("Log in.")
-    advice = with_remedy(said["xoxb-"]["detail"], said["xoxb-"]["code"], **said["xoxb-"]["values"])
+    advice = with_remedy(said["xoxb-"]["detail"], said["xoxb-"]["code"], said["xoxb-"]["values"])
     assert (said["xoxb-"]["code"], "bot new-tokens" in advice, "login" in advice) == ("token_invalid", True, False)
