@@ -22,8 +22,6 @@ from raftchat.search._runs import EXACT_TERM_MAX_BYTES, STEP_RECORDS, Damaged
 from raftchat.search.query import Clause
 
 VERSION = 5
-_WITHOUT_PREVIEWS, _WITHOUT_FILTERS = 4, 3
-"""These versions are still searched, until the indexer has replaced them."""
 _MAGIC = b"rc-trm\n"
 _UNICODE = bytes(map(int, unicodedata.unidata_version.split("."))).ljust(4, b"\0")
 """Another version of Unicode may fold a character differently."""
@@ -55,10 +53,6 @@ class Run(NamedTuple):
     blocks_bytes: int
     directory_checksum: int
     steps_checksum: int
-
-    @property
-    def is_outdated(self) -> bool:
-        return self.version != VERSION
 
     @property
     def steps_bytes(self) -> int:
@@ -108,8 +102,7 @@ class IndexFile:
                 raise Damaged("the checksum of a run's header does not match")
             run = Run(position, *_HEADER.unpack_from(header))
             position = run.next_position
-            is_searched = run.version in (VERSION, _WITHOUT_PREVIEWS, _WITHOUT_FILTERS)
-            if not is_searched or run.magic != _MAGIC or position > self._size_bytes:
+            if run.version != VERSION or run.magic != _MAGIC or position > self._size_bytes:
                 return
             yield run
 
@@ -159,7 +152,7 @@ class IndexFile:
             for pattern in filter(_is_exact, clause.patterns) if clause.negated else clause.patterns:
                 found |= having(pattern, left)
             for variants in clause.variants:
-                if variants.looks_inside and not filters and run.version != _WITHOUT_FILTERS:
+                if variants.looks_inside and not filters:
                     filters = _runs.read_filters(directory, read)
                 found |= left & _runs.look_up_variants(directory, read, run.records, filters, variants)
             if clause.unless and found:
@@ -178,8 +171,7 @@ class IndexFile:
             directory = self._table(run.position + _HEADER_BYTES, run.directory_bytes, run.directory_checksum)
             blocks = IndexFile.of_bytes(self._read(run.next_position - run.blocks_bytes, run.blocks_bytes))
             _runs.look_up(directory, blocks._read, run.records, b"", True)
-            if run.version != _WITHOUT_FILTERS:
-                _runs.read_filters(directory, blocks._read)
+            _runs.read_filters(directory, blocks._read)
 
 
 def _is_exact(pattern: bytes) -> bool:

@@ -147,9 +147,6 @@ class Indexer:
         with open_index(segment) as index:
             try:
                 runs = index.runs(segment)
-                if any(each.is_outdated for each in runs):
-                    os.unlink(path_of(segment.path))  # Not overwritten, because a search may be reading it.
-                    return True
                 offset, next_index = after(segment, runs)
                 position, run = next_run(segment, index, self._step_bytes, sealed=sealed)
             except Damaged:

@@ -81,29 +81,20 @@ def test_another_version_of_unicode_rebuilds(history: History, monkeypatch: pyte
     assert history.index() == 2
 
 
-def test_an_index_of_version_2_is_not_used_and_is_rebuilt(history: History, monkeypatch: pytest.MonkeyPatch) -> None:
-    fill(history)
+@pytest.mark.parametrize("version", [2, 3, 4])
+def test_messages_with_an_index_of_an_earlier_version_are_scanned_until_it_is_rebuilt(
+    history: History, monkeypatch: pytest.MonkeyPatch, version: int
+) -> None:
+    ids = fill(history)
     with monkeypatch.context() as released:
-        released.setattr(index_file, "VERSION", 2)
+        released.setattr(index_file, "VERSION", version)
         history.index()
+    assert history.find("needle") == ids
     segment = history.reader.mapped(history.state.applied_index)[0]
     with index_file.open_index(segment) as index:
         assert index.runs(segment) == []
     history.indexer = Indexer(history.config)
     assert history.index() == 2
-    assert {file.read_bytes()[0] for file in history.files()} == {index_file.VERSION}
-
-
-def test_an_index_of_version_4_is_used_until_it_is_rebuilt(history: History, monkeypatch: pytest.MonkeyPatch) -> None:
-    fill(history)
-    with monkeypatch.context() as released:
-        released.setattr(index_file, "VERSION", 4)
-        history.index()
-    segment = history.reader.mapped(history.state.applied_index)[0]
-    with index_file.open_index(segment) as index:
-        assert {run.version for run in index.runs(segment)} == {4}
-    history.indexer = Indexer(history.config)
-    history.index()
     assert {file.read_bytes()[0] for file in history.files()} == {index_file.VERSION}
 
 
