@@ -10,10 +10,11 @@ from dataclasses import replace
 
 from raftchat.backup.recency import complete_index
 from raftchat.datadir import identity
-from raftchat.datadir.cluster_view import ClusterView, Standing
+from raftchat.datadir.cluster_view import Standing
 from raftchat.ipc.membership_requests import Action, Change
 from raftchat.node.takeover import entries
 from raftchat.node.takeover.verdict import NoView, Place, Verdict
+from tests.support.cluster_views import cluster_view
 
 from .checkers import Violation
 from .disk import PowerLoss
@@ -65,7 +66,7 @@ class LostMajority(Simulation):
         verdict = Verdict(_identity(node), node.raft.membership, _standing(node))
         for other in self.nodes.values():
             if other is not node:
-                view = other.up and ClusterView("cluster", 1, 0, {}, "", other.raft.is_new, standing=_standing(other))
+                view = other.up and cluster_view("cluster", 1, 0, {}, "", other.raft.is_new, standing=_standing(other))
                 verdict.note({Place(other.id, other.url): view or NoView.DARK})
         self.trace.reached["takeover refused"] += bool(verdict.refusal())
         return verdict.refusal()

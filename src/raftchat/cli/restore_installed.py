@@ -27,7 +27,6 @@ from raftchat.datadir import hard_state, id_gap, identity, joined, lock
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.files import sync_directory
 from raftchat.node.repair.at_start import newest_membership
-from raftchat.node.takeover.fork_resolution import has_leader
 from raftchat.node.takeover.verdict import Place
 
 _STILL_SERVES = (
@@ -167,7 +166,7 @@ class InstalledRestore:
             return
         places = [Place(node, url) for node, url in self._former_members.items() if node != self.node.id]
         for place, view in views_of(places, self.node.id, security).items():
-            if has_leader(view) and view.cluster_id in (self._source_id, self._replaced_id):
+            if view.standing.has_leader and view.cluster_id in (self._source_id, self._replaced_id):
                 output.say(f"{place} {_STILL_SERVES}", err=True)
                 if not yes:
                     require_consent("Restore all the same?")

@@ -20,7 +20,6 @@ from raftchat.datadir.cluster_view import Standing
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.lock import DirectoryLock
 from raftchat.node.takeover import survivor
-from raftchat.node.takeover.fork_resolution import has_leader
 from raftchat.node.takeover.verdict import Place
 
 EPILOG = """
@@ -92,9 +91,9 @@ def _serving_member(directory: str, before_wait: dict[Place, Standing] | None = 
             return None
         views = {}
     voters = survivor.read(directory).membership.voters
-    standings = {place: view.standing for place, view in views.items() if view.standing and place.node in voters}
+    standings = {place: view.standing for place, view in views.items() if place.node in voters}
     complete = {place: each for place, each in standings.items() if not each.is_recovering}
-    serving = next((place for place, view in views.items() if has_leader(view)), None)
+    serving = next((place for place, view in views.items() if view.standing.has_leader), None)
     if serving is not None and 2 * len(complete) > len(voters):
         return serving
     if serving is not None and len(complete) == len(standings):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import KW_ONLY, dataclass, field, replace
 from typing import NamedTuple
 
 from raftchat.datadir.histories import History
@@ -39,12 +39,11 @@ class ClusterView:
     """The initial members. Empty: the node does not know them."""
     ended_epochs: tuple[int, ...] = ()
     """The cluster's earlier epochs that `raft-chat recover` has ended."""
-    standing: Standing | None = None
-    """None: the node has not opened its log."""
     is_serving: bool = False
     """The node has caught up with a leader, and answers clients."""
-    history: History | None = None
-    """The node's description of its history. None: the node has not opened its log."""
+    _: KW_ONLY
+    standing: Standing
+    history: History
 
     @property
     def has_begun(self) -> bool:

@@ -49,8 +49,8 @@ def encode(view: ClusterView) -> bytes:
             "Serving": view.is_serving,
             "Founders": {str(node): url for node, url in view.founders.items()},
             "EndedEpochs": view.ended_epochs,
-            "Standing": view.standing and tuple(view.standing),
-            "History": view.history and orjson.Fragment(msgspec.json.encode(view.history)),
+            "Standing": tuple(view.standing),
+            "History": orjson.Fragment(msgspec.json.encode(view.history)),
         }
     )
 
@@ -72,9 +72,9 @@ def decode(data: bytes) -> ClusterView:
             fields["New"] is True,
             {int(node): str(url) for node, url in fields["Founders"].items()},
             ended_epochs=tuple(map(int, fields["EndedEpochs"])),
-            standing=msgspec.convert(fields["Standing"], Standing | None),
+            standing=msgspec.convert(fields["Standing"], Standing),
             is_serving=fields["Serving"] is True,
-            history=msgspec.convert(fields["History"], History | None, str_keys=True),
+            history=msgspec.convert(fields["History"], History, str_keys=True),
         )
     except NodeTooOld:
         raise

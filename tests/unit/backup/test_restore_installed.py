@@ -17,9 +17,10 @@ from raftchat.chat.cluster.feature_level import raise_level
 from raftchat.cli import installed, peer_access, systemd
 from raftchat.config import FEATURE_LEVEL
 from raftchat.datadir import hard_state, identity, saved_options
-from raftchat.datadir.cluster_view import ClusterView, Standing
+from raftchat.datadir.cluster_view import Standing
 from raftchat.datadir.id_gap import SKIPPED_IDS
 from raftchat.datadir.lock import DirectoryLock
+from tests.support.cluster_views import cluster_view
 from tests.support.command_line import invoke
 from tests.support.server.team import ADMIN
 from tests.unit.backup.edited_directory import Node
@@ -267,7 +268,7 @@ def test_restore_lists_rights_that_were_revoked_after_the_backup(source: str) ->
 def test_restore_needs_consent_while_the_majority_still_serves(monkeypatch, yes) -> None:
     own = identity_of(systemd.DATA)
     systemd.DATA.rename("copy")
-    view = ClusterView(own.cluster_id, own.epoch, 1, URLS, "", standing=Standing(1, 1, False, True))
+    view = cluster_view(own.cluster_id, own.epoch, 1, URLS, "", standing=Standing(1, 1, False, True))
     monkeypatch.setattr(peer_access, "survey", lambda places, *_: {places[0]: view})
     assert "still serves the chat" in restore("copy --installed" + " --yes" * yes, code=int(not yes))
     assert systemd.DATA.exists() == yes

@@ -6,13 +6,13 @@ import pytest
 from raftchat.cli import older_cluster
 from raftchat.console.exits import NodeFailed
 from raftchat.datadir import ownership
-from raftchat.datadir.cluster_view import ClusterView
 from raftchat.node.takeover import survey
 from raftchat.peers import blocking_connection, cluster_info
 from raftchat.peers.security import PeerSecurity
+from tests.support.cluster_views import cluster_view
 
 URLS = [f"http://127.0.0.1:{port}" for port in (1, 2, 3)]
-CURRENT = cluster_info.encode(ClusterView("c1", 1, 0, dict(enumerate(URLS, start=1)), "http://api"))
+CURRENT = cluster_info.encode(cluster_view("c1", 1, 0, dict(enumerate(URLS, start=1)), "http://api"))
 OLDER = orjson.dumps({name: value for name, value in orjson.loads(CURRENT).items() if name != "History"})
 
 

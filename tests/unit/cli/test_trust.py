@@ -9,7 +9,8 @@ import pytest
 from raftchat.chat.files.bucket import MoveOut
 from raftchat.cli import peer_access, trust
 from raftchat.datadir import incarnation, saved_options, trusted_copy
-from raftchat.datadir.cluster_view import ClusterView, Standing
+from raftchat.datadir.cluster_view import Standing
+from tests.support.cluster_views import cluster_view
 from tests.support.command_line import invoke
 from tests.support.storage.bucket_directory import BucketTeam
 from tests.support.storage.data_dir import DataDir
@@ -63,7 +64,7 @@ def check_trust(tmp_path, monkeypatch, rounds, code, said, is_trusted):
     for path in (copy, *copy.iterdir()) if os.geteuid() == 0 else ():
         os.chown(path, 65534, 65534)
     views = (
-        [ClusterView(own.cluster_id, own.epoch, 1, own.members, "", standing=one) for one in each] for each in rounds
+        [cluster_view(own.cluster_id, own.epoch, 1, own.members, "", standing=one) for one in each] for each in rounds
     )
     monkeypatch.setattr(peer_access, "survey", lambda places, *_: dict(zip(places, next(views), strict=False)))
     result = invoke("trust", str(copy))

@@ -12,9 +12,9 @@ from raftchat import _log
 from raftchat.config import Config
 from raftchat.console.exits import CANNOT_START, CORRUPT, NodeFailed
 from raftchat.datadir import incarnation, removed
-from raftchat.datadir.cluster_view import ClusterView
 from raftchat.datadir.ownership import Ask, bootstrap, examine
 from raftchat.node.open_directory import open_directory
+from tests.support.cluster_views import cluster_view
 from tests.support.storage.data_dir import DataDir
 
 THREE = [f"http://127.0.0.1:{port}" for port in (1, 2, 3)]
@@ -74,7 +74,7 @@ def test_removed_member_exits_with_4_in_the_installed_unit_and_otherwise_with_3(
 
 def asked(cluster_id: str, members: dict[int, str], at: int = 9, epoch: int = 1) -> Ask:
     """Everybody else says this."""
-    return lambda url: ClusterView(cluster_id, epoch, at, members, "http://127.0.0.1:12380", is_new=False)
+    return lambda url: cluster_view(cluster_id, epoch, at, members, "http://127.0.0.1:12380", is_new=False)
 
 
 @pytest.mark.slow

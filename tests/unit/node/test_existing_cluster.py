@@ -14,6 +14,7 @@ from raftchat.datadir.cluster_view import ClusterView
 from raftchat.datadir.identity import Identity
 from raftchat.node.membership import existing_cluster
 from raftchat.node.membership.existing_cluster import ExistingCluster, choose_cluster
+from tests.support.cluster_views import cluster_view
 
 A, B, C, D = (f"http://{host}:12379" for host in ("alpha", "beta", "gamma", "delta"))
 MINE = identity.bootstrap(3, [A, B, C])
@@ -23,7 +24,7 @@ MINE = identity.bootstrap(3, [A, B, C])
 def view(
     members: Mapping[int, str], *, at: int = 5, cluster: str = "c1", epoch: int = 1, is_new: bool = False
 ) -> ClusterView:
-    return ClusterView(cluster, epoch, at, dict(members), "http://127.0.0.1:12380", is_new)
+    return cluster_view(cluster, epoch, at, dict(members), "http://127.0.0.1:12380", is_new)
 
 
 HAS_ME = {1: A, 3: C, 4: D}

@@ -7,11 +7,11 @@ from pathlib import Path
 import pytest
 
 from raftchat.datadir import removed
-from raftchat.datadir.cluster_view import ClusterView
 from raftchat.datadir.identity import joined
 from raftchat.node.membership.removal import RemovalDetector
 from raftchat.peers import cluster_info
 from raftchat.raft import Membership
+from tests.support.cluster_views import HISTORY, STANDING, cluster_view
 from tests.support.raft.cores import members
 
 
@@ -76,7 +76,7 @@ def test_a_peer_that_is_ahead_knows_better(member: Member) -> None:
 
 def test_others_are_told_what_is_committed(member: Member) -> None:
     member.commits(20, members([1, 4]))
-    view = cluster_info.decode(member.detector.describe())
-    assert view == ClusterView(
+    view = cluster_info.decode(member.detector.describe(STANDING, HISTORY))
+    assert view == cluster_view(
         "c1", 2, 20, {1: "http://node1", 4: "http://node4"}, "http://api", False, is_serving=False
     )

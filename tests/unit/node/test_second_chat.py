@@ -6,9 +6,9 @@ import pytest
 
 from raftchat.chat.state import COMMANDS
 from raftchat.datadir import identity
-from raftchat.datadir.cluster_view import ClusterView
 from raftchat.node.membership.second_chat import OWN_KINDS, SecondChat
 from raftchat.peers.handshake_messages import Call
+from tests.support.cluster_views import cluster_view
 
 OWN, OTHER = "http://own.test:1", "http://other.test:1"
 KINDS_OF_A_USED_CHAT = {
@@ -51,7 +51,7 @@ def test_each_kind_of_entry_is_classed_as_a_sign_of_use_or_not():
 
 def test_caller_without_the_key_neither_stops_an_unused_node_nor_displaces_its_cluster():
     members = {1: OWN, 2: OTHER}
-    views = {OTHER: ClusterView("former", 0, 5, members, "", False, {1: OWN})}
+    views = {OTHER: cluster_view("former", 0, 5, members, "", False, {1: OWN})}
     chat = SecondChat(identity.bootstrap(1, [OWN], "new"), views.__getitem__, lambda: True)
 
     async def rejoin(former):

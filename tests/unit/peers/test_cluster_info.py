@@ -18,6 +18,7 @@ from raftchat.node.open_directory import open_directory
 from raftchat.peers import cluster_info
 from raftchat.peers.cluster_info import wait_until_member
 from raftchat.raft import Membership
+from tests.support.cluster_views import cluster_view
 
 URLS = [f"http://127.0.0.1:{port}" for port in (12379, 22379, 32379, 42379)]
 THREE = dict(enumerate(URLS[:3], start=1))
@@ -25,7 +26,7 @@ FOUR = dict(enumerate(URLS, start=1))
 
 
 def view(members: dict[int, str], at: int = 5, cluster: str = "c1") -> ClusterView:
-    return ClusterView(cluster, 1, at, members, "http://127.0.0.1:12380")
+    return cluster_view(cluster, 1, at, members, "http://127.0.0.1:12380")
 
 
 class Patience(Exception):
@@ -105,7 +106,7 @@ def test_what_waiting_would_not_change_ends_it(members: dict[int, str], words: s
 
 def test_one_that_is_new_is_of_no_other_cluster() -> None:
     """It was started with the list that it is to join by, and waits as well."""
-    new = ClusterView("c2", 1, 0, FOUR, "http://127.0.0.1:1", is_new=True)
+    new = cluster_view("c2", 1, 0, FOUR, "http://127.0.0.1:1", is_new=True)
     assert waits({URLS[0]: [view(FOUR)], URLS[1]: [new], URLS[2]: [OSError("down")]}) == view(FOUR)
 
 

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Callable
-from dataclasses import replace
 
 from raftchat.datadir import removed
 from raftchat.datadir.cluster_view import ClusterView, Standing
@@ -46,15 +45,24 @@ class RemovalDetector:
     def members_at(self) -> int:
         return self._committed()[0]
 
-    def describe(self, standing: Standing | None = None, history: History | None = None) -> bytes:
+    def describe(self, standing: Standing, history: History) -> bytes:
         """The answer to `GET /raft/cluster`."""
         index, membership = self._committed()
         identity = self._identity
         view = ClusterView(
-            identity.cluster_id, identity.epoch, index, membership.members, self._api, self._is_new(), identity.members
+            identity.cluster_id,
+            identity.epoch,
+            index,
+            membership.members,
+            self._api,
+            is_new=self._is_new(),
+            founders=identity.members,
+            ended_epochs=identity.ended_epochs,
+            is_serving=self._is_serving(),
+            standing=standing,
+            history=history,
         )
-        view = replace(view, ended_epochs=identity.ended_epochs, standing=standing, history=history)
-        return cluster_info.encode(replace(view, is_serving=self._is_serving()))
+        return cluster_info.encode(view)
 
     def on_not_member(self, peer: int, index: int) -> None:
         """A peer says that this node is not a member as of entry `index`. A peer that lags behind is ignored.

@@ -31,16 +31,12 @@ def last_common(ours: Sequence[int], theirs: Sequence[int]) -> int:
     return next((epoch for epoch in reversed(ours) if epoch in theirs), 0)
 
 
-def has_leader(view: ClusterView) -> bool:
-    return view.standing is not None and view.standing.has_leader
-
-
 def of_former_member(own: History, fellows: Sequence[ClusterView], survivor: History, now_ms: int) -> Fate:
     """Decide whether a former member's history ends. A former member is one that a takeover has left behind.
 
     `fellows`: the other members of its epoch that answer.
     """
-    side = [own, *(view.history for view in fellows if view.history)]
+    side = [own, *(view.history for view in fellows)]
     epoch, age_ms = survivor.epochs[-1], survivor.forks[own.epochs[-1]].age_ms
     if any(each.goes_on.get(epoch) or (age_ms is not None and each.served_ms > age_ms) for each in side):
         return Fate.NEVER_STOPPED

@@ -242,7 +242,7 @@ class Histories:
             return
         if view.is_new or not self._is_other(view.cluster_id, (*view.ended_epochs, view.epoch)):
             self._has_left(url)
-        elif view.history is not None:
+        else:
             self._record(self._node_of(view.history))
             await self._compare(view.history, [url, *view.members.values()])
 

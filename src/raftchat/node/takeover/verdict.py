@@ -115,14 +115,14 @@ class Verdict:
             if self._own.epoch in view.ended_epochs:
                 return f"{place} has the chat, which was recovered already. Start this node: its log says how to join."
         members = self.members()
-        able = {place.node for place, view in members.items() if not (view.standing and view.standing.is_recovering)}
+        able = {place.node for place, view in members.items() if not view.standing.is_recovering}
         able |= set() if self.standing.is_recovering else {self._own.member_id}
         if (count := len(able & self._voters)) >= majority(len(self._voters)):
             return (
                 f"The majority is not lost: {count} of {len(self._voters)} voters are there. `raft-chat status` says "
                 "what else is needed. If this node is stopped, start it first."
             )
-        ends = [(view.standing.log_end, place) for place, view in members.items() if view.standing]
+        ends = [(view.standing.log_end, place) for place, view in members.items()]
         if ends and max(ends)[0] > self.standing.log_end:
             return f"{max(ends)[1]} has a more recent copy. Run `raft-chat recover` there, unless it has a leader."
         return self._refusal_by_signs(is_serving=True)
@@ -148,7 +148,7 @@ class Verdict:
         if reason := self.early_refusal():
             return reason
         for place, view in self.members().items():
-            if view.standing and view.standing.has_leader:
+            if view.standing.has_leader:
                 return f"The majority is not lost. {place} has a leader, so check this server's network."
         for place, answer in self._answers.items():
             if isinstance(answer, NoView) and answer in _MAY_BE_ALIVE and place.node not in self._lost:

@@ -41,7 +41,7 @@ UNDATED = {1: Fork(5, 0, None)}
 SURVIVOR = History("c", 3, URLS[2], (1, 9), {1: Fork(5, 1, AGE_MS)}, holds={1: Holdings(5, {"posts": 2})})
 
 
-def fellow(history: History | None, *, has_leader: bool = False) -> ClusterView:
+def fellow(history: History, *, has_leader: bool = False) -> ClusterView:
     return ClusterView("c", 1, 0, {}, "", False, standing=Standing(1, 7, has_leader=has_leader), history=history)
 
 

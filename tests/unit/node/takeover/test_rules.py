@@ -15,16 +15,17 @@ from raftchat.chat.cluster.takeovers import TakeOver
 from raftchat.chat.hooks.commands import switch_outgoing
 from raftchat.chat.state import ChatState
 from raftchat.datadir import identity
-from raftchat.datadir.cluster_view import ClusterView, Standing
+from raftchat.datadir.cluster_view import Standing
 from raftchat.node.takeover.verdict import Answer, NoView, Place, Verdict
 from raftchat.peers.handshake import Accepted, Dialled, HandshakeFailed
 from raftchat.peers.handshake_messages import Call
 from raftchat.peers.key_proof import ClusterKeys
 from raftchat.raft import Membership
+from tests.support.cluster_views import cluster_view
 
 URLS = [f"http://node-{node}.test:1" for node in range(1, 6)]
 OWN = identity.bootstrap(1, URLS)
-EQUAL = ClusterView(OWN.cluster_id, 1, 0, OWN.members, "", False, standing=Standing(3, 50))
+EQUAL = cluster_view(OWN.cluster_id, 1, 0, OWN.members, "", False, standing=Standing(3, 50))
 EMPTY = replace(EQUAL, is_new=True, standing=Standing(0, 0, True))
 KEYS = ClusterKeys([bytes(32)])
 
