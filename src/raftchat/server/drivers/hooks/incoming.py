@@ -167,8 +167,6 @@ async def _post(services: Services, request: Request) -> Response:
         key = digest_of(orjson.dumps([hook.secret, delivery, content])).hex().encode()
     draft = Draft(message.markdown, message.mentions, {"Hook": _hook_member(hook, format, payload)})
     posted = await post_as_hook(services, hook.id, hook.key, NewPost(draft, reply_to(parent), author), key)
-    if "\ufffd" in message.markdown:
-        what += ", with \ufffd for bytes that were not UTF-8"
     logs.note(hook.id, "repeated" if posted.before else "posted", what)
     if format is not DISCORD:
         return _text(services, "ok")  # Senders compare the body with exactly these two bytes.
