@@ -55,7 +55,7 @@ _FAULT = "raftchat.fault"
 """Key in the scope: the unexpected error that the request was answered for."""
 
 _WHY_NO_LEADER = (b"/raft", b"/team/health")
-"""A new cluster reaches its feature level only with a leader. Until then, these say what keeps it from having one."""
+"""An older release's log gets its feature level only from a leader. Until then, these say why there is none."""
 
 
 class App:

@@ -90,7 +90,7 @@ class Services:
     def is_applied(self, index: int) -> bool:
         """Whether this worker can now answer a request that needs `index`."""
         replica = self.replica
-        return replica.replayed and replica.applied_index >= index and not replica.failed
+        return replica.is_readable and replica.applied_index >= index and not replica.failed
 
     async def wait_applied(self, index: int) -> None:
         """Raises Problem: `unreadable`, `not_ready`, `not_applied`."""
@@ -166,7 +166,7 @@ class Services:
 
         `to_change`: the request writes, so the worker must also catch up with a leader. Raises as `wait_current`.
         """
-        if not self.replica.replayed:
+        if not self.replica.is_readable:
             await self.wait_applied(0)
         if to_change and not self.replica.caught_up:
             await self.wait_current()

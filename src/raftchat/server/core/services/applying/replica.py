@@ -130,6 +130,11 @@ class Replica(SliceLoop):
         self._name_of = lru_cache(maxsize=8192)(lambda account: name_json(self.state, account))
 
     @property
+    def is_readable(self) -> bool:
+        """Whether the state may be shown: the log is replayed, or it is empty, which is the same at every level."""
+        return self.replayed or (self.awaits_level and not self.applied_index)
+
+    @property
     def due_time_ms(self) -> int:
         """The current time for scheduling. A new reminder or end of a status must be later."""
         return self.state.clock.due_ms(int(self.log_time_ms))
@@ -246,11 +251,11 @@ class Replica(SliceLoop):
     # From `SliceLoop.advance`
 
     def _end_replay(self) -> None:
+        self.state.journal.turn_on()  # Also for an empty state, since reads of it fill caches.
         self.awaits_level = self.state.level < FEATURE_LEVEL_OLDEST
         if self.awaits_level:
             return  # `advance` calls this again after the next entries.
         self.replayed = True
-        self.state.journal.turn_on()
         self._has_replayed.set()
         self._on_replayed()
 
