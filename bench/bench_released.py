@@ -1,4 +1,4 @@
-"""Compares this version with the released one in alternating runs: posts, pages and deliveries, by rate and CPU time.
+"""Compares this version with the released one in alternating runs: posts, pages, deliveries, starts and commands.
 
     make bench-released
 
@@ -13,9 +13,13 @@ import json
 import os
 import subprocess
 import sys
+import tempfile
 import time
+import urllib.error
+import urllib.request
 from functools import cache, partial
 from pathlib import Path
+from statistics import median
 from typing import Any
 
 import httpx2
@@ -25,8 +29,9 @@ from websockets.sync.client import connect
 from bench import wrk
 from bench.alternating import Load, compare_loads
 from bench.bench_rest import POST, cpu_s
+from bench.scenario import add_figure, run_once
 from tests.support import released
-from tests.support.nodes.cluster import Cluster, new_key
+from tests.support.nodes.cluster import Cluster, free_port, new_key
 from tests.support.nodes.people import PASSWORD
 from tests.support.waiting import wait_for
 
@@ -41,6 +46,8 @@ SOCKETS = 500
 MESSAGES = 4000
 TEXT = "The quick brown fox jumps over the lazy dog, again and again."
 AIM = "its CPU time <= 1.05 ×"
+WAITS = ("a new node's first post", "a restarted node's first post", "`raft-chat status`", "`raft-chat post`")
+START_TIMEOUT_S = 30
 
 
 @cache
@@ -122,3 +129,56 @@ def test_beside_the_released_program(benchmark: Any, name: str, tmp_path: Path) 
             reference_name=f"the released program ({released.LATEST.version})",
             aim=AIM,
         )
+
+
+def post_when_up(url: str) -> None:
+    """Not with `wait_for` or httpx2, whose pauses and setup would blur the time."""
+    deadline_s = time.monotonic() + START_TIMEOUT_S
+    while True:
+        try:
+            urllib.request.urlopen(f"{url}/rooms/general", POST.encode(), START_TIMEOUT_S).close()
+            return
+        except urllib.error.URLError as error:
+            if not isinstance(error.reason, ConnectionRefusedError) or time.monotonic() > deadline_s:
+                raise
+            time.sleep(0.005)
+
+
+def measure_waits(command: list[str]) -> list[float]:
+    """Return the seconds from a command's start to each of `WAITS`."""
+    port, waits_s = free_port(), []
+    url = f"http://127.0.0.1:{port}"
+    serve = [*command, "--cluster", f"http://127.0.0.1:{free_port()}", "--port", str(port)]
+    with tempfile.TemporaryDirectory() as directory:
+        for commands in ([], [["status"], ["post", "general", "hello"]]):
+            began_s = time.perf_counter()
+            with subprocess.Popen(serve, cwd=directory, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as node:
+                try:
+                    post_when_up(url)
+                    waits_s.append(time.perf_counter() - began_s)
+                    for arguments in commands:
+                        began_s = time.perf_counter()
+                        subprocess.run([*command, *arguments, "--url", url], capture_output=True, check=True)
+                        waits_s.append(time.perf_counter() - began_s)
+                finally:
+                    node.terminate()
+    return waits_s
+
+
+def test_starts_and_commands_beside_the_released_program(benchmark: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delenv("PYTHONDONTWRITEBYTECODE", raising=False)  # Each start would compile its modules.
+    ours, theirs = ["env", sys.executable, "-m", "raftchat"], released.LATEST.command(optimized=True)
+
+    def pair(number: int) -> tuple[list[float], list[float]]:
+        if number % 2:
+            second = measure_waits(theirs)
+            return measure_waits(ours), second
+        return measure_waits(ours), measure_waits(theirs)
+
+    _, *pairs = run_once(benchmark, lambda: [*map(pair, range(1 + ROUNDS))])  # The first pair is the warm-up.
+    for at, name in enumerate(WAITS):
+        ours_s, theirs_s = (median(waits[at] for waits in side) for side in zip(*pairs, strict=True))
+        ratio = median(a[at] / b[at] for a, b in pairs)
+        reference = f"the released program ({released.LATEST.version})"
+        add_figure(benchmark, f"time to {name}", ours_s, "s", reference=reference, ratio=ratio, floor="ratio <= 1")
+        print(f"\n{name}: {ours_s:.3f} s, {ratio:.2f} × {reference} ({theirs_s:.3f} s)")
