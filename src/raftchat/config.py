@@ -158,7 +158,7 @@ class Config:
     """Replaced and removed files stay on disk this long, for copies in progress. Younger segments are not compacted,
     for members that were away."""
     store_interval_ms: int = 200
-    """Maintenance looks at new entries at most this often, except while the leader vacuums."""
+    """Maintenance looks at new entries at most this often, except in an empty log and while the leader vacuums."""
     store_retry_ms: int = 10_000
     """A failed write is retried after this time."""
     full_disk_retry_ms: int = 1_000

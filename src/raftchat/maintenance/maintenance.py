@@ -196,6 +196,8 @@ class Maintenance:
     @property
     def pause_ms(self) -> float:
         """The least time until the next round. The vacuum makes one small step in each, so it gets more of them."""
+        if not self.state.applied_index:
+            return 0  # A new cluster serves only once a round has raised its feature level.
         return self._interval_ms / (4 if self._vacuuming.has_proposed else 1)
 
     @property

@@ -23,6 +23,17 @@ def test_it_rises_once_every_member_understands_it_and_only_by_the_leader(tmp_pa
     store.close()
 
 
+def test_no_pause_of_maintenance_delays_the_level_of_a_new_cluster(tmp_path: Path) -> None:
+    store = open_store(tmp_path, small_config())
+    store.owner.leads, store.owner.level = False, KNOWN
+    store.rounds(1)
+    assert store.upkeep.pause_ms == 0
+    store.owner.leads = True
+    store.rounds(3)
+    assert store.upkeep.pause_ms == store.config.store_interval_ms
+    store.close()
+
+
 def test_a_cluster_that_has_its_level_but_no_setup_code_gets_one(tmp_path: Path) -> None:
     store = open_store(tmp_path, small_config())
     store.owner.level = KNOWN
