@@ -9,7 +9,7 @@ so they rely on `admit`.
 
 from __future__ import annotations
 
-from functools import cached_property
+from functools import cache, cached_property
 from importlib.resources.abc import Traversable
 
 from starlette.applications import Starlette
@@ -64,12 +64,10 @@ class App:
         self._stream = Stream(services)
         self._former = FormerRequests.of(services)
         self.router = Router(services, WebClient(web, services), PageStart(services, self._serve), health)
-        self._starlette = self._application(self.router.others)
-        # Starlette tries its routes one by one, and those of reactions and edits would come after a hundred others.
-        in_rooms = [each for each in self.router.others if each.path.startswith(("/rooms/", "/{"))]
-        self._starlette_for_rooms = self._application(in_rooms)
+        # Starlette tries its routes one by one, so each first segment of a path has its own application.
+        self._application = cache(self._new_application)
 
-    def _application(self, resources: list[Resource]) -> Starlette:
+    def _new_application(self, resources: tuple[Resource, ...]) -> Starlette:
         application = Starlette(
             routes=[resource.starlette_route for resource in resources],
             exception_handlers={
@@ -246,8 +244,7 @@ class App:
     async def _other(self, scope: Scope, receive: Receive, send: Send, path: bytes) -> None:
         scope["path"] = path.decode("latin-1")
         try:
-            application = self._starlette_for_rooms if path.startswith(b"/rooms/") else self._starlette
-            await application(scope, receive, send)
+            await self._application(self.router.candidates(path))(scope, receive, send)
         except Problem as problem:
             await self._answer(send, problem)
         except Exception as error:

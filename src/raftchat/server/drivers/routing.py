@@ -9,8 +9,9 @@ import pkgutil
 import re
 import sys
 from collections.abc import Iterator
-from functools import partial
+from functools import cached_property, partial
 from importlib import import_module
+from itertools import groupby
 
 from starlette import routing
 from starlette.exceptions import HTTPException
@@ -67,12 +68,16 @@ class Resource:
         self.handlers = handlers | ({"HEAD": handlers["GET"]} if "GET" in handlers else {})
         self.body_types = {name.encode() for route in routes if route.body for name in route.body["content"]}
         self.extra_slashes = any(route.extra_slashes for route in routes)
-        methods = api.METHODS if any(route.exclusive for route in routes) else handlers
-        self.starlette_route = routing.Route(self.path, self.handle, methods=methods)
         read = (self.routes["GET"], handlers["GET"]) if "GET" in handlers else None
         # Slack's API is stateless here, and checks its arguments itself: its errors have another form.
         writes = [route for route in routes if route.method != "GET" and route.access is not Access.STATELESS]
         self._checks = {route.method: WriteCheck(route, config, read) for route in writes}
+
+    @cached_property
+    def starlette_route(self) -> routing.Route:
+        """Made on first use: compiling the patterns of all paths would delay a worker's start."""
+        is_exclusive = any(route.exclusive for route in self.routes.values())
+        return routing.Route(self.path, self.handle, methods=api.METHODS if is_exclusive else self.handlers)
 
     async def check(self, scope: Scope, receive: Receive) -> None:
         """Call before a handler. Raises Problem if a write has a field or parameter that the handler would ignore."""
@@ -103,6 +108,9 @@ class Router:
         self.room = resources.pop(ROOM_PATH)
         self.others = list(resources.values())
         """In order of priority."""
+        groups = {segment: tuple(group) for segment, group in groupby(self.others, _fixed_first_segment)}
+        self._of_any_segment = groups.pop(None, ())
+        self._by_first_segment = {segment: group + self._of_any_segment for segment, group in groups.items()}
         special = [resource for resource in self.others if resource.access is not Access.USUAL]
         self._access_by_path = {each.path.encode(): each.access for each in special if "{" not in each.path}
         self.before_factor = {
@@ -130,12 +138,16 @@ class Router:
             self._instances[owner] = owner(self._services)
         return partial(handler, self._instances[owner])
 
+    def candidates(self, path: bytes) -> tuple[Resource, ...]:
+        """Those of `others` that match the first segment of a raw path, in order of priority."""
+        return self._by_first_segment.get(path[1:].partition(b"/")[0], self._of_any_segment)
+
     def find(self, path: bytes) -> Resource | None:
         """The first resource that matches a raw path, whatever the method."""
         if is_room(path):
             return self.room
         text = path.decode("latin-1")
-        return next((each for each in self.others if each.starlette_route.path_regex.match(text)), None)
+        return next((each for each in self.candidates(path) if each.starlette_route.path_regex.match(text)), None)
 
     def frequent(self, method: str, url: bytes) -> tuple[Handler, dict[str, str]] | None:
         """Return the handler and the path's parameters, if a route with `is_frequent` takes this URL."""
@@ -160,6 +172,12 @@ class Router:
             if pattern.fullmatch(path):
                 return access
         return self._access_by_path.get(path, Access.USUAL)
+
+
+def _fixed_first_segment(resource: Resource) -> bytes | None:
+    """None if the path begins with a parameter."""
+    segment = resource.path.split("/")[1]
+    return None if segment.startswith("{") else segment.encode()
 
 
 def _overlap(path: str, other: str) -> bool:

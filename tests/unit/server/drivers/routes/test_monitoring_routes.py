@@ -177,7 +177,7 @@ def test_the_document_is_served_and_its_references_lead_somewhere(shared: Worker
 
 def test_every_route_is_in_the_document(shared: Worker) -> None:
     app = shared.server._server.config.loaded_app
-    routed = {route.path for route in app._starlette.routes} | {"/rooms/{room}"}
+    routed = {resource.path for resource in app.router.others} | {"/rooms/{room}"}
     # Slack's documentation describes these.
     routed = {path for path in routed if not path.startswith(("/slack/", "/api/"))}
     only_for_the_page = {"/web/{path:path}", "/web/libraries/{path:path}", "/me/start", "/me/pages"}
