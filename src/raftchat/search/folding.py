@@ -44,6 +44,8 @@ _UNDECOMPOSED = str.maketrans(
 
 def fold(character: str) -> str:
     """Letters of a term, with BREAK and JOIN. Empty if the character is ignored."""
+    if character.isascii():  # `_terms.pyx` folds these at its import, which should not compile the patterns.
+        return character.lower() if character.isalnum() else BREAK
     plain = unicodedata.normalize("NFKD", unicodedata.normalize("NFKD", character).casefold())
     folded = "".join(map(_classified, plain.translate(_UNDECOMPOSED))).replace(BREAK + JOIN, "")
     # "™" becomes "tm", which is no part of the word before it.

@@ -6,7 +6,6 @@ It forgives what half-typed or pasted text has: an open quotation mark, stray pu
 from __future__ import annotations
 
 import contextlib
-import re
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Container, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
@@ -16,6 +15,7 @@ from typing import NamedTuple
 
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.errors import ErrorValue, Refused
+from raftchat.chat.patterns import lazy_pattern
 from raftchat.chat.state import ChatState
 from raftchat.search import spelling
 from raftchat.search._terms import character_ends, field_term, words_of
@@ -31,13 +31,13 @@ MATCHES = ("exact", "similar", "fuzzy")
 """How a word outside quotation marks may match. Each finds all that the one before it finds."""
 _NAMESAKES_MAX = 100
 _QUOTES = '"“”„'
-_OTHER_QUOTATION = re.compile("«[^«»]*»|»[^«»]*«|「[^「」]*」")
+_OTHER_QUOTATION = lazy_pattern("«[^«»]*»|»[^«»]*«|「[^「」]*」")
 """Text in guillemets or corner brackets. It is no phrase, but its words get no variants."""
 # Chinese and Japanese keyboards type the signs in full width.
 _MINUS, _COLON, _STARS = "-\uff0d", ":\uff1a", ("*", "\uff0a")
-_VERSION = re.compile(r"[vV][0-9]+\.[0-9]")
-_SPACED = re.compile(rf"((?ai:from|mentions))[{_COLON}]")
-_PART = re.compile(
+_VERSION = lazy_pattern(r"[vV][0-9]+\.[0-9]")
+_SPACED = lazy_pattern(rf"((?ai:from|mentions))[{_COLON}]")
+_PART = lazy_pattern(
     rf"([{_MINUS}]?)(?:((?ai:from|in|before|after|on|has|mentions|thread))[{_COLON}])?"
     rf"(?:[{_QUOTES}]([^{_QUOTES}]*)[{_QUOTES}]?([{''.join(_STARS)}]?)|([^\s{_QUOTES}]+))"
 )

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import re
 from typing import ClassVar
 
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
+from raftchat.chat.patterns import lazy_pattern
 from raftchat.chat.values import Filled, Natural, Positive, Requested
 
 KIND_REACTION = 27
@@ -20,7 +20,7 @@ _PICTURE = (
 )
 _FLAG = "[\U0001f1e6-\U0001f1ff]{2}|\U0001f3f4[\U000e0030-\U000e007a]{3,7}\U000e007f"
 _KEYCAP = "[0-9#*]\ufe0f?\u20e3"
-_EMOJI = re.compile(f"{_FLAG}|{_KEYCAP}|{_PICTURE}(?:\u200d{_PICTURE}){{0,3}}")
+_EMOJI = lazy_pattern(f"{_FLAG}|{_KEYCAP}|{_PICTURE}(?:\u200d{_PICTURE}){{0,3}}")
 
 
 class React(Requested):

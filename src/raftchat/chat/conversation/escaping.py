@@ -9,22 +9,24 @@ from __future__ import annotations
 
 import re
 
-_BREAKS = re.compile(r"[\s\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\ufeff]+")
+from raftchat.chat.patterns import lazy_pattern
+
+_BREAKS = lazy_pattern(r"[\s\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\ufeff]+")
 """White space, control characters, and the bidirectional controls that would reverse what follows."""
-_MARK = re.compile(r"[*~]|(?<![^\W_])_|_(?![^\W_])")
-_MARKUP = re.compile(
+_MARK = lazy_pattern(r"[*~]|(?<![^\W_])_|_(?![^\W_])")
+_MARKUP = lazy_pattern(
     rf"{_MARK.pattern}|[\\`|@]|\]\(|://|www\.|(?<![^\W_])#|(?<![A-Za-z0-9:]):(?:[a-z0-9_+'-]|[^\x00-\x7f])+(?::|$)"
     r"|^(?:>|[-+•] |[0-9]+[.)] |---)"
 )
-_LINK_TARGET = re.compile(r"\](?=\(<?https?://)")
-_TICKS = re.compile("`+")
+_LINK_TARGET = lazy_pattern(r"\](?=\(<?https?://)")
+_TICKS = lazy_pattern("`+")
 _TICKS_MAX = 8
 """The longest run of backticks that the web client takes as the delimiter of code."""
 _WORD = r"\w+(?:[.-]+\w+)*"
-_ROOM_LINK = re.compile(rf"{_WORD}(?:[ &+',:]{{1,3}}{_WORD}){{0,7}}")
+_ROOM_LINK = lazy_pattern(rf"{_WORD}(?:[ &+',:]{{1,3}}{_WORD}){{0,7}}")
 """The names that `#` links as a whole (web/text/room-names.js)."""
-_MAIL = re.compile(r"[\w.+-]*[A-Za-z0-9]@[\w.-]+", re.ASCII)
-_MARK_IN_PATH = re.compile(r"[:.%][*~_]")
+_MAIL = lazy_pattern(r"[\w.+-]*[A-Za-z0-9]@[\w.-]+", re.ASCII)
+_MARK_IN_PATH = lazy_pattern(r"[:.%][*~_]")
 
 
 def as_text(text: str) -> str:

@@ -5,7 +5,6 @@ web/text/mentions.js has the same rules. tests/unit/chat/mention_examples.json h
 
 from __future__ import annotations
 
-import re
 import unicodedata
 from collections.abc import Callable, Iterable, Iterator
 from functools import lru_cache
@@ -14,6 +13,7 @@ from itertools import accumulate, islice, pairwise
 import orjson
 
 from raftchat.chat.conversation.markdown import texts_with_at
+from raftchat.chat.patterns import lazy_pattern
 from raftchat.config import NAME_SIZE_MAX_BYTES
 
 EVERYBODY = ("here", "all")
@@ -26,18 +26,18 @@ MENTIONS_MAX_BYTES = 48 * 1024
 _TRIED_MAX_CHARACTERS = 32_000
 """Of all names tried for one message, once normalised: that makes some 18 times as long, and comparing them is slow."""
 
-_MAY_START = re.compile(r"@(?<![A-Za-z0-9\\@]@)(?=\S)")
-_PATH_BEFORE = re.compile(r"[/\\][A-Za-z0-9_.~%+=&?#-]{0,100}\Z")
-_PATH_AFTER = re.compile("/(?! ?@)")
-_ONE_WORD = re.compile(r"[^\s/\\]+")
-_NEVER_IN_NAME = re.compile("[\n\u00ad\u061c\u200b\u200e\u200f\u202a-\u202e\u2060-\u2069]")
+_MAY_START = lazy_pattern(r"@(?<![A-Za-z0-9\\@]@)(?=\S)")
+_PATH_BEFORE = lazy_pattern(r"[/\\][A-Za-z0-9_.~%+=&?#-]{0,100}\Z")
+_PATH_AFTER = lazy_pattern("/(?! ?@)")
+_ONE_WORD = lazy_pattern(r"[^\s/\\]+")
+_NEVER_IN_NAME = lazy_pattern("[\n\u00ad\u061c\u200b\u200e\u200f\u202a-\u202e\u2060-\u2069]")
 _QUOTATION_MARKS = frozenset("\"'“”„‘’‚«»‹›「」『』")
 _VARIATION_SELECTORS = "".join(map(chr, range(0xFE00, 0xFE10)))
 _MARKS_MAX = 32
 """On one letter."""
 
 _LETTER = "A-Za-z0-9À-ÖØ-öø-žА-я"
-_SIMPLE = re.compile(
+_SIMPLE = lazy_pattern(
     rf"@(?<![^ \n]@)([{_LETTER}]{{1,24}})(?=\Z|\n| @|([,.:!?](?![^ \n])| [{_LETTER}](?![^\n -~{_LETTER}])))"
 )
 """Matches a free-standing `@word`. Group 2 has the next characters, if they could continue a longer name."""
@@ -72,7 +72,7 @@ def _kind(char: str) -> str:
     return "?"
 
 
-_END = re.compile("(?<=[^ ])(?![ij]{0,4}(?:[me]|-?w)|j[^ ]|(?<=k)-?k)")
+_END = lazy_pattern("(?<=[^ ])(?![ij]{0,4}(?:[me]|-?w)|j[^ ]|(?<=k)-?k)")
 """Matches kinds. `@yan.li`, `@all-hands`, `@रामू` and `@アンナ` do not end after `yan`, `all`, `राम` and `アン`."""
 
 

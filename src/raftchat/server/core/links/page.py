@@ -15,6 +15,7 @@ from typing import Any, NamedTuple
 
 from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.chat.links.preview import DESCRIPTION_MAX_CHARACTERS, TITLE_MAX_CHARACTERS
+from raftchat.chat.patterns import lazy_pattern
 from raftchat.server.core.links.linked_data import subject_in
 from raftchat.server.core.services.time_slices import TimeSlices
 
@@ -41,10 +42,10 @@ _PICTURES = (
 _META_NAMES = {name for name in (*_TITLES, *_DESCRIPTIONS, *_PICTURES, "og:site_name") if name[0] != "<"}
 _OEMBED_TYPES = ("application/json+oembed", "text/json+oembed")
 _NOT_THE_PAGE = ("svg", "math", "template")
-_LACKS_OWN_PART = re.compile(r"[-–—|·] ")
+_LACKS_OWN_PART = lazy_pattern(r"[-–—|·] ")
 """A title such as "- Videos": a script would have put the page's own part before the site's name."""
-_CHARSET = re.compile(r"""charset\s*=[\s"']*([\w.:-]+)""", re.IGNORECASE | re.ASCII)
-_UNSHOWN = re.compile("[\x00-\x08\x0e-\x1b\x7f-\x9f\u200b\u202a-\u202e\u2060-\u2069\ufeff]")
+_CHARSET = lazy_pattern(r"""charset\s*=[\s"']*([\w.:-]+)""", re.IGNORECASE | re.ASCII)
+_UNSHOWN = lazy_pattern("[\x00-\x08\x0e-\x1b\x7f-\x9f\u200b\u202a-\u202e\u2060-\u2069\ufeff]")
 """Control characters, and those that reorder the text around them."""
 
 

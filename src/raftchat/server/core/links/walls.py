@@ -9,21 +9,22 @@ from __future__ import annotations
 import re
 
 from raftchat.chat.addresses import Target
+from raftchat.chat.patterns import lazy_pattern
 from raftchat.server.core.links.page import Page
 
-_WALL_ADDRESS = re.compile(
+_WALL_ADDRESS = lazy_pattern(
     r"^(login|signin|sso|auth|consent|idp)\.[^/]+\.[^/]+/"
     r"|/(log[_-]?(in|on)|sign[_-]?in|servicelogin|sso|saml2?|authorize|authwall|openid-connect|sessions?/new)"
     r"(\.(php|jsp|aspx?|html?|action))?(/|;|$)",
     re.IGNORECASE,
 )
-_WALL_TITLE = re.compile(
+_WALL_TITLE = lazy_pattern(
     r"(please )?(log ?(in|on)|sign[ -]?(in|on))( required| or sign up| to .{1,40})?|authentication required"
     r"|anmeld(en|ung)|connexion|se connecter|iniciar sesión|fazer login|вход|войти|ログイン|登录|تسجيل الدخول"
     r"|just a moment|attention required|access denied|are you a robot|before you continue( to .{1,40})?",
     re.IGNORECASE,
 )
-_BETWEEN_PARTS = re.compile(r"\s[-–—·•|:/]+\s|[|｜]")
+_BETWEEN_PARTS = lazy_pattern(r"\s[-–—·•|:/]+\s|[|｜]")
 """What separates a page's own title from the name of its site."""
 
 

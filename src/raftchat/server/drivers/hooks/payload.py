@@ -15,6 +15,7 @@ import webencodings
 from python_multipart.multipart import parse_options_header
 
 from raftchat.chat.errors import Refused
+from raftchat.chat.patterns import lazy_pattern
 from raftchat.server.core.files.form_parts import whole_form
 from raftchat.server.core.http.json_body import json_of
 from raftchat.server.core.http.problems import Problem, refused_body
@@ -28,15 +29,15 @@ _BOUNDARY = re.compile(rb"--([^\r\n]{1,70})\r\n")
 _FIELDS_MAX = 200
 _DISCORD_FORM = re.compile(rb"(?:\w++=[^&]*+&){0,99}?(?:content|payload_json)=")
 _DISCORD_FIELDS = ("content", "username", "avatar_url")
-_TOKEN = re.compile(
+_TOKEN = lazy_pattern(
     r"""(?P<quote>["'])(?P<string>(?:(?!(?P=quote))[^\\]|\\.)*+)(?P<closed>(?P=quote))?"""
     r"|(?P<name>\w++)(?P<colon>\s*+:)?|,(?=\s*+[}\]])",
     re.DOTALL,
 )
-_IN_STRING = re.compile(r"""(\\["\\/bfnrt]|\\u[0-9a-fA-F]{4})|\\(')|(["\\])""")
+_IN_STRING = lazy_pattern(r"""(\\["\\/bfnrt]|\\u[0-9a-fA-F]{4})|\\(')|(["\\])""")
 _SETTING = r'"(?:username|channel|icon_emoji|icon_url|link_names|mrkdwn)"\s*:\s*(?:"[^"]{0,2000}"|\w{1,5})'
-_BEFORE_TEXT = re.compile(rf'\s*\{{\s*(?:{_SETTING}\s*,\s*){{0,6}}"text"\s*:\s*"')
-_AFTER_TEXT = re.compile(rf'"\s*+(?:,\s*+{_SETTING}\s*+){{0,6}}\}}\s*+\Z')
+_BEFORE_TEXT = lazy_pattern(rf'\s*\{{\s*(?:{_SETTING}\s*,\s*){{0,6}}"text"\s*:\s*"')
+_AFTER_TEXT = lazy_pattern(rf'"\s*+(?:,\s*+{_SETTING}\s*+){{0,6}}\}}\s*+\Z')
 
 
 def payload_of(body: bytes, content_type: str = "") -> dict[str, Any]:

@@ -18,6 +18,7 @@ from typing import Any, NamedTuple, Self
 import msgspec
 
 from raftchat.chat import invisible
+from raftchat.chat.patterns import lazy_pattern
 from raftchat.server.core.services.sealing import base64url
 from raftchat.server.drivers.oauth.protocol import OAuthError
 
@@ -27,13 +28,13 @@ _NAME_MAX_BYTES = 80
 _HASH_BYTES = 12
 _HOST = r"[a-z0-9.-]{1,150}|\[[0-9a-f:]{2,39}\]"
 _REST = r"[/?][\w.~%!$&'()*+,;=:@/?-]{0,2000}"
-_URI = re.compile(rf"(https?)://({_HOST})(:\d{{1,5}})?({_REST})?", re.I | re.ASCII)
+_URI = lazy_pattern(rf"(https?)://({_HOST})(:\d{{1,5}})?({_REST})?", re.I | re.ASCII)
 """The form of a redirect URI. It is narrow, so that a browser cannot find another host in it than this does."""
 _LOOPBACK = ("localhost", "127.0.0.1", "[::1]")
-_PRIVATE_URI = re.compile(rf"(([a-z][a-z0-9.-]{{1,69}}):(?://[\w.-]{{0,70}}|(?=/[^/])))(?:{_REST})?", re.I | re.ASCII)
+_PRIVATE_URI = lazy_pattern(rf"(([a-z][a-z0-9.-]{{1,69}}):(?://[\w.-]{{0,70}}|(?=/[^/])))(?:{_REST})?", re.I | re.ASCII)
 """A URI that opens a program on the person's computer (RFC 8252 section 7.1): `editor://name/path` or
 `org.example.app:/path`. Without the slash or with a `+`, a scheme often wraps another URL, or belongs to a website."""
-_PUBLIC_SCHEME = re.compile(
+_PUBLIC_SCHEME = lazy_pattern(
     # The browser runs or shows these itself.
     r"about|blob|content|data|file|filesystem|jar|javascript|livescript|resource|vbscript|view-source|.*-extension"
     # These reach another machine.
