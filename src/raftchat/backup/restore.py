@@ -28,7 +28,7 @@ from raftchat.backup.uploaded_files import LATE, copied_files, restore_files
 from raftchat.chat.errors import EntryFailed
 from raftchat.chat.rooms.trash import message_count
 from raftchat.chat.state import ChatState
-from raftchat.datadir import identity, lock, pings, saved_options
+from raftchat.datadir import identity, lock, lock_file, pings, saved_options
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.files import make_directory_durably, write_durably
 
@@ -124,7 +124,7 @@ def _require_free(data_dir: str) -> None:
     """Raises StorageError unless the directory is empty or left by an interrupted restore."""
     if os.path.isdir(data_dir):
         names = set(os.listdir(data_dir)) - {LOST_AND_FOUND}
-        if names <= {lock.FILE_NAME, identity.RESTORING + ".tmp"} or (
+        if names <= {lock_file.FILE_NAME, identity.RESTORING + ".tmp"} or (
             identity.RESTORING in names and identity.FILE_NAME not in names
         ):
             return

@@ -19,7 +19,7 @@ from raftchat.backup import segment_repair, table_repair
 from raftchat.backup.copies import table_fault
 from raftchat.backup.segment_repair import Gap, RepairedSegment
 from raftchat.backup.table_repair import LostKeys
-from raftchat.datadir import hard_state, identity, incoming, lock, segment_files, snapshot
+from raftchat.datadir import hard_state, identity, incoming, lock, lock_file, segment_files, snapshot
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.identity import Identity
 from raftchat.datadir.lock import advice_for_folder
@@ -189,7 +189,7 @@ def _begin(source: str, path: str, old: Identity) -> None:
     os.mkdir(path, 0o700)
     identity.store(path, old)
     if lock.is_copy(source):
-        with open(os.path.join(path, lock.FILE_NAME), "w") as file:
+        with open(os.path.join(path, lock_file.FILE_NAME), "w") as file:
             file.write("0 0 0\n")  # No file has inode 0, so the view counts as a copy.
     _link(os.path.join(source, hard_state.FILE_NAME), os.path.join(path, hard_state.FILE_NAME))
 

@@ -21,7 +21,7 @@ from raftchat.backup.backup import backup as make_backup
 from raftchat.backup.bucket_files import Reliance
 from raftchat.backup.emptiness import is_empty
 from raftchat.backup.verify import Finding, Report, verify
-from raftchat.cli import bucket_reliance, output
+from raftchat.cli import bucket_reliance, file_errors, output
 from raftchat.cli.after_backup import AfterBackup
 from raftchat.cli.after_backup_options import after_backup_options
 from raftchat.cli.node_options import source_id_option
@@ -94,7 +94,7 @@ def backup(
     else:
         folder = os.path.realpath(destination if keep else os.path.join(destination, os.pardir))
         after = AfterBackup(after_backup, after_backup_timeout_ms, xxhash.xxh64_hexdigest(os.fsencode(folder)))
-    with output.exit_on_error():
+    with file_errors.exit_on_error():
         BackupRun(source, output.echo, output.progress, after).make(destination, keep)
 
 
@@ -133,7 +133,7 @@ class BackupRun:
 
     def _make_and_note(self, destination: str, keep: int | None, holding: ExitStack) -> str:
         try:
-            with output.as_failure():
+            with file_errors.as_failure():
                 return self._make(destination, keep, holding)
         except NodeFailed as failure:
             if isinstance(cause := failure.__cause__, CorruptLog):  # The copying itself has met it.

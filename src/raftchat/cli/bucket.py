@@ -50,7 +50,7 @@ def bucket() -> None:
 @click.option("--json", "as_json", is_flag=True, help="Print the node's answer as JSON.")
 def status(url: str, wait: bool, as_json: bool) -> None:
     """Show the bucket's state and problems. This is the default command."""
-    with output.exit_on_error(), api.exit_on_error():
+    with output.exit_on_failure(), api.exit_on_error():
         found = _wait(url) if wait else _get_status(url)
     if as_json:
         click.echo(terminal.as_json(found))

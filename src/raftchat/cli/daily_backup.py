@@ -12,7 +12,7 @@ from pathlib import Path
 from raftchat.backup import rotation
 from raftchat.backup.backup import OnProgress
 from raftchat.backup.emptiness import is_empty
-from raftchat.cli import output
+from raftchat.cli import file_errors
 from raftchat.cli.after_backup import AfterBackup
 from raftchat.cli.backup import BackupRun
 from raftchat.config import Config
@@ -70,7 +70,7 @@ def _do_what_is_due(config: Config, data_dir: str) -> None:
     ):
         _backup_run(config, data_dir, config.after_backup_timeout_ms).make(config.backup_dir, config.backup_keep)
     elif config.after_backup and (copied.failed_ms or copied.time_ms < newest.timestamp() * 1000):
-        with output.as_failure(), rotation.held(path := rotation.path_at(folder, newest)):
+        with file_errors.as_failure(), rotation.held(path := rotation.path_at(folder, newest)):
             _backup_run(config, data_dir, retry_timeout_ms(config, newest, now)).copy_off(str(path))
     else:
         log.debug("No backup is due")

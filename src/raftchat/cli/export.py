@@ -8,7 +8,7 @@ from typing import Any
 
 import click
 
-from raftchat.cli import output
+from raftchat.cli import file_errors, output
 from raftchat.cli.export_bucket import bucket_access, export_bucket_options
 from raftchat.cli.node_options import source_id_option
 from raftchat.cli.param_types import GivenPath, Number
@@ -74,14 +74,14 @@ def export(
         if account or public or after or not destination.lower().endswith(".zip"):
             raise click.UsageError("--own-data needs a name like zoe.zip, and takes no --as, --public or --after")
         progress = output.progress(f"Exporting {source}") if bucket.config else nullcontext(lambda done, total: None)
-        with output.exit_on_error(), progress as on_progress:
+        with file_errors.exit_on_error(), progress as on_progress:
             counts, missing, left_out, losses = personal.export_own_data(
                 source, destination, own_data, on_progress, bucket
             )
     elif destination == "-" or destination.lower().endswith((".zip", ".gz")):
         raise click.UsageError("an export is a plain file with a folder beside it; name it like team.jsonl")
     else:
-        with output.exit_on_error(), output.progress(f"Exporting {source}") as on_progress:
+        with file_errors.exit_on_error(), output.progress(f"Exporting {source}") as on_progress:
             counts, missing, left_out, losses = exporting.export(
                 source, destination, on_progress, seen_by="" if public else account, after=after, bucket=bucket
             )
@@ -102,7 +102,7 @@ def _of_epoch(data_dir: str | None, epoch: int) -> str:
     """Return `data_dir` or `data_dir.old`, whichever has the data of this epoch. Raises UsageError."""
     if data_dir is None:
         raise click.UsageError("--epoch needs --data-dir")
-    with output.exit_on_error():
+    with file_errors.exit_on_error():
         for path in (data_dir, f"{data_dir.rstrip('/')}.old"):
             if (found := identity.load(path)) is not None and found.epoch == epoch:
                 return path

@@ -12,7 +12,7 @@ from urllib.parse import urlsplit
 import click
 
 from raftchat.chat.accounts.reset_links import IMPORT_LIFETIME_DAYS
-from raftchat.cli import output
+from raftchat.cli import file_errors, output
 from raftchat.cli.node_options import DEFAULT_PORT, check_new_cluster, data_dir_of, new_cluster_option, new_id_option
 from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
@@ -124,7 +124,7 @@ def import_(
     guesses = [f"http://{urlsplit(url).netloc.rpartition(':')[0]}:{DEFAULT_PORT}" for url in cluster]
     own = guesses[node_id - 1]
     pairs, report = _pairs(sources), os.path.join(target, REPORT)
-    with output.exit_on_error():
+    with file_errors.exit_on_error():
         base = address or (people and PeopleList(people, own, with_links=True).given_address) or own
         plan = Plan(pairs, target, node_id, cluster, epoch, passwords, download_files, people, base, closed, strict)
         plan = replace(plan, namesakes=namesakes, keeps_deleted=keep_deleted, maybe_deleted=maybe_deleted)

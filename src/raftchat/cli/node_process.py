@@ -12,7 +12,7 @@ from typing import NamedTuple
 import click
 
 from raftchat.cli import installed, systemd
-from raftchat.datadir import lock, writable
+from raftchat.datadir import lock_file, writable
 from raftchat.datadir.errors import explain_os_error
 from raftchat.supervisor.supervisor import REEXEC_SIGNAL
 
@@ -99,7 +99,7 @@ class NodeProcess(NamedTuple):
 
 def find(data_dir: str) -> NodeProcess | None:
     """Return the process that has locked the directory, or None. Raises PermissionError."""
-    path = Path(data_dir, lock.FILE_NAME)
+    path = Path(data_dir, lock_file.FILE_NAME)
     with contextlib.suppress(FileNotFoundError, ProcessLookupError, ValueError):
         status, pid = path.lstat(), int(path.read_bytes().partition(b" ")[0])
         # The file outlasts its node, whose pid may belong to a stranger by now.

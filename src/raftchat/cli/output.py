@@ -16,14 +16,10 @@ from typing import Any
 
 import click
 
-from raftchat._log import CorruptLog, LogError
-from raftchat.chat.errors import BadEntry
 from raftchat.common.units import format_size
 from raftchat.console import logs
-from raftchat.console.exits import CANNOT_START, CORRUPT, RUNTIME, NodeFailed
+from raftchat.console.exits import RUNTIME, NodeFailed
 from raftchat.console.terminal import as_text
-from raftchat.datadir import failing_disk
-from raftchat.datadir.errors import CorruptFile, StorageError, explain_os_error
 
 log = logging.getLogger(__name__)
 
@@ -38,29 +34,14 @@ def setup_logging(command: str) -> None:
 
 
 @contextlib.contextmanager
-def exit_on_error() -> Iterator[None]:
-    """Turn errors into one line on stderr and an exit code."""
+def exit_on_failure() -> Iterator[None]:
+    """Turn NodeFailed and Ctrl-C into one line on stderr and an exit code."""
     try:
-        with as_failure():
-            yield
+        yield
     except NodeFailed as failure:
         _exit(failure.code, str(failure))
     except KeyboardInterrupt:
         _exit(RUNTIME, "Interrupted")
-
-
-@contextlib.contextmanager
-def as_failure() -> Iterator[None]:
-    """Turn the errors of files into NodeFailed, also those that a mapping reports by SIGBUS."""
-    failing_disk.guard_command()
-    try:
-        yield
-    except (CorruptFile, CorruptLog) as error:
-        raise NodeFailed(CORRUPT, str(error)) from error
-    except (StorageError, LogError, BadEntry) as error:
-        raise NodeFailed(CANNOT_START, str(error)) from error
-    except OSError as error:
-        raise NodeFailed(CANNOT_START, explain_os_error(error)) from error
 
 
 def _exit(code: int, message: str) -> None:

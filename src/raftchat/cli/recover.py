@@ -17,7 +17,7 @@ from raftchat.backup.bucket_files import uses_bucket
 from raftchat.backup.directory_writer import segment_size_of
 from raftchat.backup.recency import Recency, recency_of
 from raftchat.chat.migrations import rules
-from raftchat.cli import output, stopped_node, systemd
+from raftchat.cli import file_errors, output, stopped_node, systemd
 from raftchat.cli.dns import echo_steps
 from raftchat.cli.node_options import DEFAULT_PORT
 from raftchat.cli.param_types import Age, GivenPath, Number
@@ -97,7 +97,7 @@ def recover(data_dir: str | None, yes: bool, wait_ms: int, lost: tuple[int, ...]
     if is_service and os.geteuid() != 0:
         raise click.ClickException("Only root can stop and start the node: run this command with sudo.")
     try:
-        with output.as_failure():
+        with file_errors.as_failure():
             found = survivor.read(data_dir)
             options = known_options(data_dir, node, files)
             if not found.is_alone:

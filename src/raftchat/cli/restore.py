@@ -13,7 +13,7 @@ from raftchat.backup.directory_writer import NewCluster
 from raftchat.backup.restore import Restored
 from raftchat.backup.restore import restore as restore_directory
 from raftchat.backup.uploaded_files import COPY_AGAIN
-from raftchat.cli import bucket_reliance, former_options, output
+from raftchat.cli import bucket_reliance, file_errors, former_options, output
 from raftchat.cli.node_options import check_new_cluster, data_dir_of, new_cluster_option, new_id_option
 from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.restore_installed import InstalledRestore
@@ -118,7 +118,7 @@ def restore(
     else:
         node_id, cluster, data_dir = service.node.id, service.cluster, service.node.data_dir
     target = data_dir_of(data_dir, node_id)
-    with output.exit_on_error():
+    with file_errors.exit_on_error():
         used_id = 0 if service is None else service.used_id(epoch)
     # The first server chooses the gap together with the epoch. The others must take it as it is.
     ids_above = max(ids_above or 0, used_id if epoch is None else 0)
@@ -132,7 +132,7 @@ def restore(
         used_id=used_id,
     )
     with (
-        output.exit_on_error(),
+        file_errors.exit_on_error(),
         nullcontext(target) if service is None else service.replacing(yes=yes) as directory,
         output.progress(f"Restoring {source}") as on_progress,
     ):
@@ -237,5 +237,5 @@ def _service(source: str, cluster: list[str], *, installed: bool, alone: bool) -
     for name in ("id", "data-dir", *["cluster"] * alone):
         if name in given:
             raise click.UsageError(f"--installed{' --alone' * alone} decides that itself: leave out --{name}")
-    with output.exit_on_error():
+    with file_errors.exit_on_error():
         return InstalledRestore(source, cluster if "cluster" in given else None, alone=alone)

@@ -23,7 +23,7 @@ from raftchat.cli.peer_access import known_options, security_of, views_of
 from raftchat.cli.stopped_node import start_service
 from raftchat.common.units import format_cluster
 from raftchat.console.exits import NodeFailed
-from raftchat.datadir import hard_state, id_gap, identity, joined, lock
+from raftchat.datadir import hard_state, id_gap, identity, joined, lock_file
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.files import sync_directory
 from raftchat.node.repair.at_start import newest_membership
@@ -151,7 +151,7 @@ class InstalledRestore:
 
     def _require_stopped(self) -> None:
         # Not by `DirectoryLock`, which writes to a directory that has to stay as it is.
-        with contextlib.suppress(FileNotFoundError), (self._directory / lock.FILE_NAME).open("rb") as file:
+        with contextlib.suppress(FileNotFoundError), (self._directory / lock_file.FILE_NAME).open("rb") as file:
             try:
                 fcntl.flock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
             except BlockingIOError:

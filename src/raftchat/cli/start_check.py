@@ -20,7 +20,7 @@ from raftchat.cli.domain_options import PORT_TAKEN
 from raftchat.cli.join_options import needs_new_key
 from raftchat.cli.node_ports import Addresses, bind_http, bind_peer
 from raftchat.console.exits import CANNOT_START, NodeFailed
-from raftchat.datadir import identity, incarnation, joined, lock, ownership, writable
+from raftchat.datadir import identity, incarnation, joined, lock_file, ownership, writable
 from raftchat.datadir.errors import StorageError
 from raftchat.net.public_ports import HTTP_PORT, HTTPS_PORT
 from raftchat.node.membership.cluster_list import ClusterList
@@ -97,7 +97,7 @@ def _would_have_key(data_dir: str, cluster: Sequence[str]) -> bool:
 def _user_of(data_dir: str) -> int:
     """Return the id of the user who last ran the node, or else this process's."""
     with contextlib.suppress(OSError):
-        return os.stat(os.path.join(data_dir, lock.FILE_NAME)).st_uid
+        return os.stat(os.path.join(data_dir, lock_file.FILE_NAME)).st_uid
     return os.geteuid()
 
 

@@ -52,7 +52,7 @@ usage.
 def status(url: str, as_json: bool, watch: bool, wait: bool, check: bool) -> None:
     """Show the leader, the role, lag and last contact of every member, and the cluster's problems."""
     if wait:
-        with output.exit_on_error(), api.exit_on_error():
+        with output.exit_on_failure(), api.exit_on_error():
             _wait_until_complete(url)
     with contextlib.suppress(KeyboardInterrupt):  # Ctrl-C ends --watch.
         while True:

@@ -10,12 +10,12 @@ import click
 
 from raftchat.backup.bucket_files import uses_bucket
 from raftchat.backup.copies import Copy
-from raftchat.cli import output
+from raftchat.cli import file_errors, output
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.peer_access import NotAsked, fellow_views
 from raftchat.common.units import format_duration, parse_duration_ms
 from raftchat.config import Config
-from raftchat.datadir import identity, incarnation, lock, removed, run_mark, saved_options, trusted_copy
+from raftchat.datadir import identity, incarnation, lock_file, removed, run_mark, saved_options, trusted_copy
 from raftchat.datadir.cluster_view import Standing
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.lock import DirectoryLock
@@ -52,7 +52,7 @@ _ONLY_READS = (
 def trust(directory: str) -> None:
     """Declare that a stopped node's DIRECTORY holds everything the node ever stored, although it looks like a copy."""
     output.setup_logging("trust")
-    with output.exit_on_error():
+    with file_errors.exit_on_error():
         if identity.load(directory) is None:
             raise StorageError(f"{directory} is not the data directory of a node: it has no identity file")
         with closing(DirectoryLock(directory)), ExitStack() as stack:
@@ -137,6 +137,6 @@ def _chown_to_owner(directory: str) -> None:
     """When run as root, give the written files to the directory's owner."""
     if os.geteuid() == 0:
         owner = os.stat(directory)
-        for name in (incarnation.FILE_NAME, lock.FILE_NAME, trusted_copy.FILE_NAME):
+        for name in (incarnation.FILE_NAME, lock_file.FILE_NAME, trusted_copy.FILE_NAME):
             with suppress(FileNotFoundError):
                 os.chown(os.path.join(directory, name), owner.st_uid, owner.st_gid)

@@ -15,7 +15,7 @@ from raftchat.backup.verify import verify as verify_directory
 from raftchat.chat.errors import NewerState
 from raftchat.chat.files.objects import object_name
 from raftchat.chat.state import ChatState
-from raftchat.cli import bucket_reliance, output
+from raftchat.cli import bucket_reliance, file_errors, output
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.source_directory import installed_directory
 from raftchat.common.units import format_size, rfc3339
@@ -56,10 +56,10 @@ def verify(directory: str | None, as_json: bool, bucket_objects: bool) -> None:
     if bucket_objects:
         if as_json:
             raise click.UsageError("--bucket-objects prints one name on each line: leave out --json")
-        with output.exit_on_error(), suppress(BrokenPipeError):  # As after `| head`.
+        with file_errors.exit_on_error(), suppress(BrokenPipeError):  # As after `| head`.
             _list_objects(directory)
         return
-    with output.exit_on_error(), output.progress(f"Reading {directory}") as on_progress:
+    with file_errors.exit_on_error(), output.progress(f"Reading {directory}") as on_progress:
         report = verify_directory(directory, on_progress, oldest_message)
     damaged = [*report.corrupt, *(fault for fault in report.unreadable if fault.remedy == FAILING)]
     if found_damage.report(directory, (fault.path for fault in damaged)):

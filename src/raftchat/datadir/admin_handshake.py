@@ -21,7 +21,7 @@ import struct
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from raftchat.datadir import lock
+from raftchat.datadir import lock_file
 
 END = b"\0"
 """Ends each of the node's two answers. An empty answer is a refusal."""
@@ -92,14 +92,14 @@ def _is_readable(fd: int) -> bool:
 def open_lock(data_dir: str, listener: Credentials) -> int:
     """Open the lock file if it belongs to the listener. An impostor must not be handed another node's, or any other
     file that root can read. Raises NotAdmitted."""
-    path = os.path.join(data_dir, lock.FILE_NAME)
+    path = os.path.join(data_dir, lock_file.FILE_NAME)
     try:
         fd = os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK | os.O_NOCTTY)
         try:
             status = os.fstat(fd)
             if not stat.S_ISREG(status.st_mode) or status.st_uid != listener.uid:
                 raise NotAdmitted(f"{path} does not belong to the node's user")
-            if os.pread(fd, lock.OWNER_MAX_BYTES, 0).partition(b" ")[0] != b"%d" % listener.pid:
+            if os.pread(fd, lock_file.OWNER_MAX_BYTES, 0).partition(b" ")[0] != b"%d" % listener.pid:
                 raise NotAdmitted(f"{path} names another process than the one that listens")
             return os.dup(fd)
         finally:

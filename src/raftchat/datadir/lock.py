@@ -15,11 +15,10 @@ from raftchat.datadir import ballast, copy_detection, hard_state, incarnation
 from raftchat.datadir.copy_detection import fingerprint_of
 from raftchat.datadir.errors import DISK_FULL, StorageError
 from raftchat.datadir.files import write_durably
+from raftchat.datadir.lock_file import FILE_NAME, OWNER_MAX_BYTES
 
-FILE_NAME = "LOCK"
 OF_ROTATION = ".lock"
 """The lock of a folder of dated backups."""
-OWNER_MAX_BYTES = 64
 COMPLETE_BACKUP = b"whole\n"
 """The file's content in a finished backup."""
 ORPHANS_WAIT_S = 5.0

@@ -6,14 +6,14 @@ import contextlib
 import errno
 import os
 
-from raftchat.datadir import hard_state, lock
+from raftchat.datadir import hard_state, lock_file
 from raftchat.datadir.ownership import log_directory
 from raftchat.log import ballast_parts
 
 
 def require_writable(data_dir: str) -> None:
     """Raise OSError if the files that each start writes cannot be opened for writing, as on a read-only disk."""
-    paths = [os.path.join(data_dir, name) for name in (lock.FILE_NAME, hard_state.FILE_NAME)]
+    paths = [os.path.join(data_dir, name) for name in (lock_file.FILE_NAME, hard_state.FILE_NAME)]
     with contextlib.suppress(FileNotFoundError, ValueError):
         directory = log_directory(data_dir)
         paths.append(os.path.join(directory, max(name for name in os.listdir(directory) if name.endswith(".log"))))

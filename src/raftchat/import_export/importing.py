@@ -27,7 +27,7 @@ from raftchat.chat.cluster import feature_level
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.console.terminal import as_text
-from raftchat.datadir import identity, lock
+from raftchat.datadir import identity, lock, lock_file
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.file_store import FileStore
 from raftchat.datadir.files import make_directory_durably
@@ -219,7 +219,7 @@ def _sources(plan: Plan, archives: list[Archive]) -> list[_Source]:
 
 def _require_free(data_dir: str) -> None:
     if os.path.isdir(data_dir):
-        names = set(os.listdir(data_dir)) - {LOST_AND_FOUND, lock.FILE_NAME}
+        names = set(os.listdir(data_dir)) - {LOST_AND_FOUND, lock_file.FILE_NAME}
         if not names or (identity.IMPORTING in names and identity.FILE_NAME not in names):
             return
     require_empty(data_dir)

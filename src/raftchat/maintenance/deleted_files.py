@@ -17,7 +17,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from io import FileIO
 
 from raftchat.console.exits import CORRUPT, NodeFailed
-from raftchat.datadir import file_rescue, hard_state, incarnation, lock, snapshot
+from raftchat.datadir import file_rescue, hard_state, incarnation, lock_file, snapshot
 from raftchat.datadir.errors import DISK_FULL, CorruptFile
 from raftchat.datadir.files import make_directory_durably, sync_directory
 from raftchat.maintenance.interfaces import Segment
@@ -49,7 +49,7 @@ class DeletedFileWatch:
         are called in the event loop. `pause(seconds)` blocks the loop."""
         self._data_dir = data_dir
         self._hard_state = os.path.join(data_dir, hard_state.FILE_NAME)
-        self._lock = os.path.join(data_dir, lock.FILE_NAME)
+        self._lock = os.path.join(data_dir, lock_file.FILE_NAME)
         self._snapshots = os.path.join(data_dir, "snapshots")
         self._newest: tuple[FileIO, int] | None = None
         """The newest snapshot and its size in bytes."""

@@ -38,7 +38,7 @@ def test_who_starts_a_node_does_not_wait_for_the_other_commands() -> None:
 
 
 @pytest.mark.slow
-def test_command_that_asks_a_node_imports_neither_asyncio_nor_httpx2() -> None:
+def test_command_that_asks_a_node_imports_no_asyncio_httpx2_or_storage_code() -> None:
     code = "import sys, raftchat.cli.status, raftchat.cli.user; print(*sys.modules)"
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, check=True, text=True)
-    assert not {"asyncio", "httpx2"} & set(done.stdout.split())
+    assert not {"asyncio", "httpx2", "raftchat._log", "raftchat.datadir.identity"} & set(done.stdout.split())

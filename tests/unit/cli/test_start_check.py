@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.datadir import incarnation, lock, ownership
+from raftchat.datadir import incarnation, lock_file, ownership
 from tests.support.command_line import invoke
 from tests.support.nodes.own_machine import STRANGER, as_user, own_machine
 
@@ -21,7 +21,7 @@ def directory(tmp_path: Path) -> Iterator[Path]:
     """The data directory of a single node."""
     ownership.bootstrap(str(tmp_path / "data"), 1, [URL])
     incarnation.begin(str(tmp_path / "data"), "")
-    (tmp_path / "data" / lock.FILE_NAME).touch()
+    (tmp_path / "data" / lock_file.FILE_NAME).touch()
     with own_machine():
         yield tmp_path / "data"
 
