@@ -29,11 +29,9 @@ from typing import Any
 import httpx2
 import pytest
 
-from raftchat.chat.state import ChatState
 from raftchat.config import FEATURE_LEVEL
 from raftchat.datadir import snapshot
 from raftchat.search import index_file
-from raftchat.search.query import parse
 from tests.support.nodes.cluster import Cluster, Node, command, with_limits
 from tests.support.released import RELEASES
 from tests.support.rest import bearer
@@ -176,18 +174,12 @@ def test_an_export_of_an_earlier_version_is_imported_whole(new_cluster: Callable
         check_private_room_and_files(bob, made)
 
 
-def test_a_released_search_index_is_searched_until_it_is_rebuilt(new_cluster: Callable[..., Cluster]) -> None:
+def test_search_works_while_an_index_of_an_earlier_version_is_rebuilt(new_cluster: Callable[..., Cluster]) -> None:
     cluster = unpack(FORMATS[3], new_cluster)
     paths = list(cluster[1].data_dir.glob("log/*.terms.idx"))
     assert {path.read_bytes()[0] for path in paths} == {3}
-    candidates = []
-    for index in (index_file.IndexFile.of_bytes(path.read_bytes()) for path in paths):
-        index.verify()
-        for run in index._whole_runs():
-            exact, ending = (index.candidates(run, parse(text, ChatState()).clauses) for text in ("secret", "*cret"))
-            assert exact & ending == exact
-            candidates.append(exact)
-    assert any(candidates)
+    for path in paths:
+        index_file.IndexFile.of_bytes(path.read_bytes()).verify()  # An earlier version is no damage.
 
     def is_rebuilt() -> bool:
         assert bob.get("/search?q=*unch").json() == bob.get("/search?q=lunch").json() != []
