@@ -209,8 +209,8 @@ def test_what_is_no_json_in_utf8_is_told_for_what_it_is(house: House, route: tup
     first = next(iter(BODIES[route]))
     for encoding in ("latin-1", "utf-16", "utf-16-le", "utf-16-be", "utf-32"):
         answer = house.ask(route, to_bytes(body, encoding))
-        if route[1].startswith("/hooks/{id}/{secret}") and encoding == "utf-16":
-            assert answer.text == "ok", "the byte order mark names the encoding"
+        if route[1].startswith("/hooks/{id}/{secret}") and encoding in ("latin-1", "utf-16"):
+            assert answer.text == "ok", "a wrong letter must not cost an alert"
         else:
             assert "UTF-8" in told(answer, 400, "invalid_json")
     form = told(house.ask(route, httpx2.QueryParams({first: PASSWORD}).__str__().encode()), 400, "invalid_json")

@@ -40,7 +40,7 @@ from raftchat.server.drivers.hooks.formats.choice import DISCORD, FORMATS, Forma
 from raftchat.server.drivers.hooks.formats.discord import message_object
 from raftchat.server.drivers.hooks.formats.gitlab import is_tag_event
 from raftchat.server.drivers.hooks.misdirected import refuse_misdirected
-from raftchat.server.drivers.hooks.payload import NOT_UTF8, payload_of, refuse_dropped_restriction
+from raftchat.server.drivers.hooks.payload import payload_of, refuse_dropped_restriction
 from raftchat.server.drivers.hooks.request_log import RequestLogs
 from raftchat.server.drivers.slack.conversion import to_message
 from raftchat.server.jobs.outgoing.hook_status import hook_status, session_for
@@ -167,6 +167,8 @@ async def _post(services: Services, request: Request) -> Response:
         key = digest_of(orjson.dumps([hook.secret, delivery, content])).hex().encode()
     draft = Draft(message.markdown, message.mentions, {"Hook": _hook_member(hook, format, payload)})
     posted = await post_as_hook(services, hook.id, hook.key, NewPost(draft, reply_to(parent), author), key)
+    if "\ufffd" in message.markdown:
+        what += ", with \ufffd for bytes that were not UTF-8"
     logs.note(hook.id, "repeated" if posted.before else "posted", what)
     if format is not DISCORD:
         return _text(services, "ok")  # Senders compare the body with exactly these two bytes.
@@ -211,8 +213,6 @@ def _reason(problem: Problem, format: str | None) -> str:
     reason = _REASONS.get(problem.code, meaning)
     if problem.code == "message_empty" and format in (_SLACK, *FORMATS):
         reason = f"The payload has nothing to show in the format /{format}. Check the end of the hook's URL."
-    if problem.values.get("cause") == NOT_UTF8:
-        reason = "The payload is not UTF-8, and `Content-Type` does not name its charset."
     return f"{problem.status} {problem.code}: {reason}"
 
 

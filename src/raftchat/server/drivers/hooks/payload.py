@@ -22,8 +22,6 @@ from raftchat.server.core.http.problems import Problem, refused_body
 from raftchat.server.core.http.unknown_names import RESTRICTIONS, dropped_restriction
 from raftchat.server.drivers.hooks.formats.discord import FILES
 
-NOT_UTF8 = "not_utf8"
-"""The `cause` of an `invalid_json` for bytes that are neither UTF-8 nor of the charset that the request names."""
 _FORM = re.compile(rb"(?:\w++=[^&]*+&){0,100}?payload=")
 _BOUNDARY = re.compile(rb"--([^\r\n]{1,70})\r\n")
 _FIELDS_MAX = 200
@@ -53,7 +51,7 @@ def payload_of(body: bytes, content_type: str = "") -> dict[str, Any]:
         try:
             return _object_of(fields["payload"], content_type)
         except Problem as problem:
-            if problem.code != "invalid_json" or problem.values.get("cause") == NOT_UTF8:
+            if problem.code != "invalid_json":
                 raise
             advice = "The form needs JSON in `payload`. curl -F cuts it at a semicolon: use --form-string."
             raise Problem(problem.code, advice) from None
@@ -94,20 +92,14 @@ def _object_of(body: bytes, content_type: str) -> dict[str, Any]:
 
 
 def _text_of(data: bytes, content_type: str) -> str:
-    """Decode as UTF-8, or else by a byte order mark or the named charset. Raises Problem."""
+    """Decode as UTF-8, or else by a byte order mark or the named charset."""
     # Some libraries name ISO-8859-1 for whatever bytes they are given.
     if not data.isascii():
         with suppress(UnicodeDecodeError):
             return data.decode("utf-8-sig")
     charset = parse_options_header(content_type)[1].get(b"charset", b"").decode("latin-1")
-    try:
-        text: str = webencodings.decode(data, webencodings.lookup(charset) or "utf-8", "strict")[0]
-    except UnicodeDecodeError as error:
-        detail = (
-            f"The payload is not JSON in UTF-8: byte {error.start} is of another encoding, or of a letter that is cut"
-            " off. Send UTF-8, or name the encoding, as in `Content-Type: application/json; charset=windows-1252`."
-        )
-        raise Problem("invalid_json", detail, cause=NOT_UTF8) from None
+    # A log that a script has cut within a letter, or wrote in another encoding, must not cost the alert.
+    text: str = webencodings.decode(data, webencodings.lookup(charset) or "utf-8", "replace")[0]
     return text
 
 

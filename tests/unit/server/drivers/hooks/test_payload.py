@@ -24,6 +24,7 @@ from raftchat.server.drivers.hooks.payload import payload_of
         (b'{"username":"cron","text":"got {"a":"b","c":"d"}\n", "icon_emoji":":x:"}', 'got {"a":"b","c":"d"}\n'),
         ('{"text":"größe"}'.encode("utf-16"), "größe"),
         ('\ufeff{"text":"größe\n"}'.encode(), "größe\n"),
+        (b'{"text":"\xc3\xbc cut \xc3"}', "ü cut \ufffd"),
         (rb'{"text":"cut \ud83d"}', "cut \ud83d"),
     ],
 )
@@ -47,11 +48,9 @@ def test_payload_is_decoded_by_the_charset_that_its_request_names(body: bytes, c
 
 
 @pytest.mark.parametrize("content_type", ["", "text/plain; charset=utf-8", "text/plain; charset=zlib"])
-@pytest.mark.parametrize("body", [*IN_WINDOWS_1252, b'{"text":"\xc3\xbc cut \xc3"}'], ids=[*SHAPES, "cut letter"])
-def test_payload_that_is_not_utf8_is_refused_unless_its_charset_is_named(body: bytes, content_type: str) -> None:
-    with pytest.raises(Problem, match=r"not JSON in UTF-8: byte \d+.*charset=windows-1252") as refused:
-        payload_of(body, content_type)
-    assert refused.value.code == "invalid_json"
+@pytest.mark.parametrize("body", IN_WINDOWS_1252, ids=SHAPES)
+def test_payload_in_an_unnamed_encoding_loses_only_its_foreign_letters(body: bytes, content_type: str) -> None:
+    assert "gr\ufffdn \ufffd" in payload_of(body, content_type).values()
 
 
 @pytest.mark.parametrize("text", ["grün", "grün\n"])

@@ -62,6 +62,18 @@ def test_githubs_default_form_gives_the_same_card_as_its_json(office: Office) ->
     assert 'a+b & "c" 100% ü' in first
 
 
+def test_alert_in_another_encoding_is_posted_and_the_log_names_the_cause(office: Office) -> None:
+    url = office.hook()["URL"]
+    body = '{"text":"grün"}'.encode("cp1252")
+    for headers in ({"Content-Type": "text/plain; charset=cp1252"}, {}):
+        assert office.worker.client.post(url, content=body, headers=headers).text == "ok"
+    assert office.texts(room="ops") == ["grün", "gr\ufffdn"]
+    assert sorted(log_of(office, 2)) == [
+        ("posted", "Slack", 1),
+        ("posted", "Slack, with \ufffd for bytes that were not UTF-8", 1),
+    ]
+
+
 @pytest.mark.parametrize(
     ("sent", "header"),
     [(ISSUE, "X-GitHub-Delivery"), (gitlab("push"), "X-Gitlab-Event-UUID"), (gitlab("push"), "Idempotency-Key")],

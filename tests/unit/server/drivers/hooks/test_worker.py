@@ -62,14 +62,6 @@ def test_json_and_forms_are_posted(office: Office) -> None:
     assert refused == ["message_empty", "body_wrong_type", "invalid_json"]
 
 
-def test_sender_and_log_of_a_hook_are_told_of_an_unnamed_encoding(office: Office) -> None:
-    hook, body, post = office.hook(), '{"text":"grün"}'.encode("cp1252"), office.worker.client.post
-    assert "another encoding" in post(hook["URL"], content=body).json()["detail"]
-    assert post(hook["URL"], content=body, headers={"Content-Type": "text/plain; charset=cp1252"}).text == "ok"
-    assert office.texts(room="ops") == ["grün"]
-    wait_for("the hook's log", lambda: "does not name its charset" in str(office.hooks()[0]["Requests"]))
-
-
 def test_thread_ts_may_be_the_ts_that_slacks_api_gives_a_message(office: Office) -> None:
     def ts(post: dict[str, Any]) -> str:
         return ts_of(post["ID"], time_ms_of(post["PostedAt"]), office.state)
