@@ -1,4 +1,4 @@
-"""The .deb in dist/, other versions made from it by repacking, the last release's package, and a wheel of 0.4.0."""
+"""The .deb in dist/, other versions made from it by repacking, and the packages and wheels of releases."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ import pytest
 
 from raftchat import __version__
 from tests.packaging.installing import run
-from tests.support.released import FOURTH, LATEST
+from tests.support.released import FIFTH, FOURTH, LATEST, Release
 from tests.support.repository import ROOT
 
 CANNOT_START = {"supervisor/supervisor.py": "Supervisor.__init__ = lambda *arguments, **named: 1 / 0"}
@@ -36,17 +36,18 @@ def _python_of_debian_12() -> str:
     return "/usr/bin/python3.11"
 
 
-def released() -> Path:
-    """Return the last release's .deb for Debian 12, built by that release's script and cached until `make clean`."""
-    home = ROOT / "build/released" / f"{LATEST.commit}-deb"
+def released(release: Release = LATEST) -> Path:
+    """Return a release's .deb for Debian 12, built by that release's script and cached until `make clean`."""
+    home = ROOT / "build/released" / f"{release.commit}-deb"
     home.mkdir(parents=True, exist_ok=True)
     with (home / "lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not list(home.glob("dist/*.deb")):
-            run("sh", "-c", f'git archive {LATEST.commit} | tar -x -C "$0"', home, cwd=ROOT)
+            run("sh", "-c", f'git archive {release.commit} | tar -x -C "$0"', home, cwd=ROOT)
             run("sh", "scripts/prerequisites", "deb", cwd=home)
-            build = "-m", "scripts.release", "deb", "--quick", "--pythons", _python_of_debian_12()
-            run("env", f"PYTHONPATH={home / 'src'}", sys.executable, *build, cwd=home)
+            python = _python_of_debian_12()
+            build = ["scripts/deb.py"] if release == FIFTH else ["-m", "scripts.release", "deb", "--pythons", python]
+            run("env", f"PYTHONPATH={home / 'src'}", sys.executable, *build, "--quick", cwd=home)
     (package,) = home.glob("dist/*.deb")
     return package
 
@@ -81,10 +82,13 @@ def repacked(directory: Path, version: str, appended: Mapping[str, str] = {}, fe
     return package
 
 
-def write_released_dist(dist: Path) -> None:
-    """Build the wheel of 0.4.0 for Debian 12's Python into `dist`, and add that release's constraints.txt."""
+def write_released_dist(release: Release, dist: Path) -> None:
+    """Create `dist` with a release's wheel for Debian 12's Python, and its constraints.txt."""
+    if release != FOURTH:  # The build of its package has left both.
+        shutil.copytree(released(release).parent, dist, ignore=shutil.ignore_patterns("*.deb", "*.tar.gz"))
+        return
     (source := dist / "source").mkdir(parents=True)
-    run("sh", "-c", f'git archive {FOURTH.commit} | tar -x -C "$0"', source, cwd=ROOT)
+    run("sh", "-c", f'git archive {release.commit} | tar -x -C "$0"', source, cwd=ROOT)
     pins = shutil.copy(source / "constraints.txt", dist)
     pip = (sys.executable, "-m", "pip", "--python", _python_of_debian_12())
     run(*pip, "wheel", "--no-deps", "--build-constraint", pins, "--wheel-dir", dist, source)

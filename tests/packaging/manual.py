@@ -19,7 +19,7 @@ from tests.packaging.servers import Server
 from tests.support.certificates import Authority
 from tests.support.nodes.internet import HUB, Internet
 from tests.support.nodes.third_party import require
-from tests.support.released import FOURTH
+from tests.support.released import FOURTH, Release
 from tests.support.repository import ROOT
 from tests.support.waiting import wait_for
 
@@ -78,27 +78,28 @@ class Operator:
             self.servers[number].type("timeout 90 sh -c 'until systemctl is-active raft-chat; do sleep 0.5; done'")
 
 
-def released_lines(heading: str) -> str:
-    """Return the first commands of a section in the manual of 0.4.0."""
-    page = run("git", "show", f"{FOURTH.commit}:docs/deploy.md", cwd=ROOT)
+def released_lines(release: Release, heading: str) -> str:
+    """Return the first commands of a section in a release's manual."""
+    page = run("git", "show", f"{release.commit}:docs/deploy.md", cwd=ROOT)
     return re.findall(rf"# {heading}\n.*?```sh\n#.*?\n(.*?)```", page, re.S)[0]
 
 
-def _rented_root(suite: str = "bookworm", *, released: bool = False) -> Path:
+def _rented_root(suite: str = "bookworm", wheel_of: Release | None = None) -> Path:
     """Return the root directory of which each server gets a copy. It is kept until `make clean`."""
     require_root()
     require("systemd-nspawn")
-    kept = KEPT / f"rented-{suite}-{zlib.crc32(AS_RENTED.encode()):08x}{f'-{FOURTH.commit}' if released else ''}"
+    kept = KEPT / f"rented-{suite}-{zlib.crc32(AS_RENTED.encode()):08x}{f'-{wheel_of.commit}' if wheel_of else ''}"
     KEPT.mkdir(parents=True, exist_ok=True)
     with kept.with_suffix(".lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not kept.exists():
             shutil.rmtree(made := kept.with_suffix(".incomplete"), ignore_errors=True)
-            if released:
+            if wheel_of:
                 run("cp", "-a", _rented_root(), made)
                 connect(made)
-                debs.write_released_dist(made / "root/dist")
-                run(*inside(made), "sh", "-ec", f"cd\n{released_lines('Install the program')}")
+                debs.write_released_dist(wheel_of, made / "root/dist")
+                heading = "Install the program" if wheel_of == FOURTH else "Without the package"
+                run(*inside(made), "sh", "-ec", f"cd\n{released_lines(wheel_of, heading)}")
             else:
                 run(*inside(debian(suite, made)), "sh", "-ec", AS_RENTED)
             run(*inside(made), "apt-get", "clean")
@@ -113,15 +114,15 @@ def rented(
     suite: str = "bookworm",
     package: Path | None = None,
     *,
-    released: bool = False,
+    wheel_of: Release | None = None,
     bare: bool = False,
 ) -> Iterator[Server]:
     """Boot a new server, to which the operator has copied the package.
 
-    `released`: its manual has installed 0.4.0. `bare`: it is for another program, and gets no package.
+    `wheel_of`: a release whose wheel is installed. `bare`: the server is for another program, and gets no package.
     """
     server = Server(root, on_network)
-    run("cp", "-a", _rented_root(suite, released=released), root)
+    run("cp", "-a", _rented_root(suite, wheel_of), root)
     connect(root)
     if not bare:
         shutil.copy(package or debs.built(), server.home)
@@ -156,7 +157,7 @@ def lines(heading: str, number: int = 0) -> str:
 
 @contextlib.contextmanager
 def on_the_internet(
-    directory: Path, install: str = "", count: int = 3, *, released: bool = False, **system: Any
+    directory: Path, install: str = "", count: int = 3, *, wheel_of: Release | None = None, **system: Any
 ) -> Iterator[tuple[Internet, list[Server]]]:
     """Boot servers beside a DNS and an authority, and install the program by the manual, or by `install`.
 
@@ -169,10 +170,10 @@ def on_the_internet(
             on_network = ["nsenter", f"--net=/run/netns/{machine.space}"]
             servers.append(
                 server := running.enter_context(
-                    rented(directory / machine.name, on_network, released=released, **system)
+                    rented(directory / machine.name, on_network, wheel_of=wheel_of, **system)
                 )
             )
-            if not released:
+            if not wheel_of:
                 server.type(install or lines("Install the program"))
             (server.root / "etc/resolv.conf").write_text(f"nameserver {HUB}\n")
         yield net, servers
@@ -192,9 +193,9 @@ def start_team(net: Internet, first: Server, commands: str = "") -> None:
 
 
 def grow(net: Internet, servers: list[Server], login: str = "") -> None:
-    """Follow docs/admin/cluster.md. `login`: the line that gives the commands of 0.4.0 a token."""
+    """Follow docs/admin/cluster.md. `login`: the line that gives the commands of 0.5.0 or older a token."""
     net.put_first(net.machines[0])
-    if not login:  # The manual of 0.4.0 gave the first server its `--cluster` from the start.
+    if not login:  # Their manuals gave the first server its `--cluster` from the start.
         servers[0].type(lines("Make the first server reachable"))
     for server in servers[1:]:
         join = re.findall("^raft-chat .*", servers[0].type(login + lines("Add servers")), re.M)[0]

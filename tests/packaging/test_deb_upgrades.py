@@ -18,6 +18,7 @@ from tests.packaging.manual import grow, lines, on_the_internet, released_lines,
 from tests.packaging.roots import add_python
 from tests.packaging.servers import Server
 from tests.packaging.upgrading import DONE, FAILED, NEXT, Team, at_once, bring, process, program, reboot, upgrade
+from tests.support.released import FIFTH, FOURTH, LATEST, Release
 from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.wheels, pytest.mark.timeout(3600)]
@@ -76,19 +77,20 @@ def test_three_servers_upgrade_at_once_and_a_broken_version_stops_at_the_first(
         assert max(in_upgrade) <= failover_s
 
 
-def test_three_servers_with_wheels_of_0_4_are_told_to_stop_and_then_taken_over(tmp_path: Path) -> None:
-    with on_the_internet(tmp_path, released=True) as (net, servers):
-        start_team(net, servers[0], released_lines("One server"))
-        grow(net, servers, f"export RAFTCHAT_TOKEN={net.token}\n")
+def test_three_servers_with_wheels_of_the_last_release_are_taken_over_under_posts(
+    tmp_path: Path, figure: Callable[[str], None]
+) -> None:
+    with on_the_internet(tmp_path, wheel_of=LATEST) as (net, servers):
+        start_team(net, servers[0], released_lines(LATEST, "One server"))
+        grow(net, servers)
         team = Team(net)
-        team.post()
-        before = [process(server) for server in servers]
-        with team.posting():
-            assert all("stop all nodes" in said for said in at_once(lines("Upgrades"), *servers))
-        assert [process(server) for server in servers] == before
-        for command in lines("From 0.5.0 or older").splitlines():
-            at_once(command, *servers)
-        wait_for("the level", lambda: team.ask("GET", "/raft").json()["FeatureLevel"] == FEATURE_LEVEL, 60, 0.5)
+        assert all(program(server).startswith("/opt/") for server in servers)
+        with team.posting() as waits_s:
+            assert all(DONE in said for said in at_once(lines("Upgrades"), *servers))
+            team.wait_for_newest_level()
+        figure(
+            f"longest wait of {len(waits_s)} posts in the takeover of {LATEST.version}'s wheels: {max(waits_s):.2f} s"
+        )
         for server in servers:
             assert f"/versions/{__version__}-" in program(server)
             server.type("rm -r /opt/raft-chat\nraft-chat status --wait\nsystemctl start raft-chat-backup")
@@ -98,9 +100,51 @@ def test_three_servers_with_wheels_of_0_4_are_told_to_stop_and_then_taken_over(t
         team.check_history()
 
 
-def test_one_server_from_wheels_of_0_4_through_failures_to_a_purge(tmp_path: Path) -> None:
-    with on_the_internet(tmp_path, count=1, released=True) as (net, (server,)):
-        start_team(net, server, released_lines("One server"))
+@pytest.mark.parametrize("release", [FIFTH, FOURTH], ids=["package of 0.5.0", "wheel of 0.4.0"])
+def test_older_cluster_is_left_running_and_told_to_stop_and_that_step_works(tmp_path: Path, release: Release) -> None:
+    installed = {"wheel_of": release} if release == FOURTH else {"package": debs.released(release)}
+    with on_the_internet(tmp_path, **installed) as (net, servers):
+        start_team(net, servers[0], released_lines(release, "One server"))
+        grow(net, servers, f"export RAFTCHAT_TOKEN={net.token}\n")
+        (team := Team(net)).post()
+
+        def installations() -> list[tuple[str, str]]:
+            files = "systemctl cat raft-chat\nreadlink /usr/lib/raft-chat/current || true\nls /var/backups/raft-chat"
+            return [(program(server), server.type(files)) for server in servers]
+
+        before, processes = installations(), list(map(process, servers))
+        with team.posting():
+            for said in upgrade(debs.built(), *servers):
+                assert FAILED in said
+                assert "stop all nodes, upgrade all of them, and then start them again" in " ".join(said.split())
+        assert (installations(), list(map(process, servers))) == (before, processes)
+
+        # A boot tries the upgrade again, also on a server that is up long before the others.
+        log = "journalctl --boot --output=cat -u raft-chat-upgrade"
+        for server in servers:
+            server.shut_down()
+        servers[0].boot()
+        wait_for("the upgrade waits", lambda: "Waiting" in servers[0].type(log), 180, 1)
+        for server in servers[1:]:
+            server.boot()
+        for server in servers:
+            server.type("timeout 180 sh -c 'until systemctl is-failed raft-chat-upgrade; do sleep 1; done'")
+            assert "The node is left running" in (said := server.type(log)), said
+        assert installations() == before
+
+        for command in lines("From 0.5.0 or older").splitlines():
+            at_once(command, *servers)
+        team.wait_for_newest_level()
+        team.post()
+        team.check_history()
+        for server in servers:
+            assert f"/versions/{__version__}-" in program(server)
+            server.type(f"ls /var/backups/raft-chat/before-upgrade-{release.version}/latest\nraft-chat status --wait")
+
+
+def test_one_server_goes_from_wheels_of_the_last_release_through_failures_to_a_purge(tmp_path: Path) -> None:
+    with on_the_internet(tmp_path, count=1, wheel_of=LATEST) as (net, (server,)):
+        start_team(net, server, released_lines(LATEST, "One server"))
         team = Team(net, 1)
         team.post()
         for check in (check_takeover, check_pending_upgrade, check_refusals, check_stopped_and_removed):
@@ -110,28 +154,28 @@ def test_one_server_from_wheels_of_0_4_through_failures_to_a_purge(tmp_path: Pat
 
 
 def check_takeover(tmp_path: Path, server: Server, team: Team) -> None:
-    """A refused package has a way back. A good one keeps drop-ins, and makes a backup for the old version."""
+    """A first package that fails has a way back. A good one keeps drop-ins, and makes a backup for the old version."""
     (drop_ins := server.root / "etc/systemd/system/raft-chat-backup.service.d").mkdir()
     (drop_ins / "override.conf").write_text("[Service]\nEnvironment=KEEP=1 FOLDER=/srv/backups\n")
     server.type("install -d -o raft-chat /srv/backups\nsystemctl daemon-reload")
     (said,) = upgrade(debs.repacked(tmp_path, BROKEN, debs.HAS_NO_WORKER), server)
     assert FAILED in said
-    assert "stop all nodes" in said
+    assert "/opt/raft-chat/bin/raft-chat service install" in said
     at_once(lines("From wheels to the package"), server)
     assert program(server).startswith("/opt/")
 
-    bring(debs.built(), server)
-    at_once(lines("From 0.5.0 or older"), server)
+    assert DONE in upgrade(debs.built(), server)[0]
     assert __version__ in server.type("raft-chat version")
     assert "Kept the previous" not in server.type("raft-chat service install"), "the units are the new version's"
     server.type("systemctl is-active raft-chat-backup.timer\nsystemctl start raft-chat-backup\nls /srv/backups/latest")
-    server.type("/opt/raft-chat/bin/raft-chat restore /srv/backups/before-upgrade-0.4.0/latest --data-dir drill")
+    backup = f"/srv/backups/before-upgrade-{LATEST.version}/latest"
+    server.type(f"/opt/raft-chat/bin/raft-chat restore {backup} --data-dir drill")
 
     # Once the level has risen, the way back leaves a node that cannot start. The package must still replace that.
-    wait_for("the level", lambda: team.ask("GET", "/raft").json()["FeatureLevel"] == FEATURE_LEVEL, 60, 0.5)
+    team.wait_for_newest_level()
     server.type("apt remove -y raft-chat\n! /opt/raft-chat/bin/raft-chat service install")
     assert DONE in at_once(lines("Install the program"), server)[0]
-    server.type("ls /srv/backups/before-upgrade-0.4.0/latest\nrm -r /opt/raft-chat")
+    server.type(f"ls {backup}\nrm -r /opt/raft-chat")
 
 
 def check_pending_upgrade(tmp_path: Path, server: Server, team: Team) -> None:
@@ -142,6 +186,8 @@ def check_pending_upgrade(tmp_path: Path, server: Server, team: Team) -> None:
     server.type("rm /usr/sbin/policy-rc.d\nsystemctl kill --signal=KILL raft-chat\nsystemctl restart raft-chat")
     assert program(server) == old
     assert "the other build" not in team.ask("GET", "/web/main.js").text
+    authorities = "/usr/lib/raft-chat/python -c 'import ssl; print(ssl.get_default_verify_paths().capath)'"
+    assert server.type(f'realpath "$({authorities})"') == "/etc/ssl/certs\n"
     reboot(server)
     wait_for("the upgrade", lambda: not (server.root / "usr/lib/raft-chat/next").exists(), 180, 0.5)
     assert "the other build" in team.ask("GET", "/web/main.js").text
@@ -152,9 +198,10 @@ def check_refusals(tmp_path: Path, server: Server, team: Team) -> None:
     before = process(server)
     shutil.copy(debs.repacked(tmp_path, "0.4.9", feature_level=FEATURE_LEVEL - 1), server.home / "old.deb")
     assert "cannot read /var/lib/raft-chat" in at_once("! apt install -y --allow-downgrades ./old.deb", server)[0]
-    assert FAILED in upgrade(debs.repacked(tmp_path, BROKEN, debs.CANNOT_BE_IMPORTED), server)[0]
+    version = "9.0.2"  # Health does not tell twice of a version that has failed, as BROKEN did in the takeover.
+    assert FAILED in upgrade(debs.repacked(tmp_path, version, debs.CANNOT_BE_IMPORTED), server)[0]
     wait_for("a notice", lambda: "ImportError" in team.notices(), 600, 1)  # Health first waits for five minutes.
-    assert BROKEN in server.type("raft-chat status || true")
+    assert version in server.type("raft-chat status || true")
     assert FAILED in at_once("dpkg-reconfigure raft-chat", server)[0]
     assert "No upgrade is pending" in at_once(lines("Going back"), server)[0]
     assert process(server) == before
@@ -204,8 +251,8 @@ def test_service_from_wheels_is_installed_and_upgraded(tmp_path: Path) -> None:
 
 def test_wheels_on_an_older_python_are_upgraded_while_the_node_serves(tmp_path: Path) -> None:
     wheel = released_wheel(platform.machine())
-    with on_the_internet(tmp_path, count=1, released=True) as (net, (server,)):
-        start_team(net, server, released_lines("One server"))
+    with on_the_internet(tmp_path, count=1, wheel_of=LATEST) as (net, (server,)):
+        start_team(net, server, released_lines(LATEST, "One server"))
         (team := Team(net, 1)).post()
         shutil.rmtree(server.home / "dist")
         run("cp", "-r", wheel.parent, server.home)
@@ -215,8 +262,7 @@ def test_wheels_on_an_older_python_are_upgraded_while_the_node_serves(tmp_path: 
         add_python(server.root)
         server.type(lines("Upgrades with wheels", 1) + install)
         team.post()
-        assert "stop all nodes" in server.type(f"! {restart} 2>&1")
-        server.type("systemctl restart raft-chat\nrm -r /opt/raft-chat/lib/python3.11")
+        server.type(f"{restart} --timeout 2m\nrm -r /opt/raft-chat/lib/python3.11")
         assert "python3.14" in server.type(f"readlink /proc/{process(server)}/exe")
         team.post()
         team.check_history()

@@ -10,7 +10,6 @@ from pathlib import Path
 import pytest
 
 from raftchat import __version__
-from raftchat.config import FEATURE_LEVEL
 from tests.packaging import debs
 from tests.packaging.installing import run
 from tests.packaging.manual import grow, lines, on_the_internet, start_team
@@ -19,7 +18,6 @@ from tests.packaging.servers import Server
 from tests.packaging.upgrading import DONE, Team, at_once, process, program, reboot, upgrade
 from tests.support.nodes.cluster import Cluster
 from tests.support.released import LATEST
-from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.wheels, pytest.mark.timeout(3600)]
 
@@ -82,7 +80,7 @@ def test_cluster_of_the_last_release_survives_a_downgrade_an_upgrade_and_a_move_
 
         with team.posting() as waits_s:
             assert all(DONE in said for said in upgrade(debs.built(), *servers))
-            wait_for("the level", lambda: team.ask("GET", "/raft").json()["FeatureLevel"] == FEATURE_LEVEL, 60, 0.5)
+            team.wait_for_newest_level()
         figure(f"longest wait of {len(waits_s)} posts in the upgrade from {LATEST.version}: {max(waits_s):.2f} s")
         assert all(f"/versions/{__version__}-" in program(server) for server in servers)
         assert python_of(first).startswith(BUNDLED)

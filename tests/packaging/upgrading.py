@@ -13,6 +13,7 @@ from pathlib import Path
 
 import httpx2
 
+from raftchat.config import FEATURE_LEVEL
 from tests.packaging.manual import lines
 from tests.packaging.servers import Server
 from tests.support.nodes.internet import Internet
@@ -107,6 +108,9 @@ class Team:
         while page := self.ask("GET", f"/rooms/ops?limit=1000&after={found[-1]['ID']}").json():
             found += page
         assert [each["Message"] for each in found[1:]] == self._posted
+
+    def wait_for_newest_level(self) -> None:
+        wait_for("the level", lambda: self.ask("GET", "/raft").json()["FeatureLevel"] == FEATURE_LEVEL, 60, 0.5)
 
     def notices(self) -> str:
         return "\n".join(item["Post"]["Message"] for item in self.ask("GET", "/me/inbox?limit=100").json())
