@@ -1,7 +1,8 @@
-"""Tests which Python the package starts, and which one apt keeps for it. A temporary folder replaces /usr."""
+"""Tests the package's shell scripts, and which Python apt keeps for it. A temporary folder replaces /usr and /run."""
 
 from __future__ import annotations
 
+import os
 import subprocess
 import sys
 from pathlib import Path
@@ -9,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from raftchat.common import package_manager
+from raftchat.supervisor.service_manager import WAITING
 from tests.support.nodes.third_party import require
 from tests.support.repository import ROOT
 
@@ -27,7 +29,7 @@ def write_script(path: Path, text: str) -> Path:
 
 
 def installed(name: str, place: Path, usr: Path) -> Path:
-    text = (ROOT / "deploy/package" / name).read_text().replace("/usr/", f"{usr}/")
+    text = (ROOT / "deploy/package" / name).read_text().replace("/usr/", f"{usr}/").replace("/run/", f"{usr}/")
     return write_script(place, text.replace("@PYTHON_VERSION@", "3.14"))
 
 
@@ -72,6 +74,33 @@ def test_next_version_starts_if_the_current_version_has_lost_its_python(tmp_path
     add_version(tmp_path, "next", {"python-openssl": SUITABLE})
     said = called(installed("python", tmp_path / "python", tmp_path), "-V")
     assert said == (0, f"{tmp_path}/lib/raft-chat/versions/next/bin/python-openssl -V")
+
+
+STARTING = "Job=7\nSubState=start\nStatusText="
+
+
+@pytest.mark.parametrize(
+    ("state", "present", "waits"),
+    [
+        (STARTING, None, True),
+        (f"SubState=running\nStatusText={WAITING}\nJob=", None, True),
+        (f"Job=\nSubState=dead\nStatusText={WAITING}", None, False),
+        ("Job=\nSubState=auto-restart\nStatusText=", None, False),
+        (STARTING, "lib/raft-chat/previous", False),
+        (STARTING, "raft-chat-configured", False),
+    ],
+    ids=["starting", "no majority", "stopped", "crashed", "failed upgrade", "new package"],
+)
+def test_upgrade_at_a_boot_waits_only_for_a_node_that_may_get_ready(tmp_path, monkeypatch, state, present, waits):
+    add_version(tmp_path, "current", {"python-openssl": SUITABLE})
+    if present:
+        (tmp_path / present).touch()
+    (shown := tmp_path / "state").write_text(state)
+    write_script(tmp_path / "path/systemctl", f"#!/bin/sh\ncat {shown}\n")
+    write_script(tmp_path / "path/sleep", f"#!/bin/sh\necho 'Job=\nSubState=running' >{shown}\necho It serves.\n")
+    monkeypatch.setenv("PATH", str(tmp_path / "path"), prepend=os.pathsep)
+    code, said = called(installed("manage", tmp_path / "manage", tmp_path), "upgrade")
+    assert (code, said.endswith("raftchat.cli.package upgrade"), "It serves." in said) == (0, True, waits)
 
 
 def test_autoremove_keeps_the_python_that_was_installed_for_an_earlier_release(tmp_path: Path) -> None:
