@@ -94,5 +94,5 @@ RELEASES = (
 FOURTH = RELEASES[3]
 """Only for tests that need a node at feature level 4."""
 FIFTH = RELEASES[4]
-"""Only for tests that need a node at feature level 5."""
+"""Only for tests that need a node at feature level 5, or its search index."""
 LATEST = RELEASES[-1]

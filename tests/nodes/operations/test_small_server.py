@@ -210,7 +210,7 @@ class Day:
 
 
 def test_a_team_of_50_works_through_a_backup_and_an_upgrade_in_512_mb(figure: Callable[[str], None]) -> None:
-    old = released.LATEST.command()
+    old = released.FIFTH.command()
     with memory_cap(CAP_BYTES) as cap, Cluster(1, command=old) as cluster:
         day = Day(cluster, cap)
         day.write_history(cluster.directory / "team.jsonl")
