@@ -277,6 +277,10 @@ class Driver:
         """A leader is known, and this node has reached the commit index that it last asked for."""
         return self._leader.ready
 
+    def is_in_past(self, index: int) -> bool:
+        """Whether a leader is known, and `index` is not known to cover all that it had committed when first asked."""
+        return self._leader.node_id != 0 and not self._reads.has_caught_up(index)
+
     def _step(self, sender: int, message: ClientMessage) -> None:
         match message:
             case Forward():

@@ -23,6 +23,7 @@ from raftchat.chat.keyspaces import Space
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.datadir.file_store import FileStore, NewFile
+from raftchat.ipc.cluster_time import boot_ms
 from raftchat.ipc.file_requests import Holding
 from raftchat.node.files import inventory as inventory_module
 from raftchat.node.files.inventory import Inventory
@@ -336,6 +337,19 @@ def test_a_file_is_gone_only_if_the_members_that_were_asked_are_todays(node: Nod
     assert local.status()["Gone"] == is_current
     holding, _ = local.puller.piece({"Hash": digest, "Size": 5})
     assert holding is (Holding.NOWHERE if is_current else Holding.FAILED)
+
+
+def test_node_with_a_bucket_fetches_missing_files_only_after_catching_up_with_the_log(node: Node, tmp_path: Path):
+    leaders_index, began = node.state.applied_index + 1, []
+    sources = SimpleNamespace(is_in_past=lambda index: index < leaders_index)
+    local = LocalFiles(Config(), str(tmp_path), sources, lambda: 1, lambda: None)
+    local.puller.from_bucket, local.puller.catch_up = lambda digest: Holding.STORED, lambda: began.append(True)
+    node.state.files.references.add(b"a", 1, 64 * "0", 5)
+    assert local.round(node.state) <= boot_ms() + Config().store_interval_ms
+    assert not began
+    leaders_index -= 1
+    local.round(node.state)
+    assert began
 
 
 def test_a_lost_file_counts_as_a_lost_attachment_only_while_a_message_refers_to_it(node, tmp_path):

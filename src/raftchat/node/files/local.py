@@ -48,6 +48,7 @@ class LocalFiles:
         """`confirm()` asks the leader for a read index, and passes it to `inventory.confirmed`."""
         self._config = config
         self._confirm = confirm
+        self._sources = sources
         self.store = FileStore(data_dir, config.file_reserve_bytes)
         self.inventory = Inventory(config, self.store, boot_ms())
         self.puller = Puller(self.store, self.inventory, sources, commit_index, self.place)
@@ -177,7 +178,7 @@ class LocalFiles:
         while (cache_ms := self.shrink_cache(state, now_ms)) <= now_ms and boot_ms() - now_ms < _WALKING_MAX_MS:
             pass
         self._count, self._size_bytes = state.files.references.files, state.files.references.size_bytes
-        self.puller.catch_up()
+        fetch_ms = self._fetch_missing(state, now_ms)
         # Storing a file sets the time by this node's clock, which may be behind the log's.
         if is_news or wall_ms() < state.applied_time_ms:
             self.store.note_entries(state.applied_time_ms)
@@ -195,7 +196,17 @@ class LocalFiles:
             self._confirm()
         look_ms = self._check_ms if inventory.surplus or self._has_temporary else inf
         walk_ms = now_ms if walks_on else now_ms + _WALK_RETRY_MS if inventory.is_walking else inf
-        return min(self._scan_ms, walk_ms, cache_ms, look_ms, max(inventory.due_ms, self._confirm_ms))
+        return min(self._scan_ms, walk_ms, cache_ms, look_ms, fetch_ms, max(inventory.due_ms, self._confirm_ms))
+
+    def _fetch_missing(self, state: ChatState, now_ms: float) -> float:
+        """Start to fetch missing files, or return when to try again.
+
+        A node with a bucket first catches up with the log, whose later entries record that most files are there.
+        """
+        if self.inventory.missing.wanted and self.puller.from_bucket and self._sources.is_in_past(state.applied_index):
+            return now_ms + self._config.store_interval_ms
+        self.puller.catch_up()
+        return inf
 
     def _pause(self) -> bool:
         time.sleep(STEP_BYTES / self._config.unlink_rate_max_bytes_per_s)

@@ -49,6 +49,9 @@ class Members:
         """Whether `others` are today's members. A node that catches up goes through those of the past."""
         return self._driver.caught_up
 
+    def is_in_past(self, index: int) -> bool:
+        return self._driver.is_in_past(index)
+
     @contextmanager
     def ask(self, peer: int, request: dict[str, Any]) -> Iterator[Answer]:
         """Raises one of `file_transfer.FAILURES`."""
