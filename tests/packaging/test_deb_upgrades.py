@@ -154,7 +154,7 @@ def test_one_server_goes_from_wheels_of_the_last_release_through_failures_to_a_p
 
 
 def check_takeover(tmp_path: Path, server: Server, team: Team) -> None:
-    """A first package that fails has a way back. A good one keeps drop-ins, and makes a backup for the old version."""
+    """Check that a failed upgrade can be undone, and that a good one keeps systemd's drop-ins and makes a backup."""
     (drop_ins := server.root / "etc/systemd/system/raft-chat-backup.service.d").mkdir()
     (drop_ins / "override.conf").write_text("[Service]\nEnvironment=KEEP=1 FOLDER=/srv/backups\n")
     server.type("install -d -o raft-chat /srv/backups\nsystemctl daemon-reload")

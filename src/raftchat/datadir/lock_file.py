@@ -1,4 +1,4 @@
-"""What it takes to read a directory's lock file (`lock.py`) without importing the code that locks it."""
+"""Reads a directory's lock file, for commands that should not import the locking code of `lock.py`."""
 
 from __future__ import annotations
 

@@ -55,7 +55,7 @@ _FAULT = "raftchat.fault"
 """Key in the scope: the unexpected error that the request was answered for."""
 
 _WHY_NO_LEADER = (b"/raft", b"/team/health")
-"""An older release's log gets its feature level only from a leader. Until then, these say why there is none."""
+"""Routes that answer before the log has the current feature level, to show why no leader has raised it yet."""
 
 
 class App:

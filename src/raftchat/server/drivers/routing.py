@@ -75,7 +75,7 @@ class Resource:
 
     @cached_property
     def starlette_route(self) -> routing.Route:
-        """Made on first use: compiling the patterns of all paths would delay a worker's start."""
+        """Starlette's route for this path. It is lazy, since compiling all patterns would delay a worker's start."""
         is_exclusive = any(route.exclusive for route in self.routes.values())
         return routing.Route(self.path, self.handle, methods=api.METHODS if is_exclusive else self.handlers)
 
@@ -139,7 +139,7 @@ class Router:
         return partial(handler, self._instances[owner])
 
     def candidates(self, path: bytes) -> tuple[Resource, ...]:
-        """Those of `others` that match the first segment of a raw path, in order of priority."""
+        """Return the resources in `others` whose first segment can match a raw path, in order of priority."""
         return self._by_first_segment.get(path[1:].partition(b"/")[0], self._of_any_segment)
 
     def find(self, path: bytes) -> Resource | None:
@@ -175,7 +175,7 @@ class Router:
 
 
 def _fixed_first_segment(resource: Resource) -> bytes | None:
-    """None if the path begins with a parameter."""
+    """Return the first segment of a resource's path, or None if that segment is a parameter."""
     segment = resource.path.split("/")[1]
     return None if segment.startswith("{") else segment.encode()
 

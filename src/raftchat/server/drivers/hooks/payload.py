@@ -39,7 +39,10 @@ _AFTER_TEXT = lazy_pattern(rf'"\s*+(?:,\s*+{_SETTING}\s*+){{0,6}}\}}\s*+\Z')
 
 
 def payload_of(body: bytes, content_type: str = "") -> dict[str, Any]:
-    """Of `content_type`, only the charset counts, because curl calls every body a form. Raises Problem."""
+    """Parse the body of a request to an incoming hook. Raises Problem.
+
+    The media type in `content_type` is ignored, because curl calls every body a form. Its charset is used.
+    """
     if form := _FORM.match(body):
         body = body[form.end() :]
         # `curl -d 'payload={"text":"1+1 & more"}'` does not encode the field.
@@ -104,7 +107,7 @@ def _text_of(data: bytes, content_type: str) -> str:
 
 
 def _mended(text: str) -> Any:
-    """None if it remains no JSON."""
+    """Parse hand-written JSON after correcting its common mistakes. Returns None if it is still invalid."""
     for mend in (_with_usual_tokens, _with_quotes_escaped):
         with suppress(ValueError, RecursionError):
             # Unlike orjson, this takes line breaks and other control characters inside strings.

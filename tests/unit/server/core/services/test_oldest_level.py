@@ -42,7 +42,7 @@ def test_status_and_health_tell_why_a_worker_waits_for_the_level(old_worker):
 
 @pytest.fixture
 def new_worker(tmp_path):
-    """Of a cluster that has had no leader yet, and so has committed nothing."""
+    """Create a worker of a cluster that has had no leader yet, and so has committed nothing."""
 
     def without_leader(raft):
         raft.hello = partial(raft.hello, committed=0)
