@@ -192,7 +192,7 @@ def check_copies_off_the_machine(operator: Operator) -> None:
     """The backup's unit copies to the proxy's server over SSH. Another server fetches that with only the password."""
     server, other = operator.servers[1], operator.servers[2]
     prepare, script, turn_on, fetch = (
-        block.replace("backup@", "root@").replace("vault.example.org", f"10.0.0.{PROXY}")
+        block.replace("copies@", "root@").replace("vault.example.org", f"10.0.0.{PROXY}")
         for block in blocks("Copies with restic")
     )
     for line in prepare.splitlines():  # One at a time, because apt-get needs another network.

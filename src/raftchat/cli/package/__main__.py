@@ -64,7 +64,7 @@ def upgrade() -> None:
     else:
         take_over_command()
         output.echo("raft-chat is installed. To start a node, run one of these:")
-        output.echo("  raft-chat service install --domain NAME --cluster http://ADDRESS:12379")
+        output.echo("  raft-chat service install --domain NAME")
         output.echo("  raft-chat service install --join-token …   (from `raft-chat member invite`)")
 
 
