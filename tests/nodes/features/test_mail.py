@@ -105,6 +105,32 @@ def settings_for(team):
     return {"URL": url, "From": "chat@example.org", "Address": team.node.url, "PerMinute": 6000}
 
 
+def not_sent(team):
+    return [notice for notice in notices_in(team.ask("GET", INBOX)) if "Not sent" in notice]
+
+
+@pytest.mark.deep
+@pytest.mark.parametrize("step", ["RCPT", "DATA", "END"])
+def test_sender_that_postfix_blocks_keeps_its_mails_and_a_bad_address_holds_up_nobody(cleanup, server, step):
+    team = Team(cleanup.enter_context(Cluster(1, "--workers", "1", "--ca-file", str(server.authority.path))))
+    team.ask("PUT", "/team/mail", settings_for(team))
+    server.start(blocked_at=step)
+    addresses = [f"person{number}@example.org" for number in range(6)]
+    team.ask("POST", "/invites", {"Mail": addresses})
+    assert "Account suspended" in wait_for("the problem", team.problem)
+    wait_for("each is refused twice", lambda: all(server.log().count(f"to=<{each}>") > 1 for each in addresses), 60)
+    assert (team.ask("GET", "/team/mail")["Waiting"], len(team.ask("GET", "/invites")), not_sent(team)) == (6, 6, [])
+
+    server.stop()
+    server.start()
+    team.ask("POST", "/invites", {"Mail": ["nobody@example.org", ANN]})
+    wait_for("all invites", lambda: {mail.to for mail in server.mails} == {*addresses, ANN}, 60)
+    register(team.node, "person0", Invite=server.to(addresses[0])[0].code)
+    (told,) = wait_for("ada is told", lambda: not_sent(team))
+    assert ("nobody@example.org" in told, "User unknown" in told) == (True, True)
+    wait_for("the problem ends", lambda: not team.problem())
+
+
 @pytest.mark.deep
 def test_postfix_delivers_each_kind_of_mail_and_its_refusals_reach_the_right_person(cleanup, server):
     team = Team(cleanup.enter_context(Cluster(1, "--ca-file", str(server.authority.path))))
@@ -116,17 +142,14 @@ def test_postfix_delivers_each_kind_of_mail_and_its_refusals_reach_the_right_per
     server.stop()
     server.authority.issue("mail", postfix.HOST)
     server.start("grey@example.org 450 4.2.0 Greylisted\n")
-    addresses = ["grey@example.org", "nobody@example.org", "ann@elsewhere.example", ANN]
+    addresses = ["grey@example.org", "nobody@example.org", ANN]
     team.ask("POST", "/invites", {"Mail": addresses, "Language": "de"})
     assert "535 5.7.8" in wait_for("the problem", team.problem)
     team.ask("PUT", "/team/mail", {"Password": postfix.PASSWORD})
 
     register(team.node, "ann", Invite=wait_for("the invite", lambda: server.to(ANN))[0].code)
-    wait_for(
-        "ada hears of both", lambda: sum(notice.count("Not sent") for notice in notices_in(team.ask("GET", INBOX))) == 2
-    )
-    told = " ".join(notices_in(team.ask("GET", INBOX)))
-    assert ("User unknown" in told, "Relay access denied" in told, "Greylisted" in told) == (True, True, False)
+    (told,) = wait_for("ada is told", lambda: not_sent(team))
+    assert ("User unknown" in told, "Greylisted" in told) == (True, False)
     server.stop()
     server.start()
     wait_for("the greylisted invite", lambda: server.to("grey@example.org"), 60)

@@ -45,6 +45,9 @@ smtpd_helo_restrictions = reject_non_fqdn_helo_hostname
 smtpd_client_restrictions = permit_sasl_authenticated, reject
 smtpd_relay_restrictions = reject_unauth_destination
 smtpd_recipient_restrictions = check_recipient_access texthash:{0}/access
+smtpd_sender_restrictions = check_sender_access texthash:{0}/RCPT
+smtpd_data_restrictions = check_sender_access texthash:{0}/DATA
+smtpd_end_of_data_restrictions = check_sender_access texthash:{0}/END
 """
 _SERVICES = f"""
 {HOST}:{PORT} inet n - n - - smtpd
@@ -86,8 +89,10 @@ class Postfix:
             os.chown(directory / name, owner, owner)
         subprocess.run(["postfix", "-c", directory, "check"], check=True, capture_output=True)
 
-    def start(self, access: str = "") -> None:
-        """`access`: lines of Postfix's table of that name, for recipients."""
+    def start(self, access: str = "", blocked_at: str = "") -> None:
+        """`access`: lines of Postfix's table of that name, for recipients. `blocked_at`: the step that refuses USER."""
+        for step in ("RCPT", "DATA", "END"):
+            (self._directory / step).write_text(f"{USER} 550 Account suspended\n" * (step == blocked_at))
         (self._directory / "access").write_text(access)
         self._master = subprocess.Popen(["/usr/lib/postfix/sbin/master", "-c", self._directory])
 

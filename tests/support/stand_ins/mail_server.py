@@ -39,7 +39,10 @@ class Received:
 class _Session(SMTP):
     async def smtp_DATA(self, arg: str) -> None:
         self.event_handler.on_data()
-        await super().smtp_DATA(arg)
+        if refusal := self.event_handler.refusals.get("DATA"):
+            await self.push(refusal)
+        else:
+            await super().smtp_DATA(arg)
 
 
 class MailServer:
@@ -51,6 +54,8 @@ class MailServer:
         """The recipients of all attempts."""
         self.answers: dict[str, str] = {}
         """By recipient or sender: the refusal. `hang` never answers."""
+        self.refusals: dict[str, str] = {}
+        """By step (`RCPT`, `DATA`, or `.` for the end of the text): the answer to all mails."""
         self.password, self.logins = PASSWORD, 0
         self.on_login: Callable[[], object] = lambda: None
         self.on_recipient: Callable[[], object] = lambda: None
@@ -133,9 +138,11 @@ class MailServer:
         if self.answers.get(address) == "hang":
             await asyncio.Future()
         envelope.rcpt_tos.append(address)
-        return self.answers.get(address, "250 OK")
+        return self.answers.get(address) or self.refusals.get("RCPT", "250 OK")
 
     async def handle_DATA(self, server, session, envelope) -> str:
+        if refusal := self.refusals.get("."):
+            return refusal
         (to,) = envelope.rcpt_tos
         self.mails.append(Received(to, envelope.content))
         self.on_mail()

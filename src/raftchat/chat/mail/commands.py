@@ -28,7 +28,7 @@ class Result(StrEnum):
     DEFERRED = "deferred"
     """The server asks to try this mail again later, as in greylisting."""
     REJECTED = "rejected"
-    """The server will not take this mail, for a reason that may affect others, such as a rule about relaying."""
+    """The server refuses this mail without blaming its address, as when the sender is blocked. It is tried again."""
     UNDELIVERABLE = "undeliverable"
     """Its address is refused, or it has waited too long."""
 

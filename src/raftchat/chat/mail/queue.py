@@ -38,6 +38,7 @@ from raftchat.chat.mail.commands import (
 from raftchat.chat.mail.mailboxes import AddressLeft, Unconfirmed
 from raftchat.chat.mail.quotas import DAY_MS, Quotas, address_quota
 from raftchat.chat.mail.settings import MailSettingsChanged
+from raftchat.chat.migrations import rules
 from raftchat.chat.part import Part, command, on
 
 if TYPE_CHECKING:
@@ -52,7 +53,7 @@ QUEUE_MAX = 20_000
 NOTICES_MAX = 20
 """That wait for one account. A further one replaces the oldest."""
 REJECTIONS_MAX = 3
-"""After so many rejections in a row the server is at fault, as when its quota is spent, so mails are kept for later."""
+"""Before `REFUSED_MAILS_WAIT`, so many rejections in a row ended their mails, and only later ones were kept."""
 _LABELS_KEPT = 100
 
 
@@ -94,6 +95,8 @@ class Mail(msgspec.Struct, array_like=True):
     """The server's last answer about this mail."""
 
 
+REFUSED = "The mail was refused."
+"""Begins the error of a mail that is `REJECTED`."""
 OVERDUE = "It has waited too long."
 NO_REASON = "No reason is known."
 SERVER_REMOVED = "An administrator removed the mail server."
@@ -160,6 +163,8 @@ class MailQueue(Part):
                     self._note(state, entry, outcome)
             case NoteTestPassed():
                 self.trouble, self.sent_ms = None, entry.time_ms
+                if rules.REFUSED_MAILS_WAIT.holds(state):
+                    self._end_pauses()
             case FailuresTold():
                 for id in given.mails:
                     self.failures.pop(id, None)
@@ -301,7 +306,8 @@ class MailQueue(Part):
             return
         self._note_server(entry, outcome)
         in_a_row = self.trouble.attempts if self.trouble else 0
-        if outcome.result is Result.DEFERRED or (outcome.result is Result.REJECTED and in_a_row > REJECTIONS_MAX):
+        keeps_rejected = rules.REFUSED_MAILS_WAIT.holds(state) or in_a_row > REJECTIONS_MAX
+        if outcome.result is Result.DEFERRED or (outcome.result is Result.REJECTED and keeps_rejected):
             mail.deferrals, mail.tried_ms, mail.error = mail.deferrals + 1, entry.time_ms, outcome.error
             return
         if outcome.result is Result.UNAVAILABLE:
@@ -325,6 +331,11 @@ class MailQueue(Part):
             is_same = before is not None and before.result is result
             attempts, since_ms = (before.attempts, before.since_ms) if before and is_same else (0, entry.time_ms)
             self.trouble = Trouble(result, outcome.error, attempts + 1, since_ms, entry.time_ms)
+
+    def _end_pauses(self) -> None:
+        self.trouble = None
+        for mail in self.mails.values():
+            mail.deferrals = 0
 
     def _give_up(self, state: ChatState, mail: Mail, error: str) -> None:
         """End the mail's link, which nobody has, and note who must be told."""
@@ -351,9 +362,7 @@ class MailQueue(Part):
         """Mails that wait try the new settings at once."""
         now = state.mail_settings.current
         if now.secret != changed.before.secret or now.url != changed.before.url or now.sender != changed.before.sender:
-            self.trouble = None
-            for mail in self.mails.values():
-                mail.deferrals = 0
+            self._end_pauses()
         if not now.url:
             self._give_up_links(state, SERVER_REMOVED)
             self._remove_if(lambda mail: True)

@@ -109,3 +109,5 @@ LOST_OBJECT_DOUBTS_BUCKET = Rule(7)
 """The loss of one object puts the whole bucket in doubt."""
 NOTICES_AS_PARAGRAPHS = Rule(7)
 """Health's notices are stored as codes and values. Before, they were English text."""
+REFUSED_MAILS_WAIT = Rule(7)
+"""A mail that is refused for another reason than its address is kept, and a test mail that passes ends all pauses."""

@@ -15,11 +15,13 @@ from urllib.parse import urlsplit
 import aiosmtplib
 
 from raftchat.chat.mail.commands import Result
+from raftchat.chat.mail.queue import REFUSED
 from raftchat.languages.catalog import sentences
 from raftchat.net import dialling
 from raftchat.net.mail_addresses import Server, chat_url, on_the_wire, parse_url
 from raftchat.server.core.http_client import Failed, calling, tls_context
 from raftchat.server.core.mail import mime
+from raftchat.server.core.mail.blame import blames_recipient
 from raftchat.server.core.mail.document import Document, single_line
 from raftchat.server.core.mail.secret import NO_SECRET, secret_of
 from raftchat.server.core.services.services import Services
@@ -27,8 +29,6 @@ from raftchat.server.core.services.services import Services
 _ANSWER_MAX = 300
 """Characters."""
 _LOGIN_REQUIRED = 530
-_BAD_ADDRESS = r"(?s)(?!.*\b(sender|relay|auth))(5\.[12]\.[0-6]\b|5\.1\.10\b|(?!5\.\d))"
-"""The beginning of a refusal that blames the recipient: by its status (RFC 3463), or for want of another reason."""
 
 
 class NotSent(Exception):
@@ -176,7 +176,7 @@ class Connection:
     def _refusal(self, error: aiosmtplib.SMTPResponseException, on_failure: Result) -> NotSent:
         if error.code < 0:
             return NotSent(on_failure, "The mail server's answer is not SMTP. Check its port.")
-        result, what = on_failure, ""
+        result, what, answer = on_failure, "", self._shown(error.message)
         if isinstance(error, aiosmtplib.SMTPAuthenticationError):
             what = "The login was refused."
         elif isinstance(error, aiosmtplib.SMTPSenderRefused):
@@ -185,9 +185,9 @@ class Connection:
             result = Result.UNAVAILABLE
         elif on_failure is Result.DEFERRED and error.code >= 500:
             is_of_address = isinstance(error, aiosmtplib.SMTPRecipientRefused)
-            blames_address = is_of_address and re.match(_BAD_ADDRESS, self._shown(error.message), re.IGNORECASE)
-            result = Result.UNDELIVERABLE if blames_address else Result.REJECTED
-        return NotSent(result, sentences(what, f"The mail server answered: {error.code} {self._shown(error.message)}"))
+            is_bad = is_of_address and blames_recipient(answer, self.settings.sender)
+            result, what = (Result.UNDELIVERABLE, "") if is_bad else (Result.REJECTED, REFUSED)
+        return NotSent(result, sentences(what, f"The mail server answered: {error.code} {answer}"))
 
     def _shown(self, answer: str) -> str:
         """Return an answer without the password or the recipient, because it is stored, and others may read it."""

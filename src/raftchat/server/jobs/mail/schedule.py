@@ -6,7 +6,7 @@ import zlib
 
 from raftchat.chat.attention.rule import is_quiet
 from raftchat.chat.mail.commands import Result
-from raftchat.chat.mail.queue import LINK_LIFETIME_MS, Mail, Purpose
+from raftchat.chat.mail.queue import LINK_LIFETIME_MS, REFUSED, Mail, Purpose
 from raftchat.chat.mail.quotas import DAY_MS
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
@@ -40,6 +40,12 @@ def is_pausing(state: ChatState, config: Config, now_ms: float) -> bool:
     return now_ms < trouble.tried_ms + config.mail_retry_ms * _PAUSES[min(trouble.attempts, len(_PAUSES)) - 1]
 
 
+def last_refused(state: ChatState) -> Mail | None:
+    """Return the waiting mail that the server has refused last, even if it takes others."""
+    refused = (mail for mail in state.mail_queue.mails.values() if mail.error.startswith(REFUSED))
+    return max(refused, key=lambda mail: mail.tried_ms, default=None)
+
+
 def is_overdue(state: ChatState, mail: Mail, now_ms: float) -> bool:
     """Whether a mail is given up. Missed messages outlast an outage of the server: an account has one such mail."""
     if (
@@ -56,6 +62,11 @@ def is_overdue(state: ChatState, mail: Mail, now_ms: float) -> bool:
 
 def is_due(state: ChatState, config: Config, mail: Mail, now_ms: float) -> bool:
     if mail.deferrals and now_ms < mail.tried_ms + (config.mail_retry_ms << min(mail.deferrals - 1, _DOUBLINGS_MAX)):
+        return False
+    # A blocked sender must not repeat its whole queue. New mails are still tried, since the fault may be one address's.
+    trouble = state.mail_queue.trouble
+    refused_ms = trouble.tried_ms if trouble and trouble.result is Result.REJECTED else None
+    if refused_ms and mail.error.startswith(REFUSED) and now_ms < refused_ms + config.mail_retry_ms:
         return False
     if mail.purpose is Purpose.RESET:
         return now_ms >= mail.queued_ms + _RESET_SPREAD_MS * zlib.crc32(mail.key.encode()) / 2**32

@@ -20,6 +20,7 @@ from tests.support.rest import problem
 from tests.support.server.mail import MINUTE_S, YAN, ZOE, Mailed, mailed, mailing
 from tests.support.server.people import FAST
 from tests.support.server.team import ADMIN
+from tests.support.server.upgrades import before_upgrade
 from tests.support.stand_ins.mail_server import PASSWORD, USER, MailServer
 from tests.support.waiting import wait_for
 
@@ -95,36 +96,68 @@ def test_lasting_deferral_is_a_health_problem_and_the_inviter_hears_when_it_is_g
     assert "waited too long" in wait_for("the notice", lambda: mailed.notices("zoe"))[0]
 
 
-@pytest.mark.parametrize(
-    ("answer", "is_problem"),
-    [
-        ("550 5.1.1 User unknown", False),
-        ("550 Invalid recipient", False),
-        ("554 5.7.1 Relay access denied", True),
-        ("550 5.1.0 Sender address rejected", True),
-        ("550 Sender verify failed", True),
-    ],
-)
-def test_refused_invite_ends_and_its_inviter_is_told(mailed: Mailed, answer, is_problem):
-    mailed.server.answers[ANN] = answer
-    invite(mailed, ANN)
+def test_invite_to_a_bad_address_ends_and_holds_up_nobody(mailed: Mailed):
+    mailed.server.answers[ANN] = "550 5.1.1 User unknown"
+    invite(mailed, ANN, EVE)
+    mailed.server.take(EVE)
     (notice,) = wait_for("the notice", lambda: mailed.notices("zoe"))
     assert ANN in notice
-    assert answer in notice
-    assert mailed.ask("GET", "/invites", mailed.zoe).json() == []
-    assert ("mail_failing" in mailed.problems()) == is_problem
+    assert "550 5.1.1 User unknown" in notice
+    assert [each["Mail"] for each in mailed.ask("GET", "/invites", mailed.zoe).json()] == [EVE]
+    assert "mail_failing" not in mailed.problems()
 
 
-def test_server_that_rejects_everything_costs_only_the_first_mails(mailed: Mailed):
-    addresses = [f"person{number}@example.org" for number in range(6)]
-    mailed.server.answers = dict.fromkeys(addresses, "550 5.4.5 Daily sending quota exceeded")
-    invite(mailed, *addresses)
-    wait_for(
-        "all are tried", lambda: [each.deferrals for each in list(mailed.state.mail_queue.mails.values())] == [1] * 3
-    )
-    mailed.server.answers = {}
+def refusals(team: Mailed) -> list[int]:
+    return [each.deferrals for each in list(team.state.mail_queue.mails.values())]
+
+
+@pytest.mark.parametrize("step", ["RCPT", "DATA", "."])
+def test_blocked_sender_keeps_all_mails_and_is_a_health_problem_until_they_are_sent(mailed: Mailed, step):
+    mailed.server.refusals[step] = "550 This account is suspended"
+    invite(mailed, *(addresses := [f"person{number}@example.org" for number in range(6)]))
+    wait_for("all are tried", lambda: refusals(mailed) == [1] * 6)
+    assert "550 This account is suspended" in mailed.problems()["mail_failing"]
+    mailed.server.refusals.clear()
+    assert not failure_of_test(mailed)
+    for address in addresses:
+        assert mailed.ask("POST", "/team/check", body={"Invite": mailed.server.take(address).code}).status_code == 200
+    mailed.settle()
+    assert "mail_failing" not in mailed.problems()
+
+
+def test_blocked_sender_repeats_few_mails_and_sends_all_once_it_is_unblocked(mailed: Mailed):
+    mailed.server.refusals["RCPT"] = "550 5.4.5 Daily sending quota exceeded"
+    invite(mailed, ANN)
+    wait_for("the first refusal", lambda: refusals(mailed) == [1])
+    mailed.wait(40)
+    invite(mailed, EVE)
+    wait_for("a new mail is tried at once", lambda: refusals(mailed) == [1, 1])
+    mailed.wait(40)
+    mailed.rounds()
+    assert mailed.server.asked == [ANN, EVE], "the pause follows the last refusal of any mail"
+    mailed.server.refusals.clear()
     mailed.wait(MINUTE_S)
-    wait_for("the others", lambda: len(mailed.server.mails) == 3)
+    assert [mailed.server.take(each).to for each in (ANN, EVE)] == [ANN, EVE]
+
+
+def test_unexplained_refusal_holds_up_nobody_and_is_a_health_problem_until_it_is_given_up(mailed: Mailed):
+    mailed.server.answers[ANN] = "554 5.7.1 Relay access denied"
+    invite(mailed, ANN)
+    wait_for("the refusal", lambda: refusals(mailed) == [1])
+    invite(mailed, EVE)
+    wait_for("the other mail is sent", lambda: mailed.status()["SentAt"])
+    assert "Relay access denied" in mailed.problems()["mail_failing"]
+    assert "Relay access denied" in mailed.status()["Error"]
+    mailed.wait(3 * 86_400)
+    assert "Relay access denied" in wait_for("the notice", lambda: mailed.notices("zoe"))[0]
+    assert "mail_failing" not in mailed.problems()
+
+
+def test_refused_mails_end_before_level_7_as_they_did_in_the_last_release(mailed: Mailed):
+    mailed.server.refusals["RCPT"] = "554 5.7.1 Relay access denied"
+    with before_upgrade(mailed.worker, 6):
+        invite(mailed, *(f"person{number}@example.org" for number in range(5)))
+        wait_for("only the last two are kept", lambda: refusals(mailed) == [1, 1])
 
 
 def test_inviter_hears_of_an_invite_that_expires_while_the_server_is_down(mailed: Mailed):

@@ -35,6 +35,7 @@ from raftchat.server.drivers.routes.mail_fields import MailAddress
 from raftchat.server.drivers.routes.request import query_of
 from raftchat.server.drivers.routes.team.invites import WebAddress, own_address
 from raftchat.server.drivers.routes.team.mailed_links import waiting_accounts
+from raftchat.server.jobs.mail.schedule import last_refused
 
 declare("mail_not_sent", Kind(409, False, "The mail server did not take the test mail. The detail has its answer."))
 
@@ -82,7 +83,7 @@ class TeamMail(Shape, kw_only=True):
     per_minute: _PerMinute
     waiting: Annotated[int, Rule("The mails in the queue.")]
     sent_at: Annotated[api.Time | None, Rule("When the server last took a mail.")]
-    error: Annotated[str, Rule("Why the last attempt since then failed, with the server's answer.")]
+    error: Annotated[str, Rule("Why the last attempt since then failed, or why a waiting mail was refused.")]
     failed_at: api.Time | None
     confirmed: Annotated[int, Rule("The accounts with a confirmed address.")]
     without_link: Annotated[int, Rule("The accounts to which `POST /team/mail/links` would mail a link.")]
@@ -98,7 +99,8 @@ class MailTested(Shape):
 
 def _response(services: Services) -> Response:
     state = services.replica.state
-    settings, queue, trouble = state.mail_settings.current, state.mail_queue, state.mail_queue.trouble
+    settings, queue = state.mail_settings.current, state.mail_queue
+    trouble = queue.trouble or last_refused(state)
     shown = TeamMail(
         url=settings.url,
         needs_password="@" in settings.url and secret_of(services) is None,

@@ -10,7 +10,7 @@ from raftchat.chat.addresses import target_of
 from raftchat.chat.attention.push import Device
 from raftchat.chat.mail.commands import Result
 from raftchat.server.jobs.health.facts import DAY_MS, Facts, Finding, listed
-from raftchat.server.jobs.mail.schedule import is_due
+from raftchat.server.jobs.mail.schedule import is_due, is_server_down, last_refused
 
 _RECENT_DEVICES = 10
 _DEFERRAL_RETRIES = 30
@@ -44,8 +44,18 @@ def _pushes(facts: Facts) -> Iterator[Finding]:
 
 
 def _mail(facts: Facts) -> Iterator[Finding]:
-    """Report a mail server that takes no mail. Greylisting ends by itself, and a wrong address is no fault of it."""
-    if facts.state.mail_settings.is_on and (why := _why_mail_fails(facts)):
+    """Report a server that takes no mail or refuses some. Greylisting and bad addresses are no fault of it."""
+    if not facts.state.mail_settings.is_on:
+        return
+    if not is_server_down(facts.state) and (refused := last_refused(facts.state)):
+        yield Finding(
+            "mail_failing",
+            0,
+            f"Mail is not sent. {refused.error.rstrip('.')}.",
+            "Ask the server's operator whether the sender is blocked, over its quota, or may not send to that domain. "
+            "Refused mails are kept for three days. Once `raft-chat mail test` passes, they are tried again at once.",
+        )
+    elif why := _why_mail_fails(facts):
         yield Finding(
             "mail_failing",
             0,
