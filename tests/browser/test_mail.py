@@ -110,6 +110,34 @@ def test_team_sets_mail_up_confirms_an_address_invites_and_resets_a_password(
 
 
 @pytest.mark.sampled(group="medium")
+def test_form_saves_a_login_by_oauth_and_a_relay_without_tls(
+    new_context: NewContext, node: Node, server: MailServer
+) -> None:
+    page, ada = visit_as(new_context().pages[0], node, "ada", "/#//mail"), device(node, "ada")
+    page.uncheck("#mail-server [name=on]")
+    expect(page.locator("#mail-server-tenant")).to_be_hidden()
+    page.select_option("#mail-server-way", "oauth")
+    expect(page.locator("#mail-server-host")).to_have_value("smtp.office365.com")
+    type_in(page, "mail-server", host=server.host, sender=ADA, login="chat", tenant=" example.org ")
+    expect(page.locator("#mail-server-client")).to_be_focused()
+    page.get_by_role("textbox", name="Client secret", exact=True).fill("secret")
+    type_in(page, "mail-server", client="app-1")
+    expect(page.locator("#mail-server-rate")).to_have_value("30")
+    expect(page.locator("#mail-server-secret")).to_be_empty()
+    assert ada("GET", "/team/mail").json()["URL"] == f"smtp://chat@{server.host}:587?tenant=example.org&client_id=app-1"
+
+    page.select_option("#mail-server-way", "password")
+    page.fill("#mail-server-port", "25")
+    expect(page.locator("#mail-server-scheme")).to_have_value("smtp")
+    page.select_option("#mail-server-scheme", "none")
+    type_in(page, "mail-server", login="chat")
+    expect(page.locator("#mail-server .form-error")).to_contain_text("without encryption")
+    type_in(page, "mail-server", login="")
+    expect(page.locator("#mail-server-status")).to_have_text("The settings were saved.")
+    assert ada("GET", "/team/mail").json()["URL"] == f"smtp://{server.host}:25?tls=off"
+
+
+@pytest.mark.sampled(group="medium")
 @pytest.mark.parametrize("is_closed", [True, False], ids=["closed", "open"])
 def test_link_to_a_missed_message_opens_it_after_the_login(
     new_context: NewContext, node: Node, server: MailServer, is_closed: bool

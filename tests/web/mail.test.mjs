@@ -27,6 +27,7 @@ test("a mistyped address is reported instead of being taken for a name", () => {
 
 test("the form gives a server's URL back unchanged, and refuses a host with a port", () => {
   for (const url of ["smtp://chat%40example.org@mail.example.org:587", "smtps://[::1]:465"]) assert.equal(urlOf(serverOf(url)), url);
+  for (const url of ["smtp://relay.internal:25?tls=off", "smtp://chat@mail.example.org:587?tenant=example.org&client_id=1-a"]) assert.equal(urlOf(serverOf(url)), url);
   assert.equal(urlOf({ ...serverOf(""), host: "mail.example.org:587" }), null);
 });
 

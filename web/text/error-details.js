@@ -39,6 +39,7 @@ const CAUSES = {
   no_word: () => t("Enter a word to search for."),
 
   wrong_scheme: ({ prefix }) => /* Translators: "it" is a URL. */ t("It must begin with {start}.", { start: prefix }),
+  needs_tls: () => t("Only a relay with a private address and no login can be used without encryption."),
   no_placeholder: ({ placeholder }) => t("It needs {placeholder} where each call gets its own name.", { placeholder }),
   secret_without_turn: () => t("A secret needs a TURN server."),
   site_refused: ({ status }) => t("The site answered with status {status}.", { status }),

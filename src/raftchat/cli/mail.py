@@ -40,7 +40,15 @@ def mail() -> None:
     """Set up and test the sending of mail."""
 
 
-@mail.command("set", epilog=example(_SET_UP, "raft-chat mail set --no-texts", "raft-chat mail set --on"))
+@mail.command(
+    "set",
+    epilog=example(
+        _SET_UP,
+        "raft-chat mail set 'smtp://relay.internal?tls=off'",
+        "raft-chat mail set --no-texts",
+        "raft-chat mail set --on",
+    ),
+)
 @click.argument("server", metavar="[URL]", required=False)
 @api.url_option
 @click.option("--from", "sender", metavar="ADDRESS", help="The sender's mail address.")
@@ -51,7 +59,9 @@ def mail() -> None:
 )
 @click.option("--on/--off", "is_on", default=None, help="Whether mail is sent. The first URL turns it on.")
 @click.option("--texts/--no-texts", default=None, help="Whether mails quote the messages that people missed.")
-@click.option("--per-minute", type=Number(1), help="The most mails in a minute.  [default: 60]")
+@click.option(
+    "--per-minute", type=Number(1), help="The most mails in a minute.  [default: 60; Microsoft 365 allows 30]"
+)
 @secrets.password_option()
 def set_mail(
     server: str | None,
@@ -67,6 +77,9 @@ def set_mail(
 
     URL is smtp://USER@HOST:587, which needs STARTTLS except to loopback, or smtps://USER@HOST:465. The command asks for
     USER's password. The first time, it needs URL and --from. Later, what you leave out stays as it is.
+
+    For Microsoft 365, end URL with ?tenant=ID&client_id=ID, and give the client secret as the password. For a relay
+    without TLS in your own network, end it with ?tls=off. Put such a URL in quotes.
     """
     given = {"URL": server, "From": sender, "Address": address, "On": is_on, "Texts": texts, "PerMinute": per_minute}
     change = {name: value for name, value in given.items() if value is not None}
@@ -78,9 +91,11 @@ def set_mail(
             raise click.UsageError(f"mail is not set up yet, so give URL and --from, as in: {_SET_UP}")
         # Giving the same URL again is how one changes the password at a terminal.
         if password_file is not None or (server and _lacks_password(server) and sys.stdin.isatty()):
-            change["Password"] = _read_password(password_file)
-        settings = _put(url, change)
+            change["Password"] = _read_password(password_file, server or before["URL"])
+        settings = _put(url, change, server or before["URL"])
     _show(settings)
+    if per_minute and settings["PerMinute"] < per_minute:
+        output.say(f"This provider takes at most {settings['PerMinute']} mails a minute.", err=True)
     if settings["On"] and (change.keys() & {"URL", "From", "Password"} or not before["On"]):
         output.say("Try it with `raft-chat mail test ADDRESS`.", err=True)
 
@@ -91,11 +106,11 @@ def _lacks_password(server: str) -> bool:
     return bool(login) and ":" not in login
 
 
-def _read_password(path: str | None) -> str:
-    return secrets.read_password(path, prompt="Password at the mail server")
+def _read_password(path: str | None, server: str) -> str:
+    return secrets.read_password(path, prompt="Client secret" if "tenant=" in server else "Password at the mail server")
 
 
-def _put(url: str, change: dict[str, Any]) -> dict[str, Any]:
+def _put(url: str, change: dict[str, Any], server: str) -> dict[str, Any]:
     """Send the change, with the password if the node asks for it, as after a restore. Raises RequestFailed."""
     try:
         return api.require_object(url, api.send(url, _PATH, "PUT", change), *_FIELDS)
@@ -104,7 +119,7 @@ def _put(url: str, change: dict[str, Any]) -> dict[str, Any]:
             raise api.RequestFailed(f"{error} Add --address https://chat.example.org.", error.code) from None
         if error.code != "password_missing" or "Password" in change:
             raise
-    return _put(url, change | {"Password": _read_password(None)})
+    return _put(url, change | {"Password": _read_password(None, server)}, server)
 
 
 @mail.command(epilog=example("raft-chat mail status"))

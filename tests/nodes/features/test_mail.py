@@ -132,6 +132,17 @@ def test_sender_that_postfix_blocks_keeps_its_mails_and_a_bad_address_holds_up_n
 
 
 @pytest.mark.deep
+def test_postfix_without_tls_gets_mail_once_an_administrator_allows_it(cleanup, server):
+    team, url = Team(cleanup.enter_context(Cluster(1, "--workers", "1"))), f"smtp://{postfix.HOST}:{postfix.RELAY_PORT}"
+    server.start()
+    team.ask("PUT", "/team/mail", settings_for(team) | {"URL": url})
+    team.ask("POST", "/invites", {"Mail": [ANN]})
+    assert "?tls=off" in wait_for("the problem", team.problem)
+    team.ask("PUT", "/team/mail", {"URL": f"{url}?tls=off"})
+    arrived(server, ANN, "invited")
+
+
+@pytest.mark.deep
 def test_postfix_delivers_each_kind_of_mail_and_its_refusals_reach_the_right_person(cleanup, server):
     team = Team(cleanup.enter_context(Cluster(1, "--ca-file", str(server.authority.path))))
     team.ask("PUT", "/team/mail", settings_for(team) | {"Password": "wrong"})

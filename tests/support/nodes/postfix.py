@@ -17,6 +17,8 @@ from tests.support.stand_ins.mail_server import Received
 from tests.support.waiting import wait_for
 
 HOST, PORT = "192.0.2.25", 587
+RELAY_PORT = 25
+"""It has neither TLS nor a login."""
 USER, PASSWORD = "chat@example.org", "p@ss:w/rd"
 _NOBODY = 65534
 _MAIN = """
@@ -51,6 +53,8 @@ smtpd_end_of_data_restrictions = check_sender_access texthash:{0}/END
 """
 _SERVICES = f"""
 {HOST}:{PORT} inet n - n - - smtpd
+{HOST}:{RELAY_PORT} inet n - n - - smtpd
+  -o smtpd_tls_security_level=none -o smtpd_sasl_auth_enable=no -o smtpd_client_restrictions=
 cleanup unix n - n - 0 cleanup
 qmgr unix n - n 300 1 qmgr
 tlsmgr unix - - n 1000? 1 tlsmgr

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import base64
 import email
 import email.policy
 import logging
@@ -37,6 +38,12 @@ class Received:
 
 
 class _Session(SMTP):
+    async def auth_XOAUTH2(self, _, arguments: list[str]) -> AuthResult:
+        given = base64.b64decode(arguments[1]).decode()
+        is_right = given == f"user={USER}\1auth=Bearer {self.event_handler.token}\1\1"
+        refusal = f"535 5.7.3 Not {arguments[1]}"
+        return AuthResult(success=is_right, handled=False, message=None if is_right else refusal)
+
     async def smtp_DATA(self, arg: str) -> None:
         self.event_handler.on_data()
         if refusal := self.event_handler.refusals.get("DATA"):
@@ -57,6 +64,9 @@ class MailServer:
         self.refusals: dict[str, str] = {}
         """By step (`RCPT`, `DATA`, or `.` for the end of the text): the answer to all mails."""
         self.password, self.logins = PASSWORD, 0
+        self.token = ""
+        """The access token that XOAUTH2 takes."""
+        self.needs_login = True
         self.on_login: Callable[[], object] = lambda: None
         self.on_recipient: Callable[[], object] = lambda: None
         self.on_data: Callable[[], object] = lambda: None
@@ -127,7 +137,7 @@ class MailServer:
         return AuthResult(success=is_right, handled=False, message=None if is_right else refusal)
 
     async def handle_MAIL(self, server, session, envelope, address, options) -> str:
-        if not session.authenticated:
+        if self.needs_login and not session.authenticated:
             return "530 5.7.0 Authentication required"
         envelope.mail_from = address
         return self.answers.get(address, "250 OK")

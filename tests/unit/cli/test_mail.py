@@ -67,6 +67,15 @@ def test_an_operator_sets_tests_and_removes_the_server(
 
 
 @pytest.mark.slow
+def test_set_asks_for_the_client_secret_and_names_microsofts_rate(zoe: Operator, monkeypatch) -> None:
+    prompts = []
+    monkeypatch.setattr(secrets, "read_password", lambda path, prompt: prompts.append(prompt) or PASSWORD)
+    url, rest = "smtp://chat@127.0.0.1:1?tenant=t&client_id=c", ("--from", USER, "--address", "https://example.org")
+    done = zoe.run("mail", "set", url, *rest, "--off", "--per-minute", "100")
+    assert (prompts, url in done.stdout, "at most 30 mails a minute" in done.stderr) == (["Client secret"], True, True)
+
+
+@pytest.mark.slow
 def test_links_and_invites_are_mailed_and_an_unsent_invite_fails(team: Mailed, zoe: Operator) -> None:
     team.settings(**team.server.settings(), PerMinute=6000).raise_for_status()
     zoe.done("user", "profile", "bob", "--email", BOB)

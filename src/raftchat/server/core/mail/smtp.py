@@ -1,6 +1,7 @@
 """Hands mails to the team's server by SMTP, and judges its answers. Only a worker that sends mail imports this.
 
-TLS with a valid certificate is required, except to loopback. `--outgoing-proxy` is for HTTP, and is not used.
+TLS with a valid certificate is required, except to loopback and with `tls=off`. `--outgoing-proxy` is for HTTP, and is
+not used.
 """
 
 from __future__ import annotations
@@ -14,6 +15,7 @@ from urllib.parse import urlsplit
 
 import aiosmtplib
 
+from raftchat.chat.addresses import is_public
 from raftchat.chat.mail.commands import Result
 from raftchat.chat.mail.queue import REFUSED
 from raftchat.languages.catalog import sentences
@@ -23,12 +25,15 @@ from raftchat.server.core.http_client import Failed, calling, tls_context
 from raftchat.server.core.mail import mime
 from raftchat.server.core.mail.blame import blames_recipient
 from raftchat.server.core.mail.document import Document, single_line
+from raftchat.server.core.mail.microsoft import AccessTokens
 from raftchat.server.core.mail.secret import NO_SECRET, secret_of
 from raftchat.server.core.services.services import Services
 
 _ANSWER_MAX = 300
 """Characters."""
 _LOGIN_REQUIRED = 530
+_USE_OAUTH = "Microsoft 365 takes no password by default, so log in by OAuth, with a tenant and a client ID."
+_GRANT_ACCESS = "The application needs SMTP.SendAsApp and access to this mailbox, for which SMTP AUTH must be on."
 
 
 class NotSent(Exception):
@@ -47,7 +52,7 @@ class Connection:
         self.settings = services.replica.state.mail_settings.current
         self._client: aiosmtplib.SMTP | None = None
         self._secrets: list[str] = []
-        self._recipient = ""
+        self._recipient = self._login_advice = ""
         self.awaits_message = False
         """`begin` has succeeded, so only `send` or `close` can follow."""
 
@@ -65,23 +70,42 @@ class Connection:
             self._secrets = [*encoded, password]
         async with self._step(Result.UNAVAILABLE):
             client = await self._connect(server)
-            if server.scheme == "smtp":
+            if server.scheme == "smtp" and server.has_tls:
                 await self._start_tls(client, server)
-            if server.user:
-                await self._log_in(client, server.user, password)
+            if server.tenant:
+                await self._log_in_by_oauth(client, server, password)
+            elif server.user:
+                await self._log_in(client, server, password)
 
-    async def _log_in(self, client: aiosmtplib.SMTP, user: str, password: str) -> None:
+    async def _log_in_by_oauth(self, client: aiosmtplib.SMTP, server: Server, secret: str) -> None:
+        await client.ehlo()
+        if "xoauth2" not in client.server_auth_methods:
+            raise Failed("The mail server offers no login by OAuth. That of Microsoft 365 is smtp.office365.com.")
+        token = await (tokens := AccessTokens.of(self._services)).get(server, secret)
+        self._secrets += b64encode(f"user={server.user}\1auth=Bearer {token}\1\1".encode()).decode(), token
+        self._login_advice = _GRANT_ACCESS
+        try:
+            await client.auth_xoauth2(server.user, token)
+        except aiosmtplib.SMTPAuthenticationError:
+            tokens.forget()
+            raise
+
+    async def _log_in(self, client: aiosmtplib.SMTP, server: Server, password: str) -> None:
         """Try only one mechanism: a server may lock the account after a few failures."""
         await client.ehlo()
         ways = {"plain": client.auth_plain, "login": client.auth_login, "cram-md5": client.auth_crammd5}
+        self._login_advice = _USE_OAUTH if server.is_microsoft else ""
         if (name := next((name for name in ways if name in client.server_auth_methods), None)) is None:
-            raise Failed("The mail server offers no login by password. If it needs none, leave the user out.")
-        await ways[name](user, password)
+            advice = self._login_advice or "If it needs none, leave the user out."
+            raise Failed(f"The mail server offers no login by password. {advice}")
+        await ways[name](server.user, password)
 
     async def _connect(self, server: Server) -> aiosmtplib.SMTP:
         tls = await tls_context(self._services.config.ca_file) if server.scheme == "smtps" else None
         is_named_local = server.host == "localhost"
         addresses = ["127.0.0.1", "::1"] if is_named_local else await dialling.resolve(server.host, server.port)
+        if not server.has_tls and not (addresses := [each for each in addresses if not is_public(each)]):
+            raise Failed("The mail server has only public addresses, to which nothing is sent without TLS.")
         sock = await dialling.open_socket(addresses, server.port)
         own_name = urlsplit(chat_url(self._services.config, self.settings)).hostname or ""
         if not re.fullmatch(r"[a-z0-9.-]+\.[a-z][a-z0-9-]+", own_name):  # Servers may refuse a name without a domain.
@@ -102,7 +126,10 @@ class Connection:
         await client.ehlo()
         if not server.is_loopback:
             if not client.supports_extension("starttls"):
-                raise Failed("The mail server offers no STARTTLS, and nothing is sent without TLS.")
+                raise Failed(
+                    "The mail server offers no STARTTLS. If it is a relay in your own network, you can choose no"
+                    " encryption, or end its URL with ?tls=off."
+                )
             await client.starttls(tls_context=await tls_context(self._services.config.ca_file))
         elif client.supports_extension("starttls"):
             # It may take logins only with TLS, and has no certificate for localhost.
@@ -178,7 +205,7 @@ class Connection:
             return NotSent(on_failure, "The mail server's answer is not SMTP. Check its port.")
         result, what, answer = on_failure, "", self._shown(error.message)
         if isinstance(error, aiosmtplib.SMTPAuthenticationError):
-            what = "The login was refused."
+            what = sentences("The login was refused.", self._login_advice)
         elif isinstance(error, aiosmtplib.SMTPSenderRefused):
             what = "The sender was refused."
         elif error.code == _LOGIN_REQUIRED:

@@ -18,6 +18,7 @@ from raftchat.chat.commands import Command
 from raftchat.chat.mail.commands import NoteOutcomes, Outcome, Result
 from raftchat.chat.mail.queue import Mail, Purpose
 from raftchat.chat.team.commands import code_digest
+from raftchat.net.mail_addresses import mails_per_minute
 from raftchat.server.core.http.problems import Problem
 from raftchat.server.core.mail.loading import load_smtp
 from raftchat.server.core.mail.secret import secret_of
@@ -139,7 +140,7 @@ class Mails(Kind[Delivery]):
         if (outcome := outcome_without_sending(state, mail, self._replica.log_time_ms)) is None:
             if now_s < self._allowed_s or not self._has_free_connection():
                 return False
-            interval_s = 60 / state.mail_settings.current.per_minute
+            interval_s = 60 / mails_per_minute(state.mail_settings.current)
             self._allowed_s = max(self._allowed_s, now_s - 2 * _POLL_S) + interval_s
         delivery = Delivery(next(self._ids), mail, Draft(self._services, mail), outcome)
         self._deliveries[delivery.id] = delivery
@@ -181,7 +182,7 @@ class Mails(Kind[Delivery]):
             counters.mails_sent += result is Result.SENT
             counters.mails_failed += bool(error)
         if result is Result.DROPPED:  # It has not used up its share of the rate.
-            self._allowed_s -= 60 / self._replica.state.mail_settings.current.per_minute
+            self._allowed_s -= 60 / mails_per_minute(self._replica.state.mail_settings.current)
         if result in (Result.UNAVAILABLE, Result.REJECTED) and now_s >= self._warned_s:
             self._warned_s = now_s + 60
             log.warning("A mail was not sent: %s", error)

@@ -13,7 +13,7 @@ from raftchat.chat.accounts.account_commands import By, requester
 from raftchat.chat.errors import Refused
 from raftchat.chat.mail.commands import NoteTestPassed, Result
 from raftchat.chat.mail.settings import DEFAULT_PER_MINUTE, PER_MINUTE_MAX, RemoveMail, SetMail
-from raftchat.net.mail_addresses import URL_MAX, chat_url, parse_url
+from raftchat.net.mail_addresses import QUERY_LEVEL, URL_MAX, chat_url, mails_per_minute, parse_url
 from raftchat.server.core.access.administration import administrator, require_password_login, settled_administrator
 from raftchat.server.core.access.commits import commit_account_change, commit_change
 from raftchat.server.core.access.identity import caller_of, session_of
@@ -48,7 +48,9 @@ _Sender = Annotated[MailAddress, Rule("The sender's address. Its name is the tea
 _On = Annotated[bool, Rule("False after a restore. Messages from while it is off are not mailed.")]
 _Texts = Annotated[bool, Rule("False: mails name only the writer and the room of a message.")]
 _PerMinute = Annotated[
-    int, Meta(ge=1, le=PER_MINUTE_MAX), Rule(f"The most mails in a minute. At first {DEFAULT_PER_MINUTE}.")
+    int,
+    Meta(ge=1, le=PER_MINUTE_MAX),
+    Rule(f"The most mails in a minute. At first {DEFAULT_PER_MINUTE}. With Microsoft 365, it is at most 30."),
 ]
 
 
@@ -56,8 +58,10 @@ class MailChange(Shape):
     url: Annotated[
         Annotated[str, Meta(max_length=URL_MAX)] | UnsetType,
         Rule(
-            "`smtp://user:password@host:587`, which needs STARTTLS except to loopback, or `smtps://…:465`. Another"
-            " server or user needs the password again."
+            "`smtp://user:password@host:587`, which needs STARTTLS except to loopback, or `smtps://…:465`. It may"
+            " end with `?tls=off` for a relay with a private address and no login, or with `?tenant=ID&client_id=ID`"
+            " for OAuth at Microsoft 365, where the password is the client secret. Another URL needs the password"
+            " again."
         ),
     ] = UNSET
     password: Annotated[
@@ -108,7 +112,7 @@ def _response(services: Services) -> Response:
         address=settings.url and chat_url(services.config, settings),
         on=settings.is_on,
         texts=settings.has_texts,
-        per_minute=settings.per_minute,
+        per_minute=mails_per_minute(settings),
         waiting=len(queue.mails),
         sent_at=rfc3339(queue.sent_ms).decode() if queue.sent_ms else None,
         error=trouble.error if trouble else "",
@@ -169,6 +173,8 @@ async def _put_mail(services: Services, request: Request) -> Response:
             address, is_chosen = _default_address(services, request, url), False
     except Refused as refused:
         raise refused_body(refused) from None
+    if parse_url(url)[0].query:
+        await services.require_level(QUERY_LEVEL)
     command = SetMail(
         services.random_bytes(16).hex(),
         None if password is None else url,  # Another administrator may just have set another server and its password.
@@ -201,6 +207,8 @@ def _server_and_password(services: Services, change: MailChange, *, is_needed: b
     # Otherwise any administrator could learn the password, by naming a server of their own.
     if server.url == present and (secret_of(services) is not None or not is_needed):
         return server.url, None
+    if server.tenant:
+        raise Refused("password_missing", f"Give the secret of the client {server.client_id} as the password.")
     if server.user:
         raise Refused("password_missing", f"Give the password of {server.user} at {server.host}.")
     return server.url, ""
