@@ -170,7 +170,8 @@ def test_postfix_delivers_each_kind_of_mail_and_its_refusals_reach_the_right_per
     ann = team.ask("POST", "/login/reset", reset, "")["Token"]
     message = team.ask("POST", "/rooms/general", {"Message": "@ann Grüße\n.\nMAIL FROM:<x@example.org>"})["ID"]
     missed = arrived(server, ANN, "unread")
-    assert (urlsplit(missed.links[0]).fragment, "Grüße . MAIL FROM" in missed.text) == (f"/general/{message}", True)
+    assert urlsplit(missed.links[0]).fragment == f"/general/{message}"
+    assert "> @ann Grüße\n> .\n> MAIL FROM" in missed.text
     httpx2.post(missed.message["List-Unsubscribe"].strip("<>"), data={"List-Unsubscribe": "One-Click"})
     assert not team.ask("GET", "/me/mail", token=ann)["Missed"]
     assert not team.problem()

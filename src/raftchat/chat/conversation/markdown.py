@@ -7,7 +7,7 @@ by rule, and the reasons for the rules are given there. tests/unit/chat/test_men
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Generator, Iterable, Iterator
 
 from raftchat.chat.conversation.markdown_inline import links_of, pieces_of, without_marks
 from raftchat.chat.patterns import lazy_pattern
@@ -41,7 +41,20 @@ class _Literal(str):
     """What a message shows beside its paragraphs: a block of code, an item's number, or what separates them."""
 
 
-_NEW_LINE = _Literal("\n")
+class Code(_Literal):
+    """A block of code, without its fences."""
+
+
+class Opening(_Literal):
+    """Begins a quote, or a list's item with its bullet, number or box. It lasts until `CLOSING`."""
+
+
+class Heading(str):
+    """The Markdown of a heading."""
+
+
+NEW_LINE, NEXT_CELL, CLOSING, RULE = _Literal("\n"), _Literal(", "), _Literal(), _Literal()
+"""Tell them apart by identity."""
 
 _Read = tuple[int, list[str], Iterable[str] | None]
 """The first line that a reader did not use; the lines of ordinary text before its block; and the block's paragraphs,
@@ -67,9 +80,13 @@ def has_link(message: str, url: str) -> bool:
 def one_line(message: str) -> str:
     """The message without its marks and line breaks, as in the web client's excerpts. Takes linear time."""
     if _MAY_BE_MARKUP.search(message):
-        parts = _Blocks(_lines_of(message), 0, True).paragraphs()
-        message = "".join(part if isinstance(part, _Literal) else without_marks(part) for part in parts)
+        message = "".join(part if isinstance(part, _Literal) else without_marks(part) for part in parts_of(message))
     return " ".join(message.split())
+
+
+def parts_of(message: str) -> Generator[str]:
+    """Yield the Markdown of a message's paragraphs and cells, and between them the types and constants above."""
+    return _Blocks(_lines_of(message), 0, True).paragraphs()
 
 
 def _lines_of(message: str) -> list[str]:
@@ -123,11 +140,11 @@ def _cells_of(line: str) -> list[str]:
 
 def _cells(rows: list[list[str]]) -> Iterator[str]:
     """Yield a table's cells, with commas and line breaks between them. Short rows are padded with empty cells."""
-    width, comma = max(map(len, rows)), _Literal(", ")
+    width = max(map(len, rows))
     for first, *others in rows:
-        yield from (_NEW_LINE, first)
+        yield from (NEW_LINE, first)
         for cell in (*others, *[""] * (width - 1 - len(others))):
-            yield from (comma, cell)
+            yield from (NEXT_CELL, cell)
 
 
 def _closes(line: str, fence: str) -> bool:
@@ -144,7 +161,7 @@ class _Blocks:
         self._lines, self._depth, self._quotes_too, self._wanted = lines, depth, quotes_too, wanted
         self._unclosed: set[str] = set()
 
-    def paragraphs(self) -> Iterator[str]:
+    def paragraphs(self) -> Generator[str]:
         """The Markdown of paragraphs, headings and cells, and each `_Literal` between them."""
         lines, n, tries = self._lines, 0, _TRIES_MAX
         text: list[str] = []
@@ -156,9 +173,9 @@ class _Blocks:
             n, before, block = read or (n + 1, [lines[n]], None)
             text += before
             if block is not None:
-                yield from ("\n".join(text), _NEW_LINE)
+                yield from ("\n".join(text), NEW_LINE)
                 yield from block
-                yield _NEW_LINE
+                yield NEW_LINE
                 text = []
         yield "\n".join(text)
 
@@ -166,8 +183,9 @@ class _Blocks:
         """Yield the paragraphs in quotes or list items. Each is given as its label, such as a bullet, and its lines."""
         for label, lines in containers:
             if self._wanted in "".join(lines):
-                yield _Literal(f"\n{label} ")
+                yield Opening(f"\n{label} ")
                 yield from _Blocks(lines, self._depth + 1, self._quotes_too, self._wanted).paragraphs()
+                yield CLOSING
 
     def _skip_blank(self, n: int) -> int:
         while n < len(self._lines) and not self._lines[n].strip():
@@ -179,7 +197,7 @@ class _Blocks:
         if "```" not in line and "~~~" not in line:
             return None
         if (single := _ONE_LINE_FENCE.fullmatch(line)) and single[1].strip():
-            return start + 1, [], [_Literal(single[1])]
+            return start + 1, [], [Code(single[1])]
         line = line.rstrip()
         opening = _FENCE.fullmatch(line) or _TILDE_FENCE.fullmatch(line)
         if opening is None or opening[2] in self._unclosed:
@@ -189,15 +207,15 @@ class _Blocks:
             return None
         for n in range(start + 1, len(self._lines)):
             if _closes(self._lines[n], fence):
-                return n + 1, [before.rstrip()], [_Literal(_code_in(self._lines[start : n + 1]))]
+                return n + 1, [before.rstrip()], [Code(_code_in(self._lines[start : n + 1]))]
         self._unclosed.add(fence)
         return None
 
     def _line_block(self, start: int) -> _Read | None:
         """A heading or a rule."""
         if heading := HEADING.fullmatch(self._lines[start].rstrip()):
-            return start + 1, [], [re.sub(" #+$", "", heading[1]).rstrip()]
-        return (start + 1, [], ()) if len(self._lines) > 1 and _RULE.fullmatch(self._lines[start]) else None
+            return start + 1, [], [Heading(re.sub(" #+$", "", heading[1]).rstrip())]
+        return (start + 1, [], [RULE]) if len(self._lines) > 1 and _RULE.fullmatch(self._lines[start]) else None
 
     def _quote(self, start: int) -> _Read | None:
         lines, end = self._lines, start

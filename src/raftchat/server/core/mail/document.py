@@ -1,4 +1,4 @@
-"""A mail's content as blocks of plain text, and its two renderings. Whatever a block holds stays text in both."""
+"""A mail's content as blocks, and its two renderings. The strings of a block stay text in both."""
 
 from __future__ import annotations
 
@@ -9,17 +9,17 @@ from typing import NamedTuple
 
 from raftchat.languages.catalog import Catalog
 
-_CONTROLS = r"[\x00-\x1f\x7f-\x9f\u2028\u2029\ud800-\udfff]+"
+CONTROLS = r"[\x00-\x1f\x7f-\x9f\u2028\u2029\ud800-\udfff]+"
 _LINK_SIGNS = r"(?<=\S)(?=[.\u3002\uff0e\uff61@]\w|://)"
 _JOINER = "\u2060"
-_BLUE, _GREY = "#4a5fd9", "#5b6472"
+BLUE, GREY = "#4a5fd9", "#5b6472"
 _BODY_STYLE = "margin:0;padding:16px 8px;background:#f3f4f6"
 _CARD_STYLE = (  # It has the font, because some mail programs drop the style of <body>.
     "max-width:560px;margin:0 auto;padding:24px 20px;border:1px solid #e1e5ec;border-radius:10px;background:#fff;"
     "color:#1c2129;font:16px/1.5 system-ui,Arial,sans-serif;overflow-wrap:anywhere;word-break:break-word"
 )
 _BUTTON_STYLE = (
-    f"display:inline-block;padding:10px 20px;border:0;border-radius:8px;background:{_BLUE};color:#fff;font:inherit;"
+    f"display:inline-block;padding:10px 20px;border:0;border-radius:8px;background:{BLUE};color:#fff;font:inherit;"
     "font-weight:600;text-decoration:none;cursor:pointer"
 )
 
@@ -34,12 +34,19 @@ class Button(NamedTuple):
     """Empty: it posts to the page's own address, which is of no use in a mail."""
 
 
+class Excerpt(NamedTuple):
+    """A message as `excerpt.py` has rendered it."""
+
+    text: str = ""
+    html: str = ""
+
+
 class Quote(NamedTuple):
     """A message of the chat."""
 
     heading: str
     time: str
-    text: str
+    excerpt: Excerpt
     url: str
 
 
@@ -61,7 +68,7 @@ class Document(NamedTuple):
 
 
 def single_line(text: str) -> str:
-    return re.sub(_CONTROLS, " ", text).strip()
+    return re.sub(CONTROLS, " ", text).strip()
 
 
 def unlinked(name: str) -> str:
@@ -77,8 +84,10 @@ def as_plain_text(document: Document) -> str:
                 lines = [text]
             case Button(label, url):
                 lines = [label, url]
-            case Quote(heading, time, text, url):
-                lines = [f"{heading} · {time}", text and f"> {text}", url]
+            case Quote(heading, time, excerpt, url):
+                # Each line is marked, so that none can pass for another message, or for the chat's own words.
+                quoted = excerpt.text.split("\n") if excerpt.text else []
+                lines = [f"{heading} · {time}", *(f"> {line}" for line in quoted), url]
             case Footnote(text, label, url):
                 lines = ["———", text, label, url]
         parts.append("\n".join(single_line(line) for line in lines if line))
@@ -93,9 +102,14 @@ def as_html(document: Document) -> str:
         f'<meta name="viewport" content="width=device-width"><title>{_text(document.subject)}</title></head>\n'
         f'<body style="{_BODY_STYLE}"><div dir="{words.direction}" style="{_CARD_STYLE}">\n'
         f'<p style="margin:0 0 20px;font-size:20px;font-weight:700"><bdi>{_text(document.team)}</bdi></p>\n'
-        + "\n".join(_block_html(block, "right" if words.direction == "rtl" else "left") for block in document.blocks)
+        + "\n".join(_block_html(block, start_side(words)) for block in document.blocks)
         + "\n</div></body></html>\n"
     )
+
+
+def start_side(words: Catalog) -> str:
+    """Return the side on which lines begin. Many mail programs do not know the styles that follow the direction."""
+    return "right" if words.direction == "rtl" else "left"
 
 
 def _block_html(block: Block, start: str) -> str:
@@ -106,17 +120,17 @@ def _block_html(block: Block, start: str) -> str:
             return f'<form method="post"><button style="{_BUTTON_STYLE}">{_text(label)}</button></form>'
         case Button(label, url):
             return f'<p style="margin:24px 0 0">{_link(label, url, _BUTTON_STYLE)}</p>'
-        case Quote(heading, time, text, url):
+        case Quote(heading, time, excerpt, url):
             return (
                 f'<div style="margin:0 0 16px;padding:0 12px;border-{start}:3px solid #ccd3de">'
-                f"{_link(heading, url, f'color:{_BLUE};font-weight:600')} "
-                f'<span dir="ltr" style="color:{_GREY};font-size:13px;white-space:nowrap">{_text(time)}</span>'
-                f'<div dir="auto">{_text(text)}</div></div>'
+                f"{_link(heading, url, f'color:{BLUE};font-weight:600')} "
+                f'<span dir="ltr" style="color:{GREY};font-size:13px;white-space:nowrap">{_text(time)}</span>'
+                f"{excerpt.html}</div>"
             )
         case Footnote(text, label, url):
             return (
-                f'<p style="margin:24px 0 0;padding-top:12px;border-top:1px solid #e1e5ec;color:{_GREY};'
-                f'font-size:13px">{_text(text)} {url and _link(label, url, f"color:{_GREY}")}</p>'
+                f'<p style="margin:24px 0 0;padding-top:12px;border-top:1px solid #e1e5ec;color:{GREY};'
+                f'font-size:13px">{_text(text)} {url and _link(label, url, f"color:{GREY}")}</p>'
             )
 
 

@@ -9,22 +9,33 @@ from urllib.parse import quote
 from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.attention.rule import Fields, Reason
+from raftchat.chat.conversation.escaping import as_text
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.built_in_calls import call_state, has_answered
 from raftchat.chat.time_zones import zone_named
+from raftchat.languages.catalog import Catalog
 from raftchat.server.core.access.login_methods import is_upheld
 from raftchat.server.core.calls.rosters import Rosters
-from raftchat.server.core.mail.document import Block, Document, Footnote, Paragraph, Quote, unlinked
+from raftchat.server.core.mail.document import (
+    Block,
+    Document,
+    Excerpt,
+    Footnote,
+    Paragraph,
+    Quote,
+    start_side,
+    unlinked,
+)
+from raftchat.server.core.mail.excerpt import CHARACTERS_MAX, excerpt
 from raftchat.server.core.mail.secret import unsubscribe_code
 from raftchat.server.core.mail.texts import Texts
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.time_slices import TimeSlices
+from raftchat.server.core.services.translation import Markdown
 from raftchat.server.core.views.inbox import COUNT_MAX, Inbox, Item
 from raftchat.server.jobs.push import notification
 
 SHOWN_MAX = 20
-_TEXT_MAX = 1000
-"""Characters of one message."""
 
 
 class Missed(NamedTuple):
@@ -103,8 +114,22 @@ def _quotes(services: Services, texts: Texts, account: int, missed: list[Missed]
         Quote(
             unlinked(notification.title_of(services, words, item.key, item.id, fields, item.reason)),
             datetime.fromtimestamp(time_ms / 1000, zone).strftime("%Y-%m-%d %H:%M %Z"),
-            notification.excerpt_of(words, fields, _TEXT_MAX) if state.mail_settings.current.has_texts else "",
+            _excerpt(words, fields) if state.mail_settings.current.has_texts else Excerpt(),
             f"{texts.url}/#/{quote(item.key, safe='')}/{item.id}",
         )
         for item, fields, time_ms in missed
     ]
+
+
+def _excerpt(words: Catalog, fields: Fields) -> Excerpt:
+    message = fields["Message"]
+    # The stored texts of polls and calls are English, because programs read them.
+    if "Poll" in fields:
+        question, _, options = message.removeprefix("Poll: ").partition("\n")
+        # The space keeps a mark of direction out of a URL that ends the question.
+        message = Markdown(words).t("Poll: {question}", question=f"{question} ").rstrip() + f"\n{options}"
+    elif "Call" in fields:
+        message = message.replace("Call:", Markdown(words).t("Call:"), 1)
+    elif "BuiltInCall" in fields:
+        message = as_text(notification.excerpt_of(words, fields, CHARACTERS_MAX))
+    return excerpt(message, [file["Name"] for file in fields.get("Files", ())], start_side(words))

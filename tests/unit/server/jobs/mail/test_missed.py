@@ -53,6 +53,24 @@ def test_unread_mentions_keywords_and_direct_messages_come_in_one_mail_after_the
     assert not mailed.server.mails, "not even a new leader mails them again"
 
 
+def test_mail_keeps_the_lines_and_links_of_messages_and_polls(mailed: Mailed):
+    mailed.commit(ChangePersonSettings(mailed.account("yan"), language="de").command())
+    direct = mailed.ask("POST", "/direct", mailed.zoe, {"Users": ["yan"]}).json()["Name"]
+    mailed.write(mailed.zoe, "> lunch?\n\nsee [the menu](https://a.example/menu)", direct)
+    poll = {"Question": "Where?", "Options": ["here", "there"]}
+    mailed.ask("POST", f"/rooms/{direct}/polls", mailed.zoe, poll).raise_for_status()
+    mailed.wait(DELAY_S)
+    mail = mailed.server.take(YAN)
+    assert quoted(mail) == [
+        "> lunch?",
+        "see the menu <https://a.example/menu>",
+        "Umfrage: Where?",
+        "1️⃣ here",
+        "2️⃣ there",
+    ]
+    assert '<a href="https://a.example/menu"' in mail.html
+
+
 def test_messages_that_keep_coming_put_the_mail_off_for_at_most_a_second_delay(mailed: Mailed):
     for number in range(4):
         mailed.write(mailed.zoe, f"@yan {number}")
