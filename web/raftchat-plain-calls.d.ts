@@ -2110,8 +2110,9 @@ export class PlainCalls {
     /** The sender's address. Its name is the team's. */
     sender?: string;
     /**
-     * `smtp://user:password@host:587`, which needs STARTTLS except to loopback, or `smtps://…:465`. Another server
-     * or user needs the password again.
+     * `smtp://user:password@host:587`, which needs STARTTLS except to loopback, or `smtps://…:465`. It may end with
+     * `?tls=off` for a relay with a private address and no login, or with `?tenant=ID&client_id=ID` for OAuth at
+     * Microsoft 365, where the password is the client secret. Another URL needs the password again.
      */
     url?: string;
     /** In place of one in `URL`, and not percent-encoded. */
@@ -2122,7 +2123,7 @@ export class PlainCalls {
     on?: boolean;
     /** False: mails name only the writer and the room of a message. */
     texts?: boolean;
-    /** The most mails in a minute. At first 60. */
+    /** The most mails in a minute. At first 60. With Microsoft 365, it is at most 30. */
     perMinute?: number;
   }): Promise<api.Answers["PUT"]["team/mail"]>;
 

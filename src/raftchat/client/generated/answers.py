@@ -560,13 +560,13 @@ class MailSettings:
     texts: bool = False
     """False: mails name only the writer and the room of a message."""
     per_minute: int = 0
-    """The most mails in a minute. At first 60."""
+    """The most mails in a minute. At first 60. With Microsoft 365, it is at most 30."""
     waiting: int = 0
     """The mails in the queue."""
     sent_at: datetime | None = None
     """When the server last took a mail."""
     error: str = ""
-    """Why the last attempt since then failed, with the server's answer."""
+    """Why the last attempt since then failed, or why a waiting mail was refused."""
     failed_at: datetime | None = None
     confirmed: int = 0
     """The accounts with a confirmed address."""

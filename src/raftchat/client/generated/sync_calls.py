@@ -1150,14 +1150,15 @@ class SyncPlainCalls:
         password is kept outside the log, so no backup or export has it.
 
         - `sender`: The sender's address. Its name is the team's.
-        - `url`: `smtp://user:password@host:587`, which needs STARTTLS except to loopback, or `smtps://…:465`.
-        Another server or user needs the password again.
+        - `url`: `smtp://user:password@host:587`, which needs STARTTLS except to loopback, or `smtps://…:465`. It
+        may end with `?tls=off` for a relay with a private address and no login, or with `?tenant=ID&client_id=ID`
+        for OAuth at Microsoft 365, where the password is the client secret. Another URL needs the password again.
         - `password`: In place of one in `URL`, and not percent-encoded.
         - `address`: The web client's URL, for links. At first that of `--domain`, `--public-urls` or this
         request.
         - `on`: False after a restore. Messages from while it is off are not mailed.
         - `texts`: False: mails name only the writer and the room of a message.
-        - `per_minute`: The most mails in a minute. At first 60.
+        - `per_minute`: The most mails in a minute. At first 60. With Microsoft 365, it is at most 30.
         """
         return self._loop.run(lambda: self._client.set_mail_settings(
             sender=sender,
