@@ -127,7 +127,7 @@ def _excerpt(words: Catalog, fields: Fields) -> Excerpt:
     if "Poll" in fields:
         question, _, options = message.removeprefix("Poll: ").partition("\n")
         # The space keeps a mark of direction out of a URL that ends the question.
-        message = Markdown(words).t("Poll: {question}", question=f"{question} ").rstrip() + f"\n{options}"
+        message = Markdown(words).t("Poll: {question}", question=question + " ").rstrip() + "\n" + options
     elif "Call" in fields:
         message = message.replace("Call:", Markdown(words).t("Call:"), 1)
     elif "BuiltInCall" in fields:
