@@ -20,7 +20,7 @@ def commit(id: str, message: str) -> dict[str, Any]:
 def github(event: str, action: str = "", text: str = "", **members: Any) -> Sent:
     """An event with all the objects that any event has. `text`: in place of each text that people write."""
     title, branch, comment = text or "Round totals", text or "totals", text or "Looks right."
-    payload = {
+    payload: dict[str, Any] = {
         "repository": {"full_name": text or "acme/shop", "html_url": SITE},
         "sender": {"login": text or "ada"},
         "pull_request": {
@@ -33,6 +33,7 @@ def github(event: str, action: str = "", text: str = "", **members: Any) -> Sent
         "release": {"name": None, "tag_name": text or "v2", "html_url": f"{SITE}/releases/v2"},
         "deployment": {"environment": text or "staging"},
     }
+    payload["comment"]["commit_id"] = NEW
     name, _, outcome = action.partition(".")
     payload |= {"action": name} if name else {}
     if event == "push":
@@ -46,9 +47,21 @@ def github(event: str, action: str = "", text: str = "", **members: Any) -> Sent
     elif event == "workflow_run":
         run = {"name": text or "Tests", "head_branch": branch, "html_url": f"{SITE}/runs/1"}
         payload[event] = run | {"conclusion": outcome or None}
+    elif event == "action_run":
+        return forgejo_run(name, text)
     elif event == "deployment_status":
         payload[event] = {"state": outcome, "log_url": f"{SITE}/runs/1"}
     return Sent({"x-github-event": event}, payload | members)
+
+
+def forgejo_run(status: str, text: str = "", event: str = "", action: str = "", **members: Any) -> Sent:
+    """The end of a run. `members`: of the run."""
+    action = action or ("success" if status == "success" else "failure")
+    run = {"title": text or "Round totals", "workflow_id": text or "test.yml", "prettyref": text or "totals"}
+    run |= {"status": status, "html_url": f"{SITE}/runs/1"}
+    people = {"repository": {"full_name": text or "acme/shop"}, "trigger_user": {"login": text or "ada"}}
+    headers = dict.fromkeys(("x-github-event", "x-forgejo-event"), event or f"action_run_{action}")
+    return Sent(headers, {"action": action, "run": run | people | members})
 
 
 def gitlab(kind: str, action: str = "", text: str = "", **members: Any) -> Sent:

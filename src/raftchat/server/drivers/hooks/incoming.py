@@ -1,4 +1,4 @@
-"""`POST /hooks/{id}/{secret}`: posts what a program would send to Slack or Discord, or a forge's event."""
+"""`POST /hooks/{id}/{secret}`: posts what a program would send to Slack, Discord or Teams, or a forge's event."""
 
 from __future__ import annotations
 
@@ -36,9 +36,17 @@ from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.slack_ts import parent_of
 from raftchat.server.drivers.hooks.formats.cards import Rendered
-from raftchat.server.drivers.hooks.formats.choice import DISCORD, FORMATS, Format, delivery_of, format_of, sender_of
+from raftchat.server.drivers.hooks.formats.choice import (
+    DISCORD,
+    FORMATS,
+    Format,
+    certain_format_of,
+    delivery_of,
+    format_of,
+    left_out_by_slack,
+    sender_of,
+)
 from raftchat.server.drivers.hooks.formats.discord import message_object
-from raftchat.server.drivers.hooks.formats.gitlab import is_tag_event
 from raftchat.server.drivers.hooks.misdirected import refuse_misdirected
 from raftchat.server.drivers.hooks.payload import payload_of, refuse_dropped_restriction
 from raftchat.server.drivers.hooks.request_log import RequestLogs
@@ -108,7 +116,7 @@ def _route(path: str, operation_id: str, summary: str, description: str, *parame
     "Needs no token. The body is JSON, or a form with the JSON as `payload`. Faults that shell scripts make, such as a"
     " line break inside a string, are mended. It becomes one message in Markdown, shortened if it is too long. If it"
     " has nothing to show in Slack's format, it is read as a message for Discord, an event of GitHub or GitLab, or"
-    " Alertmanager's alerts. A payload with nothing to read: 422 `message_empty`.",
+    " Alertmanager's alerts. A card for Teams is read as one. A payload with nothing to read: 422 `message_empty`.",
 )
 @_route(
     "/hooks/{id}/{secret}/{format}",
@@ -142,7 +150,8 @@ async def _post(services: Services, request: Request) -> Response:
     content_type = request.headers.get("content-type", "")
     payload = await asyncio.to_thread(payload_of, sent, content_type) if is_large else payload_of(sent, content_type)
     format, message = await _read(services, request, hook, payload, is_large=is_large)
-    if format in (None, DISCORD):
+    is_message = format is None or format.is_message
+    if is_message:
         refuse_dropped_restriction(payload)
     hook = _active_hook(services, request)
     what = f"{format.name if format else 'Slack'} {message.event}".rstrip()
@@ -152,16 +161,13 @@ async def _post(services: Services, request: Request) -> Response:
         logs.note(hook.id, "skipped", what)
         # Forges turn a hook off that keeps failing.
         return _text(services, f"Skipped: the chat does not show {what}.", 202)
-    # In an event of another product, these names are its own data.
-    wishes: list[Mapping[str, Any]] = (
-        [request.query_params, payload] if format in (None, DISCORD) else [request.query_params]
-    )
+    wishes: list[Mapping[str, Any]] = [request.query_params, payload] if is_message else [request.query_params]
     for channel in (value for wish in wishes for name, value in wish.items() if name.lower() == "channel"):
         await refuse_misdirected(services, hook, channel)
     threads = (*(wish.get("thread_ts") for wish in wishes), request.query_params.get("thread_id"))
     thread = next((each for each in threads if each), None)
     author, parent = _author_of(services, request, hook, format, payload), _parent(services, hook, thread)
-    if key is None and format and (delivery := delivery_of(request.headers)):
+    if key is None and format and (delivery := delivery_of(request.headers, payload)):
         # One event goes to several hooks under one ID, and GitLab gives it to the events that it causes too.
         content = {"User": author, "ReplyTo": parent, "Message": message.markdown}
         key = digest_of(orjson.dumps([hook.secret, delivery, content])).hex().encode()
@@ -182,23 +188,25 @@ async def _read(
 ) -> tuple[Format | None, Rendered]:
     """Return the payload's format, which is None for Slack's, and its message. Raises Problem."""
     named, headers = request.path_params.get("format"), request.headers
-    if named is None and is_tag_event(headers, payload):
-        named = "gitlab"
-    if named in (None, _SLACK):
+    size_max_bytes = services.config.message_size_max_bytes
+    format = None if named else certain_format_of(headers, payload)
+    if format is None and named in (None, _SLACK):
         # Slack's comes first: Grafana's alerts resemble Alertmanager's, but hooks have always posted their `message`.
         slack = await to_message(services, None, hook.key, payload)
         if slack.markdown or named or (format := format_of(headers, payload)) is None:
-            return None, Rendered(slack.markdown, mentions=slack.mentions)
-    elif (format := FORMATS.get(named)) is None:
+            note = slack.markdown and left_out_by_slack(payload)
+            markdown = shortened(f"{slack.markdown}\n\n{note}", size_max_bytes) if note else slack.markdown
+            return None, Rendered(markdown, mentions=slack.mentions)
+    elif (format := format or FORMATS.get(named or "")) is None:
         raise Problem("not_found", _REASONS["not_found"])
     elif not format.matches(headers, payload):
         raise refused_body(Refused("message_empty", f"The request does not have {format.name}'s format."))
     message = await asyncio.to_thread(format.render, headers, payload) if is_large else format.render(headers, payload)
-    return format, message._replace(markdown=shortened(message.markdown, services.config.message_size_max_bytes))
+    return format, message._replace(markdown=shortened(message.markdown, size_max_bytes, is_cut=message.is_cut))
 
 
 def _author_of(services: Services, request: Request, hook: Hook, format: Format | None, payload: dict[str, Any]) -> str:
-    if format in (None, DISCORD):
+    if format is None or format.is_message:
         return _author(services, string_of(payload.get("username")), hook.label)
     return _author(services, hook.label, sender_of(request.headers, format))
 

@@ -13,7 +13,17 @@ from raftchat.server.drivers.hooks.formats import gitlab as gitlab_format
 from raftchat.server.drivers.hooks.formats.cards import Rendered
 from raftchat.server.drivers.hooks.formats.choice import format_of
 from tests.support.shown_markdown import shown
-from tests.support.stand_ins.hook_senders import NEW, NOTHING, SITE, Sent, alertmanager, commit, github, gitlab
+from tests.support.stand_ins.hook_senders import (
+    NEW,
+    NOTHING,
+    SITE,
+    Sent,
+    alertmanager,
+    commit,
+    forgejo_run,
+    github,
+    gitlab,
+)
 
 BY = "> **Repository:** acme/shop\n> **By:** ada"
 IN = "> **Project:** acme/shop\n> **By:** ada"
@@ -73,6 +83,19 @@ def all_events(text: str = "") -> list[Sent]:
             github("workflow_run", "completed.failure"),
             f"> 🔴 **[Workflow failed: Tests]({SITE}/runs/1)**\n{BY}\n> **Branch:** totals",
         ),
+        (
+            github("pull_request", "review_requested", requested_team={"name": "Tills"}),
+            f"> 🔵 **[Review requested: #7 Round totals]({SITE}/pull/7)**\n> **Reviewer:** Tills\n{BY}\n"
+            "> **Branch:** totals → main",
+        ),
+        (
+            forgejo_run("failure"),
+            f"> 🔴 **[Workflow failed: test.yml]({SITE}/runs/1)**\n{BY}\n> **Branch:** totals\n> **Run:** Round totals",
+        ),
+        (
+            github("issues", "opened", issue={"title": "Cart", "body": "<!-- What happened? -->\r\nIt is **empty**."}),
+            f"> 🟢 **Issue opened: Cart**\n> “It is empty.”\n{BY}",
+        ),
         (gitlab("push", before=NOTHING), f"> 🔵 **[Branch created: totals]({SITE}/-/commits/{NEW})**\n{COMMIT}\n{IN}"),
         (
             gitlab("merge_request", "update", changes={"draft": {"previous": True, "current": False}}),
@@ -97,6 +120,68 @@ def all_events(text: str = "") -> list[Sent]:
 )
 def test_an_event_becomes_its_card(sent: Sent, card: str) -> None:
     assert rendered(sent).markdown == card
+
+
+@pytest.mark.parametrize(
+    ("sent", "beginning"),
+    [
+        (github("deployment_status", "created.failure", workflow_run={"conclusion": "success"}), "🔴 **[Deployment f"),
+        (github("deployment_status", "created.success", workflow_run={"conclusion": "failure"}), "🟢 **[Deployed"),
+        (github("workflow_run", "completed.cancelled"), "**[Workflow cancelled"),
+        (forgejo_run("cancelled"), "**[Workflow cancelled"),
+        (forgejo_run("success", event="action_run_recover", action="recover"), "🟢 **[Workflow passed"),
+        (forgejo_run("failure", event="workflow_run_failure", action="run_completed"), "🔴 **[Workflow failed"),
+        (github("issues", "closed", issue={"state_reason": "not_planned"}), "**Issue closed as not planned"),
+        (github("pull_request", "opened", pull_request={"draft": True}), "**Draft pull request"),
+        (github("pull_request_review", "dismissed.dismissed"), "**[Review dismissed"),
+        (github("release", "published", release={"prerelease": True}), "🔵 **Pre-release"),
+        (gitlab("merge_request", "open", object_attributes={"action": "open", "draft": True}), "**Draft merge"),
+        (gitlab("merge_request", "unapproved"), "**[No longer approved"),
+        (gitlab("pipeline", "canceled"), "**[Pipeline cancelled"),
+        (alertmanager("resolved", truncatedAlerts=2), "**[1 resolved, 2 unknown"),
+        (alertmanager("firing", truncatedAlerts=2), "🔴 **[1 firing, 2 unknown"),
+    ],
+)
+def test_card_has_the_outcome_of_its_own_event(sent: Sent, beginning: str) -> None:
+    assert rendered(sent).markdown.startswith(f"> {beginning}")
+
+
+@pytest.mark.parametrize(
+    ("sent", "title"),
+    [
+        (gitlab("note", "create", "Secret", issue={"iid": 4, "title": "Secret", "confidential": True}), "Comment: #4"),
+        (gitlab("note", object_attributes={"internal": True, "note": "Secret"}), "Comment: Round totals"),
+        (gitlab("note", object_attributes={"note": "Secret"}, event_type="confidential_note"), "Comment: Round totals"),
+        (gitlab("issue", "open", "Secret", event_type="confidential_issue"), "Issue opened: #7"),
+        (
+            gitlab("work_item", object_attributes={"action": "open", "confidential": True, "description": "Secret"}),
+            "Work item opened",
+        ),
+    ],
+)
+def test_card_withholds_confidential_text_and_says_so(sent: Sent, title: str) -> None:
+    card = rendered(Sent(sent.headers, sent.payload | {"project": {}, "user": {}})).markdown
+    assert (title in card, "Secret" in card, "(confidential" in card) == (True, False, True)
+
+
+def test_gitlabs_request_for_a_review_names_only_those_who_are_asked_now() -> None:
+    ada, bob, eve = ({"username": name} for name in ("ada", "bob", "eve"))
+    changes = {"reviewers": {"previous": [ada, bob], "current": [ada, bob | {"re_requested": True}, eve]}}
+    assert rendered(gitlab("merge_request", "update", changes=changes)).markdown.endswith("**Reviewer:** bob, eve")
+    changes = {"reviewers": {"previous": [ada, bob], "current": [ada]}}
+    assert rendered(gitlab("merge_request", "update", changes=changes)).markdown == ""
+
+
+def test_pipeline_names_its_first_failed_jobs_and_counts_the_rest() -> None:
+    jobs = [{"name": f"j{n}", "status": "failed" if n else "success", "allow_failure": n == 1} for n in range(9)]
+    assert rendered(gitlab("pipeline", "failed", builds=jobs)).markdown.split("\n")[-2:] == [
+        "> **Failed jobs:** j2, j3, j4, j5, j6 … and 2 more",
+        "> **Allowed failures:** j1",
+    ]
+
+
+def test_text_after_much_white_space_is_not_lost() -> None:
+    assert "Cart is empty" in rendered(github("issues", "opened", "Cart" + " " * 5000 + "is empty")).markdown
 
 
 def test_each_row_of_the_tables_finds_its_title_and_link() -> None:
@@ -141,6 +226,44 @@ def test_a_large_group_of_alerts_says_how_many_it_leaves_out() -> None:
     assert "> … and 95 more\n" in rendered(alertmanager(*["firing"] * 100, truncatedAlerts=5)).markdown
 
 
+def group_of(*alerts: dict[str, Any], **members: Any) -> str:
+    return rendered(alertmanager("firing", alerts=list(alerts), **members)).markdown
+
+
+def test_alert_shows_its_severity_first_and_counts_the_labels_that_do_not_fit() -> None:
+    labels = {"job": "j"} | {f"l{n}": "v" for n in range(9)} | {"namespace": "shop", "severity": "critical"}
+    common = group_of({"labels": labels}, commonLabels=labels).split("\n")
+    assert (common[1:3], common[-1]) == (["> **severity:** critical", "> **namespace:** shop"], "> … and 4 more labels")
+    own = group_of({"labels": labels}, commonLabels={}).split("\n")[1]
+    assert own.startswith("> severity: critical, namespace: shop, l0: v")
+    assert own.endswith("l5: v … and 4 more labels")
+
+
+def test_alert_shows_any_annotation_and_counts_those_that_do_not_fit() -> None:
+    notes = {"graph": "https://g.example"} | {f"a{n}": "v" for n in range(6)} | {"runbook": "Call Ada", "title": "Full"}
+    assert group_of({"annotations": notes | {"summary": "Full"}}).split("\n")[1] == (
+        "> Full · runbook: Call Ada · [graph](https://g.example) · a0: v · a1: v · a2: v · a3: v"
+        " · … and 2 more annotations"
+    )
+
+
+def test_group_shows_its_critical_alerts_first_and_what_all_say_once() -> None:
+    notes = {"summary": "Disk full"}
+    alerts = [{"labels": {"severity": each}, "annotations": notes} for each in (*["warning"] * 20, "critical")]
+    lines = group_of(*alerts, commonLabels={}, commonAnnotations=notes).split("\n")
+    assert lines[1:4] == ["> Disk full", "> 🔴 severity: critical", "> 🔴 severity: warning"]
+
+
+def test_long_alerts_leave_room_for_the_labels_of_their_group() -> None:
+    alert = {"annotations": {f"a{n}": "https://g.example/" + "x" * 1900 for n in range(4)}}
+    card = group_of(*[alert] * 10)
+    assert (len(card) < 32_000, card.split("\n")[-2:]) == (True, ["> … and 8 more", "> **severity:** page"])
+
+
+def test_card_says_that_a_link_was_too_long() -> None:
+    assert "> Source (link too long)\n" in group_of({"generatorURL": "https://a.example/" + "x" * 5000})
+
+
 @pytest.mark.slow
 def test_peoples_text_stays_text_and_mentions_nobody() -> None:
     random, usual = Random(1), [page.links for page in shown([rendered(sent).markdown for sent in all_events()])]
@@ -155,7 +278,7 @@ def test_peoples_text_stays_text_and_mentions_nobody() -> None:
         assert (card.mentions, mentions_in(card.markdown, str, quotes_too=True)) == ("", []), card.markdown
 
 
-@pytest.mark.parametrize("url", ["javascript:alert(1)", "https://a.example/" + "x" * 5000, 5, None])
+@pytest.mark.parametrize("url", ["javascript:alert(1)", 5, None])
 def test_a_title_is_no_link_without_an_address_on_the_web(url: Any) -> None:
     card = rendered(github("issues", "opened", issue={"number": 8, "title": "Cart", "html_url": url})).markdown
     assert card == f"> 🟢 **Issue opened: #8 Cart**\n{BY}"
@@ -182,6 +305,27 @@ def test_members_of_any_type_give_a_valid_text(odd: Any) -> None:
         ({"content": "@here", "allowed_mentions": {"parse": ["everyone"]}}, "@here", "@here"),
         ({"content": "-# <t:1790000000:R> <a:logo:12>"}, "2026-09-21 14:13 UTC :logo:", ""),
         ({"components": [{"type": 17, "components": [{"type": 10, "content": "inside"}]}]}, "inside", ""),
+        (
+            {"components": [{"accessory": {"label": "Log", "url": "https://a.example"}}, {"label": "Retry"}]},
+            "[Log](https://a.example)\n[Retry]",
+            "",
+        ),
+        ({"components": [{"items": [{"media": {"url": "https://a.example"}}]}]}, "[Image](https://a.example)", ""),
+        (
+            {"poll": {"question": {"text": "Go?"}, "answers": [{"poll_media": {"text": "No"}}]}},
+            "**Poll:** Go?\n- No",
+            "",
+        ),
+        ({"thread_name": "Outage", "content": "db1"}, "**Outage**\ndb1", ""),
+        (
+            {
+                "embeds": [
+                    {"title": "t" * 256, "thumbnail": {"url": "https://a.example"}, "timestamp": "2027-01-05T10:00+01"}
+                ]
+            },
+            f"> **{'t' * 256}**\n> [Thumbnail](https://a.example)\n> 2027-01-05 09:00 UTC",
+            "",
+        ),
         (
             {
                 "content": "Alert",

@@ -15,7 +15,7 @@ from raftchat.server.drivers.hooks.request_log import REPEAT_S, ROWS_MAX, Reques
 from tests.support.server.hooks import Office
 from tests.support.server.operator import Operator
 from tests.support.server.worker import Worker
-from tests.support.stand_ins.hook_senders import Sent, alertmanager, github, gitlab
+from tests.support.stand_ins.hook_senders import Sent, alertmanager, forgejo_run, github, gitlab
 from tests.support.waiting import wait_for
 
 ISSUE = github("issues", "opened")
@@ -100,9 +100,41 @@ def test_a_word_after_the_url_chooses_the_format(office: Office) -> None:
     plain, slack, card, issue = office.texts(room="ops")
     assert (plain, slack, "Tag pushed: v2" in card, "Issue opened" in issue) == (card, "The **second**", True, True)
     refused = [
-        send(office, url + suffix, ISSUE).json()["code"] for suffix in ("/slack", "/gitlab", "/teams", "0/github")
+        send(office, url + suffix, ISSUE).json()["code"] for suffix in ("/slack", "/gitlab", "/other", "0/github")
     ]
     assert refused == ["message_empty", "message_empty", "not_found", "hook_not_found"]
+
+
+def test_run_that_forgejo_reports_by_several_events_is_posted_once_for_each_attempt(office: Office) -> None:
+    url = office.hook()["URL"]
+    for stopped in ("2027-01-05T10:00:00Z", "2027-01-05T11:00:00Z"):
+        for event, action in (("action_run_failure", "failure"), ("workflow_run_failure", "run_completed")):
+            sent = forgejo_run("failure", event=event, action=action, stopped=stopped)
+            assert send(office, url, sent, **{"X-GitHub-Delivery": event + stopped}).text == "ok"
+    assert len(posts(office)) == 2
+
+
+@pytest.mark.parametrize(
+    ("sent", "part"),
+    [
+        (Sent({}, {"title": "Backup", "sections": [{"facts": [{"name": "Result", "value": "FAILED"}]}]}), "FAILED"),
+        (gitlab("push", message="Hello"), "1 commit pushed"),
+        (alertmanager("firing", title="[FIRING:1]", message=""), "2 % left"),
+        (alertmanager("firing", message="Full", truncatedAlerts=3), "Full\n\n… and 3 more alerts"),
+        (Sent({}, {"text": "Backup", "cardsV2": [{"card": {}}]}), "Backup\n\n(not shown: cardsV2)"),
+        (Sent({}, {"content": "Backup", "embeds": [{}] * 9000 + [{"title": "FAILED"}]}), "Backup\n… (shortened)"),
+    ],
+    ids=["Teams", "GitLab", "Grafana without a message", "Grafana with max_alerts", "Google Chat", "Discord"],
+)
+def test_hook_shows_a_payloads_content_or_says_what_it_leaves_out(office: Office, sent: Sent, part: str) -> None:
+    assert send(office, office.hook()["URL"], sent).is_success
+    assert part in posts(office)[0]["Message"]
+
+
+def test_card_for_teams_is_refused_if_it_asks_for_fewer_readers(office: Office) -> None:
+    url, card = office.hook()["URL"], {"@type": "MessageCard", "text": "Salary"}
+    codes = [office.ask("POST", url, body=card | wish).json()["code"] for wish in ({"channel": "@zoe"}, {"private": 1})]
+    assert codes == ["channel_is_person", "body_unknown_member"]
 
 
 def test_discords_senders_get_discords_answers(office: Office) -> None:

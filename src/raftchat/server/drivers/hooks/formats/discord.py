@@ -7,23 +7,22 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
+from datetime import UTC, datetime
 from typing import Any
 
 from raftchat.chat.conversation.emoji_names import with_emoji
 from raftchat.chat.patterns import lazy_pattern
 from raftchat.ipc.outcome import Posted
-from raftchat.server.drivers.hooks.formats.cards import Rendered, at, linked, text
+from raftchat.server.drivers.hooks.formats.cards import Rendered, at, is_web, linked, text
+from raftchat.server.drivers.hooks.formats.own_text import LINE_MAX, READ_MAX, field, with_prose
 from raftchat.server.drivers.slack.clipping import Clipper
-from raftchat.slack_text.markdown import URL, bold, finished, joined, quoted, silenced
+from raftchat.slack_text.markdown import bold, finished, joined, quoted, silenced
 from raftchat.slack_text.message import dot_of, dotted
 from raftchat.slack_text.mrkdwn import Part, date_of, parts_of, string_of
 
 FILES = "(files)"
 """The member in which `payload.py` lists the names of a form's files."""
-_MEMBERS = ("content", "embeds", "components", FILES)
-_READ_MAX = 64_000
-"""In characters. Discord itself takes 2,000 of content and 6,000 in embeds."""
-_VERBATIM = lazy_pattern(rf"(```.*?(?:```|\Z)|``[^`\n]+``|`[^`\n]+`|{URL})", re.DOTALL)
+_MEMBERS = ("content", "embeds", "components", "poll", FILES)
 _EVERYBODY = lazy_pattern(r"(?<![\w\\@])\\@(everyone|here)\b")
 """After `silenced`."""
 _TIME = lazy_pattern(r"<t:([0-9]{1,10})(?::[A-Za-z])?>")
@@ -35,16 +34,19 @@ def matches(headers: Mapping[str, str], payload: Part) -> bool:
 
 
 def render(headers: Mapping[str, str], payload: Part) -> Rendered:
-    message = Clipper(_READ_MAX).clipped({name: payload.get(name) for name in _MEMBERS})
+    clipper = Clipper(READ_MAX)
+    message = clipper.clipped({name: payload.get(name) for name in _MEMBERS})
     allowed = payload.get("allowed_mentions")
     may_mention = not isinstance(allowed, dict) or (
         isinstance(kinds := allowed.get("parse"), list) and "everyone" in kinds
     )
     mentions: list[str] = []
-    contents = [_markdown(each, mentions if may_mention else None) for each in _contents(message)]
+    contents = list(_contents(message, mentions if may_mention else None))
     files = (f"(file not posted: {name})" for each in parts_of(message[FILES]) if (name := text(each.get("name"))))
     embeds = joined(map(_embed, parts_of(message["embeds"])), "\n\n")
-    return Rendered(finished(joined((*contents, *files, embeds))), mentions=" ".join(dict.fromkeys(mentions)))
+    body = joined((*contents, *map(_poll, parts_of(message["poll"])), *files, embeds))
+    markdown = body and finished(joined((bold(_plain(payload, "thread_name")), body)))
+    return Rendered(markdown, mentions=" ".join(dict.fromkeys(mentions)), is_cut=clipper.has_cut)
 
 
 def message_object(posted: Posted, hook: int, author: str, markdown: str) -> dict[str, Any]:
@@ -58,11 +60,23 @@ def message_object(posted: Posted, hook: int, author: str, markdown: str) -> dic
     }
 
 
-def _contents(part: Part) -> Iterator[Any]:
-    """The message's text, and that of its components."""
-    yield part.get("content")
-    for component in parts_of(part.get("components")):
-        yield from _contents(component)
+def _contents(part: Part, mentions: list[str] | None) -> Iterator[str]:
+    """Yield the Markdown of the message and of its components. Buttons and pictures become links."""
+    yield _markdown(part.get("content"), mentions)
+    label, url = _plain(part, "label|placeholder|description"), at(part, "url|media.url")
+    yield linked(url, label or ("Image" if "media" in part else "Open")) if is_web(url) else label and f"[{label}]"
+    for name in ("components", "items", "accessory"):
+        for component in parts_of(part.get(name)):
+            yield from _contents(component, mentions)
+
+
+def _poll(poll: Part) -> str:
+    answers = (f"- {_plain(each, 'poll_media.text')}" for each in parts_of(poll.get("answers")))
+    return joined((field("Poll", _plain(poll, "question.text")), *answers))
+
+
+def _plain(part: Part, path: str) -> str:
+    return text(with_emoji(string_of(at(part, path))), LINE_MAX)
 
 
 def _markdown(value: Any, mentions: list[str] | None = None) -> str:
@@ -78,25 +92,27 @@ def _markdown(value: Any, mentions: list[str] | None = None) -> str:
         piece = silenced(with_emoji(piece))
         return piece if mentions is None else _EVERYBODY.sub(mention, piece)
 
-    return "".join(piece if n % 2 else prose(piece) for n, piece in enumerate(_VERBATIM.split(string_of(value))))
+    return with_prose(string_of(value), prose)
 
 
 def _embed(embed: Part) -> str:
-    def plain(path: str, part: Part = embed) -> str:
-        return text(with_emoji(string_of(at(part, path))))
-
-    def field(part: Part) -> str:
-        name, value = plain("name", part).removesuffix(":"), _markdown(part.get("value")).strip()
-        return joined((name and bold(f"{name}:"), value), "\n" if "\n" in value else " ")
-
-    image = linked(at(embed, "image.url"), "Image")
+    fields = parts_of(embed.get("fields"))
+    urls = {name.capitalize(): at(embed, f"{name}.url") for name in ("image", "thumbnail", "video")}
     lines = (
-        linked(at(embed, "author.url"), plain("author.name")),
-        bold(linked(embed.get("url"), plain("title"))),
+        linked(at(embed, "author.url"), _plain(embed, "author.name")),
+        bold(linked(embed.get("url"), _plain(embed, "title"))),
         _markdown(embed.get("description")),
-        *map(field, parts_of(embed.get("fields"))),
-        "" if image == "Image" else image,
-        plain("footer.text"),
+        *(field(_plain(each, "name"), _markdown(each.get("value")).strip()) for each in fields),
+        joined((linked(url, label) for label, url in urls.items() if is_web(url)), " · "),
+        joined((_plain(embed, "footer.text"), _time(embed.get("timestamp"))), " · "),
     )
     color = string_of(embed.get("color"))
     return quoted(dotted(dot_of(f"{int(color):06x}") if re.fullmatch("[0-9]{1,8}", color) else "", joined(lines)))
+
+
+def _time(value: Any) -> str:
+    try:
+        time = datetime.fromisoformat(string_of(value))
+    except ValueError:
+        return text(value)
+    return date_of(str(int(time.replace(tzinfo=time.tzinfo or UTC).timestamp())))

@@ -36,7 +36,7 @@ def push_card(payload: Part, url: Any, fields: Mapping[str, str]) -> str:
     if lines and total > len(lines):
         lines.append(f"… and {total - len(lines)} earlier")
     name = ref.removeprefix("refs/tags/" if is_tag else "refs/heads/")
-    subject = Subject("{ref}", "url", fields, excerpt="message")  # Only GitLab's annotated tags have one.
+    subject = Subject("{ref}", "url", fields, excerpt="message")  # Only GitLab sends one, as of a tag.
     return Event(dot, headline, subject).card({**payload, "ref": name, "url": url}, lines)
 
 
