@@ -135,8 +135,8 @@ def render(headers: Mapping[str, str], payload: Part) -> Rendered:
         return Rendered(push_card(payload, url, _WHERE), name)
     if name == "delete" and "x-gitea-event" in headers and payload.get("ref_type") == "branch":
         # GitHub tells of it with a push too, and Gitea does not.
-        branch = {"ref": string_of(payload.get("ref")).removeprefix("refs/heads/")}
-        return Rendered(Event(NO_DOT, "Branch deleted", Subject("{ref}", "", _WHERE)).card(payload | branch), name)
+        branch = {**payload, "ref": string_of(payload.get("ref")).removeprefix("refs/heads/")}
+        return Rendered(Event(NO_DOT, "Branch deleted", Subject("{ref}", "", _WHERE)).card(branch), name)
     # GitHub wraps each comment on a line in a review without text, and sends the comment as its own event.
     is_wrapper = name == "pull_request_review.submitted.commented" and not at(payload, "review.body")
     return Rendered(EVENTS[name].card(payload) if name in EVENTS and not is_wrapper else "", name)

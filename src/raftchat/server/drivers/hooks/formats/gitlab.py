@@ -6,6 +6,7 @@ https://docs.gitlab.com/user/project/integrations/webhook_events/
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import Any
 
 from raftchat.server.drivers.hooks.formats.cards import (
     BLUE,
@@ -94,7 +95,7 @@ def render(headers: Mapping[str, str], payload: Part) -> Rendered:
     if (subject := _restricted(payload, event.subject)) is not None:
         return Rendered(event._replace(subject=subject).card(payload, ["(confidential: the text is not shown)"]), name)
     failed = [job for job in parts_of(payload.get("builds")) if job.get("status") == "failed"]
-    fields = {
+    fields: dict[str, list[Any]] = {
         "Reviewer": _new_reviewers(payload),
         "Failed jobs": [job.get("name") for job in failed if not job.get("allow_failure")],
         "Allowed failures": [job.get("name") for job in failed if job.get("allow_failure")],
