@@ -27,6 +27,7 @@ const FORGOT = t("Forgot your password, or never had one? Ask an administrator f
 const KEPT = t("Drafts and unsent messages of the last login wait in this browser. They are erased if somebody else logs in.");
 
 const OWN_NAME = { ...NAME, autocomplete: "username" };
+const NAME_OR_ADDRESS = { ...OWN_NAME, label: t("Your name or e-mail address") };
 
 export class AccountPage {
   #app;
@@ -147,7 +148,7 @@ export class AccountPage {
     };
     const byPassword = html`
       ${login.view((values) => this.#logIn(login, values), html`
-        ${login.field(OWN_NAME)}
+        ${login.field(NAME_OR_ADDRESS)}
         ${login.field({ ...PASSWORD, name: "password", label: t("Password") })}
         ${this.#needsCode && factor?.field(login)}
         ${login.submitButton(t("Log in"))}

@@ -61,7 +61,7 @@ def _with_token(url: str, answer: Any) -> dict[str, Any]:
 @click.option("--code", help="A code of the account's authenticator app, or a recovery code.  [default: a prompt]")
 @out_option
 def login(url: str, name: str, password_file: str | None, code: str | None, out: str | None) -> None:
-    """Log in as NAME, and get a token.
+    """Log in with NAME or a mail address, and get a token.
 
     If your second factor is a passkey, get a code in the web client, under "Two-step login".
     """

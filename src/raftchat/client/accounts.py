@@ -29,7 +29,10 @@ class NewToken:
 
 class AccountCalls(PlainCalls):
     async def login(self, user: str, password: str, *, code: str | None = None) -> None:
-        """Use this account until `logout`, also in new streams. `code`: of its second factor, if it has one."""
+        """Use this account until `logout`, also in new streams.
+
+        `user`: its name or mail address. `code`: of its second factor, if it has one.
+        """
         body = only_given({"User": user, "Password": password, "Code": code})
         # A code works only once, so a repeated request would be refused for the wrong reason.
         answer = await self._request("POST", "/login", json=body, idempotent=code is None)

@@ -11,7 +11,7 @@ from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.accounts.factor_commands import ProveCode, ProvePasskey, ProveTotp
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.commits import commit_account_change
-from raftchat.server.core.access.login_attempts import begin_attempt, too_many
+from raftchat.server.core.access.login_attempts import too_many, verify_password
 from raftchat.server.core.factors import codes, passkeys
 from raftchat.server.core.factors.passkeys import Assertion
 from raftchat.server.core.factors.site import Site
@@ -91,7 +91,4 @@ def _wait(services: Services, account: Account) -> Problem | None:
 
 async def confirm_password(services: Services, caller: Caller, account: Account, password: str) -> None:
     """Attempts are limited as at a login, so that a stolen token does not help to guess. Raises Problem."""
-    attempt = await begin_attempt(services, caller, account.name)
-    if not await services.passwords.verify(account.password_hash, password):
-        raise attempt.failed()
-    attempt.succeeded()
+    await verify_password(services, caller, account.name, [account], password)

@@ -11,19 +11,23 @@ from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.accounts.grant_kinds import GrantKind
 from raftchat.chat.accounts.reset_links import NewLogin, use_link
 from raftchat.chat.accounts.suspensions import ConfirmGrant
+from raftchat.chat.state import ChatState
 from raftchat.chat.team.commands import code_digest
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import TOKEN_SIZE_BYTES, digest_of, new_token
-from raftchat.server.core.access.login_attempts import begin_attempt
+from raftchat.server.core.access.login_attempts import login_failed, verify_password
 from raftchat.server.core.access.login_methods import may_use_password
 from raftchat.server.core.actions.credential_checks import SecondFactor, pass_second_factor, spend_assertion
 from raftchat.server.core.factors import passkeys
 from raftchat.server.core.factors.site import Site
 from raftchat.server.core.http.problems import Kind, Problem, declare
+from raftchat.server.core.mail.owners import owners
 from raftchat.server.core.services.services import Services
 
 _LABEL_MAX_CHARACTERS = 100
+_TRIED_PER_ADDRESS = 2
+"""A second account may share a mail address, or have it as its name. Neither must lock the first one out."""
 
 declare("reset_link_invalid", Kind(403, False, "This link is incomplete, used or revoked. Ask for a new one."))
 declare("reset_link_expired", Kind(403, False, "This link has expired. Ask an administrator for a new one."))
@@ -45,30 +49,34 @@ class Login(NamedTuple):
 async def log_in(
     services: Services, caller: Caller, name: str, password: str, label: str, factor: SecondFactor
 ) -> Login:
-    """Begin a session. `password`: as a `TypedPassword`. `label`: names the client in the list of logins.
+    """Begin a session. `name`: an account's name or mail address. `label`: names the client in the list of logins.
 
-    Raises Problem as `begin_attempt`, `pass_second_factor` and a commit do, and `login_failed`, which does not tell
-    whether the name exists.
+    Raises Problem as `verify_password`, `pass_second_factor` and a commit do. None tells whether the name exists.
     """
     # The account may just have been created through another node.
     await services.wait_current()
-    attempt = await begin_attempt(services, caller, name)
-    account = services.replica.state.accounts.resolve_for_login(name)
-    password_id = 0 if account is None else account.password_id
-    # An account without a password takes as long as an unknown name.
-    right = await services.passwords.verify(None if account is None else account.password_hash or None, password)
-    if account is None or not right:
-        raise attempt.failed()
-    attempt.succeeded()
+    candidates = _candidates(services.replica.state, name)
+    password_ids = {each.id: each.password_id for each in candidates if each is not None}
+    account = await verify_password(services, caller, name, candidates, password)
     if not may_use_password(services, account):
         raise Problem("passwords_off")
     proved = await pass_second_factor(services, caller, account, factor)
     try:
-        login = await _begin(services, account, label, password_id, proved=proved)
+        login = await _begin(services, account, label, password_ids[account.id], proved=proved)
     except Problem as problem:
-        raise attempt.failed() if problem.code == "password_changed" else problem from None
+        raise login_failed(services) if problem.code == "password_changed" else problem from None
     await _confirm_used_passkey(services, caller, login.session, factor)
     return login
+
+
+def _candidates(state: ChatState, name: str) -> list[Account | None]:
+    """Return the accounts whose passwords are tried, padded with None so that the time depends only on the text."""
+    named = state.accounts.resolve_for_login(name)
+    if "@" not in name:
+        return [named]
+    found = {each.id: each for each in (named, *owners(state, name.strip())) if each and each.password_hash}
+    enabled_first = sorted(found.values(), key=lambda each: each.disabled)
+    return [*enabled_first, *[None] * _TRIED_PER_ADDRESS][:_TRIED_PER_ADDRESS]
 
 
 async def _confirm_used_passkey(services: Services, caller: Caller, login: Session, factor: SecondFactor) -> None:

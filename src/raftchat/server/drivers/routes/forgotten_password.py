@@ -15,7 +15,6 @@ from raftchat.chat.mail import quotas
 from raftchat.chat.mail.commands import QueueReset
 from raftchat.chat.mail.queue import RESET_PAUSE_MS
 from raftchat.chat.rate_limit import RateLimit
-from raftchat.net.mail_addresses import on_the_wire
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.login_attempts import too_many
@@ -26,6 +25,7 @@ from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.problems import Kind, declare
 from raftchat.server.core.http.rate_limits import address_key
 from raftchat.server.core.http.shape import Rule, Shape
+from raftchat.server.core.mail.owners import confirmed_owners
 from raftchat.server.core.mail.secret import new_link
 from raftchat.server.core.services.services import Services
 from raftchat.server.jobs.mail.schedule import is_delayed
@@ -83,12 +83,13 @@ class ForgottenPasswords:
         return json_response(services, ResetAsked(is_delayed(replica.state, services.config, replica.log_time_ms)), 202)
 
     def _account(self, name: str) -> Account | None:
-        """Return the account of this name, or else the oldest with this confirmed address, if it can get mail."""
-        state, wanted = self._services.replica.state, (on_the_wire(name) or name).casefold()
-        ids = sorted(id for id, each in state.mailboxes.by_account.items() if each.address.casefold() == wanted)
-        if (named := state.accounts.resolve_for_login(name)) is not None:
-            ids.insert(0, named.id)
-        return next((state.accounts.by_id[id] for id in ids if state.mailboxes.reachable(state, id)), None)
+        """Return the oldest account with this confirmed address, or else the one of this name, if it can get mail.
+
+        The address comes first, because anybody can choose a name that looks like one.
+        """
+        state = self._services.replica.state
+        found = (*confirmed_owners(state, name), state.accounts.resolve_for_login(name))
+        return next((each for each in found if each and state.mailboxes.reachable(state, each.id)), None)
 
     def _gets_link(self, account: Account | None) -> bool:
         return account is not None and has_password_login(self._services, account)

@@ -91,7 +91,7 @@ class NewAccount(Shape):
 
 
 class Credentials(Shape):
-    user: UserName
+    user: Annotated[str, Rule("An account's name, its confirmed mail address, or the address in its profile.")]
     password: TypedPassword
     code: FactorCode = None
     passkey: OptionalPasskey = None
@@ -217,6 +217,8 @@ def _registrar(services: Services, request: Request, role: Role) -> By | None:
     description=lambda config: (
         f"The token is valid on every node, for {config.session_age_ms // 86_400_000} days. The answer also sets a"
         " cookie. A wrong name and a wrong password get the same answer after the same time: 401 `login_failed`."
+        " An account's name and addresses share its limit of wrong passwords. A request past the limit gets 429 if its"
+        " own `User` has reached it, and otherwise `login_failed`, so that nobody learns whose address it is."
         f" An account has at most {SESSIONS_MAX} logins; one more ends the one that would expire first. The label"
         " of the login is the readable part of the first 100 characters of `User-Agent`. With the right password, an"
         " account that has a second factor gets 401 `code_required` unless the body has `Code` or `Passkey`."

@@ -19,7 +19,7 @@ from tests.support.waiting import wait_for
 def worker(tmp_path: Path) -> Iterator[Worker]:
     with running(tmp_path, config=FAST) as worker:
         member(worker, "Zoe")
-        wait_for("told", lambda: len(worker.raft.right) == 1)
+        wait_for("told", lambda: len(worker.raft.right) == 2)
         worker.raft.attempts.clear()
         worker.raft.right.clear()
         yield worker
@@ -36,18 +36,18 @@ def test_each_try_is_asked_for_and_only_the_right_one_is_told(worker: Worker) ->
     for name in ("Zoe", "ZOE", "nobody", "nobody"):
         problem(try_login(worker, name, "wrong password"), 401, "login_failed", retryable=False)
     assert try_login(worker, "zoe").status_code == 200
-    zoe, nobody = worker.raft.attempts[0], worker.raft.attempts[2]
-    assert worker.raft.attempts == [zoe, zoe, nobody, nobody, zoe]
-    assert zoe[0] != nobody[0]
-    assert zoe[1:] == nobody[1:], "one address, which is near"
-    assert zoe[2] is True
-    wait_for("told", lambda: worker.raft.right == [zoe])
+    zoe, nobody = worker.raft.attempts[0:2], worker.raft.attempts[4:6]
+    assert worker.raft.attempts == [*zoe, *zoe, *nobody, *nobody, *zoe], "one for the name, and one for the account"
+    assert len({account for account, *_ in zoe + nobody}) == 4
+    assert zoe[0][1:] == nobody[0][1:], "one address, which is near"
+    assert zoe[0][2] is True
+    wait_for("told", lambda: worker.raft.right == zoe)
 
 
 def test_tries_for_a_name_count_together_on_whatever_keyboard_it_is_typed(worker: Worker) -> None:
     for name in ("Zoe O'Neil", "zoe O’Neil", "Zoe O´Neil"):
         problem(try_login(worker, name, "wrong password"), 401, "login_failed", retryable=False)
-    assert len({account for account, *_ in worker.raft.attempts}) == 1
+    assert len({account for account, *_ in worker.raft.attempts[::2]}) == 1
 
 
 @pytest.mark.parametrize("name", ["Zoe", "nobody"])
@@ -69,7 +69,7 @@ def test_the_old_password_is_a_try_too(worker: Worker) -> None:
     worker.raft.attempts.clear()
     answer = worker.client.put("/me/password", json=change, headers=bearer(token))
     problem(answer, 401, "login_failed", retryable=False)
-    assert len(worker.raft.attempts) == 1
+    assert len(worker.raft.attempts) == 2
     worker.raft.attempt_wait_ms = 1000
     for password in ("wrong password", PASSWORD):
         answer = worker.client.put("/me/password", json={**change, "Password": password}, headers=bearer(token))
@@ -77,7 +77,7 @@ def test_the_old_password_is_a_try_too(worker: Worker) -> None:
     worker.raft.attempt_wait_ms = 0
     worker.raft.right.clear()
     assert worker.client.put("/me/password", json={**change, "Password": PASSWORD}, headers=bearer(token)).is_success
-    wait_for("told", lambda: worker.raft.right == worker.raft.attempts[:1])
+    wait_for("told", lambda: worker.raft.right == worker.raft.attempts[:2])
 
 
 def test_what_cannot_be_tried_is_not_asked_for(worker: Worker) -> None:

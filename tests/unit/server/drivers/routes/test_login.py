@@ -149,7 +149,7 @@ def test_a_name_that_is_too_long_is_told_as_an_unknown_one_and_not_normalised(wo
         problem(response, 401, "login_failed", retryable=False)
         assert response.content == unknown.content
     assert skeletons.cache_info().currsize == remembered
-    assert len({account for account, _, _ in worker.raft.attempts}) == 5, "each is counted for itself"
+    assert len({account for account, _, _ in worker.raft.attempts[::2]}) == 5, "each is counted for itself"
     root = member(worker, "root", Role="admin")
     remembered = skeletons.cache_info().currsize
     for path in ("/users/", "/rooms/a/members/"):
