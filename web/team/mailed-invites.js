@@ -58,7 +58,7 @@ export class AddressField {
   }
 
   /**
-   * Mails the invites, and resolves to the function that shows the outcome. Throws Problem if none was sent.
+   * Mails the invites, and resolves to the function that shows the outcome. Throws Problem if all fail for one reason.
    * @param {App} app @param {Parameters<App["chat"]["mailInvites"]>[1]} options
    */
   async send(app, options) {
@@ -87,12 +87,12 @@ export async function mailAll(chat, addresses, options) {
     } catch (/** @type {any} */ problem) {
       failure ??= problem;
       // Any other failure would meet the remaining requests too.
-      const isOfBatch = ["too_many_mails", "email_invalid"].includes(problem.code);
+      const isOfBatch = ["too_many_mails", "email_invalid", "email_taken"].includes(problem.code);
       for (const address of isOfBatch ? batch : addresses.slice(start)) refuse(address, problem);
       if (!isOfBatch) break;
     }
   }
-  if (failure && !outcome.sent.length) throw failure;
+  if (failure && !outcome.sent.length && outcome.unsent.size === 1) throw failure;
   return outcome;
 }
 
@@ -106,8 +106,8 @@ const addressesView = (/** @type {string[]} */ addresses) => html`<p class="invi
 const outcomeView = () => html`
   ${dialog?.heading(tn("{count} invite is on its way", "{count} invites are on their way", shown.sent.length))}
   <div class="form">
-    ${addressesView(shown.sent)}
-    <p class="help" id="invites-mailed-about">${t("You get a direct message about each address that is refused.")}</p>
+    ${shown.sent.length > 0 && addressesView(shown.sent)}
+    <p class="help" id="invites-mailed-about" ?hidden=${!shown.sent.length}>${t("You get a direct message about each address that is refused.")}</p>
     ${delayView(shown.isDelayed)}
     ${[...shown.unsent].map(([reason, addresses]) => html`
       <div class="status-line bad" role="alert">${sentences(t("These got no invite."), reason)}${addressesView(addresses)}</div>`)}

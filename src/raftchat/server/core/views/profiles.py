@@ -41,6 +41,10 @@ def _schemas(config: Config) -> Json:
         "StatusUntil": api.TIME | {"description": "When the status ends."},
         "TimeZone": member("string", "The person's time zone, as an IANA name."),
         "Email": member("string", "The mail address. Only its owner and administrators get it."),
+        "Mailed": {
+            "enum": ["confirmation", "personal link", "failed"],
+            "description": "Only in the answer to a change of `Email`: the mail that is queued for the new address.",
+        },
         "Disabled": member("boolean", "The person has left."),
         "Bot": member("boolean", "A program uses the account."),
         "Ambiguous": member("boolean", "The name could pass for another's, or for a program's: show `User` beside it."),

@@ -25,6 +25,7 @@ from raftchat.server.core.http.shape import Rule, Shape, given, parse
 from raftchat.server.core.http.times import FUTURE
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.profiles import people_json
+from raftchat.server.drivers.routes.new_address import mail_new_address
 from raftchat.server.drivers.routes.request import (
     account_session,
     admit_to_account,
@@ -49,7 +50,7 @@ class NewProfileWithEmail(NewProfile):
     email: Annotated[
         str | UnsetType,
         Rule(
-            "Until its owner confirms it, it gets only an imported account's link.",
+            "It logs in like the name. Until its owner confirms it, it gets only the link for that.",
             schema={"maxLength": EMAIL_MAX, "pattern": f"^({EMAIL_PATTERN})?$"},
         ),
     ] = UNSET
@@ -128,7 +129,10 @@ async def _until_ms(services: Services, session: Session, end: StatusEnd) -> int
     call=None,
     answers=api.answer(api.ref("Profile"), "Committed"),
     errors=(*_ERRORS, 404),
-    description=f"{api.ADMINISTRATORS} {_PARTIAL}",
+    description=(
+        f"{api.ADMINISTRATORS} {_PARTIAL} While mail is on, a new `Email` is mailed a link that confirms it. An account"
+        " that cannot log in yet gets its personal link instead, if that had been mailed to the former address."
+    ),
     body=api.json_body(NewProfileWithEmail),
 )
 async def _put_other(services: Services, request: Request) -> Response:
@@ -138,7 +142,12 @@ async def _put_other(services: Services, request: Request) -> Response:
     command = profile_command(account, new)
     # Not the texts themselves, which are erased when they are replaced.
     values: Values = {"Fields": list(to_builtins(new))}
-    manager = cluster_manager(services, caller_of(request.scope))
+    manager = cluster_manager(services, caller := caller_of(request.scope))
     await manager.audit(services, "change profile", account.name, values)
+    state = services.replica.state
+    former = state.profiles.of(account.id).email
+    had_link = state.reset_links.has_mailed(state, account.id, services.replica.log_time_ms)
     await commit_account_change(services, manager.session, command, principal=manager.principal())
-    return json_response(services, _shown(services, account))
+    shown = _shown(services, account)
+    mailed = new.email and await mail_new_address(services, caller, account, former, had_link=had_link)
+    return json_response(services, shown | ({"Mailed": mailed} if mailed else {}))

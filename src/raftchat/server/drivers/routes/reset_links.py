@@ -9,7 +9,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.accounts.reset_links import create_link, link_url
-from raftchat.chat.team.commands import new_code
+from raftchat.chat.team.commands import code_digest, new_code
 from raftchat.server.core.access.administration import administrator, require_password_login
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, session_of
@@ -58,6 +58,7 @@ class ResetFacts(Shape):
     display_name: str
     may_use_password: Annotated[bool, Rule("False: the account logs in only through single sign-on.")]
     second_factor: Annotated[bool | UnsetType, Rule("Only if using the link needs `FactorCode` or `Passkey`.")] = UNSET
+    mailed: Annotated[bool | UnsetType, Rule("Only if the chat has mailed the link.")] = UNSET
 
 
 @api.Route(
@@ -97,10 +98,12 @@ async def _create(services: Services, request: Request) -> Response:
     access=api.Access.LOGIN,
 )
 async def _check(services: Services, request: Request) -> Response:
-    account = await account_of_link(services, (await read_shape(request, services.config, ResetCode)).code)
+    code = (await read_shape(request, services.config, ResetCode)).code
+    account = await account_of_link(services, code)
     display_name = services.replica.state.profiles.of(account.id).display_name
     facts = ResetFacts(account.name, display_name, may_use_password(services, account))
     facts.second_factor = services.replica.state.factors.is_on(account.id) or UNSET
+    facts.mailed = bool(services.replica.state.reset_links.links[code_digest(code)].mailed_to) or UNSET
     return json_response(services, facts)
 
 

@@ -214,7 +214,7 @@ def test_people_without_a_login_are_mailed_their_link_once_and_a_corrected_addre
     misdirected = mailed.server.take("wrong@example.org").code
     mailed.ask("PUT", "/users/eve/profile", mailed.zoe, {"Email": "eve@example.org"}).raise_for_status()
     problem(reset(mailed, misdirected), 403, "reset_link_invalid", retryable=False)
-    assert mail_links()["Users"] == ["eve"]
+    assert mail_links()["Users"] == [], "the corrected address has got a link already"
     reset(mailed, mailed.server.take(ANN).code).raise_for_status()
     assert mailed.state.mailboxes.of(mailed.account("ann")).address == ANN
 

@@ -22,8 +22,9 @@ from raftchat.server.core.access.respond import json_response
 from raftchat.server.core.actions.login import name_taken
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_object
-from raftchat.server.core.http.problems import Problem, refused_command
+from raftchat.server.core.http.problems import Kind, Problem, declare, refused_command
 from raftchat.server.core.http.shape import Rule, Shape, missing, parse
+from raftchat.server.core.mail.owners import owners
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.accounts import EndOfAccess, end_of_access
 from raftchat.server.drivers.routes.team.closing import closed_of, commit_closing
@@ -32,6 +33,11 @@ log = logging.getLogger(__name__)
 log.setLevel(logging.INFO)  # The setup link is the way in, so no --log-level hides it.
 
 _POLL_MIN_S, _POLL_MAX_S = 0.02, 1.0
+
+declare(
+    "invite_has_account",
+    Kind(403, False, "The invited address has an account already. Log in with it, or ask an administrator."),
+)
 
 
 class LinkCode(Shape):
@@ -98,6 +104,9 @@ async def require_valid(services: Services, body: dict[str, Any]) -> Invite | No
     invite = state.team.invites.get(code_digest(code))
     if refusal := "invite_invalid" if invite is None else invite.refusal(state.accounts, services.replica.log_time_ms):
         raise refused_command(refusal)
+    # Only the address's owner has this link, and may know.
+    if invite is not None and invite.mailed_to and owners(state, invite.mailed_to):
+        raise Problem("invite_has_account")
     return invite
 
 

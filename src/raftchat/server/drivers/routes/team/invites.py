@@ -15,6 +15,7 @@ from raftchat.chat.accounts.account_commands import By, Role, requester
 from raftchat.chat.accounts.accounts import ACCOUNTS_MAX, Session
 from raftchat.chat.errors import Refused
 from raftchat.chat.mail.commands import QueueInvite
+from raftchat.chat.state import ChatState
 from raftchat.chat.team import commands
 from raftchat.chat.team.invite import (
     INVITES_MAX,
@@ -40,6 +41,7 @@ from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.http.qr import QrRows, qr_rows
 from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.http.shape import Json, Rule, Shape, given, parse
+from raftchat.server.core.mail.owners import owners
 from raftchat.server.core.mail.secret import new_link
 from raftchat.server.core.services.link.pending import rfc3339
 from raftchat.server.core.services.room_addresses import refuse_new_room
@@ -52,6 +54,7 @@ from raftchat.server.drivers.routes.request import query_of
 from raftchat.server.drivers.routes.rooms import redirect_to_room
 from raftchat.server.drivers.routes.sessions import ROOMS, LifetimeMs
 from raftchat.server.drivers.routes.team.invite_links import inviter
+from raftchat.server.drivers.routes.team.mailed_links import lacks_login
 from raftchat.server.jobs.mail.schedule import is_delayed
 
 _LIFETIME_DAYS = 7
@@ -66,6 +69,7 @@ _MEMBER_BOUNDS = (
 declare(
     "too_many_own_invites", Kind(409, False, "You have {max} valid invites: revoke one first.", max=MEMBER_INVITES_MAX)
 )
+declare("email_taken", Kind(409, False, "An account has this mail address, so it gets no invite."))
 
 
 def _checked_address(address: str, config: Config) -> str:
@@ -209,7 +213,8 @@ async def _get_invites(services: Services, request: Request) -> Response:
         f" that it created uses it up. At most {INVITES_MAX:,} are valid at a time (409"
         f" `too_many_invites`). {_MEMBER_BOUNDS} Its private rooms must be ones that"
         " the member owns. With `Mail`, no link is shown, so using one confirms its address. You get a direct message"
-        " about each address that the mail server refuses."
+        " about each address that the mail server refuses. An account's address, also a disabled one's, gets no invite"
+        " (`email_taken`). A member is not told that: the link then creates no account."
     ),
     parameters=[api.flag("qr", "`true`: also the link's QR code.")],
     body=api.json_body(InviteWish),
@@ -228,7 +233,7 @@ async def _create_invite(services: Services, request: Request) -> Response:
     lifetime_ms, is_external = wish.lifetime_ms or _LIFETIME_DAYS * 86_400_000, wish.role == "external"
     if wish.mail is not None:
         one = commands.CreateInvite("", lifetime_ms, 1, wish.rooms or [], is_external, until_ms, **requester(by))
-        return await _mail_invites(services, request, wish, one)
+        return await _mail_invites(services, request, wish, one, is_member=is_member)
     code = commands.new_code(services.random_bytes)
     url = f"{wish.address}/#//invite/{code}"
     is_for_one = is_confidential(services.replica.state, wish.rooms or (), external=is_external)
@@ -242,8 +247,10 @@ async def _create_invite(services: Services, request: Request) -> Response:
     return json_response(services, NewInvite.of(services, invite, url=url, qr=qr), 201)
 
 
-async def _mail_invites(services: Services, request: Request, wish: InviteWish, one: commands.CreateInvite) -> Response:
-    """Queue an invite like `one` for each address. Raises the first refusal if there is none."""
+async def _mail_invites(
+    services: Services, request: Request, wish: InviteWish, one: commands.CreateInvite, *, is_member: bool
+) -> Response:
+    """Queue an invite like `one` for each address. Raises Problem if all are refused for the same reason."""
     if wish.uses not in (None, 1):
         raise Problem("uses_invalid", "A mailed invite is for one person. Leave Uses out.", kind="invalid_body")
     state, invites, refusals = services.replica.state, list[str](), dict[str, Problem]()
@@ -251,16 +258,18 @@ async def _mail_invites(services: Services, request: Request, wish: InviteWish, 
     for address in wish.mail or ():
         try:
             key, digest = new_link(services)
+            if not is_member:  # Members must not learn whose address it is. Their link is refused when it is opened.
+                _refuse_taken(state, address)
             command = QueueInvite(replace(one, digest=digest), address, key, language).command()
             await commit_account_change(services, session_of(request.scope), command)
         except Problem as problem:
             refusals[address] = problem
-            if problem.code != "too_many_mails":  # The others would fare no better.
+            if problem.code not in ("too_many_mails", "email_taken"):  # The others would fare no better.
                 refusals |= dict.fromkeys((wish.mail or [])[len(invites) + len(refusals) :], problem)
                 break
         else:
             invites.append(digest)
-    if not invites:
+    if not invites and len({each.detail for each in refusals.values()}) == 1:
         raise next(iter(refusals.values()))
     present = filter(None, map(state.team.invites.get, invites))
     shown = [InviteShape.of(services, invite, mail_waits=True) for invite in present]
@@ -268,6 +277,20 @@ async def _mail_invites(services: Services, request: Request, wish: InviteWish, 
     return json_response(
         services, MailedInvites(shown, unsent, is_delayed(state, services.config, services.replica.log_time_ms)), 202
     )
+
+
+def _refuse_taken(state: ChatState, address: str) -> None:
+    """Raise Problem `email_taken`, with the way back into the account, if one has this address."""
+    if (owner := next(iter(owners(state, address)), None)) is None:
+        return
+    detail, cause = "This is the address of the account {name}.", "address_in_use"
+    if owner.disabled:
+        detail += " It is disabled: enable it, or pass on an invite link if the address is now somebody else's."
+        cause = "address_disabled"
+    elif lacks_login(state, owner):
+        detail += " It cannot log in yet: send it a personal link."
+        cause = "address_waiting"
+    raise Problem("email_taken", detail, cause=cause, name=owner.name)
 
 
 @api.Route(

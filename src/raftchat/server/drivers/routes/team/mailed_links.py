@@ -3,19 +3,23 @@
 from __future__ import annotations
 
 import asyncio
+from functools import partial
 from typing import Annotated
 
 from msgspec import UNSET
 from starlette.requests import Request
 from starlette.responses import Response
 
+from raftchat.chat.accounts.account_commands import By
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.accounts.reset_links import IMPORT_LIFETIME_DAYS, CreateLink
 from raftchat.chat.mail.commands import QueueWelcome
 from raftchat.chat.mail.quotas import DAY_MS
+from raftchat.chat.state import ChatState
 from raftchat.server.core.access.administration import administrator, require_password_login
+from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.commits import commit_account_change
-from raftchat.server.core.access.identity import caller_of, session_of
+from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response
 from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_shape
@@ -40,13 +44,27 @@ class MailedLinks(Shape):
     without_address: Annotated[list[str], Rule("Those that cannot log in either, but have no address.")]
 
 
+def lacks_login(state: ChatState, account: Account) -> bool:
+    """Whether this is an enabled person with neither a password nor single sign-on."""
+    return not (account.is_bot or account.disabled or account.password_hash or account.id in state.sign_on.identities)
+
+
 def _without_login(services: Services) -> list[Account]:
     state = services.replica.state
-    return [
-        each
-        for each in state.accounts.by_id.values()
-        if not (each.is_bot or each.disabled or each.password_hash or each.id in state.sign_on.identities)
-    ]
+    return [each for each in state.accounts.by_id.values() if lacks_login(state, each)]
+
+
+async def queue_personal_link(services: Services, caller: Caller, by: By, account: Account, language: str) -> bool:
+    """Queue a reset link for the address in the account's profile, and return whether it got one. Raises Problem."""
+    key, digest = new_link(services)
+    expires_ms = int(services.replica.log_time_ms) + IMPORT_LIFETIME_DAYS * DAY_MS
+    command = QueueWelcome(CreateLink(account.id, digest, expires_ms, *by), key, language).command()
+    try:
+        await commit_account_change(services, caller.session, command)
+    except Problem as problem:
+        if problem.code not in _CHANGED_MEANWHILE:
+            raise
+    return digest in services.replica.state.reset_links.links
 
 
 def waiting_accounts(services: Services) -> list[Account]:
@@ -77,18 +95,7 @@ async def _mail_links(services: Services, request: Request) -> Response:
     require_mail(services)
     state, accounts = services.replica.state, waiting_accounts(services)
     language = given(wish.language) or language_of(state, by.account)
-    expires_ms = int(services.replica.log_time_ms) + IMPORT_LIFETIME_DAYS * DAY_MS
-
-    async def queue(account: Account) -> bool:
-        key, digest = new_link(services)
-        command = QueueWelcome(CreateLink(account.id, digest, expires_ms, *by), key, language).command()
-        try:
-            await commit_account_change(services, session_of(request.scope), command)
-        except Problem as problem:
-            if problem.code not in _CHANGED_MEANWHILE:
-                raise
-        return digest in state.reset_links.links
-
+    queue = partial(queue_personal_link, services, caller_of(request.scope), by, language=language)
     queued = accounts if wish.dry_run else []
     for start in range(0, 0 if wish.dry_run else len(accounts), _AT_ONCE):
         batch = accounts[start : start + _AT_ONCE]

@@ -1,0 +1,99 @@
+"""Invites to an address that an account has, and an address that an administrator corrects."""
+
+from __future__ import annotations
+
+import pytest
+
+from raftchat.chat.accounts.account_commands import Role, disable, register
+from raftchat.chat.accounts.profiles import set_profile
+from raftchat.chat.mail import quotas
+from tests.support.rest import problem
+from tests.support.server.mail import BOB, YAN, Mailed, mailed
+from tests.support.server.people import PASSWORD
+from tests.support.server.team import ADMIN
+
+__all__ = ["mailed"]
+
+ANN, WRONG = "ann@example.org", "wrong@example.org"
+
+
+def invite(team: Mailed, by: str, *addresses: str):
+    return team.ask("POST", "/invites", by, {"Mail": addresses})
+
+
+def join(team: Mailed, code: str):
+    return team.ask("POST", "/users", body={"User": "second", "Password": PASSWORD, "Invite": code})
+
+
+def correct(team: Mailed, name: str, address: str, by: str = "") -> str | None:
+    answer = team.ask("PUT", f"/users/{name}/profile", by or team.zoe, {"Email": address}).raise_for_status().json()
+    assert answer.get("Email", "") == address
+    return answer.get("Mailed")
+
+
+def add_imported(team: Mailed, name: str, address: str) -> None:
+    team.commit(register(name, "", Role.MEMBER, ADMIN))
+    team.commit(set_profile(team.account(name), email=address))
+
+
+def test_administrator_is_told_whose_address_it_is_and_the_others_are_invited(mailed: Mailed):
+    add_imported(mailed, "ida", "ida@bücher.example")
+    mailed.commit(set_profile(mailed.account("bob"), email=BOB), disable(mailed.account("bob"), ADMIN))
+    known = YAN.upper(), BOB, "ida@bücher.example"
+    expected = [
+        {"cause": "address_in_use", "name": "yan"},
+        {"cause": "address_disabled", "name": "bob"},
+        {"cause": "address_waiting", "name": "ida"},
+    ]
+    for others in ([], [ANN]):
+        answer = invite(mailed, mailed.zoe, *known, *others).json()
+        assert [each["Values"] for each in answer["Unsent"]] == expected
+        assert [each["Mail"] for each in answer["Invites"]] == others
+    problem(invite(mailed, mailed.zoe, YAN), 409, "email_taken", retryable=False)
+    mailed.settle()
+    assert [each.to for each in mailed.server.mails] == [ANN]
+
+
+@pytest.mark.parametrize("has_left", [False, True])
+def test_member_is_not_told_of_an_account_and_the_invite_creates_no_second_one(mailed: Mailed, has_left: bool):
+    mailed.ask("PUT", "/team/member-rights", mailed.zoe, {"Invites": True}).raise_for_status()
+    if has_left:
+        mailed.commit(disable(mailed.account("yan"), ADMIN))
+    assert [each["Mail"] for each in invite(mailed, mailed.bob, YAN, ANN).json()["Invites"]] == [YAN, ANN]
+    problem(join(mailed, mailed.server.take(YAN).code), 403, "invite_has_account", retryable=False)
+
+
+def test_invite_creates_no_account_once_its_address_is_confirmed_by_another(mailed: Mailed):
+    invite(mailed, mailed.zoe, BOB).raise_for_status()
+    code = mailed.server.take(BOB).code
+    mailed.ask("POST", "/me/mail/address", mailed.bob, {"Email": BOB, "Password": PASSWORD}).raise_for_status()
+    assert mailed.ask("POST", "/team/check", body={"Invite": code}).is_success, "anybody can ask for a confirmation"
+    mailed.ask("PUT", "/me/mail/address", mailed.bob, {"Code": mailed.server.take(BOB).code}).raise_for_status()
+    problem(mailed.ask("POST", "/team/check", body={"Invite": code}), 403, "invite_has_account", retryable=False)
+
+
+@pytest.mark.parametrize("in_profile", [YAN, ""])
+def test_corrected_address_is_mailed_a_link_and_counts_once_its_owner_has_opened_it(mailed: Mailed, in_profile: str):
+    assert correct(mailed, "yan", in_profile) is None
+    assert correct(mailed, "yan", ANN) == "confirmation"
+    assert correct(mailed, "yan", ANN.upper()) is None
+    assert mailed.state.mailboxes.of(mailed.account("yan")).address != ANN
+    link = {"Code": mailed.server.take(ANN).code}
+    assert mailed.ask("PUT", "/me/mail/address", mailed.yan, link).json()["Confirmed"] == ANN
+
+
+def test_mailed_personal_link_follows_a_corrected_address_but_not_for_an_api_token(mailed: Mailed):
+    add_imported(mailed, "ann", "first@example.org")
+    assert correct(mailed, "ann", WRONG) is None, "nobody has been told of the import yet"
+    mailed.ask("POST", "/team/mail/links", mailed.zoe).raise_for_status()
+    assert correct(mailed, "ann", ANN) == "personal link"
+    assert mailed.ask("POST", "/login/reset/check", body={"Code": mailed.server.take(ANN).code}).json()["Mailed"]
+    token = mailed.ask("POST", "/me/tokens", mailed.zoe, {}).json()["Token"]
+    assert correct(mailed, "ann", "thief@example.org", token) == "failed"
+    assert not mailed.state.reset_links
+
+
+def test_administrator_is_told_if_the_corrected_address_cannot_be_mailed(mailed: Mailed):
+    assert correct(mailed, "bob", "bö@example.org") == "failed"
+    answers = [correct(mailed, "bob", f"{number}@example.org") for number in range(quotas.CONFIRMATIONS_MAX + 1)]
+    assert answers == [*["confirmation"] * quotas.CONFIRMATIONS_MAX, "failed"]
