@@ -5,16 +5,10 @@ import { test } from "node:test";
 import { serverOf, urlOf } from "../../web/mail/server-url.js";
 import { mailAll } from "../../web/team/mailed-invites.js";
 import { readAddresses } from "../../web/text/address-lists.js";
+import lists from "../support/address_lists.json" with { type: "json" };
 
-test("addresses are read from lists with names, and each counts once", () => {
-  const lists = [
-    "ann@example.org, bo@bücher.example,",
-    "ann@example.org bo@bücher.example\r\nANN@example.org\n\n",
-    'Lee, Ann <ann@example.org>; "Berg, Bo (bo@old.example)" <bo@bücher.example>',
-    "Ann Lee\tann@example.org\nBo Berg\tmailto:bo@bücher.example.",
-    "'ann@example.org'،\u200fbo@bücher.example (Bo)",
-  ];
-  for (const list of lists) assert.deepEqual(readAddresses(list), { addresses: ["ann@example.org", "bo@bücher.example"], unreadable: [] }, list);
+test("addresses are read from lists with names, and no name or part of an address is dropped", () => {
+  for (const [text, addresses, unreadable] of lists) assert.deepEqual(readAddresses(String(text)), { addresses, unreadable }, String(text));
 });
 
 test("a mistyped address is reported instead of being taken for a name", () => {

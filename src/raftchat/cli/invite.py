@@ -10,6 +10,7 @@ import click
 import segno
 
 from raftchat.cli import api, lookalikes, output
+from raftchat.cli.address_lists import all_addresses
 from raftchat.cli.api import example
 from raftchat.cli.param_types import Lifetime, Number
 from raftchat.cli.until import NEVER, end_text, until_option
@@ -21,7 +22,7 @@ EPILOG = f"""
 Examples:
   raft-chat invite create --uses 10 --room ops --qr
   raft-chat invite create --external --room launch --until 2030-03-31
-  raft-chat invite create --mail ann@example.org bob@example.org
+  raft-chat invite create --mail ann@example.org 'Bob Ross <bob@example.org>'
   raft-chat invite list
   raft-chat invite revoke 4711
 
@@ -80,11 +81,12 @@ def create(
         raise click.UsageError("to mail invites, give --mail and one or more addresses.")
     if by_mail and (uses not in (None, 1) or address or qr):
         raise click.UsageError("--uses, --address and --qr are for a printed link, not for --mail.")
+    addresses = all_addresses("\n".join(recipients)) if by_mail else []
     with api.exit_on_error():
         for room in rooms:
             lookalikes.refuse_misspelt(url, room)
         if by_mail:
-            _mail_invites(url, body | {"Mail": recipients} | ({"Language": language} if language else {}))
+            _mail_invites(url, body | {"Mail": addresses} | ({"Language": language} if language else {}))
             return
         made = api.require_object(url, api.send(url, "/invites", "POST", body), "ID", "URL", "ExpiresAt")
     output.echo(str(made["URL"]))

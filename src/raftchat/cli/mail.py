@@ -9,6 +9,7 @@ from urllib.parse import urlsplit
 import click
 
 from raftchat.cli import api, output, secrets
+from raftchat.cli.address_lists import Address
 from raftchat.cli.api import example
 from raftchat.cli.param_types import Number
 from raftchat.console import terminal
@@ -51,7 +52,7 @@ def mail() -> None:
 )
 @click.argument("server", metavar="[URL]", required=False)
 @api.url_option
-@click.option("--from", "sender", metavar="ADDRESS", help="The sender's mail address.")
+@click.option("--from", "sender", type=Address(), help="The sender's mail address.")
 @click.option(
     "--address",
     metavar="URL",
@@ -190,7 +191,7 @@ def _people(count: int) -> str:
 
 
 @mail.command(epilog=example("raft-chat mail test ann@example.org"))
-@click.argument("to", metavar="[ADDRESS]", required=False)
+@click.argument("to", metavar="[ADDRESS]", type=Address(), required=False)
 @api.url_option
 def test(to: str | None, url: str) -> None:
     """Send a test mail. A failure shows the server's answer.

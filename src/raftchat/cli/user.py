@@ -10,6 +10,7 @@ from urllib.parse import quote, urlencode, urlsplit
 import click
 
 from raftchat.cli import api, grants, lookalikes, output, team
+from raftchat.cli.address_lists import Address
 from raftchat.cli.api import example
 from raftchat.cli.consent import require_consent
 from raftchat.cli.param_types import Lifetime
@@ -22,6 +23,15 @@ from raftchat.peers.listen import is_loopback
 
 PAGE = Config().users_limit_max
 _PROFILE = {"display_name": "DisplayName", "title": "Title", "status": "Status", "email": "Email"}
+_NOT_MAILED = "Nothing was mailed. For people who cannot log in yet, run `raft-chat mail links`."
+_MAILED = {
+    "confirmation": "A link is on its way to the address, which gets the person's mails once they have opened it.",
+    "personal link": "The personal link is on its way to the new address. The former link has ended.",
+    "failed": (
+        "The address could not be mailed a link. The person can ask for one under Settings › Notifications. If they"
+        " cannot log in yet, run `raft-chat mail links`."
+    ),
+}
 _ROLES = {"admin": "an administrator", "member": "a member", "external": "external"}
 _REVOKED = {
     "account": "disabled. Check its grants too.",
@@ -113,16 +123,17 @@ def list_users(url: str, as_json: bool) -> None:
 @click.option("--name", "display_name", metavar="TEXT", help="The name that others see.")
 @click.option("--title", metavar="TEXT", help="What the person does.")
 @click.option("--status", metavar="TEXT", help="A short note beside the name.")
-@click.option("--email", metavar="ADDRESS", help="Only the person and administrators see it.")
+@click.option("--email", type=Address(), help="It logs in like the name. Only the person and administrators see it.")
 def profile(url: str, name: str, **texts: str | None) -> None:
     """Show or change the profile of NAME. An empty text is removed."""
     body = {_PROFILE[option]: text for option, text in texts.items() if text is not None}
     with api.exit_on_error(), lookalikes.hints(url, user=name):
-        if body:
-            api.send(url, f"{api.user_path(name)}/profile", "PUT", body)
+        answer = api.send(url, f"{api.user_path(name)}/profile", "PUT", body) if body else {}
         (found,) = api.require_objects(url, [api.ask(url, api.user_path(name))], "User")
     for member in ("User", *_PROFILE.values()):
         output.echo(f"{member:<12} {found.get(member, '-')}")
+    if body.get("Email"):
+        output.say(_MAILED.get(api.require_object(url, answer).get("Mailed", ""), _NOT_MAILED), err=True)
 
 
 @user.command(epilog=example("raft-chat user disable bob --take-hooks", "raft-chat user disable eve --delete-messages"))

@@ -78,9 +78,9 @@ def test_set_asks_for_the_client_secret_and_names_microsofts_rate(zoe: Operator,
 @pytest.mark.slow
 def test_links_and_invites_are_mailed_and_an_unsent_invite_fails(team: Mailed, zoe: Operator) -> None:
     team.settings(**team.server.settings(), PerMinute=6000).raise_for_status()
-    zoe.done("user", "profile", "bob", "--email", BOB)
     for name in ("bob", "yan"):
         team.state.accounts.by_id[team.account(name)].password_hash = ""  # As an import leaves it.
+    assert "mail links" in zoe.run("user", "profile", "bob", "--email", BOB).stderr
     trial = zoe.run("mail", "links", "--dry-run")
     assert trial.stdout == "bob\n"
     assert "have no mail address: yan" in trial.stderr
