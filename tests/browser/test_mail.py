@@ -14,8 +14,10 @@ from tests.support.browser.page import open_page, visit_as
 from tests.support.nodes.cluster import Cluster, Node, with_limits
 from tests.support.nodes.people import PASSWORD, device, register
 from tests.support.stand_ins import mail_server
+from tests.support.stand_ins.authenticator import app_code
 from tests.support.stand_ins.mail_server import MailServer
 from tests.support.stand_ins.oidc_provider import SECRET, serving
+from tests.support.waiting import wait_for
 
 ADA, BOB = "ada@example.org", "bob@example.org"
 
@@ -75,6 +77,8 @@ def test_team_sets_mail_up_confirms_an_address_invites_and_resets_a_password(
     assert device(node, "ada")("GET", "/me/mail").json()["Confirmed"] == ""
     other.keyboard.press("Enter")
     expect(other.locator("#confirm-mail-page h2")).to_have_text("Deine Adresse ist bestätigt")
+    other.reload()
+    expect(other.locator("#confirm-mail-page h2")).to_have_text("Deine Adresse ist bestätigt")
     open_page(other, "notifications")
     other.press("#mail-missed", "Space")
     expect(other.locator("#my-mail-status")).to_have_text("Gespeichert.")
@@ -85,10 +89,14 @@ def test_team_sets_mail_up_confirms_an_address_invites_and_resets_a_password(
     page.fill("#new-invite-mail", "cy@example.org, dee.example.org")
     page.click("#new-invite [type=submit]")
     expect(page.locator("#new-invite .form-error")).to_contain_text("dee.example.org")
-    page.fill("#new-invite-mail", "Young, Cy <cy@example.org>\ndee@example.org")
+    server.answers["eve@example.org"] = "550 5.1.1 No such user"
+    page.fill("#new-invite-mail", f"eve@example.org\nYoung, Cy <cy@example.org>\ndee@example.org\n{ADA}")
     page.click("#new-invite [type=submit]")
-    expect(page.locator("#invites-mailed-title")).to_have_text("2 Einladungen sind unterwegs")
+    expect(page.locator("#invites-mailed-title")).to_have_text("3 Einladungen sind unterwegs")
+    expect(page.locator("#invites-mailed [role=alert]")).to_contain_text(ADA)
     expect(page.locator("#invites li").first).to_contain_text("dee@example.org")
+    expect(page.locator("#invites li")).to_contain_text(["Gesendet an"] * 2)
+    expect(page.locator("#invites li")).to_have_count(2)
     invite = server.take("cy@example.org")
     assert 'lang="de"' in invite.html
 
@@ -135,6 +143,37 @@ def test_form_saves_a_login_by_oauth_and_a_relay_without_tls(
     type_in(page, "mail-server", login="")
     expect(page.locator("#mail-server-status")).to_have_text("The settings were saved.")
     assert ada("GET", "/team/mail").json()["URL"] == f"smtp://{server.host}:25?tls=off"
+
+
+@pytest.mark.sampled(group="medium")
+@pytest.mark.parametrize("has_hook", [False, True])
+def test_reset_by_mail_takes_enter_in_the_code_says_it_is_saved_and_asks_only_about_what_it_suspended(
+    new_context: NewContext, node: Node, server: MailServer, has_hook: bool
+) -> None:
+    ada = device(node, "ada")
+    ada("PUT", "/team/mail", **server.settings() | {"Address": node.url})
+    ada("PUT", "/users/ada/profile", Email=ADA)
+    ada("PUT", "/me/mail/address", Code=server.take(ADA).code)
+    ada("POST", "/users", User="cy", Password=PASSWORD)
+    if has_hook:
+        ada("POST", "/rooms/general/hooks", Label="Builds")
+    page = new_context().pages[0]
+    page.goto(f"{node.url}/#//account")
+    type_in(page, "login", user=ADA.upper(), password=PASSWORD)
+    expect(page.locator("#to-account")).to_have_text("ada")
+
+    secret = ada("POST", "/me/totp", Password=PASSWORD).json()["Secret"]
+    code = ada("PUT", "/me/totp", Code=app_code(secret)).json()["RecoveryCodes"][0]
+    ada("POST", "/login/forgot", User=ADA)
+    (link,) = wait_for("the link", lambda: [link for mail in server.mails for link in mail.links if "/reset/" in link])
+    page = new_context().pages[0]
+    page.goto(link)
+    type_in(page, "reset-form", code=code)
+    expect(page.locator("#reset-form-password")).to_be_focused()
+    with page.expect_response("**/me/grants*"):
+        type_in(page, "reset-form", password="a new password", again="a new password", code=code)
+    expect(page.locator("#grants-status" if has_hook else "#snackbar")).to_have_text("Your password was saved.")
+    expect(page.locator("dialog[open] li bdi")).to_have_text(['Incoming hook "Builds" in general'] * has_hook)
 
 
 @pytest.mark.sampled(group="medium")

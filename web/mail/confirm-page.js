@@ -1,6 +1,7 @@
 // The page behind the link that confirms a mail address, #//confirm-mail/CODE. Only a click confirms.
 
 import { logOut } from "../frame/log-out.js";
+import { read, write } from "../state/storage.js";
 import { logo } from "../team/brand.js";
 import { t, tx } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
@@ -11,6 +12,8 @@ import { html } from "../ui/render.js";
 
 const START = "#//confirm-mail/";
 const code = () => location.hash.slice(START.length).replace(/\W.*/, "");
+/** The server forgets a used code, so the browser keeps the last one, which opens nothing any more. */
+const USED = "mail.confirmed";
 const bold = (/** @type {string} */ name) => html`<b><bdi>${name}</bdi></b>`;
 
 export class ConfirmMailPage {
@@ -39,9 +42,14 @@ export class ConfirmMailPage {
       const own = await this.#app.chat.myMail();
       if (!isCurrent()) return;
       this.#own = own;
+      this.#isConfirmed = Boolean(own.Confirmed) && read(USED, "") === this.#link();
       // With no address waiting, this can only fail, and tells why.
-      if (!own.Unconfirmed) await this.#confirm(isCurrent);
+      if (!own.Unconfirmed && !this.#isConfirmed) await this.#confirm(isCurrent);
     });
+  }
+
+  #link() {
+    return `${this.#app.store.account?.ID} ${code()}`;
   }
 
   leave() {
@@ -59,9 +67,10 @@ export class ConfirmMailPage {
 
   /** @param {() => boolean} isCurrent */
   async #confirm(isCurrent) {
-    const { chat, store } = this.#app;
+    const [{ chat, store }, link] = [this.#app, this.#link()];
     try {
       const own = await chat.confirmMailAddress(code());
+      write(USED, link);
       if (isCurrent()) [this.#own, this.#isConfirmed] = [own, true];
       store.changed("mail-address");
     } catch (/** @type {any} */ problem) {

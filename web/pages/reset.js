@@ -1,6 +1,6 @@
 // The page behind a reset link, #//reset/CODE: choose a password, or connect the account to single sign-on.
 
-import { showGrants } from "../people/grants.js";
+import { showAfterReset } from "../people/grants.js";
 import { slots } from "../slots.js";
 import { read } from "../state/storage.js";
 import { logo, teamName } from "../team/brand.js";
@@ -11,9 +11,11 @@ import { hasMouse, permalink } from "../ui/element.js";
 import { Form, NEW_PASSWORD, passwordMismatch, REPEAT_PASSWORD } from "../ui/form.js";
 import { OR } from "../ui/login-parts.js";
 import { html } from "../ui/render.js";
+import { snackbar } from "../ui/snackbar.js";
 
 /** @typedef {{ code?: string, passing?: boolean }} Problem */
 
+const SAVED = t("Your password was saved.");
 const isDeadLink = (/** @type {Problem | null} */ problem) => Boolean(problem?.code?.startsWith("reset_link_"));
 
 export class ResetPage {
@@ -68,13 +70,24 @@ export class ResetPage {
   async #submit(values) {
     const errors = passwordMismatch(values);
     if (errors) return this.#form.reject(errors);
+    const wasMailed = Boolean(this.#facts?.Mailed);
     if (!(await this.#form.run(() => this.#getIn(values.password)))) return false;
     // The back button must not lead to a spent link.
     updateEntry({}, permalink(read("room", "general")));
     dispatchEvent(new HashChangeEvent("hashchange"));
-    // people/index.js asks about suspended ones.
-    if (!this.#app.store.account?.SuspendedGrants) showGrants(this.#app, undefined, "reset");
+    snackbar(SAVED);
+    showAfterReset(this.#app, wasMailed, SAVED);
     return true;
+  }
+
+  /** The field for the code serves both ways in, so it is in neither form. @param {KeyboardEvent} event */
+  #onCodeKey(event) {
+    if (event.key !== "Enter" || event.isComposing) return;
+    event.preventDefault();
+    const password = /** @type {HTMLInputElement | null} */ (document.getElementById("reset-form-password"));
+    if (!password) document.getElementById(this.#signOn.id)?.click();
+    else if (password.value) password.form?.requestSubmit();
+    else password.focus();
   }
 
   /** The typed code, or else a passkey's answer. @returns {Promise<import("../slot-items.js").Proof>} */
@@ -131,7 +144,7 @@ export class ResetPage {
           : tx("This link is for {user}.", { user: name })}${" "}
         ${sentences(provider ? t("Choose how you will log in to this account.") : t("Choose a password."), t("The link works once."))}
       </p>
-      ${SecondFactor && slots.secondFactors.items[0]?.field(form, true)}
+      ${SecondFactor && html`<div @keydown=${this.#onCodeKey.bind(this)}>${slots.secondFactors.items[0]?.field(form, true)}</div>`}
       ${provider?.button(this.#signOn, { purpose: "link", code: this.#code ?? "", factor: () => this.#factor() })}
       ${provider && MayUsePassword && OR}
       ${MayUsePassword && form.view((/** @type {any} */ values) => this.#submit(values), html`

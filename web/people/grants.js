@@ -61,6 +61,19 @@ export async function showGrants(app, user, change = "", before = []) {
   if (!change || left.length) (dialog ??= new GrantsDialog(app)).show(user, left, change);
 }
 
+/**
+ * After a reset of one's own password, opens if something was suspended, or still works although it should not.
+ * @param {App} app @param {boolean} wasMailed The link came by mail, which proves the address and suggests no intruder.
+ * @param {string} status What was done.
+ */
+export async function showAfterReset(app, wasMailed, status) {
+  /** @type {Grant[]} */
+  const all = await app.chat.grants({ language }).catch(() => []);
+  const isLeft = (/** @type {Grant} */ { Kind, StoppedBy }) => !StoppedBy.includes("reset") && !(wasMailed && ["mail", "account"].includes(Kind));
+  const shown = all.filter((each) => each.Suspended || isLeft(each));
+  if (shown.length) (dialog ??= new GrantsDialog(app)).show(undefined, shown, app.store.account?.SuspendedGrants ? "" : "reset", status);
+}
+
 class GrantsDialog {
   #app;
   #user = "";
@@ -78,9 +91,10 @@ class GrantsDialog {
   }
 
   /** @param {string | undefined} user @param {Grant[]} grants @param {string} change What has left these, if anything. */
-  show(user, grants, change) {
+  show(user, grants, change, status = "") {
     [this.#user, this.#grants, this.#change] = [user ?? "", grants, change];
     this.#form.reset();
+    this.#form.setStatus(status);
     this.#dialog.show();
   }
 

@@ -21,6 +21,7 @@ function askAboutSuspendedGrants(app) {
     if (!account) hasAsked = false;
     if (hasAsked || !account?.SuspendedGrants || account.FactorRequired) return;
     hasAsked = true;
+    if (location.hash.startsWith("#//reset/")) return; // That page asks by itself.
     // If this fails, the security alert says where to look.
     import("./grants.js").then(({ showGrants }) => showGrants(app)).catch(console.error);
   });

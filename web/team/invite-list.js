@@ -17,6 +17,10 @@ const ENDED = {
   void: tc("state of an invite link", "Its creator is no longer an administrator"),
 };
 
+// While a mail waits, the list is loaded again after ever longer pauses: a mail server can be down for days.
+const PAUSE_MIN_MS = 1000;
+const PAUSE_MAX_MS = 30_000;
+
 export class InviteList {
   /** @type {Invite[] | null} Null until they are loaded. */
   invites = null;
@@ -26,6 +30,7 @@ export class InviteList {
   #draw;
   #form;
   #loads = 0;
+  #timer = 0;
 
   /** @param {import("../app.js").App} app @param {() => void} draw @param {string} page The name of the page that shows it. */
   constructor(app, draw, page) {
@@ -39,21 +44,31 @@ export class InviteList {
     for (const topic of ["invites", "member-rights"]) store.on(topic, reload);
   }
 
-  async enter() {
+  enter() {
+    return this.#load(PAUSE_MIN_MS);
+  }
+
+  /** @param {number} pauseMs Until the next time, if a mail waits. */
+  async #load(pauseMs) {
     const load = ++this.#loads;
+    clearTimeout(this.#timer);
     try {
       const invites = await this.#app.chat.invites();
       if (load === this.#loads) [this.invites, this.refusal] = [invites, null];
     } catch (problem) {
       if (load !== this.#loads) return;
       if (isRefusal(/** @type {any} */ (problem))) this.refusal = problem;
-      else this.#form.fail(problem);
+      else if (pauseMs === PAUSE_MIN_MS) this.#form.fail(problem);
+    }
+    if (load === this.#loads && !this.refusal && this.invites?.some(({ MailWaits }) => MailWaits)) {
+      this.#timer = setTimeout(() => this.#load(Math.min(pauseMs * 2, PAUSE_MAX_MS)), pauseMs);
     }
     this.#draw();
   }
 
   leave() {
     this.#loads += 1;
+    clearTimeout(this.#timer);
     this.invites = this.refusal = null;
     this.#form.reset();
   }
