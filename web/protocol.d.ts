@@ -1749,6 +1749,7 @@ export type Profile = {
   StatusUntil?: string;
   TimeZone?: string;
   Email?: string;
+  Mailed?: "confirmation" | "personal link" | "failed";
   Disabled?: boolean;
   Bot?: boolean;
   Ambiguous?: boolean;
@@ -1856,6 +1857,7 @@ export type ResetFacts = {
   DisplayName: string;
   MayUsePassword: boolean;
   SecondFactor?: boolean;
+  Mailed?: boolean;
 };
 
 export type ResetFrame = {

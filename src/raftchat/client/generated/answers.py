@@ -948,6 +948,8 @@ class Profile(ProfileMethods):
     """The mail address. Only its owner and administrators get it."""
     status_until: datetime | None = None
     """When the status ends."""
+    mailed: str | None = None
+    """Only in the answer to a change of `Email`: the mail that is queued for the new address."""
     disabled: bool = False
     """The person has left."""
     bot: bool = False
@@ -968,6 +970,7 @@ class Profile(ProfileMethods):
             get("TimeZone", ''),
             get("Email", ''),
             None if get("StatusUntil") is None else datetime.fromisoformat(value["StatusUntil"]),
+            get("Mailed"),
             get("Disabled", False),
             get("Bot", False),
             get("Ambiguous", False),
