@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from urllib.parse import urlencode
@@ -93,7 +94,7 @@ def test_team_sets_mail_up_confirms_an_address_invites_and_resets_a_password(
     page.fill("#new-invite-mail", f"eve@example.org\nYoung, Cy <cy@example.org>\ndee@example.org\n{ADA}")
     page.click("#new-invite [type=submit]")
     expect(page.locator("#invites-mailed-title")).to_have_text("3 Einladungen sind unterwegs")
-    expect(page.locator("#invites-mailed-dialog [role=alert]")).to_contain_text("Konto ada")
+    expect(page.locator("#invites-mailed-dialog [role=alert]")).to_contain_text(re.compile(f"ada.*{ADA}", re.S))
     expect(page.locator("#invites li").first).to_contain_text("dee@example.org")
     expect(page.locator("#invites li")).to_contain_text(["Gesendet an"] * 2)
     expect(page.locator("#invites li")).to_have_count(2)

@@ -26,11 +26,11 @@ const CAUSES = {
   standard_emoji: ({ emoji }) => t("It belongs to the standard emoji {emoji}.", { emoji }),
   account_in_use: () => /* Translators: "it" is a name that is taken. */ t("If it is yours, log in, or ask an administrator for a reset link."),
   account_waiting: () => t("If it is yours, your account is waiting: open your personal link, or ask an administrator for one."),
-  address_in_use: ({ name }) => t("It belongs to the account {name}.", { name }),
+  address_in_use: ({ name }) => t("The address belongs to the account {name}.", { name }),
   address_disabled: ({ name }) =>
-    /* Translators: "it" is an e-mail address. */ t("It belongs to the disabled account {name}. Enable that, or pass on an invite link if this is somebody else.", { name }),
+    t("The address belongs to the disabled account {name}. Enable that, or pass on an invite link if this is somebody else.", { name }),
   address_waiting: ({ name }) =>
-    /* Translators: "it" is an e-mail address. */ t("It belongs to the account {name}, which cannot log in yet. Send it a personal link.", { name }),
+    t("The address belongs to the account {name}, which cannot log in yet. Send it a personal link.", { name }),
 
   wrong_app_code: () => t("If that repeats, check the clock of your phone."),
   wrong_recovery_code: () => t("A recovery code works only once."),

@@ -134,7 +134,7 @@ const SUMMARIES = {
   password_too_short: t("This password is too short."),
   sign_on_return_invalid: t("Single sign-on does not work at this address."),
   name_taken: t("This name, or one that looks like it, is already taken."),
-  email_taken: t("This e-mail address is in use."),
+  email_taken: t("This person has an account already."),
   section_invalid: t("This name is not allowed."),
   retention_out_of_range: t("This limit is too high or too low."),
   file_too_large: t("This file is too large."),

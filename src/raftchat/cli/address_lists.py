@@ -19,7 +19,7 @@ _DOMAIN = r"\w\.[a-z]{2}"
 """In a name, it is more likely an address that lacks its @."""
 
 
-class Address(click.ParamType):
+class Address(click.ParamType[str]):
     """One address, perhaps after a name, which is dropped. The node checks a text that has no `<`."""
 
     name = "address"
