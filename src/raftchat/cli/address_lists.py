@@ -19,7 +19,7 @@ _DOMAIN = r"\w\.[a-z]{2}"
 """In a name, it is more likely an address that lacks its @."""
 
 
-class Address(click.ParamType[str]):
+class Address(click.ParamType):  # type: ignore[type-arg]  # generic only in newer versions
     """One address, perhaps after a name, which is dropped. The node checks a text that has no `<`."""
 
     name = "address"

@@ -283,14 +283,13 @@ def _refuse_taken(state: ChatState, address: str) -> None:
     """Raise Problem `email_taken`, with the way back into the account, if one has this address."""
     if (owner := next(iter(owners(state, address)), None)) is None:
         return
-    detail, cause = "This is the address of the account {name}.", "address_in_use"
     if owner.disabled:
-        detail += " It is disabled: enable it, or pass on an invite link if the address is now somebody else's."
-        cause = "address_disabled"
-    elif lacks_login(state, owner):
-        detail += " It cannot log in yet: send it a personal link."
-        cause = "address_waiting"
-    raise Problem("email_taken", detail, cause=cause, name=owner.name)
+        detail = "The address belongs to the disabled account {name}. Enable that, or pass on a link to somebody new."
+        raise Problem("email_taken", detail, cause="address_disabled", name=owner.name)
+    if lacks_login(state, owner):
+        detail = "The address belongs to the account {name}, which cannot log in yet. Send it a personal link."
+        raise Problem("email_taken", detail, cause="address_waiting", name=owner.name)
+    raise Problem("email_taken", "The address belongs to the account {name}.", cause="address_in_use", name=owner.name)
 
 
 @api.Route(
