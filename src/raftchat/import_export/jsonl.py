@@ -27,6 +27,7 @@ from raftchat.chat.values import Digest
 from raftchat.import_export import bot_members
 from raftchat.import_export.archive import Archive
 from raftchat.import_export.fields import Fields
+from raftchat.import_export.jsonl_fields import unused_fields
 from raftchat.import_export.left_out import losses_in
 from raftchat.import_export.link_finding import own_links
 from raftchat.import_export.model import (
@@ -128,7 +129,7 @@ class JsonlReader:
             yield person
             yield from (_scheduled(person.name, each) for each in line.get("Scheduled") or ())
             line.require_all_read()
-        elif "Room" in line and "Message" not in line and "Post" not in line:
+        elif _is_room(line):
             try:
                 yield from _room(line, is_strict=True)
             except MALFORMED as error:  # Without this line, a private room's messages would become public.
@@ -146,6 +147,12 @@ class JsonlReader:
                 time_ms = max(1, _ms(first["PostedAt"])) if first["Gone"] == "deleted" else 0
                 yield GoneMessage(message.room, message.thread, time_ms)
             yield message
+        is_message = not ("Export" in line or "Account" in line or _is_room(line))
+        yield from unused_fields(given, f"{self._name}, line {number}", is_message=is_message)
+
+
+def _is_room(line: Fields) -> bool:
+    return "Room" in line and "Message" not in line and "Post" not in line
 
 
 def _head(line: Fields) -> Iterator[Item]:

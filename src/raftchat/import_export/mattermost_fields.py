@@ -37,6 +37,7 @@ _USED = {
         " channel_mentions",
         "post.props.attachments": "id fallback color pretext author_name author_link title title_link text fields"
         " image_url footer",
+        "post.props.attachments.fields": "title value short",
         "post.attachments": "path",
         "post.reactions": "user emoji_name create_at",
         "post.thread_followers": "user last_viewed unread_mentions",

@@ -95,6 +95,8 @@ def _post(
     yield from unused_fields("post.props", props, where)
     for one in attachments:
         yield from unused_fields("post.props.attachments", one, where)
+        for field in one.get("fields") or ():
+            yield from unused_fields("post.props.attachments.fields", field, where)
 
 
 def _hook(props: dict[str, Any]) -> dict[str, Any]:

@@ -20,7 +20,7 @@ from typing import IO, Any
 import httpx2
 
 from raftchat.chat.conversation.emoji_names import emoji_of
-from raftchat.import_export import slack_fields
+from raftchat.import_export import slack_fields, slack_forwards
 from raftchat.import_export.choices import set_language
 from raftchat.import_export.link_finding import SlackLinks
 from raftchat.import_export.model import (
@@ -290,6 +290,8 @@ class SlackReader:
         elif subtype == "message_changed":
             # Workspaces that keep all versions list each edit as an event of its own.
             ref = event.get("original_ts") or (event.get("message") or event["original"])["ts"]
+            if event.get("message"):
+                yield from slack_fields.unused_of_message(event, (), (), where)
             now = event.get("message") or {"thread_ts": (event.get("original") or {}).get("thread_ts"), **event}
             yield from self._message(room, {"edited": {"ts": event["ts"]}, **now, "ts": ref}, where, is_partial=True)
         else:
@@ -303,11 +305,13 @@ class SlackReader:
         ts = str(event["ts"])
         user, is_bot = self._author(event)
         yield from self._aliases(event, user)
-        content, previews = event, []
+        attachments, previews = event.get("attachments"), []
         # Slack made the previews of links, not the author. Without a text, though, only the preview has the link.
-        if not is_bot and event.get("attachments") and (event.get("text") or event.get("blocks")):
-            previews = [one for one in event["attachments"] if _is_preview(one)]
-            content = {**event, "attachments": [one for one in event["attachments"] if not _is_preview(one)]}
+        if not is_bot and attachments and (event.get("text") or event.get("blocks")):
+            previews = [one for one in attachments if _is_preview(one)]
+            attachments = [one for one in attachments if not _is_preview(one)]
+        attachments = list(slack_forwards.flattened(attachments))
+        content = {**event, "attachments": list(map(slack_forwards.as_quote, attachments))}
         message = Message(room, ts, _ms(ts), user, markdown_of(content, self._names, self._links.names))
         if is_bot and has_controls(event):
             yield Loss("buttons and menus of a bot's message: only their text is kept", where)
@@ -328,7 +332,8 @@ class SlackReader:
             message.reactions += [(emoji, self._names.get(id) or text(id)) for id in users]
             if (reaction.get("count") or 0) > len(users):
                 yield Loss("reactions whose people the export does not name", where)
-        for file in event.get("files") or shared:
+        for file in slack_forwards.all_files(event.get("files") or shared, attachments):
+            yield from slack_fields.unused_of_file(file, text(event.get("text")), where)
             message.pinned |= (room, file.get("id")) in self._pins
             if file.get("is_external") and file.get("url_private"):
                 line = f"{literal(_file_name(file))}: {finished(link(url_of(file['url_private']), ''))}"
@@ -341,6 +346,7 @@ class SlackReader:
             yield Loss("preview of a link", where)
         elif previews and (previews[0].get("image_url") or previews[0].get("thumb_url")):
             yield Loss("picture in the preview of a link", where)
+        yield from slack_fields.unused_of_message(event, attachments, previews if message.link_preview else (), where)
         yield message
 
     def _file(self, file: dict[str, Any]) -> dict[str, Any]:

@@ -1,17 +1,25 @@
-"""Reads the settings of Slack's people and conversations, and names for the report those that the chat cannot hold.
+"""Reads the settings of Slack's conversations, and names for the report the fields that the chat cannot hold.
 
 Whatever is not listed here is reported, so a field that Slack adds is not lost in silence. The fields are those of the
-user and conversation objects in Slack's Web API. Tools such as slackdump export more of them than Slack does.
+objects in Slack's Web API. Tools such as slackdump export more of them than Slack does. Blocks are not listed, because
+their conversion shows every field that it does not know.
 """
 
 from __future__ import annotations
 
+import os
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from raftchat.import_export.model import Loss, unused_field
+from raftchat.import_export.slack_forwards import is_forward
+from raftchat.slack_text.mrkdwn import parts_of
 
+_ATTACHMENT = (
+    "id fallback color pretext author_name author_link author_subname title title_link text fields blocks actions"
+    " callback_id image_url footer mrkdwn_in from_url original_url"
+)
 _USED = {
     record: frozenset(names.split())
     for record, names in {
@@ -23,10 +31,35 @@ _USED = {
         "conversation": "id name previous_names creator members topic purpose pins properties created updated"
         " num_members user unlinked priority last_read latest unread_count unread_count_display",
         "conversation.properties": "posting_restricted_to",
+        "message": "type subtype ts text mrkdwn blocks attachments files file comment upload edited reactions pinned_to"
+        " user username user_profile team user_team source_team bot_id bot_profile bot_link app_id display_as_bot"
+        " thread_ts root parent_user_id replies reply_count reply_users reply_users_count latest_reply message"
+        " original_ts event_ts hidden client_msg_id channel permalink x_files subscribed last_read unread_count",
+        "message.edited": "ts user",
+        "message.reactions": "name users count",
+        "message.attachments": _ATTACHMENT,
+        "message.attachments.fields": "title value short",
+        "message.forward": f"{_ATTACHMENT} message_blocks attachments files ts channel_id channel_name channel_team"
+        " author_id author_icon msg_subtype private_channel_prompt",
+        "message.preview": "id fallback title title_link text from_url original_url service_name service_url",
+        "file": "id name mimetype filetype pretty_type size mode subtype alt_txt original_w original_h duration_ms"
+        " audio_wave_samples reactions created timestamp updated user username user_team display_as_bot channels groups"
+        " ims shares skipped_shares has_more_shares comments_count editable edit_link file_access has_rich_preview"
+        " media_display_type lines lines_more public_url_shared is_public is_external",
     }.items()
 }
 """By record, the fields that are not reported: they are imported, follow from others, or hold a passing state."""
-_DERIVED = re.compile(r"is_\w+|image_\w+|\w+_normalized|\w+_team_ids?")
+_DERIVED = {
+    record: re.compile(pattern)
+    for pattern, records in {
+        r"is_\w+|image_\w+|\w+_normalized|\w+_team_ids?": "user user.profile conversation conversation.properties",
+        r"is_\w+|image_\w+|thumb_(?:width|height)": "message.attachments message.forward",
+        r"is_\w+|(?:image|thumb|video_html)_\w+": "message.preview",
+        r"(?:thumb|url|permalink|preview|external|image|deanimate|mp4|hls)\w*|aac|pjpeg|converted_pdf": "file",
+    }.items()
+    for record in records.split()
+}
+"""By record, further such fields: flags, sizes, and Slack's own copies of a picture or a file."""
 _ADMINISTRATORS = ("admin", "owner")
 _EVERYBODY = ("ee", "ra")
 """Slack's codes in `posting_restricted_to` for everybody but guests, and for everybody."""
@@ -47,6 +80,33 @@ def unused_of_conversation(room: Mapping[str, Any], name: str) -> Iterator[Loss]
     yield from _unused("conversation.properties", room.get("properties"), name)
 
 
+def unused_of_message(
+    event: Mapping[str, Any], attachments: Iterable[Any], previews: Iterable[Any], where: str
+) -> Iterator[Loss]:
+    """`attachments`: those that became quotes. `previews`: those from which the preview of a link was chosen."""
+    yield from _unused("message", event, where)
+    yield from _unused("message.edited", event.get("edited"), where)
+    for one in parts_of(event.get("reactions")):
+        yield from _unused("message.reactions", one, where)
+    for one in parts_of(list(attachments)):
+        yield from _unused("message.forward" if is_forward(one) else "message.attachments", one, where)
+        for field in parts_of(one.get("fields")):
+            yield from _unused("message.attachments.fields", field, where)
+    for one in previews:
+        yield from _unused("message.preview", one, where)
+
+
+def unused_of_file(file: Mapping[str, Any], message_text: str, where: str) -> Iterator[Loss]:
+    rest, name = dict(file), str(file.get("name") or "")
+    if not name or str(rest.get("title")) in (name, os.path.splitext(name)[0]) or file.get("filetype") == "quip":
+        rest.pop("title", None)  # It repeats the name, or becomes the name, as that of a canvas does.
+    if any(str(one.get("comment")) in message_text for one in parts_of(file.get("initial_comment"))):
+        del rest["initial_comment"]
+    if any(one.get("status") == "none" for one in parts_of(file.get("transcription"))):
+        del rest["transcription"]
+    return _unused("file", rest, where)
+
+
 def is_for_announcements(room: Mapping[str, Any]) -> bool:
     limit = _posting_limit(room)
     return bool(_kinds(limit) or limit.get("user")) and not any(map(_kinds(limit).count, _EVERYBODY))
@@ -63,7 +123,8 @@ def _kinds(limit: Mapping[str, Any]) -> list[Any]:
 
 def _unused(record: str, given: Any, where: str) -> Iterator[Loss]:
     for name, value in given.items() if type(given) is dict else ():
+        if name in _USED[record] or (record in _DERIVED and _DERIVED[record].fullmatch(name)):
+            continue
         # Some tools write an object of empty values for what is not set.
-        is_set = any(value.values()) if type(value) is dict else value
-        if is_set and name not in _USED[record] and not _DERIVED.fullmatch(name):
+        if any(value.values()) if type(value) is dict else value:
             yield unused_field(f"{record}.{name}", where)
