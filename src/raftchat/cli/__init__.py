@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import gc
 import io
+import logging
 import sys
 from importlib import import_module
 from typing import Any
@@ -15,7 +16,8 @@ import click
 
 from raftchat import __version__
 from raftchat.cli.help import NodeCommand
-from raftchat.console.terminal import as_text
+from raftchat.console import journal
+from raftchat.console.terminal import as_lines
 
 OWN_PROCESS = object()
 """`Context.obj` if the command has the process to itself, unlike one that a test invokes."""
@@ -129,7 +131,10 @@ class _Commands(click.Group):
         except click.exceptions.NoArgsIsHelpError:
             raise
         except click.ClickException as error:
-            error.message = as_text(error.message)  # type: ignore[misc]
+            error.message = as_lines(error.message)  # type: ignore[misc]
+            if journal.is_connected(sys.stderr):  # Such as a wrong option in the service's file.
+                click.echo(journal.with_priority(f"Error: {error.format_message()}", logging.ERROR), err=True)
+                ctx.exit(error.exit_code)
             raise
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:

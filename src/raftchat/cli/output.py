@@ -17,7 +17,7 @@ from typing import Any
 import click
 
 from raftchat.common.units import format_size
-from raftchat.console import logs
+from raftchat.console import journal, logs
 from raftchat.console.exits import RUNTIME, NodeFailed
 from raftchat.console.terminal import as_text
 
@@ -35,7 +35,7 @@ def setup_logging(command: str) -> None:
 
 @contextlib.contextmanager
 def exit_on_failure() -> Iterator[None]:
-    """Turn NodeFailed and Ctrl-C into one line on stderr and an exit code."""
+    """Turn NodeFailed and Ctrl-C into a message on stderr and an exit code."""
     try:
         yield
     except NodeFailed as failure:
@@ -45,7 +45,8 @@ def exit_on_failure() -> Iterator[None]:
 
 
 def _exit(code: int, message: str) -> None:
-    log.error("%s", message)
+    for line in message.split("\n"):
+        log.error("%s", line)
     raise SystemExit(code)
 
 
@@ -105,6 +106,14 @@ def say(*paragraphs: str, err: bool = False) -> None:
     for text in map(as_text, paragraphs):
         indent = " " * (len(text) - len(text.lstrip(" ").removeprefix("- ")))
         click.echo("\n".join(wrapped(text, _WIDTH, indent)), err=err)
+
+
+def say_failure(message: str) -> None:
+    """Print why a command has failed on stderr, with each line as a paragraph. In the journal, it is an error."""
+    if journal.is_connected(sys.stderr):
+        click.echo(journal.with_priority("\n".join(map(as_text, message.split("\n"))), logging.ERROR), err=True)
+    else:
+        say(*message.split("\n"), err=True)
 
 
 def wrapped(text: str, width: int, indent: str) -> list[str]:

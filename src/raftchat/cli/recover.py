@@ -118,7 +118,7 @@ def recover(data_dir: str | None, yes: bool, wait_ms: int, lost: tuple[int, ...]
             if is_service:
                 stopped_node.start_service()
     except NodeFailed as failure:
-        output.say(f"Error: {failure}.", err=True)
+        output.say_failure(f"Error: {failure}.")
         raise SystemExit(failure.code) from None
     _say_what_is_left(found, _addresses(data_dir, options).domain, is_service=is_service, has_bucket=has_bucket)
 

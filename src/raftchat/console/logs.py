@@ -9,12 +9,15 @@ from __future__ import annotations
 import logging
 import os
 import sys
+import threading
 from collections.abc import Hashable
 from datetime import UTC, datetime
+from types import TracebackType
 from typing import Any, TextIO
 
 import orjson
 
+from raftchat.console import journal
 from raftchat.console.terminal import as_text, in_json
 
 FORMATS = ("text", "json")
@@ -53,6 +56,11 @@ def setup(process: str, *, log_format: str, level: str, stream: TextIO | None = 
     """Send all logging to stderr (or `stream`). `process` labels each line: `raft`, `worker 1`."""
     target = stream or sys.stderr
     handler = logging.StreamHandler(target)
+    if journal.is_connected(target):
+        handler = _JournalHandler(target)
+        # Python would print these tracebacks without a priority.
+        sys.excepthook = _log_uncaught
+        threading.excepthook = lambda hook: _log_uncaught(hook.exc_type, hook.exc_value, hook.exc_traceback)
     if log_format == "json":
         handler.setFormatter(JsonFormatter(process, _node_id))
     else:
@@ -63,6 +71,16 @@ def setup(process: str, *, log_format: str, level: str, stream: TextIO | None = 
     # httpx2 logs each URL, and those of Slack's files hold a token.
     for library in ("asyncio", "httpx2", "httpcore2"):
         logging.getLogger(library).setLevel(max(root.level, logging.WARNING))
+
+
+class _JournalHandler(logging.StreamHandler[TextIO]):
+    def format(self, record: logging.LogRecord) -> str:
+        return journal.with_priority(super().format(record), record.levelno)
+
+
+def _log_uncaught(kind: type[BaseException], error: BaseException | None, traceback: TracebackType | None) -> None:
+    if not issubclass(kind, SystemExit):  # That is how a thread may end.
+        logging.getLogger(__name__).critical("Unexpected failure", exc_info=error)
 
 
 def _details(record: logging.LogRecord) -> dict[str, Any]:

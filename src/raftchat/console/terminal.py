@@ -20,6 +20,11 @@ def as_text(value: object) -> str:
     return _CONTROLS.sub(_escaped, str(value))
 
 
+def as_lines(value: object) -> str:
+    """Like `as_text`, but keep line breaks. Further lines are indented, so that none can pass for another message."""
+    return "\n  ".join(map(as_text, str(value).split("\n")))
+
+
 def all_as_text(value: Any) -> Any:
     """Apply `as_text` to every string value in decoded JSON."""
     if isinstance(value, dict):

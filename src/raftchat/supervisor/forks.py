@@ -23,7 +23,6 @@ import signal
 import socket
 import sys
 import threading
-import traceback
 from collections.abc import Iterable, Sequence
 from importlib import import_module
 from pathlib import Path
@@ -176,7 +175,7 @@ def _run_child(parent_pid: int, stdin: socket.socket) -> NoReturn:
             _set_title(module)
             spawn.run(module)
     except Exception, KeyboardInterrupt:
-        traceback.print_exc()
+        sys.excepthook(*sys.exc_info())
         sys.exit(RUNTIME)
     sys.exit(DONE)
 

@@ -120,7 +120,7 @@ def main(step: str, *arguments: str) -> int:
             steps = {"configure": configure, "follow-python": follow_python, "upgrade": upgrade}
             {**steps, "clean": versions.remove_unused}[step]()
     except (click.ClickException, OSError) as error:
-        output.say(*str(error).splitlines(), err=True)
+        output.say_failure(str(error))
         return FAILED
     return 0
 
