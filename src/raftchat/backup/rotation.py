@@ -14,15 +14,17 @@ import shutil
 from collections.abc import Callable, Collection, Iterable, Iterator
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
+from typing import TextIO
 
 from raftchat._log import Entry, LogError, LogReader
+from raftchat.backup.backup import LOST_AND_FOUND
 from raftchat.backup.backup import backup as make_backup
 from raftchat.backup.copies import NO_CANDIDATE, Copy
 from raftchat.backup.emptiness import is_empty
 from raftchat.backup.failed_entries import replayed
 from raftchat.backup.path_overlap import require_apart
 from raftchat.datadir import hard_state, identity, incarnation
-from raftchat.datadir.errors import StorageError
+from raftchat.datadir.errors import StorageError, explain_os_error
 from raftchat.datadir.file_store import FileStore
 from raftchat.datadir.files import make_directory_durably, sync_directory
 from raftchat.datadir.lock import OF_ROTATION, is_complete_backup
@@ -48,8 +50,7 @@ def staged(source: str, folder: Path) -> Iterator[Path]:
         raise StorageError(f"{latest} would be replaced, but it is no backup, or a node has run on it; move it away")
     if folder.is_symlink() and not folder.exists():
         raise StorageError(f"{folder} is a link to {folder.readlink()}, which does not exist; is its disk mounted?")
-    make_directory_durably(str(folder))
-    with open(folder / OF_ROTATION, "a") as lock:
+    with _opened_lock(folder) as lock:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
@@ -59,6 +60,22 @@ def staged(source: str, folder: Path) -> Iterator[Path]:
             yield folder / INCOMPLETE
         finally:
             _remove(folder / INCOMPLETE, folder / _NEXT_LATEST)
+
+
+def _opened_lock(folder: Path) -> TextIO:
+    """Create the folder and its lock file, if they are missing. Raises StorageError, OSError."""
+    try:
+        make_directory_durably(str(folder))
+        return open(folder / OF_ROTATION, "a")
+    except PermissionError as error:
+        # A folder with other people's files, such as /srv, must not be given away.
+        is_readable = os.access(folder, os.R_OK, effective_ids=True)
+        is_own = all(map(_is_of_rotation, os.listdir(folder))) if is_readable else not os.path.lexists(folder)
+        raise StorageError(explain_os_error(error, str(folder) if is_own else "")) from error
+
+
+def _is_of_rotation(name: str) -> bool:
+    return name in (OF_ROTATION, LATEST, LOST_AND_FOUND) or bool(_DATED.match(name))
 
 
 def with_lost_entries(new: Path) -> list[Path]:

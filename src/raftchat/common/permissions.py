@@ -16,7 +16,8 @@ def denied(path: str, to_own: str = "") -> str:
     while not os.path.exists(closed):
         closed = os.path.dirname(closed)  # A parent directory may deny the access.
     status, me = os.stat(closed), user_name(os.geteuid())
-    text = f"{path} cannot be read by user {me}: {'it' if closed == asked else closed} belongs to "
+    refused = _refused_access(asked, closed)
+    text = f"{path} cannot be {refused} by user {me}: {'it' if closed == asked else closed} belongs to "
     text += f"{user_name(status.st_uid)} and has mode {stat.S_IMODE(status.st_mode):04o}"
     if status.st_uid == os.geteuid() or not os.geteuid():
         return text
@@ -24,7 +25,17 @@ def denied(path: str, to_own: str = "") -> str:
         return f"{text}; run this command with sudo"
     if to_own and os.path.exists(to_own):
         return f"{text}; `chown -R {me} {to_own}` gives that user all of the directory"
+    if to_own and refused == "created":
+        return f"{text}; as root, `install -d -o {me} -m 700 {to_own}` creates the directory for that user"
     return f"{text}; `chown {me} {path}` gives it to that user" if closed == asked else text
+
+
+def _refused_access(asked: str, closed: str) -> str:
+    """Say what this user cannot do with the path `asked`. `closed`: that path, or its nearest visible parent."""
+    needed = os.X_OK if closed != asked else os.R_OK | os.X_OK if os.path.isdir(asked) else os.R_OK
+    if not os.access(closed, needed, effective_ids=True) or os.access(closed, os.W_OK, effective_ids=True):
+        return "read"
+    return "written" if closed == asked else "created"
 
 
 def to_close(path: str) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
@@ -10,7 +11,10 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
+from raftchat.backup import rotation
 from raftchat.cli import emoji, main, systemd
+from raftchat.common import permissions
+from raftchat.datadir.errors import StorageError
 from raftchat.import_export.archive import Archive
 from tests.support.nodes.own_machine import as_user
 
@@ -54,6 +58,28 @@ def test_an_import_ignores_unreadable_folders_of_the_file_system(closed: Path, n
     (closed.parent / "users.json").write_text("[]")
     with as_user(NOBODY):
         assert Archive(str(closed.parent)).names == ["users.json"]
+
+
+@pytest.mark.parametrize(
+    ("folder", "said", "remedy"),
+    [
+        ("new", "/new cannot be created by user nobody", "`install -d -o nobody -m 700 {}/new`"),
+        ("empty", "/empty/.lock cannot be created by user nobody", "`chown -R nobody {}/empty`"),
+        ("locked", "/locked/.lock cannot be written by user nobody", "`chown -R nobody {}/locked`"),
+        ("", "/.lock cannot be created by user nobody", ""),
+    ],
+)
+def test_backup_says_that_it_cannot_write_to_its_folder(
+    closed: Path, monkeypatch: pytest.MonkeyPatch, folder: str, said: str, remedy: str
+) -> None:
+    monkeypatch.setattr(permissions, "SERVICE_USER", "nobody")
+    for name in ("empty", "locked"):
+        (closed.parent / name).mkdir(0o755)
+    (closed.parent / "locked/.lock").touch(0o644)
+    with as_user(NOBODY), pytest.raises(StorageError) as raised, rotation.staged("/absent", closed.parent / folder):
+        pass
+    assert said in str(raised.value)
+    assert re.findall("`.*`", str(raised.value)) == [remedy.format(closed.parent)] * bool(remedy)
 
 
 def test_adding_an_emoji_says_that_its_picture_may_not_be_read(closed: Path) -> None:
