@@ -8,9 +8,10 @@ import { headlineOf } from "./headlines.js";
 /** @typedef {import("../protocol.js").HealthHint & Partial<import("../protocol.js").HealthProblem>} Problem */
 /** @typedef {import("../protocol.js").ClusterHealth} Health */
 
-/** @param {Health} health */
-function verdictText({ Verdict, Survives }) {
+/** @param {Health} health @param {number} servers */
+function verdictText({ Verdict, Survives }, servers) {
   if (Verdict === "critical") return t("Critical: people cannot post, or soon will not be able to");
+  if (servers === 1 && Verdict === "warning") return t("Needs attention");
   if (!Survives) return Verdict === "warning" ? t("Needs attention: cannot survive a server failure") : t("Healthy, on a single server");
   return Verdict === "warning"
     ? tn("Needs attention: can survive {count} server failure", "Needs attention: can survive {count} server failures", Survives)
@@ -64,9 +65,9 @@ const accessView = (access) => access.State !== "blocked" && html`<li id="public
   ${access.LastVisitor && html`<small>${t("Last visitor from outside: {time}", { time: momentText(new Date(access.LastVisitor)) })}</small>`}
 </li>`;
 
-/** @param {Health} health @param {(code: string) => void} dismiss */
-export const healthView = (health, dismiss) => html`<div class="verdict ${health.Verdict}" id="health">
-  <div role="status"><h2>${verdictText(health)}</h2></div>
+/** @param {Health} health @param {number} servers @param {(code: string) => void} dismiss */
+export const healthView = (health, servers, dismiss) => html`<div class="verdict ${health.Verdict}" id="health">
+  <div role="status"><h2>${verdictText(health, servers)}</h2></div>
   <ul>${[...health.Problems, ...health.Hints].map((problem) => problemView(problem, dismiss))}</ul>
   <ul class="access">${accessView(health.PublicAccess)}</ul>
 </div>`;

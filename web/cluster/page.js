@@ -210,7 +210,7 @@ export class ClusterPage {
   /** @param {Status} status @param {import("./health.js").Health} health */
   #statusView(status, health) {
     return html`<div id="cluster-open">
-      ${healthView(health, (code) => this.#dismiss(code))}
+      ${healthView(health, status.Members.length, (code) => this.#dismiss(code))}
       ${this.#dismissal.status()}
       ${factsView(status)}
       <section>

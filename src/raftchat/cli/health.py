@@ -16,10 +16,13 @@ def fetch(url: str) -> dict[str, Any]:
     return api.require_object(url, api.ask(url, "/team/health"), *fields)
 
 
-def summary(health: dict[str, Any]) -> str:
+def summary(health: dict[str, Any], *, is_single: bool = False) -> str:
+    """`is_single`: the cluster has one member, so it is no news that none may fail."""
     health = terminal.all_as_text(health)
     survives = health["Survives"]
     margin = f"{survives or 'no'} node{'s' * (survives > 1)} may fail"
+    if is_single:
+        margin = f"{len(health['Problems'])} problem{'s' * (len(health['Problems']) != 1)}"
     if any(problem.get("Code") == "no_leader" for problem in health["Problems"]):
         margin = "this node takes no posts"
     healthy = f"healthy: {margin}" if survives else "healthy, on a single server"

@@ -76,7 +76,10 @@ def _report(url: str, *, as_json: bool, check: bool) -> tuple[str, int]:
     """The text and the exit code. Raises RequestFailed."""
     info = api.require_object(url, api.ask(url, "/raft"), *STATUS_FIELDS)
     found = health.fetch(url)
-    text = terminal.as_json(info | {"Health": found}) if as_json else f"{table(info)}\n\n{health.summary(found)}"
+    if as_json:
+        text = terminal.as_json(info | {"Health": found})
+    else:
+        text = f"{table(info)}\n\n{health.summary(found, is_single=len(info['Members']) == 1)}"
     return text, 0 if info["Leader"] and (found["Verdict"] == "ok" or not check) else RUNTIME
 
 

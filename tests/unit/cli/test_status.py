@@ -82,6 +82,13 @@ def test_it_names_a_member_with_a_weaker_auth() -> None:
     assert "--cluster" not in table(told)
 
 
+def test_verdict_of_a_single_server_counts_problems_and_not_the_nodes_that_may_fail() -> None:
+    failed = HEALTH | {"Verdict": "warning", "Survives": 0}
+    failed["Problems"] = [{"Code": "backup_failed", "Detail": "Failed.", "Remedy": "Repeat."}]
+    assert health.summary(failed, is_single=True).startswith("warning: 1 problem\n")
+    assert health.summary(failed).startswith("warning: no node may fail\n")
+
+
 def test_command_in_a_remedy_is_never_broken_across_lines() -> None:
     command = "`raft-chat certificate order --force`"
     problem = {"Code": "dns_wrong", "Detail": "Wrong.", "Remedy": f"{'word ' * 10}{command}."}

@@ -55,7 +55,8 @@ def summary(config: Config, routes: Sequence[Route], visit_ms: int) -> PublicAcc
     ]
     is_confirmed = all(route.state == "open" for route in routes)
     if not any(route.state in ("open", "failing") for route in routes):
-        sentences.append("Pings would go on if it were blocked; a monitor that asks /team/check would notice.")
+        sentences.append("A monitor that asks /team/check would notice if it were blocked.")
+        sentences += ["Pings would go on."] * bool(config.ping_url)
     return PublicAccess("confirmed" if is_confirmed else "unchecked", " ".join(sentences), visitor)
 
 

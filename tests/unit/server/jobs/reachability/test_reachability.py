@@ -19,6 +19,7 @@ from raftchat.server.jobs.reachability.routes import (
     VISIT_VALID_MS,
     Attempt,
     Report,
+    Route,
     is_shut_out,
     judge,
 )
@@ -254,3 +255,9 @@ def test_metrics_at_a_public_address_are_a_hint_until_they_are_refused_or_it_is_
             wait_for("its return", is_hinted)
             team.ask("POST", "/team/health/dismiss", admin, {"Code": "metrics_public"}).raise_for_status()
             assert not is_hinted()
+
+
+@pytest.mark.parametrize("ping_url", ["", "https://monitor.example/ping"])
+def test_unchecked_access_speaks_of_pings_only_if_there_are_any(ping_url):
+    detail = summary(Config(public_urls=[URL], ping_url=ping_url), [Route(URL, state="local")], 0).detail
+    assert ("/team/check" in detail, "Pings" in detail) == (True, bool(ping_url))
