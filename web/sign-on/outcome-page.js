@@ -17,6 +17,7 @@ const TEXTS = new Map(Object.entries({
   sign_on_not_admitted: t("Your login provider knows you, but you are not admitted to this chat. Ask an administrator."),
   sign_on_invite_required: t("This chat is only for invited people. Ask an administrator for an invite link, and sign on from there."),
   sign_on_external: t("You seem to be an external person in this chat, so log in with your password. If you have none, or you belong to the team, ask an administrator for an invite."),
+  sign_on_has_account: t("You seem to have an account in this chat already. Log in with its password, and choose “Connect” under Settings › Account. If you cannot, ask an administrator for a reset link, or for an invite if the account is not yours."),
   sign_on_suspended: t("Single sign-on is suspended for your account, because your password was reset. Log in with the new password and confirm the sign-on when you are asked. If you have no password, ask an administrator for a reset link."),
   sign_on_return_invalid: t("The link that you followed leads away from this chat."),
   invite_invalid: t("Your invite link was revoked. Ask an administrator for a new one."),
@@ -78,14 +79,14 @@ export class OutcomePage {
     const [{ store }, signOn] = [this.#app, this.#signOn];
     const known = TEXTS.get(code) ?? errorText({ code });
     const text = typeof known === "string" ? known : sentences(t("Something went wrong."), SEE_LOG);
-    const isExternal = code === "sign_on_external";
-    const mayRetry = !isExternal && code !== "sign_on_suspended" && !code.includes("invite_"); // without a new invite, they would be refused again
-    const way = isExternal ? t("Log in with a password") : t("Back");
+    const needsPassword = code === "sign_on_external" || code === "sign_on_has_account";
+    const mayRetry = !needsPassword && code !== "sign_on_suspended" && !code.includes("invite_"); // without a new invite, they would be refused again
+    const way = needsPassword ? t("Log in with a password") : t("Back");
     return html`
       <h2>${t("Single sign-on failed")}</h2>
       <p class="status-line bad" role="alert">${text}</p>
       ${!store.account && mayRetry && signOn.button(this.#form)}
       <a class="button" href=${store.account ? "#/" : "#//account"}
-        @click=${() => (signOn.hasRefused = isExternal)}>${store.account ? t("Back to the chat") : way}</a>`;
+        @click=${() => (signOn.hasRefused = needsPassword)}>${store.account ? t("Back to the chat") : way}</a>`;
   }
 }

@@ -42,6 +42,7 @@ const COMPLETE = {
   sign_on_other_person: t("You are logged in to your login provider as someone else."),
   sign_on_invite_required: t("This chat is only for invited people. Ask an administrator for an invite link, and sign on from there."),
   sign_on_suspended: t("Single sign-on is suspended for your account, because your password was reset. Log in with the new password and confirm the sign-on when you are asked. If you have no password, ask an administrator for a reset link."),
+  sign_on_has_account: t("You seem to have an account in this chat already."),
   sign_on_external: t("External people cannot get a member’s account through single sign-on."),
 
   setup_invalid: t("This is not this chat’s setup link. Each server writes the link to its log when it starts."),

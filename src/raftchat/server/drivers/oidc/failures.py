@@ -17,6 +17,10 @@ declare(
 declare("sign_on_other_person", Kind(403, False, "The person at the provider does not belong to this account."))
 declare("sign_on_external", Kind(403, False, "The person seems to be an external one, and gets no member's account."))
 declare(
+    "sign_on_has_account",
+    Kind(403, False, "The person seems to have an account already. Connect it from its login, or by a reset link."),
+)
+declare(
     "sign_on_suspended",
     Kind(403, False, "The password was reset. Log in with the new one or a reset link, and confirm the sign-on."),
 )

@@ -11,6 +11,7 @@ from raftchat.chat.accounts.account_commands import Role
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.migrations import rules
 from raftchat.chat.state import ChatState
+from raftchat.chat.team.invite import Invite
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.guests import awaits_setup
@@ -23,6 +24,7 @@ from raftchat.server.drivers.oidc.claims import Person
 from raftchat.server.drivers.oidc.externals import may_be_external, refusal_for_likeness
 from raftchat.server.drivers.oidc.failures import Failed, quoted, unavailable
 from raftchat.server.drivers.oidc.leavers import lapse
+from raftchat.server.drivers.oidc.own_accounts import refusal_for_own_account
 
 log = logging.getLogger(__name__)
 
@@ -107,9 +109,10 @@ async def _register(services: Services, arrival: sign_on.Arrival, person: Person
     known = state.team.invites.get(invite)
     if refusal is not None and (not invite or (known is not None and known.by_member)):
         raise refusal
+    is_namesake = _require_no_own_account(state, person, known)
     seems_external = refusal is not None or state.sign_on.is_barred(arrival)
     overrules = bool(invite) and seems_external
-    uses_invite = overrules if seems_external else await _uses_invite(services, person, invite)
+    uses_invite = is_namesake or (overrules if seems_external else await _uses_invite(services, person, invite))
     tells_admins = overrules or may_be_external(state, person)
     for tried, name in enumerate(person.account_names()):
         if state.accounts.is_taken(name):
@@ -124,6 +127,14 @@ async def _register(services: Services, arrival: sign_on.Arrival, person: Person
         else:
             return tried > 0
     raise AssertionError("there is no last name")
+
+
+def _require_no_own_account(state: ChatState, person: Person, invite: Invite | None) -> bool:
+    """Raise Failed if the person seems to have an account. Return whether an administrator's invite overrules that."""
+    refusal = refusal_for_own_account(state, person)
+    if refusal is not None and (invite is None or invite.by_member or invite.external):
+        raise refusal
+    return refusal is not None
 
 
 async def _uses_invite(services: Services, person: Person, digest: str) -> bool:

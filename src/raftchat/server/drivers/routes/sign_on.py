@@ -78,7 +78,7 @@ class NewSignOn(Shape):
         str,
         Rule(
             "For `login`: the end of an invite for members. A new account takes one use, and joins its rooms. An"
-            " administrator's overrules `sign_on_external`."
+            " administrator's overrules `sign_on_external` and `sign_on_has_account`."
         ),
     ] = ""
     factor_code: FactorCode = None

@@ -46,10 +46,34 @@ def with_password(office: Office, name: str, **members: Any) -> httpx2.Client:
 def test_same_name_and_address_with_another_sub_is_another_person(office: Office) -> None:
     """zulip#33096, Rocket.Chat#2424"""
     claims = {"preferred_username": "Ann", "email": "ann@example.org", "email_verified": True}
-    office.commit(set_profile(imported(office, "ann"), email="ann@example.org"))
+    assert who(office.person("0", **claims)) == "Ann"
     first = office.browser()
     assert office.sign_on(first, "1", **claims).headers["location"] == "../../#//sign-on/name_taken"
     assert (who(first), who(office.person("2", **claims))) == ("Ann-2", "Ann-3")
+
+
+def test_administrator_gets_no_second_account_and_connects_her_own(new_office: NewOffice) -> None:
+    office = new_office(oidc_admin_group="admins", oidc_only=True)
+    alice, claims = with_password(office, "alice", Role="admin"), {"preferred_username": "alice", "groups": ["admins"]}
+    for body in ({}, {"Invite": "made-up"}):
+        assert code_of(office.sign_on(office.browser(), "1", body, **claims)) == "sign_on_has_account"
+    assert len(office.state.accounts.by_id) == 1
+    office.sign_on(alice, "1", LINK, **claims)
+    assert who(office.person("1", **claims)) == "alice"
+
+
+def test_name_with_address_of_an_unlinked_account_gets_neither_it_nor_a_second_one(office: Office) -> None:
+    office.commit(set_profile(imported(office, "ann"), email="ann@example.org"))
+    claims = {"preferred_username": "Ann", "email": "Ann@example.org", "email_verified": True}
+    assert code_of(office.sign_on(office.browser(), "1", **claims)) == "sign_on_has_account"
+    assert who(office.person("2", **claims | {"email": "other@example.org"})) == "Ann-2"
+    assert who(office.person("1", LINK | {"Code": "code"}, **claims)) == "ann"
+
+
+def test_administrators_invite_lets_her_namesake_sign_up(office: Office) -> None:
+    root = member(office.worker, "root", Role="admin")
+    code = office.worker.client.post("/invites", json={}, headers=bearer(root)).json()["URL"][-32:]
+    assert who(office.person("1", {"Invite": code}, preferred_username="root")) == "root-2"
 
 
 def test_changed_name_and_address_keep_the_account_and_reach_the_profile(office: Office) -> None:
