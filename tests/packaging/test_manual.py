@@ -193,7 +193,7 @@ def check_copies_off_the_machine(operator: Operator) -> None:
     server, other = operator.servers[1], operator.servers[2]
     prepare, script, turn_on, fetch = (
         block.replace("copies@", "root@").replace("vault.example.org", f"10.0.0.{PROXY}")
-        for block in blocks("Copies with restic")
+        for block in (*blocks("Copies with restic"), blocks("Replace a lost server")[0])
     )
     for line in prepare.splitlines():  # One at a time, because apt-get needs another network.
         server.type(line)

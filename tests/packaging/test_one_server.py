@@ -6,12 +6,13 @@
 from __future__ import annotations
 
 import re
+import shutil
 from pathlib import Path
 
 import pytest
 
 from tests.packaging import debs
-from tests.packaging.manual import URL, grow, lines, on_the_internet, section, start_team
+from tests.packaging.manual import NAME, URL, grow, lines, on_the_internet, section, start_team
 from tests.packaging.roots import Visitor
 from tests.packaging.upgrading import DONE, NEXT, Team, at_once, program, upgrade
 from tests.support.waiting import wait_for
@@ -63,3 +64,25 @@ def test_one_page_leads_from_an_empty_server_through_a_restore_and_an_upgrade(tm
         server.type("raft-chat certificate order")
         grow(net, servers)
         assert " voter " in server.type("raft-chat status --wait")
+
+
+def test_lost_server_is_replaced_with_the_options_of_its_backup(tmp_path: Path) -> None:
+    with on_the_internet(tmp_path, count=2) as (net, (lost, new)):
+        start_team(net, lost)
+        assert net.request(net.machines[0], "POST", "/rooms/ops", json={"Message": "kept"}).is_success
+        lost.type(f"raft-chat service install --after-backup true\n{lines('Backups')}")
+        new.type("scp -r 10.0.0.1:/var/backups/raft-chat/latest/ best")
+        lost.type("echo 'workers = \"many\"' >>/etc/raft-chat/raft-chat.toml\n! systemctl restart raft-chat")
+        assert "Invalid value for 'workers'" in lost.type("journalctl -p warning -u raft-chat")
+        lost.shut_down()
+
+        net.dns.records[NAME] = [net.machines[1].address]
+        install, restore = lines("Replace a lost server", 1).splitlines()
+        assert "--ca-file /etc/acme-ca.pem" in new.type(f"! {install} 2>&1")
+        shutil.copy(net.directory / "acme-ca.pem", new.root / "etc")
+        assert "--after-backup" in new.type(f"{install}\n! systemctl is-active raft-chat")
+        assert "The node is ready." in new.type(restore)
+        net.token = ""
+        wait_for("HTTPS", lambda: net.is_served(net.machines[1]), 120, 0.5)
+        net.token = net.request(net.machines[1], "POST", "/login", json=Visitor.ACCOUNT).json()["Token"]
+        assert [each["Message"] for each in net.request(net.machines[1], "GET", "/rooms/ops").json()] == ["kept"]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from raftchat._log import CorruptLog
+from raftchat._log import CorruptLog, LogError
 from raftchat.backup.copies import NO_CANDIDATE, Copy
 from raftchat.backup.failed_entries import replayed
 from raftchat.backup.uploaded_files import lacked_files
@@ -30,6 +30,14 @@ class Recency(NamedTuple):
 def complete_index(snapshot_index: int, commit_hint: int, last_index: int) -> int:
     """Return the last entry that is known to be committed. Another leader may have replaced the later ones."""
     return max(snapshot_index, min(commit_hint, last_index))
+
+
+def last_time_ms(directory: str) -> int:
+    """Return the time of the directory's last entry, or 0 if that cannot be read."""
+    try:
+        return next((each.last_time_ms for each in Copy(directory).candidates()), 0)
+    except OSError, StorageError, LogError:
+        return 0
 
 
 def recency_of(directory: str) -> Recency:

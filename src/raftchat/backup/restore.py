@@ -67,6 +67,13 @@ class Restored:
     skipped_ids: int = 0
     """The number of IDs after the last entry that no new message gets."""
     in_bucket: Reliance | None = None
+    last_time_ms: int = 0
+    """The time of the last entry. 0: it has none."""
+
+    @property
+    def is_whole(self) -> bool:
+        """Whether all of the copy was intact, and was taken."""
+        return not (self.faults or self.lost or self.lost_files or self.left_out or self.without)
 
 
 def restore(
@@ -287,4 +294,5 @@ class _Attempts:
             is_closed=state.openness.is_closed(state),
             without=directory.without,
             skipped_ids=directory.skipped_ids,
+            last_time_ms=candidate.last_time_ms,
         )

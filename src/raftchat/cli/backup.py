@@ -31,7 +31,7 @@ from raftchat.cli.source_directory import SOURCE_DEFAULT, source_directory
 from raftchat.cli.verify import oldest_message
 from raftchat.common.units import format_size
 from raftchat.console.exits import CANNOT_START, CORRUPT, RUNTIME, NodeFailed
-from raftchat.datadir import found_damage, freshness, last_backup
+from raftchat.datadir import found_damage, freshness, last_backup, last_offsite, saved_options
 from raftchat.datadir.bad_sectors import is_read_failure
 from raftchat.datadir.file_store import FileStore
 from raftchat.datadir.last_backup import Rotation
@@ -240,6 +240,8 @@ class BackupRun:
     def _copy(self, destination: str, previous: str = "") -> Backup:
         with self.progress(f"Backup of {self.source}") as on_progress:
             made = make_backup(self.source, destination, on_progress, previous)
+        if self.after.command and self.after.origin == last_offsite.OF_NODE:
+            saved_options.note_after_backup(destination)
         found_damage.report(self.source, made.damaged_indexes)
         for path in made.damaged_indexes:
             self.say(f"{path}: damaged index, left out of the backup. No message is lost: a node rebuilds it")

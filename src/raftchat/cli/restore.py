@@ -19,6 +19,7 @@ from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.restore_installed import InstalledRestore
 from raftchat.cli.settings import option, typed_values
 from raftchat.cli.start_line import tell_start
+from raftchat.common.units import rfc3339
 from raftchat.datadir import pings, saved_options
 from raftchat.datadir.id_gap import INDEX_MAX, SKIPPED_IDS
 from raftchat.datadir.segment_files import new_segment_id
@@ -64,7 +65,11 @@ Exit codes: 0 done, 2 wrong usage, 3 cannot read or write, 4 the copy is corrupt
     "previous directory is kept. Needs root.",
 )
 @click.option("--alone", is_flag=True, help="With --installed: make this node the only member.")
-@click.option("--yes", is_flag=True, help="With --installed: do not ask if other members still serve the chat.")
+@click.option(
+    "--yes",
+    is_flag=True,
+    help="With --installed: go on if other members still serve the chat, or if the service has a newer `latest`.",
+)
 @new_id_option
 @new_cluster_option
 @option(
@@ -156,6 +161,7 @@ def restore(
     tell_start(node_id, cluster, target, is_closed=made.is_closed)
     former_options.tell(target)
     output.echo(_ACCOUNTS)
+    _report_verdict(made, source)
 
 
 def _flags_for_others(made: Restored, ids_above: int, *, up_to_fault: bool, no_retention: bool) -> list[str]:
@@ -205,9 +211,21 @@ def _report(made: Restored, target: str, *, was_cut: bool) -> None:
         f"{target}: {made.messages} messages in {made.rooms} rooms, up to entry {made.last_index} "
         f"({made.ends_because}); cluster {made.identity.cluster_id}, epoch {made.identity.epoch}"
     )
+    if made.last_time_ms:
+        output.echo(f"the chat is as of {rfc3339(made.last_time_ms).decode()}, the time of that entry")
     for line in made.ended:
         output.echo(line)
     bucket_reliance.tell_after_restore(made.in_bucket)
+
+
+def _report_verdict(made: Restored, source: str) -> None:
+    """Print the answer that a drill is made for."""
+    if not made.is_whole:
+        output.echo(f"{source} was restored only in part, or has faults: see above", is_bad=True)
+    elif made.in_bucket is not None and (made.in_bucket.files or made.in_bucket.unrecorded):
+        output.echo(f"{source} is good: it was restored whole, but the bucket was not asked for its files")
+    else:
+        output.echo(f"{source} is good: it was restored whole")
 
 
 def _report_pings(target: str, installed: Collection[str]) -> None:

@@ -5,6 +5,8 @@ from __future__ import annotations
 import contextlib
 import fcntl
 import os
+import re
+import shlex
 import shutil
 from collections.abc import Iterator
 from itertools import count
@@ -14,6 +16,8 @@ import click
 
 from raftchat._log import LogError
 from raftchat.backup.backup import LOST_AND_FOUND
+from raftchat.backup.emptiness import is_empty
+from raftchat.backup.recency import last_time_ms
 from raftchat.backup.revived_rights import revived
 from raftchat.backup.rotation import LATEST
 from raftchat.cli import installed, output, systemd
@@ -21,11 +25,12 @@ from raftchat.cli.consent import require_consent
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.peer_access import known_options, security_of, views_of
 from raftchat.cli.stopped_node import start_service
-from raftchat.common.units import format_cluster
+from raftchat.common.units import format_cluster, rfc3339
 from raftchat.console.exits import NodeFailed
 from raftchat.datadir import hard_state, id_gap, identity, joined, lock_file
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.files import sync_directory
+from raftchat.datadir.last_backup import UPGRADE_BACKUP_NAME
 from raftchat.node.repair.at_start import newest_membership
 from raftchat.node.takeover.verdict import Place
 
@@ -55,7 +60,8 @@ class InstalledRestore:
     def __init__(self, source: str, cluster: list[str] | None, *, alone: bool) -> None:
         """Choose the members of the new cluster, unless `cluster` names them. Raises ClickException."""
         if (node := installed.node()) is None or not (systemd.UNIT_DIRECTORY / systemd.NODE).exists():
-            raise click.UsageError("no node is installed here: first run `raft-chat service install` with its options")
+            install = f"raft-chat service install --options-from {shlex.quote(source)}"
+            raise click.UsageError(f"no node is installed here: first run `{install}`")
         if not os.access(systemd.CONFIG, os.W_OK):
             raise click.ClickException("Only root can restore the installed node: run this command with sudo.")
         self._configured = {each: url for each, url in enumerate(node.cluster, 1) if url}
@@ -63,6 +69,7 @@ class InstalledRestore:
             raise click.ClickException(f"{systemd.CONFIG} needs an absolute data-dir, and the URL of node {node.id}.")
         self.node, self._source, self._url = node, source, self._configured[node.id]
         self._directory = Path(node.data_dir).resolve()
+        self._latest = systemd.backups_folder() / LATEST
         self._drops_members = alone
         self._source_id, self._replaced_id = _cluster_id(source), _cluster_id(node.data_dir)
         self._kept: Path | None = None
@@ -105,13 +112,14 @@ class InstalledRestore:
             has_voted = any(slot is not None and slot.vote for slot in hard_state.read_slots(directory))
             if own is not None and own.epoch == epoch and not has_voted:
                 return 0  # An earlier attempt at this restore, such as one with the wrong copy.
-        return max(map(id_gap.used_id_in, (directory, str(systemd.BACKUPS / LATEST))))
+        return max(map(id_gap.used_id_in, (directory, str(self._latest))))
 
     @contextlib.contextmanager
     def replacing(self, *, yes: bool) -> Iterator[str]:
         """Yield where to restore to. Only if the block succeeds does that become the node's data directory."""
         directory, user = self._directory, systemd.account()
         self._require_stopped()
+        self._ask_if_outdated(yes)
         self._ask_if_chat_serves(yes)
         names = set(os.listdir(directory)) - {LOST_AND_FOUND} if directory.exists() else set()
         is_mounted = os.path.ismount(directory)
@@ -156,6 +164,20 @@ class InstalledRestore:
                 fcntl.flock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
             except BlockingIOError:
                 raise StorageError("the node is running: first run `systemctl stop raft-chat` on each server") from None
+
+    def _ask_if_outdated(self, yes: bool) -> None:
+        """Say if the service has a newer backup, and ask whether to go on if the newest was meant. Raises Abort."""
+        source, latest = Path(os.path.abspath(self._source)), self._latest
+        if not latest.exists() or source.samefile(latest):
+            return
+        own_ms, newest_ms = last_time_ms(self._source), last_time_ms(str(latest))
+        if not 0 < own_ms < newest_ms or is_empty(str(latest)):
+            return
+        output.echo("The service has a newer backup than this one:", err=True)
+        output.echo(f"  {rfc3339(own_ms).decode()}  {self._source}", err=True)
+        output.echo(f"  {rfc3339(newest_ms).decode()}  {latest}", err=True)
+        if source.name == LATEST and not re.fullmatch(UPGRADE_BACKUP_NAME, source.parent.name) and not yes:
+            require_consent("Restore the older one?")
 
     def _ask_if_chat_serves(self, yes: bool) -> None:
         """Warn if another member still has a leader, and on a terminal ask whether to continue. Raises Abort."""

@@ -6,6 +6,7 @@ import contextlib
 import json
 import os
 import re
+import shlex
 import shutil
 import time
 from collections.abc import Iterator
@@ -15,7 +16,15 @@ from urllib.parse import urlsplit
 
 import click
 
-from raftchat.cli import bucket_install, dns_command_options, installed, output, service_files, systemd
+from raftchat.cli import (
+    backed_up_options,
+    bucket_install,
+    dns_command_options,
+    installed,
+    output,
+    service_files,
+    systemd,
+)
 from raftchat.cli.installed import NODE_OPTIONS
 from raftchat.cli.join_options import (
     JOIN_OPTIONS,
@@ -54,7 +63,8 @@ Examples:
   raft-chat service install --domain chat.example.org \\
     --cluster http://10.0.0.1:12379
   raft-chat service install --join-token rcjoin-…
-  raft-chat service install --workers 2      later: change one option
+  raft-chat service install --options-from best   replace a lost server
+  raft-chat service install --workers 2           later: change one option
 
 \b
 Files:
@@ -85,8 +95,14 @@ def service() -> None:
     short_help="Install and start a node, with nightly backups.",
     params=[_as_typed(option) for option in NODE_OPTIONS.values()],
 )
+@click.option(
+    "--options-from",
+    metavar="BACKUP",
+    type=GivenPath(exists=True),
+    help="Take the options that this backup records, unless they are given here. A new node then awaits its restore.",
+)
 @click.option("--dry-run", is_flag=True, help="Only print the files, without secrets. Not with a join token.")
-def install(dry_run: bool, **given: str | bool | None) -> None:
+def install(options_from: str | None, dry_run: bool, **given: str | bool | None) -> None:
     """Create the account raft-chat, the configuration and the units, and start the node. Needs root.
 
     Takes the options of a node (raft-chat serve --help). A later call keeps the options that it does not name, and
@@ -95,6 +111,10 @@ def install(dry_run: bool, **given: str | bool | None) -> None:
     with _as_click_error():
         stored, named = installed.options(), _named(given)
         token, peer_url = token_of(*(named.pop(name, None) for name in JOIN_OPTIONS))
+        if options_from is not None:
+            if token is not None:
+                raise click.UsageError("a join token brings the cluster's options: leave out --options-from")
+            named = backed_up_options.take(options_from, named) | named
         options = {"data-dir": str(systemd.DATA)} | (stored if systemd.has_config() else ONLY_IF_NEW) | named
         _check(options)
         secrets, join = _dns_command_files(named, dry_run=dry_run), None
@@ -130,7 +150,10 @@ def install(dry_run: bool, **given: str | bool | None) -> None:
         else:
             new = _install(texts, secrets, Path(options["data-dir"]), join)
             changed = {name for name in options if options[name] != stored.get(name)}
-            _start(new, has_joined=token is not None, needs_restart=not changed or not changed <= _OF_BACKUP_UNIT)
+            if options_from is not None and not Path(options["data-dir"], identity.FILE_NAME).exists():
+                _await_restore(new, options_from if os.path.isdir(options_from) else "BACKUP")
+            else:
+                _start(new, has_joined=token is not None, needs_restart=not changed or not changed <= _OF_BACKUP_UNIT)
             for note in _nat_notes(options) if join is None else join.notes:
                 output.say("", *note.splitlines(), err=True)
 
@@ -144,6 +167,7 @@ def uninstall() -> None:
         output.echo("The service is not installed.")
         return
     with _as_click_error():
+        backups = systemd.backups_folder()
         if systemd.is_running():
             systemd.run("systemctl", "stop", *present)
         systemd.run("systemctl", "disable", *present)
@@ -151,7 +175,7 @@ def uninstall() -> None:
             (systemd.UNIT_DIRECTORY / name).unlink()
         if systemd.is_running():
             systemd.run("systemctl", "daemon-reload")
-    output.echo(f"Removed the service. The data directory, {systemd.BACKUPS} and {systemd.CONFIG.parent} stay.")
+    output.echo(f"Removed the service. The data directory, {backups} and {systemd.CONFIG.parent} stay.")
 
 
 @contextlib.contextmanager
@@ -320,13 +344,25 @@ def _install(texts: dict[Path, str], secrets: dict[Path, bytes], data_dir: Path,
     return new
 
 
+def _load_units(new: list[str]) -> None:
+    systemd.run("systemctl", "daemon-reload")
+    if systemd.TIMER in new:
+        systemd.run("systemctl", "start", "--no-block", systemd.TIMER)
+
+
+def _await_restore(new: list[str], backup: str) -> None:
+    """Leave the node stopped. An empty chat would order a certificate, and take the bucket for another team's."""
+    if systemd.is_running():
+        _load_units(new)
+    output.echo("The node has not been started. To restore the chat and start it, run:")
+    output.echo(f"  raft-chat restore {shlex.quote(backup)} --installed")
+
+
 def _start(new: list[str], *, has_joined: bool, needs_restart: bool) -> None:
     if not systemd.is_running():
         output.echo("systemd does not run here. The node starts at the next boot.")
         return
-    systemd.run("systemctl", "daemon-reload")
-    if systemd.TIMER in new:
-        systemd.run("systemctl", "start", "--no-block", systemd.TIMER)
+    _load_units(new)
     if systemd.node_state() == "running":
         restart = "The node runs with its previous options, until: raft-chat restart"
         output.echo(restart if needs_restart else "The next backup uses the new options.")

@@ -1,7 +1,8 @@
 """The file `options.toml`, in which a node records its options, so that its backups have them.
 
-No node takes its options from there, because a backup must not decide what a server calls or runs. A restore keeps the
-file as `former-options.toml`, and health names what the new node lacks of it, until the administrator deletes it.
+Only `service install --options-from` takes options from there, because a backup must not decide by itself what a server
+calls or runs. A restore keeps the file as `former-options.toml`, and health names what the new node lacks of it, until
+the administrator deletes it.
 """
 
 from __future__ import annotations
@@ -21,7 +22,7 @@ FORMER = "former-options.toml"
 SECRET = ("after-backup", "ping-url")
 """The options that may hold a secret, and are recorded as `HIDDEN`. Other secrets are in files that options name."""
 HIDDEN = "…"
-_HEADING = "# The options of a node's last start, for whoever restores its backup. Changes here have no effect.\n"
+_HEADING = "# The options of a node's last start, for `raft-chat service install --options-from`. No node reads them.\n"
 _MISSED = (
     *("oidc-", "outgoing-proxy", "domain", "allow-origins", "public-urls", "trusted-proxies", "ping-url"),
     *("auth", "tls-cert", "ca-file", "acme-dns-command"),
@@ -50,6 +51,12 @@ def copy(source: str, destination: str, name: str = FILE_NAME) -> None:
     """Copy the recorded options, if readable, to `name` in `destination`. Durable on return. Raises OSError."""
     if load(source):
         write_durably(os.path.join(destination, name), Path(source, FILE_NAME).read_bytes())
+
+
+def note_after_backup(backup: str) -> None:
+    """Record in a backup that the node has `--after-backup`, which a service gets without a restart. Raises OSError."""
+    if options := load(backup):
+        store(backup, options | {"after-backup": HIDDEN})
 
 
 def missed(data_dir: str) -> list[str]:

@@ -37,6 +37,7 @@ def commands(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[str]:
     for name in ("UNIT_DIRECTORY", "CONFIG", "DATA", "BACKUPS"):
         monkeypatch.setattr(systemd, name, tmp_path / getattr(systemd, name).relative_to("/"))
     monkeypatch.setattr(systemd, "run", lambda *command: asked.append(command[1]))
+    monkeypatch.setattr(systemd, "show", lambda unit, name: "")
     monkeypatch.setattr(systemd, "account", lambda: OWNER)
     monkeypatch.setattr(systemd, "is_running", lambda: True)
     monkeypatch.setattr(systemd, "node_state", lambda: "running")
@@ -272,3 +273,39 @@ def test_restore_needs_consent_while_the_majority_still_serves(monkeypatch, yes)
     monkeypatch.setattr(peer_access, "survey", lambda places, *_: {places[0]: view})
     assert "still serves the chat" in restore("copy --installed" + " --yes" * yes, code=int(not yes))
     assert systemd.DATA.exists() == yes
+
+
+@pytest.fixture
+def moved_folder(monkeypatch: pytest.MonkeyPatch) -> Path:
+    """Move the service's backups to a folder whose `latest` is newer than `best`, and return that `latest`."""
+    monkeypatch.setattr(systemd, "show", lambda unit, name: f"KEEP=7 FOLDER={Path.cwd()}/moved")
+    Path("moved").mkdir()
+    Node(latest := Path.cwd() / "moved/latest", lambda node: node.post("c", 5))
+    return latest
+
+
+@pytest.mark.slow
+def test_outdated_latest_is_restored_only_with_consent(moved_folder: Path) -> None:
+    shutil.copytree("best", systemd.BACKUPS / "latest")
+    before = files_of(systemd.DATA)
+    said = restore(f"{systemd.BACKUPS}/latest --installed", 1)
+    assert (f"Z  {moved_folder}\n" in said, "add --yes" in said, files_of(systemd.DATA)) == (True, True, before)
+    restore(f"{systemd.BACKUPS}/latest --installed --yes")
+    assert "newer backup" not in restore(f"{moved_folder} --installed")
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("moved_folder")
+@pytest.mark.parametrize("chosen", ["monday", "before-upgrade-0.6.0/latest"])
+def test_older_backup_that_was_chosen_is_restored_with_a_note(chosen: str) -> None:
+    shutil.copytree("best", chosen)
+    assert "The service has a newer backup" in restore(f"{chosen} --installed")
+
+
+@pytest.mark.slow
+def test_drill_prints_the_backups_time_and_ends_with_its_verdict() -> None:
+    said = restore("best --data-dir drill")
+    assert "the chat is as of 2023-11-14T22:13:20." in said
+    assert said.endswith("best is good: it was restored whole\n")
+    (damaged := Node(Path.cwd() / "damaged", lambda node: node.post("c", 3))).spoil(damaged.log.last_index - 5)
+    assert restore("damaged --data-dir second --up-to-fault").endswith("has faults: see above\n")

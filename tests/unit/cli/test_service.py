@@ -14,7 +14,7 @@ import pytest
 
 from raftchat.cli import systemd
 from raftchat.cli.serve import serve
-from raftchat.datadir import last_offsite
+from raftchat.datadir import last_offsite, saved_options
 from tests.support.nodes.own_machine import own_machine
 from tests.support.service_command import commands, invoke, options_of_the_node
 from tests.support.storage.data_dir import DataDir
@@ -117,6 +117,42 @@ def test_backup_unit_runs_the_command_of_the_node_until_it_is_removed(monkeypatc
     assert last_offsite.read(str(systemd.DATA)).failed_ms == 0
     with_secret = [path for path in Path("etc").rglob("*") if path.is_file() and "hunter2" in path.read_text()]
     assert [path.stat().st_mode & 0o007 for path in with_secret] == [0]
+
+
+def recorded(text: str) -> None:
+    Path("best").mkdir()
+    Path("best/options.toml").write_text(text)
+
+
+def test_new_server_takes_the_options_of_a_backup_and_waits_for_its_restore(monkeypatch, commands) -> None:
+    monkeypatch.setattr(systemd, "is_running", lambda: True)
+    recorded(
+        'domain = "chat.example.org"\nport = 12380\nworkers = 3\nhost = ["::1"]\nlocal-setup = true\n'
+        'after-backup = "…"\nwithdrawn = 1\ncluster-key-file = "/lost/cluster.key"\n'
+    )
+    said = invoke("service install --options-from best --workers 1").output
+    taken = {"domain": "chat.example.org", "workers": 1, "hosts": ["::1"], "local_setup": True, "after_backup": ""}
+    assert options_of_the_node().items() >= taken.items()
+    for words in ("values: --after-backup\n", "them: --withdrawn\n", "  raft-chat restore best --installed\n"):
+        assert words in said
+    assert [each[-1] for each in commands] == [systemd.TIMER, "daemon-reload", systemd.TIMER]
+
+
+def test_options_of_a_backup_are_refused_with_all_their_missing_files() -> None:
+    recorded('tls-cert = "/lost/cert.pem"\ntls-key = "/lost/key.pem"\n')
+    said = invoke("service install --options-from best/options.toml", 2).output
+    assert "\n  --tls-cert /lost/cert.pem\n  --tls-key /lost/key.pem\n" in said
+    assert "records no options" in invoke("service install --options-from .", 2).output
+    assert not systemd.CONFIG.exists()
+
+
+def test_backup_records_an_after_backup_that_was_installed_since_the_nodes_start(monkeypatch) -> None:
+    DataDir(systemd.DATA).post("a", 1)
+    saved_options.store(str(systemd.DATA), {"port": 1})
+    invoke("service install --after-backup 'true hunter2'")
+    monkeypatch.setattr("sys.executable", PYTHON)
+    invoke(f"backup nightly --keep 1 --node-config {systemd.CONFIG}")
+    assert saved_options.load("nightly/latest") == {"port": 1, "after-backup": saved_options.HIDDEN}
 
 
 def test_uninstalling_keeps_the_data() -> None:

@@ -6,10 +6,8 @@ import contextlib
 import json
 import os
 import re
-import shlex
 import shutil
 import subprocess
-from pathlib import Path
 
 import click
 
@@ -59,15 +57,9 @@ def require_readable(data_dir: str, known_level: int) -> None:
         )
 
 
-def _backups_folder() -> Path:
-    """Return the folder of the nightly backups, which a drop-in may have moved."""
-    settings = shlex.split(systemd.show(systemd.BACKUP, "Environment")) if systemd.is_running() else []
-    return Path(dict(setting.split("=", 1) for setting in settings).get("FOLDER", systemd.BACKUPS))
-
-
 def back_up(data_dir: str, python: str, version: str) -> None:
     """Make and verify a backup with that Python's raft-chat, apart from the nightly ones. Raises ClickException."""
-    folder, owner = _backups_folder() / f"before-upgrade-{version}", os.stat(data_dir)
+    folder, owner = systemd.backups_folder() / f"before-upgrade-{version}", os.stat(data_dir)
     output.echo(f"Making a backup in {folder}.")
     before = set(folder.glob("[0-9]*"))
     done = subprocess.run(

@@ -88,6 +88,12 @@ def show(unit: str, name: str) -> str:
     return run("systemctl", "show", "--value", f"--property={name}", unit)
 
 
+def backups_folder() -> Path:
+    """Return the folder of the nightly backups, which a drop-in may have moved."""
+    settings = shlex.split(show(BACKUP, "Environment")) if is_running() else []
+    return Path(dict(setting.split("=", 1) for setting in settings).get("FOLDER", BACKUPS))
+
+
 def logged(unit: str, since: float) -> list[str]:
     """Return the lines that a unit's processes have written to the journal since that Unix time."""
     return run("journalctl", "--quiet", "--output=cat", f"--since=@{since:.6f}", f"_SYSTEMD_UNIT={unit}").splitlines()

@@ -125,7 +125,10 @@ def _foreign(facts: Facts) -> Iterator[Finding]:
         detail = f"The prefix of --files-bucket on {_nodes(strangers)} belongs to another team, so it is not used."
         remedy = f"Correct `--files-bucket`. This team's files were last in {use.url}."
         if not use.team:
-            remedy = "Give `--files-bucket` a prefix of its own. An imported team needs a new one too."
+            remedy = (
+                "If this server is to take over that team, keep the prefix, and `raft-chat restore` the team's backup. "
+                "Otherwise give `--files-bucket` a prefix of its own. An imported team needs a new one too."
+            )
         yield Finding("bucket_foreign", 0, detail, remedy)
     elif not use.team and (beside := [each for each in facts.status.members if _marker(each) not in (None, ABSENT)]):
         detail = f"The prefix of --files-bucket on {_nodes(beside)} has files of unknown origin, so it is not used."
