@@ -12,7 +12,7 @@ from html import escape
 from typing import NamedTuple
 
 from raftchat.chat.conversation import markdown
-from raftchat.chat.conversation.markdown_inline import label_of, rewritten
+from raftchat.chat.conversation.markdown_inline import AFTER_URL, label_of, rewritten
 from raftchat.server.core.mail.document import BLUE, CONTROLS, GREY, Excerpt, unlinked
 
 CHARACTERS_MAX = 1000
@@ -35,7 +35,7 @@ class _Block(NamedTuple):
 
 
 def excerpt(message: str, files: Sequence[str], side: str) -> Excerpt:
-    """`files`: the names of those that it has. `side`: where the reader's lines begin, `left` or `right`."""
+    """Render a message and the names of its files. `side`: where the reader's lines begin, `left` or `right`."""
     reader = _Reader(message, side)
     blocks = reader.blocks()
     for line in [*["…"] * reader.is_cut, *(f"📎 {unlinked(name)}" for name in files)]:
@@ -115,12 +115,11 @@ def _beginning(text: str, length_max: int) -> str:
     """Cut a text after a whole word, if its script has spaces, and never within a URL."""
     if len(text) <= length_max:
         return text
-    start = max(text.rfind(" ", 0, length_max), text.rfind("\n", 0, length_max), 0)
-    word = re.split(r"(?<=\S)\s", text[start : length_max + _URL_MAX], maxsplit=1)[0]
-    if not length_max or "://" not in word:
-        return text[: start if length_max - start < _WORD_MAX else length_max]
-    end = start + len(word)
-    return text[: start if text[end : end + 1].strip() else end]
+    for url in re.finditer(rf"https?://[^\s{AFTER_URL}]*", text[: (end_max := length_max + _URL_MAX)]):
+        if url.start() < length_max < url.end():
+            return text[: url.end() if url.end() < end_max else url.start()]
+    space = max(text.rfind(" ", 0, length_max + 1), text.rfind("\n", 0, length_max + 1), 0)
+    return text[: space if length_max - space < _WORD_MAX else length_max]
 
 
 def _paragraph(content: Excerpt) -> _Block:

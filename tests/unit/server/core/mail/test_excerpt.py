@@ -76,6 +76,10 @@ def test_cut_leaves_no_part_of_a_url(before: int, link: str) -> None:
     assert re.findall(r"http[^\s>]*", text) in ([], [URL])
 
 
+def test_long_text_without_spaces_keeps_its_beginning_and_its_link() -> None:
+    assert shown(f"見て\u3002{URL}\u3002{'字' * 9000}")[0].startswith(f"見て\u3002{URL}\u3002字")
+
+
 def test_any_mix_of_marks_gives_well_formed_html_and_lines_without_controls() -> None:
     pieces = [*'*_~`>|-#<&"\\a \n\n\r\x1b\u2028', "**", "~~", "```", "\n- ", "\n> ", "\n  ", URL, "[", f"]({URL})"]
     chance = random.Random(1)
