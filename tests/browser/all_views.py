@@ -358,10 +358,12 @@ def as_newcomer(walker: Walker, team: Team) -> None:
 
 def mail(walker: Walker, team: Team) -> None:
     address = f"{len(walker.screen)}@007.008"
-    with MailServer() as server, walker.excusing(["STARTTLS", "TLS", "smtp.example.org"]):
+    with MailServer() as server, walker.excusing(["STARTTLS", "TLS", "smtp.example.org", "Microsoft"]):
         team.ask("PUT", "/team/mail", **server.settings())
         arrive(walker, team, ADMIN)
         walker.go("#//mail", "#mail-facts")
+        walker.page.select_option("#mail-server-way", "oauth")
+        walker.look("#mail-server-tenant")
         walker.peek("#mail-server-remove")
         walker.go("#//team", "#team-page .section-head .yes")
         walker.open("#team-page .section-head .yes")
