@@ -328,9 +328,10 @@ def test_without_passwords_the_login_page_has_one_button_and_a_way_for_administr
     expect(page.locator("#login")).to_be_hidden()
     looks_right(page)
     refused = new_context().pages[0]
-    refused.goto(f"{node.url}/#//sign-on/sign_on_external")
-    refused.get_by_role("link", name="Log in with a password").click()
-    expect(refused.locator("#login-password")).to_be_visible()
+    for code in ("sign_on_has_account", "sign_on_external"):
+        refused.goto(f"{node.url}/#//sign-on/{code}")
+        refused.get_by_role("link", name="Log in with a password").click()
+        expect(refused.locator("#login-password")).to_be_visible()
     for key in ("Tab", "Enter", "Tab"):
         page.keyboard.press(key)
     page.keyboard.type("root")

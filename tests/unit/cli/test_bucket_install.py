@@ -129,3 +129,11 @@ def test_a_key_that_looks_like_an_absolute_path_is_neither_quoted_nor_recorded(s
         keys.load("/hush/hush")
     assert "hush" not in str(raised.value)
     assert (recorded("/hush/hush"), recorded(str(store.keys_file))) == (saved_options.HIDDEN, str(store.keys_file))
+
+
+def test_bucket_of_a_backups_options_is_installed_once_its_keys_are_given(store, tmp_path):
+    saved_options.store(str(tmp_path), {"files-bucket": store.url, "files-bucket-keys": str(systemd.BUCKET_KEYS)})
+    assert f"--files-bucket-keys {systemd.BUCKET_KEYS} Put the files there" in install("--options-from .", 2)
+    install(f"--options-from . --files-bucket-keys {store.keys_file}")
+    assert options_of_the_node()["files_bucket"] == store.url
+    assert systemd.BUCKET_KEYS.read_text() == store.keys_file.read_text()

@@ -72,8 +72,8 @@ DIFFERENCES = {
     'guest: raft-chat backup copy * → stderr line[1] of 2, now of 3: was "", is *Verifying the backup*': (
         "Every backup is verified."
     ),
-    'guest: raft-chat restore copy * → stdout line[6] of 16, now of 15: was "paused: pings of --ping-url*': (
-        "The copied node had no --ping-url."
+    'guest: raft-chat restore copy * → stdout line[1] of 16, now of 17: was "ended: *", is "the chat is as of *': (
+        "A restore prints the copy's time and a verdict, and speaks of pings only if the copied node had them."
     ),
     "the export →[11] Members[2] ByDefault: was true, is false": (
         "Adding cyd to the lobby is recorded, because it decides who stays if a room is made private."

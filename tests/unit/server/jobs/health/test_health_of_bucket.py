@@ -76,6 +76,7 @@ def test_the_remedy_for_files_that_are_gone_names_an_old_backup_as_a_cause(team)
     ("is_in_use", "marker", "said"),
     [
         (False, Marker("other", "x", 1, 0), "a prefix of its own"),
+        (False, Marker("other", "x", 1, 0), "keep the prefix, and `raft-chat restore`"),
         (False, ABSENT_BESIDE_FILES, "files of unknown origin"),
         (True, Marker("other", "x", 1, 0), "belongs to another team"),
         (True, ABSENT, "lacks this team's marker"),
