@@ -13,6 +13,7 @@ from raftchat.chat.accounts.reset_links import NewLogin, use_link
 from raftchat.chat.accounts.suspensions import ConfirmGrant
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.commands import code_digest
+from raftchat.server.core.access.address_owners import owners
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import TOKEN_SIZE_BYTES, digest_of, new_token
@@ -22,7 +23,6 @@ from raftchat.server.core.actions.credential_checks import SecondFactor, pass_se
 from raftchat.server.core.factors import passkeys
 from raftchat.server.core.factors.site import Site
 from raftchat.server.core.http.problems import Kind, Problem, declare
-from raftchat.server.core.mail.owners import owners
 from raftchat.server.core.services.services import Services
 
 _LABEL_MAX_CHARACTERS = 100

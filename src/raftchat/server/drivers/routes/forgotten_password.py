@@ -15,6 +15,7 @@ from raftchat.chat.mail import quotas
 from raftchat.chat.mail.commands import QueueReset
 from raftchat.chat.mail.queue import RESET_PAUSE_MS
 from raftchat.chat.rate_limit import RateLimit
+from raftchat.server.core.access.address_owners import confirmed_owners
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.login_attempts import too_many
@@ -25,7 +26,6 @@ from raftchat.server.core.http.body import read_shape
 from raftchat.server.core.http.problems import Kind, declare
 from raftchat.server.core.http.rate_limits import address_key
 from raftchat.server.core.http.shape import Rule, Shape
-from raftchat.server.core.mail.owners import confirmed_owners
 from raftchat.server.core.mail.secret import new_link
 from raftchat.server.core.services.services import Services
 from raftchat.server.jobs.mail.schedule import is_delayed

@@ -7,11 +7,11 @@ from typing import Literal
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.mail.commands import QueueConfirmation
 from raftchat.net.mail_addresses import on_the_wire
+from raftchat.server.core.access.address_owners import is_same_address
 from raftchat.server.core.access.administration import administrator, require_password_login
 from raftchat.server.core.access.caller import Caller
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.http.problems import Problem
-from raftchat.server.core.mail.owners import is_same_address
 from raftchat.server.core.mail.secret import new_link
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.services.translation import language_of

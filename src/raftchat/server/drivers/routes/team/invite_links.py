@@ -16,6 +16,7 @@ from starlette.types import Scope
 from raftchat.chat.accounts.account_commands import LOOPBACK, Role, register
 from raftchat.chat.team.commands import accept, code_digest, set_up
 from raftchat.chat.team.invite import Invite
+from raftchat.server.core.access.address_owners import owners
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of
 from raftchat.server.core.access.respond import json_response
@@ -24,7 +25,6 @@ from raftchat.server.core.http import api
 from raftchat.server.core.http.body import read_object
 from raftchat.server.core.http.problems import Kind, Problem, declare, refused_command
 from raftchat.server.core.http.shape import Rule, Shape, missing, parse
-from raftchat.server.core.mail.owners import owners
 from raftchat.server.core.services.services import Services
 from raftchat.server.core.views.accounts import EndOfAccess, end_of_access
 from raftchat.server.drivers.routes.team.closing import closed_of, commit_closing

@@ -29,6 +29,7 @@ from raftchat.chat.team.invite import (
 from raftchat.common.units import format_duration
 from raftchat.config import Config
 from raftchat.net.mail_addresses import WEB_ADDRESS, WEB_ADDRESS_MAX, checked_address
+from raftchat.server.core.access.address_owners import owners
 from raftchat.server.core.access.administration import administrator_or_member, require_password_login
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, session_of
@@ -41,7 +42,6 @@ from raftchat.server.core.http.problems import Kind, Problem, declare
 from raftchat.server.core.http.qr import QrRows, qr_rows
 from raftchat.server.core.http.query import whole_number
 from raftchat.server.core.http.shape import Json, Rule, Shape, given, parse
-from raftchat.server.core.mail.owners import owners
 from raftchat.server.core.mail.secret import new_link
 from raftchat.server.core.services.link.pending import rfc3339
 from raftchat.server.core.services.room_addresses import refuse_new_room
