@@ -11,6 +11,7 @@ import re
 import time
 from collections.abc import Mapping
 from contextlib import suppress
+from html.entities import html5
 from typing import Any, NamedTuple
 
 from raftchat.chat.addresses import URL_SIZE_MAX
@@ -47,6 +48,7 @@ _LACKS_OWN_PART = lazy_pattern(r"[-–—|·] ")
 _CHARSET = lazy_pattern(r"""charset\s*=[\s"']*([\w.:-]+)""", re.IGNORECASE | re.ASCII)
 _UNSHOWN = lazy_pattern("[\x00-\x08\x0e-\x1b\x7f-\x9f\u200b\u202a-\u202e\u2060-\u2069\ufeff]")
 """Control characters, and those that reorder the text around them."""
+_ENTITY = lazy_pattern(r"&(?:#[0-9]{1,7};|#[xX][0-9a-fA-F]{1,6};|(\w{2,31};))")
 
 
 class Page(NamedTuple):
@@ -174,7 +176,7 @@ async def read_page(body: bytes, content_type: str) -> Page:
     return Page(
         "" if _LACKS_OWN_PART.match(title) and not has_own_title else title,
         "" if description == title else description,
-        list(dict.fromkeys(found[name] for name in _PICTURES if name in found)),
+        list(dict.fromkeys(found[name].replace("&amp;", "&") for name in _PICTURES if name in found)),
         found.get("<base>", ""),
         has_own_title,
         "<password>" in found,
@@ -207,11 +209,21 @@ def _charset_in(content_type: str) -> str:
 
 
 def unescaped(text: str) -> str:
-    """Return the start of a text from JSON, without the entities that some sites write there."""
-    return html.unescape(text[:VALUE_MAX_CHARACTERS])
+    """Return the start of a text without the entities that some sites write into JSON, or escape twice in HTML.
+
+    An entity needs its semicolon, so `&copy=1` stays. A text that has both `&` and `&amp;` means the latter as it is.
+    """
+    text = text[:VALUE_MAX_CHARACTERS]
+    bare = set("&<>").intersection(_ENTITY.sub("", text))
+
+    def decoded(entity: re.Match[str]) -> str:
+        character = html5.get(entity[1], entity[0]) if entity[1] else html.unescape(entity[0])
+        return entity[0] if character in bare else character
+
+    return _ENTITY.sub(decoded, text)
 
 
 def shown_text(text: str, max_characters: int) -> str:
-    """Return the text as one line without control characters. A longer one ends in an ellipsis."""
-    line = " ".join(_UNSHOWN.sub("", text).split())
+    """Return the text as one line without entities and control characters. A longer one ends in an ellipsis."""
+    line = " ".join(_UNSHOWN.sub("", unescaped(text)).split())
     return line if len(line) <= max_characters else f"{line[: max_characters - 1].rstrip()}…"

@@ -69,6 +69,17 @@ PAGES = {
     "tags of two plugins": (html(FULL + og(title="Site", image="/logo.png")), ALL),
     "description repeats title": (html(og(title="Title", description="Title")), BARE),
     "entities": (html(og(title="Q&amp;A: &quot;1 > 0&quot; &#x1F680; &#146;")), ('Q&A: "1 > 0" 🚀 ’', "", False)),
+    "entities escaped twice": (
+        html(og(title="Zoe&amp;#39;s &amp;lt;b&amp;gt;", description="For pears &amp;amp; plums")),
+        ("Zoe's <b>", "For pears & plums", False),
+    ),
+    "title tag escaped twice": (html("<title>Q&amp;amp;A</title>"), ("Q&A", "", False)),
+    "text about entities": (html(og(title="Write &amp;amp; for &amp;")), ("Write &amp; for &", "", False)),
+    "ampersands that begin no entity": (
+        html(og(title="?a&amp;copy=1 &amp;notes;") + linked_data({"headline": "x", "description": "R&region"})),
+        ("?a&copy=1 &notes;", "R&region", False),
+    ),
+    "control character escaped twice": (html(og(title="Ti&amp;#x202e;tle")), BARE),
     "whole article as text": (
         html(og(title="t" * 999, description="d" * 9999)),
         ("t" * 199 + "…", "d" * 299 + "…", False),
@@ -88,6 +99,7 @@ PAGES = {
     "no content type": titled("Title", "utf-8", kind=""),
     "picture beside the page": pictured("../cover.png"),
     "picture at a CDN": pictured("//cdn.test/resize?w=120&amp;copy=1"),
+    "picture escaped twice": pictured("//cdn.test/resize?w=120&amp;amp;copy=1"),
     "picture by a base": pictured("cover.png", '<base href="http://cdn.test/">'),
     "picture with an unescaped name": pictured("/größer 1.png"),
     "picture missing, second one there": pictured("/gone.png", '<meta name="twitter:image" content="/cover.png">'),
