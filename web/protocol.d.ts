@@ -1064,6 +1064,7 @@ export type Keyword = {
 export type KeywordPattern = {
   Phrases: string[];
   Literal: string;
+  Part?: string;
 };
 
 export type LastBackup = {

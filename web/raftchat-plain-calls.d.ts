@@ -2239,8 +2239,8 @@ export class PlainCalls {
     quietDays?: readonly ("monday" | "tuesday" | "wednesday" | "thursday" | "friday" | "saturday" | "sunday")[];
     /**
      * At most 50 words or phrases, of up to 50 characters and without commas. A later message that has one reaches
-     * the account as `@all` would. Case and accents do not matter. Plurals and other forms count too, unless the
-     * keyword stands in quotation marks.
+     * the account as `@all` would. Case does not matter, and `*` at an end stands for any letters. Plurals and other
+     * forms count too, unless the keyword stands in quotation marks. Its accents matter there, and in short words.
      */
     keywords?: readonly string[];
     /** Which messages notify in rooms without their own choice, except direct ones. At first `mentions`. */

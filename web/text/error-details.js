@@ -15,6 +15,7 @@ const CAUSES = {
   option_length: ({ number, max_characters }) =>
     t("Maximum number of characters in option {option}: {limit}.", { option: number, limit: numberText(max_characters) }),
   option_count: ({ min, max }) => t("Number of options: {min} to {max}.", { min, max }),
+  keyword_star: ({ keyword }) => t("In “{keyword}”, put * at the start or the end, beside at least three letters.", { keyword }),
   keyword_too_long: ({ keyword }) => t("The keyword “{keyword}” is too long.", { keyword }),
   keyword_without_letter: ({ keyword }) => t("The keyword “{keyword}” has no letter, digit or emoji.", { keyword }),
   not_one_word: () => t("Enter one short word, without spaces."),

@@ -9,7 +9,7 @@ import { substringFinder } from "./substrings.js";
  */
 export function keywordTest(keywords) {
   const patterns = keywords.flatMap(({ After, Patterns }) =>
-    Patterns.flatMap(({ Phrases, Literal: literal }) => Phrases.map((phrase) => ({ After, words: ` ${phrase} `, literal }))));
+    Patterns.flatMap(({ Phrases, Part, Literal: literal }) => (Part ? [Part] : Phrases.map((phrase) => ` ${phrase} `)).map((words) => ({ After, words, literal }))));
   const findWords = substringFinder(patterns.map(({ words }) => words));
   const findLiterals = substringFinder(patterns.map(({ literal }) => literal));
   /** @type {WeakMap<object, boolean>} Views ask again at each scroll. */
@@ -18,7 +18,7 @@ export function keywordTest(keywords) {
     if (patterns.length && !known.has(message)) {
       const { ID, Message: text = "" } = message;
       const foundWords = findWords(wordsOf(text));
-      const foundLiterals = findLiterals(patterns.some(({ literal }) => literal) ? text.toLowerCase() : "");
+      const foundLiterals = findLiterals(patterns.some(({ literal }) => literal) ? text.normalize().toLowerCase() : "");
       known.set(message, patterns.some(({ After, words, literal }) => ID > After && foundWords.has(words) && foundLiterals.has(literal)));
     }
     return known.get(message) ?? false;

@@ -1,4 +1,5 @@
 """What rings for a keyword. As in a search, a word has forms and spellings unless it stands in quotation marks.
+A star at an end stands for more letters. Accents matter only where leaving them out often makes another word.
 
 This is the only place with that rule. The page gets its results in the frame `Notifications`.
 """
@@ -21,22 +22,36 @@ _QUOTED = lazy_pattern(r'["“”„«»「].*["“”«»」]')
 _EMOJI_CODE = lazy_pattern(r"(?<!\w):[\w+'-]+:(?!\w)")
 _SPELLED_UMLAUT = lazy_pattern(r"(?<=[^aeiouq][aou])e(?=[a-z]{4})")
 """The e of "Pruefung" and "Mueller". Nearer to a word's end it is seldom an umlaut: "Michael", "guests"."""
+_STARRED_MIN_BYTES = 3
+_ACCENTED = lazy_pattern("(?![æœ÷ı])[à-ɏḀ-ỹ]")
+_OWN_LETTER = lazy_pattern("[åäöøüñ]")
+"""Their languages count these as other letters, so writers seldom leave the mark out."""
+_WORD = lazy_pattern(r"\w+")
 
 
 class Pattern(NamedTuple):
     """A keyword in the form in which it is searched for."""
 
     words: bytes
+    """Folded, with a space at each end at which a word of the text must end too."""
     literal: str = ""
-    """The keyword in lower case if its signs matter, else empty. By its words alone, `C++` would match "plan C"."""
+    """What the `lowered` text must also contain. By its words alone, `C++` would match "plan C", and `får` "far"."""
     spellings: tuple[bytes, ...] = ()
-    """The phrases that count together with the forms of their last word. A pattern with a `literal` has none."""
+    """The phrases that count together with the forms of their last word."""
     may_be_name: bool = False
     """The keyword begins with a capital."""
 
     @classmethod
     def exact(cls, keyword: str) -> Pattern:
-        return cls(words_of(keyword), keyword.lower() if _SIGNED.search(keyword) else "")
+        return cls(words_of(keyword), lowered(keyword) if _SIGNED.search(keyword) else "")
+
+    @property
+    def is_part(self) -> bool:
+        """Whether it also matches inside longer words."""
+        return not (self.words.startswith(b" ") and self.words.endswith(b" "))
+
+    def without_literal(self) -> Pattern:
+        return self._replace(literal="") if self.literal else self
 
     def phrases(self) -> set[bytes]:
         """Return the phrases of which a text must have one."""
@@ -46,22 +61,64 @@ class Pattern(NamedTuple):
         return found
 
 
+def lowered(text: str) -> str:
+    """Return the text in which a `literal` is looked for."""
+    return unicodedata.normalize("NFC", text).lower()
+
+
+def has_misplaced_star(keyword: str) -> bool:
+    """Whether a star outside quotation marks is inside the keyword, or beside too few letters to stand for more."""
+    if "*" not in keyword or _QUOTED.fullmatch(keyword):
+        return False
+    bare = keyword.strip("*")
+    return "*" in bare or len(words_of(bare).strip()) < _STARRED_MIN_BYTES
+
+
 def patterns_for(keyword: str) -> list[Pattern]:
     """Return the patterns of which a text must match one. An import may have stored a keyword that has none."""
+    bare = keyword.strip("*")
+    if bare == keyword or has_misplaced_star(keyword):
+        return _whole_words_for(keyword)
+    whole = _whole_words_for(bare)
+    kept = slice(int(keyword[0] == "*"), -1 if keyword[-1] == "*" else None)
+    return whole + [Pattern(words[kept], each.literal) for each in whole for words in each.spellings or [each.words]]
+
+
+def _whole_words_for(keyword: str) -> list[Pattern]:
     exact = Pattern.exact(keyword)
     if not exact.words.strip():
         return []
     if exact.literal:
         return [exact]
     if _QUOTED.fullmatch(keyword):
-        return [Pattern.exact(keyword[1:-1].strip())]
-    if _EMOJI_CODE.search(typed := keyword.lower()):
+        exact = Pattern.exact(quoted := keyword[1:-1].strip())
+        return [exact] if exact.literal else _with_accents(exact, lowered(quoted))
+    if _EMOJI_CODE.search(typed := lowered(keyword)):
         # Programs post the code as it is, and the team's own emoji have nothing else.
         as_code, shown = Pattern(exact.words, typed), with_emoji(typed)
         return [as_code, Pattern(words_of(shown))] if shown != typed and words_of(shown).strip() else [as_code]
     # Sharing the bytes of `words` saves memory.
     spellings = tuple(exact.words if each == exact.words else each for each in sorted(_spellings_of(keyword)))
-    return [Pattern(exact.words, "", spellings, keyword[0].isupper())]
+    pattern = Pattern(exact.words, "", spellings, keyword[0].isupper())
+    return _with_accents(pattern, typed) if _is_other_word_without_accents(typed, pattern.may_be_name) else [pattern]
+
+
+def _is_other_word_without_accents(typed: str, may_be_name: bool) -> bool:
+    """Guess by the length: "schon" is not `schön`, nor "the" `thé`. But "cafe" is `café`, and "Bjorn" is `Björn`."""
+    if _OWN_LETTER.search(typed):
+        return len(typed) <= (3 if may_be_name else 5)
+    return len(typed) <= 3 and not may_be_name
+
+
+def _with_accents(pattern: Pattern, typed: str) -> list[Pattern]:
+    """Return the pattern so that it needs the keyword's accents, and another for spellings such as "schoen"."""
+    # Between words a text may have any sign, and ß may be ss.
+    pieces = _WORD.findall(typed.replace("ß", " ").replace("ss", " "))
+    if not (literal := max(filter(_ACCENTED.search, pieces), key=len, default="")):
+        return [pattern]
+    accented = pattern._replace(literal=literal, spellings=(pattern.words,) if pattern.spellings else ())
+    others = tuple(each for each in pattern.spellings if each != pattern.words)
+    return [accented, pattern._replace(words=others[0], spellings=others)] if others else [accented]
 
 
 def _spellings_of(keyword: str) -> set[bytes]:

@@ -1,4 +1,4 @@
-"""Finds people's keywords in texts: whole folded words (`folding.py`), in the forms of `keyword_patterns.py`.
+"""Finds people's keywords in texts: folded words (`folding.py`), in the forms of `keyword_patterns.py`.
 
 Keywords are matched when a message is read, by the leader, each worker and the page. So a message holds no trace of
 them, and the fast path does not know them. A keyword counts only in later messages, which keeps a worker's findings
@@ -10,6 +10,8 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence, Set
 
+import orjson
+
 from raftchat.chat.accounts.settings import SettingsOfPeople
 from raftchat.chat.entries import Entry
 from raftchat.chat.errors import Refused
@@ -17,7 +19,7 @@ from raftchat.chat.settings.declared import PersonSettings
 from raftchat.chat.settings.texts import KEYWORD_MAX_CHARACTERS, KEYWORDS_MAX
 from raftchat.search._phrases import Phrases
 from raftchat.search._terms import words_of
-from raftchat.search.keyword_patterns import Pattern, patterns_for
+from raftchat.search.keyword_patterns import Pattern, has_misplaced_star, lowered, patterns_for
 
 _REMEMBERED_MAX = 50_000
 
@@ -46,7 +48,14 @@ def checked_keywords(keywords: Sequence[str]) -> tuple[str, ...]:
             )
         if "," in keyword:
             raise Refused("keyword_invalid", f"The keyword “{keyword}” has a comma. Give each keyword by itself.")
-        # Spellings that differ only in case or accents are one keyword.
+        if has_misplaced_star(keyword):
+            raise Refused(
+                "keyword_invalid",
+                "In “{keyword}”, put * at the start or the end, beside at least three letters.",
+                cause="keyword_star",
+                keyword=keyword,
+            )
+        # Spellings that ring for the same words are one keyword.
         distinct.setdefault(tuple((each.words, each.literal, bool(each.spellings)) for each in patterns), keyword)
     return tuple(distinct.values())
 
@@ -64,6 +73,8 @@ class KeywordIndex:
         self._signed: dict[bytes, Counter[Pattern]] = {}
         """How many accounts have each pattern with a `literal`, by that literal in UTF-8."""
         self._phrases = Phrases()
+        self._parts = Phrases(by_byte=True)
+        self._part_count = 0
         self._literals = Phrases(by_byte=True)
         self._last: tuple[str, int, set[Pattern]] = "", 0, set()
         """The last text, the `_changes` at that time, and its patterns. One text is matched for many accounts."""
@@ -91,20 +102,22 @@ class KeywordIndex:
         return patterns
 
     def _add(self, account: int, pattern: Pattern) -> None:
-        unsigned = Pattern(pattern.words) if pattern.literal else pattern
+        unsigned = pattern.without_literal()
         if unsigned not in self._owners:
-            self._phrases.add(unsigned, unsigned.phrases())
+            (self._parts if pattern.is_part else self._phrases).add(unsigned, unsigned.phrases())
+            self._part_count += pattern.is_part
         self._owners.setdefault(unsigned, []).append(account)
         if literal := pattern.literal.encode():
             self._signed.setdefault(literal, Counter())[pattern] += 1
             self._literals.add(literal)
 
     def _remove(self, account: int, pattern: Pattern) -> None:
-        unsigned = Pattern(pattern.words) if pattern.literal else pattern
+        unsigned = pattern.without_literal()
         self._owners[unsigned].remove(account)
         if not self._owners[unsigned]:
             del self._owners[unsigned]
-            self._phrases.discard(unsigned, unsigned.phrases())
+            (self._parts if pattern.is_part else self._phrases).discard(unsigned, unsigned.phrases())
+            self._part_count -= pattern.is_part
         if literal := pattern.literal.encode():
             self._signed[literal] -= Counter([pattern])
             if not self._signed[literal]:
@@ -127,7 +140,19 @@ class KeywordIndex:
 
     def candidates(self, entries: Iterable[Entry]) -> list[int]:
         """Return the indexes of at least those posts and edits whose own text has anybody's keyword."""
-        return self._phrases.candidates(entries) if self._owners else []
+        if not self._part_count:
+            return self._phrases.candidates(entries) if self._owners else []
+        entries = list(entries)
+        whole = set(self._phrases.candidates(entries))
+        return [each.index for each in entries if each.index in whole or self._may_have_part(each.value)]
+
+    def _may_have_part(self, value: bytes) -> bool:
+        """Search the folded text of a post or an edit, since the hashes of whole words do not show their parts."""
+        try:
+            text = orjson.loads(value if value.startswith(b"{") else b"{%b}" % value).get("Message", "")
+        except ValueError:
+            return True
+        return bool(self._parts.find(words_of(str(text))))
 
     def remember(self, searched: range, candidates: list[int]) -> None:
         """Keep the `candidates` of a whole range of the log, which spares unread counts a second search."""
@@ -149,8 +174,10 @@ class KeywordIndex:
     def patterns_in(self, text: str) -> Set[Pattern]:
         """Return all accounts' patterns that match the text, plus a pattern without `literal` for each phrase found."""
         if self._last[:2] != (text, self._changes):
-            found: set[Pattern] = self._phrases.find(words_of(text))
-            for literal in self._literals.find(text.lower().encode()) if found and self._signed else ():
-                found.update([each for each in self._signed[literal] if Pattern(each.words) in found])
+            found: set[Pattern] = self._phrases.find(words := words_of(text))
+            if self._part_count:
+                found |= self._parts.find(words)
+            for literal in self._literals.find(lowered(text).encode()) if found and self._signed else ():
+                found.update([each for each in self._signed[literal] if each.without_literal() in found])
             self._last = text, self._changes, found
         return self._last[2]

@@ -11,6 +11,7 @@ import pytest
 from msgspec import to_builtins
 
 from raftchat.chat.accounts.settings import SettingsOfPeople
+from raftchat.chat.errors import Refused
 from raftchat.chat.journal import Journal
 from raftchat.chat.messages.message import encode_post
 from raftchat.search._phrases import Phrases
@@ -89,6 +90,34 @@ FORMS = {
     ":fire:": ("prod🔥|a bot's :fire:", "fire drill"),
     ":+1:": ("👍🏽", "1 of them"),
     ":our_own:": (":our_own:", "our own"),
+    "deploy*": ("deploy|the **Deployment**|first\ndeployments|C:\\deployer", "redeploy|deplo"),
+    "*deploy": ("a redeploy.|deploy", "redeployment"),
+    "*deploy*": ("redeployment", "de ploy"),
+    "policy*": ("policymaker|policies", "police"),
+    "Prüf*": ("Prüfer|Pruefung", "geprüft"),
+    "pull req*": ("a pull-request", "pull the request"),
+    "#ops*": ("#ops-night|#opsec", "opsec"),
+    "релиз*": ("Релизный", "пререлиз"),
+    "障害*": ("本番で障害が発生", "障子に害"),
+    '"deploy*"': ("deploy", "deployment"),
+    "a*": ("A* search", "all"),
+    "får": ("Får vi?|FÅR|fa\u030ar", "far|fär|so far, få"),
+    "fa\u030ar": ("får", "far"),
+    "Får": ("får", "far"),
+    "får*": ("fårhund", "farmor"),
+    "far": ("far|får", "fair"),
+    "schön": ("schön|schoen", "schon"),
+    "süß": ("süß|so SÜSS|so suess", "suss"),
+    "señal": ("las señales", "senal"),
+    "søt": ("søt", "sot"),
+    "thé": ("des thés", "the"),
+    "bán": ("bán", "bạn|ban"),
+    "ёж": ("один еж", "уж"),
+    "Zoë": ("Zoe", "Zoo"),
+    "Björn": ("Bjorn|Bjoern", "born"),
+    "zürich": ("Zurich", "rich"),
+    '"fördern"': ("Fördern", "fordern"),
+    '"un café"': ("un\nCAFÉ", "un cafe"),
 }
 WITH_FORMS = EXAMPLES + [
     (keyword, text, rings)
@@ -129,6 +158,39 @@ def test_search_finds_each_form_of_a_word_that_rings():
 def test_quoted_keyword_and_emoji_code_are_no_duplicates_of_the_word():
     typed = "fire", '"fire"', ":fire:", "Prüfungs"
     assert checked_keywords([*typed, "FIRE", "“Fire”", "prufungs"]) == typed
+
+
+def test_star_and_accent_that_matter_make_another_keyword():
+    typed = "far", "får", "far*", "*far"
+    assert checked_keywords([*typed, "FÅR", "Far**"]) == typed
+
+
+@pytest.mark.parametrize("keyword", ["de*ploy", "de*", "*a*", "pull* request"])
+def test_star_that_cannot_match_is_refused_outside_quotation_marks(keyword):
+    with pytest.raises(Refused, match="three letters"):
+        checked_keywords([keyword])
+    assert checked_keywords([f'"{keyword}"'])
+
+
+def test_starred_keyword_ends_only_for_the_account_that_removes_it():
+    index = index_of(["deploy*"], ["deploy*"])
+    load(index, {1: [("tea", 0)]})
+    list(index.catch_up())
+    assert index.owners_in("deployment") == [2]
+    load(index, {2: [("tea", 0)]})
+    list(index.catch_up())
+    assert not index.patterns_in("deployment")
+
+
+def test_starred_keyword_makes_candidates_of_edits_and_damaged_posts_in_order():
+    values = (
+        b'{"ID":1,"Message":"deployment"}',
+        encode_post("deployer", "no"),
+        b'"Message":"cut',
+        encode_post("a", "tea"),
+    )
+    entries = (SimpleNamespace(index=number, value=value) for number, value in enumerate(values))
+    assert index_of(["deploy*", "tea"]).candidates(entries) == [0, 2, 3]
 
 
 def test_form_that_two_keywords_share_stays_when_one_is_removed():

@@ -73,8 +73,9 @@ class PersonSettings(Settings, frozen=True):
         Keywords,
         Setting(
             f"At most {KEYWORDS_MAX} words or phrases, of up to {KEYWORD_MAX_CHARACTERS} characters and without commas."
-            " A later message that has one reaches the account as `@all` would. Case and accents do not matter."
-            " Plurals and other forms count too, unless the keyword stands in quotation marks.",
+            " A later message that has one reaches the account as `@all` would. Case does not matter, and `*` at an end"
+            " stands for any letters. Plurals and other forms count too, unless the keyword stands in quotation marks."
+            " Its accents matter there, and in short words.",
             level=6,
         ),
     ] = ()

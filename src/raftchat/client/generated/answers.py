@@ -1318,8 +1318,8 @@ class Settings:
     """Nothing rings on these days, in `TimeZone`. Answers leave it out if there are none."""
     keywords: tuple[str, ...] = ()
     """At most 50 words or phrases, of up to 50 characters and without commas. A later message that has one reaches
-    the account as `@all` would. Case and accents do not matter. Plurals and other forms count too, unless the
-    keyword stands in quotation marks.
+    the account as `@all` would. Case does not matter, and `*` at an end stands for any letters. Plurals and other
+    forms count too, unless the keyword stands in quotation marks. Its accents matter there, and in short words.
     """
     notify: str = 'mentions'
     """Which messages notify in rooms without their own choice, except direct ones. At first `mentions`."""

@@ -1315,8 +1315,9 @@ class SyncPlainCalls:
         - `paused_until`: Nothing rings before this time. null: no pause. An empty text is sent as null.
         - `quiet_days`: Nothing rings on these days, in `TimeZone`. Answers leave it out if there are none.
         - `keywords`: At most 50 words or phrases, of up to 50 characters and without commas. A later message that
-        has one reaches the account as `@all` would. Case and accents do not matter. Plurals and other forms count
-        too, unless the keyword stands in quotation marks.
+        has one reaches the account as `@all` would. Case does not matter, and `*` at an end stands for any
+        letters. Plurals and other forms count too, unless the keyword stands in quotation marks. Its accents
+        matter there, and in short words.
         - `notify`: Which messages notify in rooms without their own choice, except direct ones. At first
         `mentions`.
         - `name_in_muted`: A mention by name reaches the account in muted rooms too.

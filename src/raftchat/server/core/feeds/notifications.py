@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Annotated, Any
 
+from msgspec import UNSET, UnsetType
+
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.accounts.settings import PersonSettingsChanged
 from raftchat.chat.settings.declared import Notify, Sound
@@ -17,7 +19,11 @@ class KeywordPattern(Shape):
     phrases: Annotated[
         list[str], Rule("A message must have one of these as whole words, folded as search folds case and accents.")
     ]
-    literal: Annotated[str, Rule("Its text in lower case must also contain this, which is mostly empty.")]
+    literal: Annotated[str, Rule("Its text in NFC and lower case must also contain this, which is mostly empty.")]
+    part: Annotated[
+        str | UnsetType,
+        Rule("In place of `Phrases`, for a keyword with `*`: the folded words, between spaces, must contain this."),
+    ] = UNSET
 
 
 class Keyword(Shape):
@@ -67,6 +73,8 @@ class NotificationsFeed(AccountEventFeed):
 def patterns_sent(keyword: str) -> list[KeywordPattern]:
     """Return what rings for a keyword, in the form in which the page gets it."""
     return [
-        KeywordPattern(sorted(phrase.decode().strip() for phrase in each.phrases()), each.literal)
+        KeywordPattern([], each.literal, each.words.decode())
+        if each.is_part
+        else KeywordPattern(sorted(phrase.decode().strip() for phrase in each.phrases()), each.literal)
         for each in patterns_for(keyword)
     ]
