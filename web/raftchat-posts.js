@@ -13,6 +13,17 @@ const CANNOT = new Set([429, 503, 507]); // the node takes no post now, whicheve
 const PERHAPS = new Set(["", "internal_error", "outcome_unknown"]); // codes that do not say that nothing was posted
 const ANOTHER_LOGIN = new Set(["login_required", "token_invalid", "factor_required", "name_registered", "user_not_yours"]);
 
+// The entries that wait for an earlier one of their room, which is `waiting` and `keepsTurn`. One that `overtakes` does not.
+export function heldUp(entries) {
+  const [rooms, held] = [new Set(), new Set()];
+  for (const entry of entries) {
+    if (entry.state !== "sending") continue;
+    if (entry.waiting && entry.keepsTurn) rooms.add(entry.room);
+    else if (rooms.has(entry.room) && !entry.waiting && !entry.overtakes) held.add(entry);
+  }
+  return held;
+}
+
 // An outbox in memory. A persistent one has the same methods.
 export class MemoryOutbox {
   #entries = new Map();
@@ -167,9 +178,9 @@ export class Posts {
 
   // The oldest entry, but one that keeps failing lets other rooms go first. The order within a room is kept.
   #next() {
-    const first = new Map();
+    const [first, held] = [new Map(), heldUp(this.#entries.values())];
     for (const entry of this.#entries.values()) {
-      if (entry.state === "sending" && !entry.waiting && !first.has(entry.room)) first.set(entry.room, entry);
+      if (entry.state === "sending" && !entry.waiting && !held.has(entry) && !first.has(entry.room)) first.set(entry.room, entry);
     }
     const isBefore = (a, b) => this.#turns(a) <= this.#turns(b);
     return [...first.values()].reduce((next, entry) => (next && isBefore(next, entry) ? next : entry), null);

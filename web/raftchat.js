@@ -750,7 +750,8 @@ export class RaftChat extends Calls {
     this.#posts.retry(key);
   }
 
-  // Changes an unsent entry. One with `waiting: true`, as for its files, is not posted and holds up no other.
+  // Changes an unsent entry. One with `waiting: true`, as for its files, is not posted. It holds up the later
+  // ones of its room only with `keepsTurn: true`.
   amend(key, change) {
     this.#posts.amend(key, change);
   }

@@ -38,6 +38,7 @@ export class UnsentFiles {
   #uploads = new Map(); // by ID
   #unstoredBytes = new Set(); // IDs
   #unstoredDrafts = new Map(); // what localStorage refused
+  #delayed = new WeakSet(); // entries of the outbox that have waited for the network
 
   // blobs: StoredBlobs. The functions are those of lazy-pictures.js.
   constructor(store, chat, blobs, { examine, shrink }) {
@@ -54,6 +55,7 @@ export class UnsentFiles {
       changed: () => queueMicrotask(() => this.#advance()),
     };
     chat.on("outbox", (entry) => entry.local && this.#entryChanged(entry));
+    store.on("connection", this.#io.changed);
     chat.on("hello", () => {
       for (const upload of this.#uploads.values()) {
         if (upload.problem?.passing || upload.problem?.status === 401) upload.start();
@@ -136,12 +138,23 @@ export class UnsentFiles {
   }
 
   #advance() {
-    for (const { key, state, waiting, local } of this.#chat.entries) {
-      if (state !== "sending" || !waiting) continue;
-      const files = this.uploaded(local);
-      if (files) this.#chat.amend(key, { files, waiting: false });
+    for (const entry of this.#chat.entries) {
+      if (entry.state !== "sending" || !entry.waiting) continue;
+      const [files, keepsTurn] = [this.uploaded(entry.local), this.#keepsTurn(entry)];
+      if (files) this.#chat.amend(entry.key, { files, waiting: false });
+      else if (keepsTurn !== entry.keepsTurn) this.#chat.amend(entry.key, { keepsTurn });
     }
     this.#store.changed("uploads");
+  }
+
+  // Whether the room's later messages wait for this one's files: after an outage, so that what was written meanwhile
+  // keeps its order. Otherwise a conversation goes on during an upload. Nothing waits for a file that is refused or lost.
+  #keepsTurn(entry) {
+    const uploads = entry.local.map((file) => this.uploadOf(file));
+    const isDown = this.#store.state !== "live";
+    const isOutage = (problem) => problem?.status === 0 || (problem?.passing && isDown);
+    if (isDown || uploads.some(({ problem }) => isOutage(problem))) this.#delayed.add(entry);
+    return this.#delayed.has(entry) && !uploads.some(({ state, problem }) => state === "failed" && !isOutage(problem));
   }
 
   // These unsent files as a post names them. Null until all are uploaded, which this begins.

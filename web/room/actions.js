@@ -215,6 +215,10 @@ export class MessageActions {
     this.#app.chat.retry(key);
   }
 
+  overtake({ key }) {
+    this.#app.chat.amend(key, { overtakes: true });
+  }
+
   async rewrite(entry) {
     if (await this.#composer.takeBack(entry)) this.#app.chat.discard(entry.key);
   }

@@ -1,5 +1,6 @@
 // Orders a timeline into days and rows, and decides which messages share a byline. Does not know the document.
 
+import { heldUp } from "../raftchat-posts.js";
 import { locale, t, tc } from "../text/i18n.js";
 import { repliesText } from "./conversation.js";
 
@@ -19,6 +20,7 @@ export function dayLabel(date, now) {
 
 // Returns [{ key, date, rows }]. A row has a `key` and is one of { message, grouped }, { entry, grouped, held } for an
 // unsent message, or { line, text }. `outbox` holds the entries of all rooms. held: it failed, or has to wait.
+// Such a row `isBehind` if it waits for the files of an earlier message.
 // A reply's row has `quotes`, the ID of its parent. In a thread, the first message is not quoted.
 // `ephemerals`, of all rooms too, give rows { ephemeral }.
 export function layOut({ room, thread = 0, window, divider, marks, refused }, outbox, now, ephemerals = []) {
@@ -67,9 +69,11 @@ export function layOut({ room, thread = 0, window, divider, marks, refused }, ou
   // A reply that failed also shows in the room, because its thread may be closed.
   const isHere = (entry) => (thread ? entry.thread === thread : !entry.threadOnly || entry.state === "failed");
   const unsent = outbox.filter((entry) => entry.room === room && !entry.seen && isHere(entry));
+  const behind = heldUp(outbox);
   for (const entry of unsent.slice(0, PENDING_MAX)) {
-    const held = isStuck || entry.waiting || entry.state === "failed";
-    add(now, { key: entry.key, entry, held, quotes: quoted(entry.replyTo) }, entry.user);
+    const isBehind = behind.has(entry);
+    const held = isStuck || isBehind || entry.waiting || entry.state === "failed";
+    add(now, { key: entry.key, entry, held, isBehind, quotes: quoted(entry.replyTo) }, entry.user);
   }
   return days;
 }

@@ -129,13 +129,13 @@ function placeholderRow({ key, message }, { app, timeline, actions, currentKey }
     </li>`;
 }
 
-function unsentRow({ entry, grouped, held, quotes }, context) {
+function unsentRow({ entry, grouped, held, isBehind, quotes }, context) {
   const { timeline, actions } = context;
   const { key, state, problem, user, text, local } = entry;
   const quote = quotes > 0 && quoteView(quotes, timeline.quotes.get(quotes), actions, -1);
   const failed = state === "failed";
   const why = problem ? errorText(problem) : "";
-  const progress = entry.waiting ? t("Waiting for the upload…") : sentences(t("Sending…"), why, why && t("Trying again."));
+  const progress = entry.waiting || isBehind ? t("Waiting for the upload…") : sentences(t("Sending…"), why, why && t("Trying again."));
   const status = failed ? notSentText(problem) : progress;
   const button = (name, label) => html`
     <button type="button" data-act=${name} @click=${() => actions[name](entry)}>${label}</button>`;
@@ -146,6 +146,7 @@ function unsentRow({ entry, grouped, held, quotes }, context) {
       <p class=${classes({ delivery: true, quiet: !held })}>
         <span class="why">${status}</span>
         ${failed && button("retry", t("Try again"))}
+        ${isBehind && button("overtake", t("Send now"))}
         ${(failed || entry.waiting) && actions.canWrite && button("rewrite", t("Edit"))}
         ${held && button("discard", t("Discard"))}
       </p>
