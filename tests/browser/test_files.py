@@ -9,14 +9,15 @@ import wave
 from collections.abc import Callable
 
 import pytest
-from playwright.sync_api import FilePayload, Locator, Page, Route, expect
+from playwright.sync_api import FilePayload, JSHandle, Locator, Page, Route, expect
 
 from tests.browser.looks import PHONE, looks_right
+from tests.browser.messages import as_ada
 from tests.browser.signing_up import ELSEWHERE
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import enter, log_in, open_page, open_room
 from tests.support.nodes.cluster import Cluster, Node
-from tests.support.nodes.people import register
+from tests.support.nodes.people import device, register
 from tests.support.waiting import wait_for
 
 UPLOADS = re.compile(r"/files\?")
@@ -51,10 +52,10 @@ def painted(page: Page, name: str, width: int, height: int, kind: str = "image/p
     return file(name, data, kind)
 
 
-def silence() -> FilePayload:
+def silence(seconds: float = 0.5) -> FilePayload:
     with wave.open(data := io.BytesIO(), "wb") as sound:
         sound.setparams((1, 2, 8000, 0, "NONE", ""))
-        sound.writeframes(bytes(8000))
+        sound.writeframes(bytes(int(16_000 * seconds)))
     return file("note.wav", data.getvalue(), "audio/wav")
 
 
@@ -201,3 +202,57 @@ def test_avatar_logo_and_files_after_a_failover(new_context: NewContext, new_clu
     page.get_by_role("button", name="Remove picture").click()
     page.click("#confirm-yes")
     expect(page.locator("#account-facts .avatar")).to_have_css("background-image", "none")
+
+
+@pytest.mark.sampled(group="medium")
+def test_messages_that_were_written_offline_keep_their_order_around_a_photo(
+    new_context: NewContext, node: Node
+) -> None:
+    page = as_ada(new_context().pages[0], node)
+    photo, held = painted(page, "a.png", 40, 30), list[Route]()
+    page.context.set_offline(True)
+    enter(page, "before")
+    choose(page, photo)
+    for text in "photo", "after", "urgent":
+        enter(page, text)
+    expect(page.get_by_role("button", name="Send now")).to_have_count(2)
+    page.route(UPLOADS, lambda route: held.append(route))
+    page.context.set_offline(False)
+    expect(page.locator("[data-id]")).to_have_count(1)
+    page.get_by_role("button", name="Send now").last.click()
+    expect(page.locator("[data-id]")).to_have_count(2)
+    page.unroute(UPLOADS)
+    expect(page.locator("[data-id]")).to_have_count(4)
+    assert node.texts("general") == ["before", "urgent", "photo", "after"]
+
+
+@pytest.mark.sampled(group="medium")
+def test_sound_plays_on_in_another_room_until_it_is_closed_or_deleted(new_context: NewContext, node: Node) -> None:
+    node.must_post("ops", "hello")
+    page = as_ada(new_context(**PHONE).pages[0], node)
+    choose(page, silence(120))
+    page.click("#send")
+    bar = page.get_by_role("region", name="Now playing")
+
+    def play_and_leave() -> JSHandle:
+        page.locator("#log [data-id]").get_by_role("button", name="Play").click()
+        audio = page.locator("#log audio").element_handle()
+        page.wait_for_function("audio => audio.currentTime > 0", arg=audio)
+        open_room(page, "ops")
+        expect(bar).to_be_visible()
+        page.wait_for_function(
+            "([audio, at]) => audio.currentTime > at + 0.3", arg=[audio, audio.evaluate("a => a.currentTime")]
+        )
+        return audio
+
+    audio = play_and_leave()
+    looks_right(page)
+    bar.get_by_role("link", name="general").click()
+    bar.get_by_role("button", name="Close").click()
+    expect(bar).to_be_hidden()
+    assert audio.evaluate("audio => audio.paused")
+
+    audio = play_and_leave()
+    device(node, "Ada")("DELETE", f"/rooms/general/messages/{node.history('general')[0]['ID']}")
+    expect(bar).to_be_hidden()
+    assert audio.evaluate("audio => audio.paused")

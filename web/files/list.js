@@ -96,7 +96,7 @@ function audioView(file, context) {
   }
   const whole = context.source(file);
   const { url, failure } = whole;
-  return player.playerView({ file, url, failure, recover: () => whole.recover(), tabIndex: context.tabIndex, button: downloadButton(file, context) });
+  return player.playerView({ app: context.app, file, url, failure, recover: () => whole.recover(), tabIndex: context.tabIndex, button: downloadButton(file, context) });
 }
 
 const VIEWS = { picture: pictureView, video: videoView, audio: audioView, other: documentView };

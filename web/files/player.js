@@ -4,11 +4,13 @@ import { locale, t, tc } from "../text/i18n.js";
 import { sizeText } from "../text/units.js";
 import { html, render } from "../ui/render.js";
 import { shownName } from "./kinds.js";
+import { keepPlaying } from "./playing.js";
 
 /**
  * @typedef {object} Sound
  * @property {Pick<import("../protocol.js").File, "Name" | "Size" | "Alt" | "DurationMs" | "Waveform">} file One with `Waveform` is a voice note.
  * @property {string} url
+ * @property {import("../app.js").App} [app] Given for a posted sound, which plays on when its row goes.
  * @property {string} [failure] Why it cannot be played.
  * @property {() => unknown} [recover] Called when the browser cannot load it.
  * @property {number} [tabIndex]
@@ -42,12 +44,26 @@ const bars = (levels, style) => html`
 class AudioPlayer extends HTMLElement {
   #sound = /** @type {Sound} */ ({});
   #speed = 1;
+  /** @type {(() => void) | undefined} */
+  #onRemoval;
 
   /** @param {Sound} sound */
   set sound(sound) {
     this.#sound = sound;
     this.#draw();
   }
+
+  disconnectedCallback() {
+    // A row that is only moved is connected again by now.
+    if (!this.isConnected) this.#onRemoval?.();
+  }
+
+  #played = () => {
+    const { app } = this.#sound;
+    const row = /** @type {HTMLElement | null} */ (this.closest("[data-id]"));
+    if (app && row) this.#onRemoval = keepPlaying(app, this, Number(row.dataset.id));
+    this.#draw();
+  };
 
   #toggle = () => {
     const audio = /** @type {HTMLAudioElement} */ (this.querySelector("audio"));
@@ -85,7 +101,7 @@ class AudioPlayer extends HTMLElement {
     render(html`
       <div class="file-card" role="group" aria-label=${name}>
         <audio preload="none" src=${url} .defaultPlaybackRate=${this.#speed} .playbackRate=${this.#speed} @error=${this.#failed}
-          @play=${this.#draw} @pause=${this.#draw} @timeupdate=${this.#draw} @durationchange=${this.#draw} @emptied=${this.#draw}></audio>
+          @play=${this.#played} @pause=${this.#draw} @timeupdate=${this.#draw} @durationchange=${this.#draw} @emptied=${this.#draw}></audio>
         <button class="yes play" type="button" tabindex=${tabIndex} aria-label=${action} title=${action} @click=${this.#toggle}>
           <svg class="icon" viewBox="0 0 24 24" aria-hidden="true"><path d=${isPlaying ? SIGNS.pause : SIGNS.play}></path></svg>
         </button>
