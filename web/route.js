@@ -2,6 +2,8 @@
 // no slash.
 
 import { pageNamed, slots } from "./slots.js";
+import { Places } from "./state/places.js";
+import { keepThroughReload } from "./state/reload.js";
 import { read, write } from "./state/storage.js";
 import { updateEntry } from "./ui/back.js";
 import { permalink } from "./ui/element.js";
@@ -45,9 +47,23 @@ function leavePrivateRoomAtLogout({ store, session }) {
   });
 }
 
+// Restores the reader's places after a reload. Returns the address that was shown before it.
+function keepPlaces({ store, session, beside }) {
+  const { places } = session.cache;
+  const left = keepThroughReload(store, "places", () => {
+    const now = Object.assign(new Places(), { all: places.all });
+    for (const timeline of [store.timeline, beside.timeline]) if (timeline) now.note(timeline);
+    return { all: now.all, shown: store.timeline.window.messages.length > 0 && location.hash };
+  });
+  places.all = left?.all ?? [];
+  return left?.shown;
+}
+
 // Shows what the address names, now and whenever it changes.
-export function followAddress({ store, session }) {
-  const open = () => {
+export function followAddress(app) {
+  const { store, session } = app;
+  // isFollowed: the link's message was shown before a reload, and the reader may have moved on.
+  const open = (isFollowed = false) => {
     const { page, room, id } = parseRoute(location.hash, read("room", "general"));
     store.setPage(page);
     if (page !== "room") return;
@@ -55,13 +71,13 @@ export function followAddress({ store, session }) {
     if (!location.hash) updateEntry({}, permalink(room));
     write("room", room);
     store.linkedID = id;
-    session.open(room, id);
+    session.open(room, isFollowed ? 0 : id);
   };
-  addEventListener("hashchange", open);
+  addEventListener("hashchange", () => open());
   leavePrivateRoomAtLogout({ store, session });
   store.on("resolved", (room) => {
     updateEntry({}, permalink(room, parseRoute(location.hash, room).id));
     open();
   });
-  open();
+  open(keepPlaces(app) === location.hash);
 }

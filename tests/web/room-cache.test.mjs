@@ -121,12 +121,49 @@ test("the place outlasts messages that may have missed a change", async () => {
   assert.deepEqual([timeline.show.id, timeline.show.offset, timeline.following], [100, -7, false]);
 });
 
-test("a new mention makes the room open at its first unread message instead", async () => {
+test("a new mention leaves the place alone, and counts below it", async () => {
   const { chat, session, timeline } = await left(300, scrolledUp);
   const mention = Object.assign(chat.post("ops"), { Message: "@me", Mentions: ["me"] });
   session.receive("ops", mention);
   session.open("ops");
-  assert.deepEqual([timeline.show.id, timeline.window.last], [mention.ID, mention.ID]);
+  assert.deepEqual([timeline.show.id, timeline.below], [100, 1]);
+});
+
+test("a new direct message leaves the place alone, and counts below it", async () => {
+  const { chat, store, session, timeline } = await left(300, scrolledUp);
+  store.rooms.get("ops").direct = ["me", "ada"];
+  session.receive("ops", chat.post("ops"));
+  session.open("ops");
+  assert.deepEqual([timeline.show.id, timeline.below], [100, 1]);
+});
+
+test("a jump to the first unread message does not return to the place where the room was once left", async () => {
+  const { chat, session, timeline } = await left(300, scrolledUp);
+  const post = chat.post("ops");
+  session.receive("ops", post);
+  await session.open("ops");
+  await timeline.history.load(0);
+  assert.equal(timeline.show.id, post.ID);
+});
+
+test("a place from before a reload is loaded, with the unread messages counted below it", async () => {
+  const { chat, session, timeline } = await live(300);
+  chat.records.ops = { ReadID: 297, Unread: 3 };
+  await session.loadRooms();
+  session.cache.places.all = [{ room: "ops", thread: 0, place: { id: 100, offset: -7, isScrolled: true } }];
+  await session.open("ops");
+  assert.deepEqual([timeline.show.id, timeline.show.offset, timeline.following, timeline.below], [100, -7, false, 3]);
+  await session.open("hall");
+  assert.equal(session.cache.places.of("ops").id, 100, "also if the room is left before its first draw");
+});
+
+test("places end with the right to their room, and with the owner of the tab", async () => {
+  for (const end of [(store) => store.changed("lost", "ops"), (store) => store.setOwner(2)]) {
+    const { store, session } = await left(300, scrolledUp);
+    assert.equal(session.cache.places.of("ops").id, 100);
+    end(store);
+    assert.deepEqual(session.cache.places.all, []);
+  }
 });
 
 // Shows "ops" at its end, from a cache that lacks `count` messages. Of these, `read` were read on another device.

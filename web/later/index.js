@@ -3,6 +3,7 @@
 import { showPage } from "../frame/parts.js";
 import { slots } from "../slots.js";
 import { coalesced } from "../state/coalesce.js";
+import { keepThroughReload } from "../state/reload.js";
 import { t, tc } from "../text/i18n.js";
 import { isExternal } from "../ui/external.js";
 import { icon } from "../ui/icons.js";
@@ -49,7 +50,7 @@ export function mountLater(app) {
 function addPage(app) {
   const { store, chat } = app;
   /** @type {{ list: import("./page.js").ListName }} */
-  const chosen = { list: "saved" };
+  const chosen = keepThroughReload(store, "later", () => chosen) ?? { list: "saved" };
   let failedFor = 0; // an account's ID, so that the next login does not inherit the mark
   const show = (/** @type {boolean} */ scheduled) => {
     if (scheduled) chosen.list = "scheduled";

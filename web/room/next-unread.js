@@ -63,7 +63,7 @@ export function goToNextUnread(app) {
   if (!place) location.hash = "#//inbox";
   else if (place.thread) goToThread(app, place.room, place.thread);
   else {
-    app.session.cache.forgetPlace(place.room);
+    app.session.cache.places.forget(place.room, 0);
     goTo(store, place.room);
   }
 }

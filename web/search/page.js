@@ -32,7 +32,6 @@ export class SearchPage {
   #query = EMPTY;
   #isShown = false;
   #top = 0;
-  #openedID = 0;
 
   /** @param {import("../app.js").App} app @param {() => void} draw @param {import("./index.js").Handover} handover */
   constructor(app, draw, handover) {
@@ -58,15 +57,25 @@ export class SearchPage {
 
   enter() {
     const { store, find } = this.#app;
-    const { search } = this.#handover;
+    const { search, openedID, count } = this.#handover;
     this.#isShown = true;
     this.#handover.search = null;
     const query = search ? fromSwitcher(store, search) : this.#query === EMPTY && kept(store);
     if (query) this.#change(query);
+    if (query && !search && openedID) this.#findAgain(openedID, count);
     this.#draw();
-    const opened = find(`found-${this.#openedID}`);
+    const opened = find(`found-${this.#handover.openedID}`);
     (opened ?? (hasMouse() ? find("search-text") : null))?.focus({ preventScroll: true });
     find("search-page").scrollTop = this.#top;
+  }
+
+  /** After a reload, loads the results up to the one that was opened, and goes to it. @param {number} id @param {number} count */
+  async #findAgain(id, count) {
+    const [finder, query, { find }] = [this.#finder, this.#query, this.#app];
+    const goesOn = () => query === this.#query && !finder.problem && this.#isShown;
+    await finder.finish();
+    while (goesOn() && !find(`found-${id}`) && finder.next !== null && finder.results.length <= count && !finder.busy) await finder.more();
+    if (goesOn()) find(`found-${id}`)?.focus();
   }
 
   leave() {
@@ -156,7 +165,7 @@ export class SearchPage {
   /** Begins a new search. @param {Partial<Query>} change */
   #change(change, { isTyping = false } = {}) {
     this.#query = { ...this.#query, ...change };
-    this.#top = this.#openedID = 0;
+    this.#top = this.#handover.openedID = 0;
     keep(this.#app.store, this.#query);
     this.#context.clear();
     this.#finder.order = this.#query.order;
@@ -208,7 +217,10 @@ export class SearchPage {
     // A line that is still being read keeps its space, so that the results do not move.
     const line = (/** @type {typeof before} */ message) => html`<p class="around" ?hidden=${around && !message}>
       ${message && html`${guestTag(message)}<b>${authorView(message)}</b> <bdi>${excerpt(/** @type {any} */ (message), CONTEXT_LENGTH)}</bdi>`}</p>`;
-    const open = () => ([this.#openedID, this.#handover.room, this.#top] = [ID, RoomName, this.#app.find("search-page").scrollTop]);
+    const open = () => {
+      Object.assign(this.#handover, { openedID: ID, room: RoomName, count: this.#results.length });
+      this.#top = this.#app.find("search-page").scrollTop;
+    };
     const { rooms, titleChanges } = this.#app.store;
     return memo([result, around, before, after, people.revision, titleChanges, rooms.has(RoomName)], () => html`<li>
       ${line(before)}

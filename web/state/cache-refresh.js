@@ -112,7 +112,7 @@ export class CacheRefresh {
   async #readFirstUnread(room) {
     const { cache } = this.#session;
     const [cached, readID] = [cache.get(room), this.#store.rooms.get(room)?.readID];
-    if (!cached?.index || cached.place || readID === undefined || cached.windows.some((window) => reaches(window, readID))) return;
+    if (!cached?.index || cache.places.of(room) || readID === undefined || cached.windows.some((window) => reaches(window, readID))) return;
     if (cached.stretch && this.#fetchedAt.get(room) === readID) return;
     const stretch = cache.newStretch(room);
     const read = (/** @type {object} */ cursor, /** @type {number} */ limit) => this.#chat.messages(room, { ...cursor, placeholders: true }, limit);

@@ -99,7 +99,8 @@ export class History {
     const isStale = () => wanted !== this.#wanted || room !== timeline.room;
     const seeksUnread = !target && !keep && !end && !timeline.thread;
     clearTimeout(this.#retry);
-    this.#standIn.begin(seeksUnread && timeline === this.#store.timeline);
+    const hasPlace = timeline === this.#store.timeline || timeline.readMark !== null;
+    this.#standIn.begin(hasPlace && !target && !keep && !end);
     this.showCached();
     timeline.loading = !this.#standIn.isShown;
     try {
@@ -139,6 +140,8 @@ export class History {
       if (!keepsPlace) timeline.window.replace(page.messages, page);
       const isCurrent = !this.#isOld || !this.#chat.epoch; // a first stream begins before this page
       if (timeline === this.#store.timeline) this.#cache.loaded(room, timeline.window, isCurrent ? page.index : 0);
+      // The view has the place now. A later jump to the first unread message must not return to it.
+      if (hasPlace) this.#cache.places.forget(room, timeline.thread);
       // There is nothing to look at.
       if (!timeline.window.messages.length) this.read(timeline.window.end);
       const next = seen === null ? null : this.#divide(seen);

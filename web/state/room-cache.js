@@ -3,6 +3,7 @@
 //
 // The store's topic "cached" tells that a room's newest messages have changed.
 
+import { Places } from "./places.js";
 import { MessageWindow } from "./window.js";
 
 export const ROOMS_MAX = 40;
@@ -13,10 +14,6 @@ const ABOVE_PLACE = 30;
 /**
  * @typedef {import("../protocol.js").Message} Message
  * @typedef {{ messages: Message[], hasOlder: boolean, hasNewer: boolean, index: number }} Page
- * @typedef {object} Place Where a view stands.
- * @property {number} id The first message in view.
- * @property {number} offset The distance from the view's top to that message's text, in pixels.
- * @property {boolean} isScrolled Whether the reader has moved the view since the page placed it.
  * @typedef {{ room: string, messages: Message[], hasOlder: boolean, fingerprint: string, wasOpened?: boolean }} StoredRoom
  */
 
@@ -30,8 +27,6 @@ class CachedRoom {
   fingerprint = "";
   /** @type {MessageWindow | null} The messages around the place, or around the first unread one. */
   stretch = null;
-  /** @type {Place | null} Null if the room was left at its end. */
-  place = null;
   /** How many messages have arrived below the place. */
   below = 0;
   /** False for a room that was only fetched ahead. */
@@ -53,6 +48,7 @@ export class RoomCache {
   #store;
   /** @type {Map<string, CachedRoom>} The room that was opened last comes last. */
   #rooms = new Map();
+  places = new Places();
 
   /** @param {import("./store.js").Store} store */
   constructor(store) {
@@ -63,7 +59,11 @@ export class RoomCache {
       reader = store.account?.ID;
     });
     store.on("logout", () => this.#rooms.clear());
-    store.on("lost", (/** @type {string} */ room) => this.forget(room));
+    store.on("owner", () => (this.places.all = []));
+    store.on("lost", (/** @type {string} */ room) => {
+      this.forget(room);
+      this.places.forget(room);
+    });
     store.on("rooms", () => this.#prune());
     store.on("expired", (/** @type {string} */ room) => this.#dropExpired(room));
   }
@@ -130,21 +130,17 @@ export class RoomCache {
    * @param {import("./timeline.js").Timeline} timeline
    * @param {boolean} isCurrent Whether its messages have missed no change. Nothing would read them again.
    */
-  leave({ room, window, following, place, below }, isCurrent) {
+  leave(timeline, isCurrent) {
+    const { room, window, following, place, below } = timeline;
     const cached = this.#rooms.get(room);
+    this.places.note(timeline);
     if (!cached || !window.messages.length) return;
-    Object.assign(cached, { place: following ? null : place, below });
+    cached.below = below;
     if (following) cached.stretch = null;
     if (following || !place || !isCurrent) return;
     const at = window.messages.findIndex((/** @type {Message} */ { ID }) => ID >= place.id);
     const page = pageOf(window, at - ABOVE_PLACE, STRETCH_MAX);
     this.newStretch(room).replace(page.messages, page);
-  }
-
-  /** Lets the room open at its first unread message again. @param {string} room */
-  forgetPlace(room) {
-    const cached = this.#rooms.get(room);
-    if (cached?.place) Object.assign(cached, { place: null, stretch: null });
   }
 
   // ---- pages
@@ -175,6 +171,7 @@ export class RoomCache {
 
   /** Drops all messages and places after a gap in the stream. The rooms keep their order, and are read again. */
   empty() {
+    this.places.all = [];
     for (const [room, { wasOpened }] of this.#rooms) this.#rooms.set(room, Object.assign(new CachedRoom(), { wasOpened }));
     this.#store.changed("cached");
   }

@@ -325,7 +325,6 @@ export class Session {
     for (const { history } of this.#showing(room)) history.arrive(message, own);
     this.cache.arrive(room, message, own);
     const mentioned = !own && this.#unread.mentionsUser(room, message);
-    if (mentioned || (known.direct && !own)) this.cache.forgetPlace(room);
     if (!this.#unread.arrived(room, message, { own, mentioned })) return;
     if (entry?.state === "sending") entry.seen = message.ID;
     store.changed("rooms");

@@ -29,7 +29,7 @@ export class StandIn {
   /** @type {number | null} The read mark by which the view was placed. */
   #seen = null;
   #target = 0; // the linked message, if the cache had it
-  /** @type {import("./room-cache.js").Place | null} Where the reader had left the room. */
+  /** @type {import("./places.js").Place | null} Where the reader had left the room. */
   #returnsTo = null;
 
   /**
@@ -52,10 +52,16 @@ export class StandIn {
     return this.#returnsTo?.id ?? 0;
   }
 
-  /** Begins a load. @param {boolean} returns Whether the room opens where it was left. */
+  /** What is new below a place for which no arrivals were counted, as after a reload. 0 if some of it is above. */
+  get #unread() {
+    const { unread = 0, readID = 0 } = this.#store.rooms.get(this.#timeline.room) ?? {};
+    return this.#timeline.thread || readID < this.returnID ? 0 : unread;
+  }
+
+  /** Begins a load. @param {boolean} returns Whether the room or thread opens where it was left. */
   begin(returns) {
     if (this.isShown) return;
-    this.#returnsTo = (returns && this.#cache.get(this.#timeline.room)?.place) || null;
+    this.#returnsTo = returns ? this.#cache.places.of(this.#timeline.room, this.#timeline.thread) : null;
   }
 
   /**
@@ -88,7 +94,7 @@ export class StandIn {
     timeline.show = this.#returnsTo ?? (id ? { id, mark: id === this.#target } : "end");
     timeline.place = this.#returnsTo;
     timeline.following = timeline.show === "end" && !page.hasNewer;
-    if (this.#returnsTo) timeline.below = cached?.below ?? 0;
+    if (this.#returnsTo) timeline.below = cached?.below || this.#unread;
     timeline.loaded();
   }
 
@@ -137,7 +143,7 @@ export class StandIn {
     if (this.isShown && following && lacking[0]?.ID < window.last) return false;
     const news = lacking.filter(({ User }) => User !== this.#store.name).length;
     if (this.isShown) timeline.below += news;
-    else timeline.show = this.#returnsTo;
+    else Object.assign(timeline, { show: this.#returnsTo, place: this.#returnsTo, below: this.#unread });
     timeline.following = this.isShown && following && !news && !page.hasNewer;
     // A row is drawn again if its message is another object.
     const shown = new Map(window.messages.map((/** @type {Message} */ message) => [JSON.stringify(message), message]));

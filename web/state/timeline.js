@@ -14,7 +14,7 @@ export class Timeline {
   quotes = new Quotes(this);
   /** @type {{ id: number, mark?: boolean, offset?: number } | "end" | null} */
   show = null; // where the view scrolls next; the view clears it
-  /** @type {import("./room-cache.js").Place | null} */
+  /** @type {import("./places.js").Place | null} */
   place = null; // where the view stands; the view sets it
   divider = null; // the line "New" goes after this ID, which may be 0; null: no line
   keepsUnread = false; // a reply must not mark the thread as read, as when a mention was not on screen; the view sets it
