@@ -38,6 +38,7 @@ import { keepLoginAlive } from "./state/keep-alive.js";
 import { migrateStorage } from "./state/migration.js";
 import { mountBrand } from "./team/brand.js";
 import { closeOverlaysOnBack } from "./ui/back.js";
+import { dropStrayClicks } from "./ui/single-click.js";
 import { mountVoice } from "./voice/index.js";
 
 const base = new URL("./", document.baseURI);
@@ -60,6 +61,7 @@ const app = {
 };
 
 closeOverlaysOnBack();
+dropStrayClicks();
 closeDialogsWithLogin(store);
 Object.assign(app, mountDialogs());
 app.notice = mountNotice(app);

@@ -164,3 +164,21 @@ def test_the_page_learns_of_saves_that_it_missed_while_its_node_was_down(
     expect(texts).to_have_text(["for later"])
     open_room(page, "general")
     expect(row(page, id).locator(".saved-mark")).to_be_attached()
+
+
+@pytest.mark.sampled(group="short")
+def test_double_click_removes_only_one_saved_message(new_context: NewContext, node: Node) -> None:
+    page = as_ada(new_context().pages[0], node)
+    ada = device(node, "Ada")
+    for text in "one", "two", "three":
+        ada("PUT", f"/me/saved/general/{ada('POST', '/rooms/general', Message=text).json()['ID']}")
+    open_saved(page)
+    buttons = page.get_by_role("button", name="Remove from saved")
+    expect(buttons).to_have_count(3)
+    buttons.first.hover()
+    page.evaluate("window.clicks = 0; document.addEventListener('click', () => clicks++, true)")
+    for count in 1, 2:
+        page.mouse.down(click_count=count)
+        page.mouse.up(click_count=count)
+        expect(buttons).to_have_count(2)
+    assert page.evaluate("clicks") == 1

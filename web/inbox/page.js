@@ -2,11 +2,13 @@
 
 import { NEXT_UNREAD_KEYS, nextPlace, goToNextUnread } from "../room/next-unread.js";
 import { coalesced } from "../state/coalesce.js";
+import { keepThroughReload } from "../state/reload.js";
 import { t, tc, tn, tx } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
+import { singleClick } from "../ui/single-click.js";
 import { Card } from "./card.js";
 import { byUrgency, conversationsOf } from "./conversations.js";
 import { finishAll } from "./finishing.js";
@@ -18,6 +20,7 @@ const OPEN_MAX = 3; // So few conversations fit on a screen, and so begin open.
 const PAUSE_MS = 1000; // between requests, however fast messages come
 
 /** @typedef {import("./conversations.js").Item} Item */
+/** @typedef {{ text: string, undo?: () => Promise<unknown> }} Note */
 
 export class InboxPage {
   #app;
@@ -30,11 +33,11 @@ export class InboxPage {
   #waitingCount = 0; // conversations without a card
   #isLoaded = false;
   #isMarking = false;
-  #onlyUnread = true;
+  #onlyUnread;
   #error = "";
-  /** @type {{ text: string, undo?: () => Promise<unknown> } | null} */
-  #note = null;
-  #finishedCount = 0; // Numbers each Done, so that Undo belongs to the latest even if answers arrive out of order.
+  /** @type {(Note & { turn: number })[]} The last one is shown. Its Undo uncovers the one before. */
+  #notes = [];
+  #turns = 0; // Numbers each Done, so that Undo begins with the latest even if answers arrive out of order.
   #refresh = coalesced(async () => {
     if (this.#isLoaded) await this.#read((listing) => listing.refresh());
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
@@ -52,6 +55,7 @@ export class InboxPage {
   constructor(app, draw) {
     const { store, chat } = (this.#app = app);
     this.#draw = draw;
+    this.#onlyUnread = keepThroughReload(store, "inbox", /** @returns {boolean} */ () => this.#onlyUnread) ?? true;
     const updateSoon = soon(() => this.#listing && this.#update());
     store.on("inbox", () => this.#listing && this.#refresh());
     chat.on("reset", () => this.#listing && this.enter());
@@ -77,7 +81,7 @@ export class InboxPage {
   leave() {
     for (const card of this.#cards.values()) card.destroy();
     this.#cards = new Map();
-    [this.#listing, this.#isLoaded, this.#limit, this.#error, this.#note] = [null, false, this.#step, "", null];
+    [this.#listing, this.#isLoaded, this.#limit, this.#error, this.#notes] = [null, false, this.#step, "", []];
     this.#draw();
   }
 
@@ -120,35 +124,37 @@ export class InboxPage {
     this.#draw();
   }
 
-  /** @param {{ text: string, undo?: () => Promise<unknown> } | null} note */
-  #say(note) {
-    this.#note = note;
+  /** @param {Note} note */
+  #say(note, turn = ++this.#turns) {
+    this.#notes = [...this.#notes.filter(({ undo }) => undo), { ...note, turn }].sort((a, b) => a.turn - b.turn);
     this.#draw();
   }
 
   /** @param {Card} card @param {number} last */
   async #answered(card, last) {
-    const turn = ++this.#finishedCount;
+    const turn = ++this.#turns;
     const note = await card.finish(last).catch((problem) => this.#fail(problem));
-    if (note?.undo && turn === this.#finishedCount) this.#say(note);
+    if (note?.undo && this.#listing) this.#say(note, turn);
   }
 
   /** @param {Card} card */
   async #done(card) {
-    const [at, turn] = [[...this.#cards.values()].indexOf(card), ++this.#finishedCount];
+    const [at, turn] = [[...this.#cards.values()].indexOf(card), ++this.#turns];
     const note = await card.finish().catch((problem) => this.#fail(problem));
     if (!note || !this.#listing) return;
     card.isAnswered = false;
-    if (turn < this.#finishedCount) return this.#update(card);
-    [this.#note, this.#error] = [note, ""];
+    if (turn === this.#turns) this.#error = "";
+    this.#say(note, turn);
     this.#update(card);
+    if (turn < this.#turns) return;
     const cards = [...this.#cards.values()];
     cards[Math.min(at, cards.length - 1)]?.focus();
   }
 
   /** @param {() => Promise<unknown>} undo */
   async #undo(undo) {
-    this.#say(null);
+    this.#notes.pop();
+    this.#draw();
     await undo().then(() => this.#refresh(), (problem) => this.#fail(problem));
   }
 
@@ -167,13 +173,14 @@ export class InboxPage {
     const cards = this.#unreadCards;
     if (!cards.length || this.#isMarking) return;
     this.#isMarking = true;
-    this.#finishedCount++;
+    const turn = ++this.#turns;
     const { count, undo, problem } = await finishAll(cards);
     this.#isMarking = false;
     if (!this.#listing) return;
     for (const card of cards) card.isAnswered = false;
     const text = tn("{count} conversation was marked as read.", "{count} conversations were marked as read.", count);
-    [this.#note, this.#error] = [count ? { text, undo } : null, ""];
+    this.#error = "";
+    if (count) this.#say({ text, undo }, turn);
     if (problem) this.#fail(problem);
     this.#update();
   }
@@ -223,7 +230,7 @@ export class InboxPage {
       return html`<p class="help">${tx("<link>Log in</link> to see your inbox.", { link })}</p>`;
     }
     const hasMore = this.#isLoaded && Boolean(this.#waitingCount || this.#listing.next);
-    const { text, undo } = this.#note ?? {};
+    const { text, undo } = this.#notes.at(-1) ?? {};
     return html`
       ${this.#headView()}
       <div id="inbox-status" role="status">
@@ -238,7 +245,7 @@ export class InboxPage {
       </ul>
       ${hasMore && html`<button id="inbox-more" type="button" @click=${() => this.#more()}>${t("Show more conversations")}</button>`}
       <div class="snackbar" id="inbox-note" role="status">${text && html`<p>
-        ${text}${undo && html`<button type="button" @click=${() => this.#undo(undo)}>${t("Undo")}</button>`}
+        ${text}${undo && html`<button type="button" @click=${singleClick(() => this.#undo(undo))}>${t("Undo")}</button>`}
       </p>`}</div>`;
   }
 }
