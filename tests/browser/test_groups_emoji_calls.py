@@ -141,7 +141,7 @@ def test_a_call_posts_a_card_and_rings_in_a_direct_room_unless_it_is_quiet(new_c
     expect(ada.locator(".quiet-days input")).to_have_count(7)
     for box in ada.locator(".quiet-days input").all():
         box.check()
-    ada.locator("#quiet").get_by_role("button", name="Save").click()
+    ada.locator("#choices").get_by_role("button", name="Save").click()
     expect(ada.locator(".foot .quiet")).to_have_text("Quiet today")
     call = root("POST", f"/rooms/{room}/calls").json()
     expect(banner).to_contain_text("root is calling")

@@ -33,7 +33,7 @@ def test_choices_notify_and_follow_the_account_to_a_second_browser(new_context, 
     page.get_by_role("menuitem", name="Notification settings").click()
     bell = page.locator('a[href="#//notifications"] path').first.get_attribute("d")
     expect(page.locator("#pause path")).to_have_attribute("d", bell)
-    keywords, save = page.get_by_label("Keywords", exact=True), page.locator("#choices button")
+    keywords, save = page.get_by_label("Keywords", exact=True), page.locator("#choices [type=submit]")
     keywords.fill(",".join(map(str, range(51))))
     save.press("Enter")
     expect(keywords).to_have_accessible_description("You can have at most 50 keywords. Remove 1 of these 51.")
@@ -63,7 +63,7 @@ def test_choices_notify_and_follow_the_account_to_a_second_browser(new_context, 
     open_page(page, "inbox")
     expect(page.locator("#inbox .message.keyword .text")).to_have_text(["CAFE?"])
     second.get_by_label("In rooms").select_option("nothing")
-    second.click("#choices button")
+    second.click("#choices [type=submit]")
     expect(room_link(page, "ops")).to_have_accessible_name("ops, muted, 2 unread")
     expect(page.locator("#to-inbox .unread")).to_have_text("1")
 
@@ -93,3 +93,45 @@ def test_inbox_lists_mentions_first_counts_a_thread_once_and_done_leaves_the_roo
     page.get_by_role("button", name="Undo").press("Enter")
     expect(titles).to_have_text(["ops", "Bob", "Thread in ops"])
     expect(room_link(page, "ops")).to_have_accessible_name("ops, 21 unread, 1 mention")
+
+
+@pytest.mark.sampled(group="short")
+def test_one_save_button_stores_keywords_and_quiet_hours_together(new_context, node):
+    page = as_ada(new_context().pages[0], node)
+    open_page(page, "notifications")
+    page.get_by_label("Keywords", exact=True).fill("deploy*; tea")
+    page.get_by_label("From", exact=True).fill("19:00")
+    page.get_by_label("Sunday").check()
+    page.get_by_role("button", name="Save").click()
+    expect(page.get_by_label("To", exact=True)).to_have_accessible_description("Enter a time.")
+    page.get_by_label("To", exact=True).fill("08:00")
+    page.get_by_role("button", name="Save").click()
+    expect(page.locator("#choices-status")).to_have_text("Saved for all your devices.")
+    saved = device(node, "Ada")("GET", "/me/settings").json()
+    expected = {"Keywords": ["deploy*", "tea"], "QuietFrom": "19:00", "QuietTo": "08:00", "QuietDays": ["sunday"]}
+    assert saved.items() >= expected.items()
+
+
+@pytest.mark.sampled(group="short")
+def test_double_click_finishes_one_conversation_and_each_undo_brings_back_one(new_context, node):
+    register(node, "Bob")
+    page = as_ada(new_context().pages[0], node)
+    open_page(page, "inbox")
+    bob, rooms = device(node, "Bob"), [f"room-{n}" for n in range(6)]
+    for room in rooms:
+        bob("POST", f"/rooms/{room}", Message="@Ada look")
+    titles, done, undo = page.locator("#inbox h2"), page.locator("#inbox .done"), page.locator("#inbox-note button")
+    expect(titles).to_have_count(6)
+    box = done.first.bounding_box()
+    page.mouse.move(box["x"] + box["width"] / 2, box["y"] + box["height"] / 2)
+    for count in 1, 2:
+        page.mouse.down(click_count=count)
+        page.mouse.up(click_count=count)
+        expect(titles).to_have_count(5)
+    done.first.click()
+    expect(titles).to_have_count(4)
+    undo.dblclick()
+    expect(titles).to_have_count(5)
+    undo.click()
+    expect(titles).to_have_count(6)
+    expect(undo).to_be_hidden()

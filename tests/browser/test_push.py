@@ -178,9 +178,9 @@ def test_devices_quiet_hours_and_the_administrators_view(
     expect(page.locator("#devices-status")).to_contain_text("BadJwtToken")
     assert phone.texts == ["Notifications work on this device."]
 
-    page.fill("#quiet-from", "19:00")
-    page.fill("#quiet-to", "08:00")
-    page.press("#quiet-to", "Enter")
+    page.fill("#choices-from", "19:00")
+    page.fill("#choices-to", "08:00")
+    page.press("#choices-to", "Enter")
     expect(page.locator(".foot .quiet")).to_have_text("Quiet 19:00 to 8:00")
     assert axe.complaints(page) == []
     page.click("#pause")

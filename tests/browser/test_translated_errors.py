@@ -21,6 +21,6 @@ def test_refused_keywords_are_explained_in_german(new_context, node):
     }
     for typed, texts in expected.items():
         keywords.fill(typed)
-        page.locator("#choices button").press("Enter")
+        page.locator("#choices [type=submit]").press("Enter")
         shown = " ".join(german[text] for text in texts).format(limit=50, keyword="?!")
         expect(keywords).to_have_accessible_description(shown)

@@ -1,12 +1,14 @@
-// The form for what notifies an account on all its devices: the default for rooms, keywords, muted rooms, and the sound.
+// The form for what notifies an account on all its devices: the default for rooms, keywords, muted rooms, the sound,
+// and quiet times. It has one button, so that no change on the page stays unsaved beside a saved one.
 
 import { sentences, t } from "../text/i18n.js";
 import { chime } from "../ui/chime.js";
 import { html } from "../ui/render.js";
+import { quietChange, quietErrors, quietFields } from "./quiet-fields.js";
 
 const LEVELS = { all: t("All messages"), mentions: t("Mentions, keywords, replies"), nothing: t("Nothing (mute)") };
 const SOUNDS = { system: /* Translators: The sound of notifications. */ t("Device default"), chime: t("A chime while the chat is open"), none: t("No sound") };
-const COMMA = /[,\n\u060c\u3001\uff0c]/; // also as Arabic, Japanese and Chinese keyboards type it
+const COMMA = /[,;\n\u060c\u061b\u3001\uff0c\uff1b]/; // or a semicolon, also as Arabic, Japanese and Chinese keyboards type them
 const KEYWORDS = {
   name: "keywords",
   label: t("Keywords"),
@@ -17,10 +19,15 @@ const KEYWORDS = {
   codes: /keyword/,
 };
 
-/** @param {import("../ui/form.js").Form} form @param {import("./quiet.js").Quiet} quiet Has the account's settings. */
-export function choicesView(form, quiet) {
-  const { Keywords = [], Notify = "mentions", NameInMuted = false, Sound = "system" } = quiet.settings;
-  const save = async (/** @type {Record<string, any>} */ { notify, keywords, muted, sound }) => {
+/**
+ * @param {import("../ui/form.js").Form} form @param {import("./quiet.js").Quiet} quiet Has the account's settings.
+ * @param {(text: string) => void} notice
+ */
+export function choicesView(form, quiet, notice) {
+  const { Keywords = [], Notify = "mentions", NameInMuted = false, Sound = "system", QuietFrom } = quiet.settings;
+  const save = async (/** @type {Record<string, any>} */ { notify, keywords, muted, sound, ...times }) => {
+    const errors = quietErrors(times);
+    if (errors) return form.reject(errors);
     const typed = String(keywords).split(COMMA).map((each) => each.trim()).filter(Boolean);
     // Only what was changed here: the form may not have got the other values yet.
     const changed = (/** @type {any} */ value, /** @type {unknown} */ old) => (String(value) === String(old) ? undefined : value);
@@ -29,8 +36,10 @@ export function choicesView(form, quiet) {
       keywords: changed(typed, Keywords),
       nameInMuted: changed(Boolean(muted), NameInMuted),
       sound: changed(sound, Sound),
+      ...quietChange(quiet, times),
     }), t("Saved for all your devices."));
   };
+  const clear = () => form.run(() => quiet.change({ quietFrom: "", quietTo: "" }), t("You have no quiet hours."));
   /** @param {string} name @param {string} label @param {Record<string, string>} options @param {string} chosen */
   const select = (name, label, options, chosen, hint = "") =>
     form.labelled({ name, label, hint, codes: null }, (/** @type {any} */ { id, noteID }) => html`
@@ -46,7 +55,11 @@ export function choicesView(form, quiet) {
         <textarea id=${id} name="keywords" rows="2" dir="auto" autocapitalize="none" spellcheck="false"
           .value=${Keywords.join(", ")} aria-invalid=${invalid} aria-describedby=${noteID}></textarea>`)}
       ${select("sound", t("Sound"), SOUNDS, Sound)}
-      <div class="buttons">${form.submitButton(t("Save"))}</div>
+      ${quietFields(form, quiet, notice)}
+      <div class="buttons">
+        ${form.submitButton(t("Save"))}
+        ${QuietFrom && html`<button type="button" @click=${clear}>${t("No quiet hours")}</button>`}
+      </div>
       ${form.status()}
     `)}`;
 }

@@ -1,7 +1,7 @@
 // The page on which people choose when and where they are notified: this browser, rooms and keywords, quiet hours, devices.
 
 import { slots } from "../slots.js";
-import { locale, t, tc, tx } from "../text/i18n.js";
+import { t, tc, tx } from "../text/i18n.js";
 import { deviceText, errorText } from "../text/words.js";
 import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
@@ -13,9 +13,6 @@ import { obstacle, OBSTACLES } from "./support.js";
 
 /** @typedef {import("../protocol.js").Device} Listed */
 
-const DAYS = ["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"];
-// The year 2024 began on a Monday.
-const dayName = (/** @type {string} */ day) => new Date(2024, 0, 1 + DAYS.indexOf(day)).toLocaleDateString(locale, { weekday: "long" });
 const REMOVED = t("Device removed. It comes back when the chat is opened on it. To prevent that, revoke its login under Account.");
 
 export class NotificationsPage {
@@ -23,7 +20,6 @@ export class NotificationsPage {
   #draw;
   #here;
   #choices;
-  #hours;
   #list;
   #sections;
   /** @type {Listed[] | null} */
@@ -41,7 +37,6 @@ export class NotificationsPage {
     this.#draw = draw;
     this.#here = new Form("push-here", draw);
     this.#choices = new Form("choices", draw);
-    this.#hours = new Form("quiet", draw);
     this.#list = new Form("devices", draw);
     this.#sections = slots.notificationSections.all(draw);
     app.store.on("push", () => app.store.shown === "notifications" && draw());
@@ -49,7 +44,7 @@ export class NotificationsPage {
 
   enter() {
     if (!this.#app.store.account) return;
-    this.#app.push.quiet.load().catch((problem) => this.#hours.fail(problem));
+    this.#app.push.quiet.load().catch((problem) => this.#choices.fail(problem));
     for (const section of this.#sections) section.enter();
     this.#load();
   }
@@ -57,7 +52,7 @@ export class NotificationsPage {
   leave() {
     this.#loads += 1;
     this.#devices = null;
-    for (const form of [this.#here, this.#choices, this.#hours, this.#list]) form.reset();
+    for (const form of [this.#here, this.#choices, this.#list]) form.reset();
     for (const section of this.#sections) section.leave();
   }
 
@@ -80,13 +75,12 @@ export class NotificationsPage {
           link: (content) => html`<a href="#//account">${content}</a>`,
         })}</p>`;
     }
-    const { push, notifier } = this.#app;
+    const { push, notifier, notice } = this.#app;
     return html`
       ${this.#hereView()}
       ${(obstacle() || !this.#isTeamOn || (!push.device.isOn && notifier.state() === "on")) && pageNotificationsView(this.#app, this.#draw)}
       ${this.#sections.map((section) => section.view())}
-      <section>${choicesView(this.#choices, push.quiet)}</section>
-      <section>${this.#quietView()}</section>
+      <section>${choicesView(this.#choices, push.quiet, notice)}</section>
       <section>
         <h2>${t("Devices")}</h2>
         <p class="help">${t("Each device gets push notifications until its login ends.")}</p>
@@ -114,46 +108,6 @@ export class NotificationsPage {
       ${form.status()}
       ${device.problem && html`<p class="status-line bad">${errorText(device.problem)}</p>`}
       ${!this.#isTeamOn && html`<p class="status-line bad">${LOSSES.team}</p>`}`;
-  }
-
-  #quietView() {
-    const { push: { quiet }, notice } = this.#app;
-    const form = this.#hours;
-    const { QuietFrom = "", QuietTo = "", QuietDays = [], TimeZone } = quiet.settings;
-    const zone = TimeZone || new Intl.DateTimeFormat().resolvedOptions().timeZone;
-    const save = async (/** @type {Record<string, string>} */ { from, to, ...ticked }) => {
-      if (!from !== !to) return form.reject({ [from ? "to" : "from"]: t("Enter a time.") });
-      if (from && from === to) return form.reject({ to: t("The end must differ from the start.") });
-      const quietDays = /** @type {typeof QuietDays} */ (Object.keys(ticked));
-      const change = { quietFrom: from, quietTo: to, quietDays, timeZone: TimeZone ? undefined : zone };
-      await form.run(() => quiet.change(change), t("Your quiet hours and days were saved."));
-    };
-    const clear = () => form.run(() => quiet.change({ quietFrom: "", quietTo: "" }), t("You have no quiet hours."));
-    const field = (/** @type {string} */ name, /** @type {string} */ label, /** @type {string} */ value) =>
-      form.labelled({ name, label, hint: "", codes: null }, (/** @type {any} */ { id, invalid, noteID }) => html`
-        <input id=${id} name=${name} type="time" .value=${value} aria-invalid=${invalid} aria-describedby=${noteID} />`);
-    const box = (/** @type {any} */ day) => html`<label class="form-check">
-      <input name=${day} type="checkbox" .checked=${QuietDays.includes(day)} />${dayName(day)}</label>`;
-    return html`
-      <div class="section-head">
-        <div>
-          <h2>${t("Quiet hours and days")}</h2>
-          <p class="help">${t("You get no notifications on any device, but messages still arrive in your inbox. " +
-            "Times are in {zone}, the time zone in your profile.", { zone: zone.replaceAll("_", " ") })}</p>
-        </div>
-        <button type="button" aria-haspopup="menu" @click=${(/** @type {Event} */ event) => quiet.showMenu(event, notice)}>
-          ${quiet.pausedUntil ? quiet.summary : t("Pause now")}</button>
-      </div>
-      ${form.view(save, html`
-        <div class="quiet-times">${field("from", tc("time of day", "From"), QuietFrom)}${field("to", tc("time of day", "To"), QuietTo)}</div>
-        <p class="help" id="quiet-days-title">${/* Translators: Checkboxes for the days of the week follow. */ t("And all day on:")}</p>
-        <div class="quiet-days" role="group" aria-labelledby="quiet-days-title">${DAYS.map(box)}</div>
-        <div class="buttons">
-          ${form.submitButton(t("Save"))}
-          ${QuietFrom && html`<button type="button" @click=${clear}>${t("No quiet hours")}</button>`}
-        </div>
-        ${form.status()}
-      `)}`;
   }
 
   /** @param {Listed} device */
