@@ -279,3 +279,17 @@ def test_a_message_that_was_scheduled_into_the_notes_arrives_unread(new_context,
     page.evaluate("room => (location.hash = `#/${room}`)", notes)
     expect(page.locator("#log .divider")).to_have_count(1)
     expect(page.locator("#to-inbox")).not_to_contain_text("1")
+
+
+@pytest.mark.sampled(group="short")
+def test_status_that_is_edited_under_profile_keeps_its_end(new_context, node):
+    page = as_ada(new_context().pages[0], node)
+    ada = device(node, "Ada")
+    before = ada("PUT", "/me/profile", Status="Lunch", StatusUntil=(datetime.now(UTC) + timedelta(hours=1)).isoformat())
+    open_page(page, "profile")
+    expect(page.locator("#profile-page")).to_contain_text("Lunch")
+    page.click("#to-edit-profile")
+    page.get_by_role("dialog").get_by_label("Status").fill("Long lunch")
+    page.keyboard.press("Enter")
+    expect(page.locator("#profile-page")).to_contain_text("Long lunch")
+    assert ada("GET", "/me/profile").json()["StatusUntil"] == before.json()["StatusUntil"]
