@@ -1750,7 +1750,7 @@ export type Profile = {
   StatusUntil?: string;
   TimeZone?: string;
   Email?: string;
-  Mailed?: "confirmation" | "personal link" | "failed";
+  Mailed?: "confirmation" | "personal link" | "not yet" | "failed";
   Disabled?: boolean;
   Bot?: boolean;
   Ambiguous?: boolean;

@@ -23,10 +23,10 @@ from raftchat.peers.listen import is_loopback
 
 PAGE = Config().users_limit_max
 _PROFILE = {"display_name": "DisplayName", "title": "Title", "status": "Status", "email": "Email"}
-_NOT_MAILED = "Nothing was mailed. For people who cannot log in yet, run `raft-chat mail links`."
 _MAILED = {
     "confirmation": "A link is on its way to the address, which gets the person's mails once they have opened it.",
     "personal link": "The personal link is on its way to the new address. The former link has ended.",
+    "not yet": "The person cannot log in yet. `raft-chat mail links` mails them their link.",
     "failed": (
         "The address could not be mailed a link. The person can ask for one under Settings › Notifications. If they"
         " cannot log in yet, run `raft-chat mail links`."
@@ -132,8 +132,8 @@ def profile(url: str, name: str, **texts: str | None) -> None:
         (found,) = api.require_objects(url, [api.ask(url, api.user_path(name))], "User")
     for member in ("User", *_PROFILE.values()):
         output.echo(f"{member:<12} {found.get(member, '-')}")
-    if body.get("Email"):
-        output.say(_MAILED.get(api.require_object(url, answer).get("Mailed", ""), _NOT_MAILED), err=True)
+    if mailed := _MAILED.get(api.require_object(url, answer).get("Mailed", "")):
+        output.say(mailed, err=True)
 
 
 @user.command(epilog=example("raft-chat user disable bob --take-hooks", "raft-chat user disable eve --delete-messages"))

@@ -949,7 +949,9 @@ class Profile(ProfileMethods):
     status_until: datetime | None = None
     """When the status ends."""
     mailed: str | None = None
-    """Only in the answer to a change of `Email`: the mail that is queued for the new address."""
+    """Only in the answer to a change of `Email`: the mail that is queued for the new address. `not yet`: the account
+    waits for `POST /team/mail/links`.
+    """
     disabled: bool = False
     """The person has left."""
     bot: bool = False

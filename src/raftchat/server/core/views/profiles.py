@@ -42,8 +42,11 @@ def _schemas(config: Config) -> Json:
         "TimeZone": member("string", "The person's time zone, as an IANA name."),
         "Email": member("string", "The mail address. Only its owner and administrators get it."),
         "Mailed": {
-            "enum": ["confirmation", "personal link", "failed"],
-            "description": "Only in the answer to a change of `Email`: the mail that is queued for the new address.",
+            "enum": ["confirmation", "personal link", "not yet", "failed"],
+            "description": (
+                "Only in the answer to a change of `Email`: the mail that is queued for the new address. `not yet`: the"
+                " account waits for `POST /team/mail/links`."
+            ),
         },
         "Disabled": member("boolean", "The person has left."),
         "Bot": member("boolean", "A program uses the account."),

@@ -20,7 +20,7 @@ from raftchat.server.drivers.routes.team.mailed_links import lacks_login, queue_
 
 async def mail_new_address(
     services: Services, caller: Caller, account: Account, former: str, *, had_link: bool
-) -> Literal["confirmation", "personal link", "failed"] | None:
+) -> Literal["confirmation", "personal link", "not yet", "failed"] | None:
     """Queue the mail that the profile's new address needs, and return which it is. None: it needs none.
 
     `had_link`: a valid link had been mailed to `former`. Without one, an imported team may not be meant to know yet.
@@ -29,8 +29,10 @@ async def mail_new_address(
     to = state.profiles.of(account.id).email
     is_known = any(is_same_address(to, each) for each in ("", former, state.mailboxes.of(account.id).address))
     is_waiting = lacks_login(state, account)
-    if is_known or account.is_bot or account.disabled or not state.mail_settings.is_on or (is_waiting and not had_link):
+    if is_known or account.is_bot or account.disabled or not state.mail_settings.is_on:
         return None
+    if is_waiting and not had_link:
+        return "not yet"
     if not on_the_wire(to):
         return "failed"
     try:

@@ -84,7 +84,7 @@ def test_corrected_address_is_mailed_a_link_and_counts_once_its_owner_has_opened
 
 def test_mailed_personal_link_follows_a_corrected_address_but_not_for_an_api_token(mailed: Mailed):
     add_imported(mailed, "ann", "first@example.org")
-    assert correct(mailed, "ann", WRONG) is None, "nobody has been told of the import yet"
+    assert correct(mailed, "ann", WRONG) == "not yet", "nobody has been told of the import yet"
     mailed.ask("POST", "/team/mail/links", mailed.zoe).raise_for_status()
     assert correct(mailed, "ann", ANN) == "personal link"
     assert mailed.ask("POST", "/login/reset/check", body={"Code": mailed.server.take(ANN).code}).json()["Mailed"]
