@@ -50,14 +50,15 @@ class Browser:
     def user(self) -> str | None:
         return self.get("/me").get("User")
 
-    def begin_sign_on(self) -> tuple[str, str]:
+    def begin_sign_on(self, url: str = f"{CHAT}/login/oidc") -> tuple[str, str]:
         """Return the page at which the browser ends, and its URL."""
-        page, _, url = run(*self._curl, "-w", "\n%{url_effective}", f"{CHAT}/login/oidc").rpartition("\n")
+        page, _, url = run(*self._curl, "-w", "\n%{url_effective}", url).rpartition("\n")
         return page, url
 
-    def sign_on(self, name: str, password: str = PASSWORD) -> str:
-        """Fill in the bridge's form. Returns the last page."""
-        page, url = self.begin_sign_on()
+    def sign_on(self, name: str, password: str = PASSWORD, *, connects: bool = False) -> str:
+        """Fill in the bridge's form. Returns the last page. `connects`: as "Connect" in the account's settings does."""
+        start = [self.post("/login/oidc", {"Purpose": "link"})["URL"]] if connects else []
+        page, url = self.begin_sign_on(*start)
         hidden = re.findall(r'<input [^>]*type="hidden" name="(\w+)"[^>]* value="([^"]*)"', page)
         assert hidden, page
         fields = {field: html.unescape(value) for field, value in hidden} | {"user": name, "password": password}
@@ -105,6 +106,12 @@ class Company:
         self.node.start()
         ready = [*self._curl, "--fail", f"{CHAT}/readyz"]
         wait_for("the node is ready", lambda: subprocess.run(ready, capture_output=True).returncode == 0, 60, 0.2)
+
+    def add_administrator(self, name: str) -> None:
+        """Create an account with a password, as the setup does."""
+        (password := self._directory / "password").write_text(PASSWORD)
+        on_node = [*self._inside, "env", f"RAFTCHAT_DATA_DIR={self.node.data_dir}", *raft_chat()]
+        run(*on_node, "user", "add", name, "--admin", "--password-file", password)
 
     def browser(self, *curl_options: str) -> Browser:
         self._browsers += 1

@@ -15,7 +15,7 @@ from tests.support.waiting import wait_for
 pytestmark = [pytest.mark.deep, pytest.mark.timeout(1800)]
 
 BASE = "dc=example,dc=org"
-STAFF = ("ada", "zoe", "bob", "eve", "kim")
+STAFF = ("ada", "zoe", "bob", "eve", "kim", "alice")
 INSTALL_SLAPD = """
 echo slapd slapd/domain string example.org | debconf-set-selections
 for each in 1 2; do echo slapd slapd/password$each password secret; done | debconf-set-selections
@@ -79,6 +79,15 @@ def check_first_logins(company: Company) -> tuple[Browser, Browser]:
     return ada, zoe
 
 
+def check_administrator_keeps_her_account(company: Company) -> None:
+    company.add_administrator("alice")
+    (early := company.browser()).sign_on("alice")
+    assert (early.user, "sign_on_has_account" in company.node.said()) == (None, True)
+    (alice := company.browser()).post("/login", {"User": "alice", "Password": PASSWORD})
+    alice.sign_on("alice", connects=True)
+    assert company.person("alice").user == "alice"
+
+
 def wait_until_out(*clients: Browser) -> None:
     wait_for("the leavers are out", lambda: not any(each.user for each in clients), 300, 1)
 
@@ -94,10 +103,11 @@ def test_people_of_slapd_log_in_and_leavers_lose_the_chat(tmp_path: Path, suite:
             *map(entry, (*STAFF, "dan")),
             entry("val", VOUCHED_DOMAIN),
             group("staff", *STAFF),
-            group("chat-admins", "ada"),
+            group("chat-admins", "ada", "alice"),
         )
         company.follow_recipe()
         ada, zoe = check_first_logins(company)
+        check_administrator_keeps_her_account(company)
 
         # The bridge refuses everybody while the directory is down.
         company.server.type("systemctl stop slapd")
