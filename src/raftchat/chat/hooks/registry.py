@@ -17,7 +17,7 @@ from msgspec import convert
 from raftchat.chat.accounts.account_commands import LOOPBACK
 from raftchat.chat.accounts.grant_kinds import GrantKind
 from raftchat.chat.addresses import edited, target_of
-from raftchat.chat.audit.record import AuditRecord
+from raftchat.chat.audit.record import AuditRecord, Values, time_value
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -86,6 +86,12 @@ class Hook:
     deliveries: list[Delivery] = field(default_factory=list)
     """Oldest first."""
 
+    def audited(self, state: ChatState) -> Values:
+        """Return what tells this hook from others in the audit log, which must not keep its label."""
+        creator = state.accounts.by_id.get(self.by)
+        created: Values = {"CreatedBy": creator.name} if creator else {}
+        return audited_values(self.url) | created | {"CreatedAt": time_value(self.created_ms)}
+
     @property
     def key(self) -> bytes:
         return self.room.encode()
@@ -148,7 +154,7 @@ class Hooks(Part):
                 return record._replace(values=audited_values(given.url))
             case RemoveHook() | RetryHook() if given.id in self.by_id and self.by_id[given.id].by == by.id:
                 what = "remove hook" if isinstance(given, RemoveHook) else "retry hook"
-                return record._replace(what=what, of=f"{room} {given.id}")
+                return record._replace(what=what, of=f"{room} {given.id}", values=self.by_id[given.id].audited(state))
         return None
 
     def _act(self, state: ChatState, entry: Entry, given: HookAct) -> str | None:

@@ -32,7 +32,10 @@ from raftchat.server.core.services.time_slices import TimeSlices
 from raftchat.server.drivers.routes.request import query_of
 
 _TEXT: api.Json = {"type": "string", "maxLength": NAME_SIZE_MAX_BYTES}
-_OF_FACTORS = set(Alert) - {Alert.SIGN_ON_LINKED}
+_OF_FACTORS = {
+    *(Alert.TOTP_ADDED, Alert.TOTP_REMOVED, Alert.PASSKEY_ADDED, Alert.PASSKEY_REMOVED),
+    *(Alert.RECOVERY_REPLACED, Alert.RECOVERY_USED, Alert.ALL_REMOVED, Alert.WRONG_CODES),
+}
 _CSV_HEADERS = (
     (b"content-disposition", b'attachment; filename="audit.csv"'),
     (b"cache-control", b"no-store"),

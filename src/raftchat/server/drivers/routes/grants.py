@@ -156,7 +156,8 @@ async def _revocation(services: Services, caller: Caller, by: By | None, kind: G
                     return commands.revoke(session.account.id, [id], by)
         case GrantKind.HOOK if hook := state.hooks.by_id.get(id):
             if by is not None:
-                await cluster_manager(services, caller).audit(services, "remove hook", f"{hook.room} {id}")
+                manager = cluster_manager(services, caller)
+                await manager.audit(services, "remove hook", f"{hook.room} {id}", hook.audited(state))
             return remove_hook(hook.key, id)
         case GrantKind.SIGN_ON if id in state.sign_on.identities:
             if by is None and not (account := state.accounts.by_id[id]).is_admin:

@@ -88,7 +88,8 @@ async def _put_hook_policy(services: Services, request: Request) -> Response:
     allowed, edit = list_change(services, old := hooks.allowed, change.allowed, change.allow, change.deny)
     # The first change ties the hooks to this epoch.
     if (change.enabled is not UNSET or hooks.epoch is None) and epoch != hooks.epoch:
-        await manager.audit(services, "turn outgoing hooks", "on" if enabled else "off", {"Enabled": enabled})
+        if change.enabled is not UNSET:
+            await manager.audit(services, "turn outgoing hooks", "on" if enabled else "off", {"Enabled": enabled})
         await commit_account_change(services, manager.session, switch_outgoing(by, epoch))
     if allowed != old:
         await audit_allow_list(services, manager, "allow hook receivers", old, allowed)

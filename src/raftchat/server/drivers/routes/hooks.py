@@ -279,7 +279,7 @@ async def _managed(services: Services, request: Request, what: str) -> Hook:
         raise Problem("hook_not_found")
     if hook.by != by or session is None:
         await (await room_manager(services, caller_of(request.scope), key)).audit(
-            services, what, f"{hook.room} {hook.id}"
+            services, what, f"{hook.room} {hook.id}", hook.audited(services.replica.state)
         )
     return hook
 

@@ -100,7 +100,8 @@ async def _take_hook(services: Services, request: Request) -> Response:
         raise Problem("hook_not_found")
     if services.visibility.is_hidden(caller.session, hook.key):
         raise Problem("room_private", "Only a member of its private room can take this hook over.")
-    await cluster_manager(services, caller).audit(services, "take over hook", f"{hook.room} {hook.id}")
+    values = hook.audited(services.replica.state)
+    await cluster_manager(services, caller).audit(services, "take over hook", f"{hook.room} {hook.id}", values)
     await commit_account_change(services, caller.session, take_hook(hook.key, hook.id, by.account))
     return no_content(services)
 

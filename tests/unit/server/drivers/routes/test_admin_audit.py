@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import logging
 from pathlib import Path
+from unittest.mock import ANY
 
 import pytest
 
@@ -62,6 +63,7 @@ def test_until_then_loopback_administers_and_that_is_written_down_too(worker: Wo
     worker.post("a", "hello")
     assert worker.client.get("/raft", headers={"X-Forwarded-For": "10.0.0.1"}).status_code == 200
     assert worker.client.delete("/rooms/a").status_code == 204
+    worker.post("a", "commits the record")
     (act,) = worker.client.get("/audit").json()
     assert act == {
         "ID": 3,
@@ -79,7 +81,7 @@ def test_hooks_of_a_client_without_an_account_are_audited(worker: Worker) -> Non
     worker.client.delete(f"/rooms/a/hooks/{id}").raise_for_status()
     assert [(act["What"], act["Of"], act.get("Values")) for act in worker.client.get("/audit").json()] == [
         ("create hook", "a", {"Outgoing": False}),
-        ("remove hook", f"a {id}", None),
+        ("remove hook", f"a {id}", {"Outgoing": False, "CreatedAt": ANY}),
     ]
 
 
@@ -121,3 +123,14 @@ def test_each_act_is_a_line_in_the_nodes_log_once(tmp_path: Path, caplog: pytest
         # What is replayed was told before.
         assert not [record for record in caplog.records if "administrator acts" in record.getMessage()]
         assert len(worker.client.get("/rooms").json()) == 0
+
+
+@pytest.mark.parametrize(
+    ("what", "is_factor"),
+    [("add TOTP", True), ("guess codes", True), ("confirm mail address", False), ("disable by sign-on", False)],
+)
+def test_only_records_of_second_factors_are_explained_as_two_step_login(worker, what, is_factor):
+    worker.raft.append(worker.server._services.pack(*commands.record(what, "ada", By(LOOPBACK, "::1"))), TIME_MS)
+    worker.post("a", "commits the record")
+    (act,) = worker.client.get("/audit").json()
+    assert ("Two-step login" in act.get("Detail", "")) == is_factor

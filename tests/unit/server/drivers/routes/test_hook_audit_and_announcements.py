@@ -1,5 +1,7 @@
 """Hooks leave audit records, and an announcements-only room belongs to those who may post there."""
 
+from unittest.mock import ANY
+
 import pytest
 
 from raftchat.chat.accounts.account_commands import bind_to_session
@@ -36,14 +38,21 @@ def test_each_act_on_a_hook_leaves_one_audit_record_without_secrets(office):
     office.ask("POST", f"/rooms/{NAME}/hooks/{outgoing}/retry", office.yan).raise_for_status()
     office.ask("DELETE", f"/rooms/{NAME}/hooks/{outgoing}", office.yan).raise_for_status()
     office.ask("DELETE", f"/rooms/ops/hooks/{incoming}", office.root).raise_for_status()
+    created = {"CreatedBy": "yan", "CreatedAt": ANY}
+    sending = {"Outgoing": True, "Receiver": "https://bot.example"}
     assert records(office, " hook")[-5:] == [
         ("yan", "create hook", "ops", {"Outgoing": False}),
-        ("yan", "create hook", NAME, {"Outgoing": True, "Receiver": "https://bot.example"}),
-        ("yan", "retry hook", f"{NAME} {outgoing}", {}),
-        ("yan", "remove hook", f"{NAME} {outgoing}", {}),
-        ("root", "remove hook", f"ops {incoming}", {}),
+        ("yan", "create hook", NAME, sending),
+        ("yan", "retry hook", f"{NAME} {outgoing}", sending | created),
+        ("yan", "remove hook", f"{NAME} {outgoing}", sending | created),
+        ("root", "remove hook", f"ops {incoming}", {"Outgoing": False} | created),
     ]
     assert all(each.address for each in office.worker.call(office.state.audit.records)[-5:])
+
+
+def test_first_edit_of_the_receivers_is_not_recorded_as_turning_hooks_on(office):
+    office.policy(Allowed=["https://bot.example"])
+    assert [what for _, what, _, _ in records(office, "hook")] == ["allow hook receivers"]
 
 
 @pytest.mark.parametrize(("room", "name"), [("news", "root"), (NAME, "zoe")])
