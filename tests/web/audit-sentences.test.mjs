@@ -4,6 +4,8 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { sentenceOf } from "../../web/settings/audit-sentences.js";
+import { valueText } from "../../web/settings/audit-values.js";
+import { dateText } from "../../web/ui/element.js";
 
 const said = (What, Of, more = {}) => sentenceOf({ By: "ada", What, Of, ...more }).map((part) => (part.name ? `[${part.name}]` : part)).join("");
 
@@ -53,4 +55,10 @@ test("an action that the state records with its change is worded as done", () =>
   const actions = auditedIn("chat");
   assert.ok(actions.length > 5);
   assert.deepEqual(actions.filter((what) => said(what, "hall 7").includes("asked")), [], "word these as done in web/settings/audit-sentences.js");
+});
+
+test("access that ends at midnight is shown by its last day, as in the list of users", () => {
+  const [end, lastDay] = [new Date(2030, 3, 1).toISOString(), dateText(new Date(2030, 2, 31))];
+  assert.equal(said(`role external until ${end}`, "eve"), `[ada] made [eve] an external person until [${lastDay}].`);
+  assert.equal(valueText("Until", end), lastDay);
 });

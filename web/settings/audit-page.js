@@ -1,4 +1,4 @@
-// For administrators: who changed what, the newest first. The server filters, so a download has what the page shows.
+// For administrators: who changed what, the newest first. A download has what the page shows.
 
 import { isRefusal } from "../state/rights.js";
 import { sentences, t, tc } from "../text/i18n.js";
@@ -10,6 +10,7 @@ import { Form } from "../ui/form.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
 import { AuditLimit } from "./audit-limit.js";
+import { search, searchedFile } from "./audit-search.js";
 import { originText, sentenceOf } from "./audit-sentences.js";
 import { nameText, valueText } from "./audit-values.js";
 
@@ -45,6 +46,7 @@ export class AuditPage {
   /** @type {Act[] | null} */
   #acts = null;
   #hasMore = false;
+  #isSearching = false;
   /** @type {any} */
   #problem = null;
   #filters = NO_FILTERS;
@@ -73,21 +75,35 @@ export class AuditPage {
   }
 
   get #query() {
-    const { contains, by, first, last } = this.#filters;
-    return { contains: contains.trim() || undefined, by: by.trim() || undefined, since: startOf(first), until: startOf(last, 1) };
+    const { by, first, last } = this.#filters;
+    return { by: by.trim() || undefined, since: startOf(first), until: startOf(last, 1) };
   }
 
   /** @param {Act[]} kept The records before the next page. */
   async #load(kept) {
     const turn = ++this.#turn;
-    // A search may read years of records, so typing starts the next only when the last has ended.
+    // Typing starts the next search only when the last one's request has ended.
     await this.#asked;
-    if (turn !== this.#turn) return;
-    const asked = this.#chat.audit(PAGE_SIZE + 1, { ...this.#query, before: kept.at(-1)?.ID });
-    const [found, problem] = await (this.#asked = asked.then((acts) => [acts.reverse(), null], (failure) => [null, failure]));
-    if (turn !== this.#turn) return;
-    this.#problem = problem;
-    if (found) [this.#acts, this.#hasMore] = [[...kept, ...found.slice(0, PAGE_SIZE)], found.length > PAGE_SIZE];
+    if (turn === this.#turn) this.#asked = this.#read(kept, () => turn === this.#turn);
+  }
+
+  /** Draws what it finds as it goes, since a search may read years of records. @param {Act[]} kept @param {() => boolean} isCurrent */
+  async #read(kept, isCurrent) {
+    /** @type {Act[]} */
+    const found = [];
+    try {
+      for await (const acts of search(this.#chat, this.#filters.contains, { ...this.#query, before: kept.at(-1)?.ID }, PAGE_SIZE + 1)) {
+        if (!isCurrent()) return;
+        found.push(...acts);
+        [this.#acts, this.#hasMore] = [[...kept, ...found.slice(0, PAGE_SIZE)], found.length > PAGE_SIZE];
+        [this.#problem, this.#isSearching] = [null, true];
+        if (this.#hasMore) break;
+        this.#draw();
+      }
+    } catch (problem) {
+      if (isCurrent()) this.#problem = problem;
+    }
+    this.#isSearching = false;
     this.#draw();
   }
 
@@ -105,8 +121,9 @@ export class AuditPage {
       form.labelled({ name, label, hint: "", codes: null }, (/** @type {any} */ { id }) => html`
         <input id=${id} type=${type} maxlength="255" autocomplete="off" autocapitalize="none"
           @input=${(/** @type {any} */ event) => this.#filter(name, event.target.value)} />`);
-    const download = async () => saveFile(await this.#chat.auditFile(this.#query), "audit.csv");
-    const isFiltered = Object.values(this.#query).some(Boolean);
+    const sought = this.#filters.contains.trim();
+    const download = async () => saveFile(await searchedFile(this.#chat, sought, this.#query), "audit.csv");
+    const none = sought || Object.values(this.#query).some(Boolean) ? t("No record matches.") : t("Nothing is recorded yet.");
     return html`
       <div class="section-head">
         <div>
@@ -131,7 +148,7 @@ export class AuditPage {
       ${problem && html`<p class="status-line bad" role="alert">
         ${errorText(problem)} <button type="button" @click=${() => this.enter()}>${t("Try again")}</button></p>`}
       <ul class="entries sessions" id="audit">${keyed(acts ?? [], (/** @type {Act} */ { ID }) => ID, actView)}</ul>
-      <p class="help" role="status">${acts?.length === 0 && (isFiltered ? t("No record matches.") : t("Nothing is recorded yet."))}</p>
+      <p class="help" role="status">${this.#isSearching ? t("Searching…") : !problem && acts?.length === 0 && none}</p>
       ${this.#hasMore && html`<button id="audit-more" type="button" @click=${() => this.#load(acts ?? [])}>${t("Show older")}</button>`}`;
   }
 }

@@ -1,7 +1,8 @@
 // Words a record of the audit log as sentences. Does not know the document.
 
-import { locale, t, tx } from "../text/i18n.js";
+import { t, tx } from "../text/i18n.js";
 import { ROOM_SWITCHES, TEAM_SWITCHES } from "../text/switches.js";
+import { accessEndText } from "../ui/external.js";
 
 /** @typedef {Pick<import("../protocol.js").Act, "By" | "What" | "Of" | "Values"> & { From?: string }} Act */
 /** @typedef {string | { name: string }} Part */
@@ -259,7 +260,7 @@ function namesIn(act, matched) {
   return {
     actor: actorOf(act), by: named(By), of: named(Of), room: named(room), user: named(user), matched: named(matched),
     start: named(words.slice(0, -1).join(" ")), last: named(words.at(-1)),
-    time: named(Date.parse(matched) ? new Date(matched).toLocaleString(locale, { dateStyle: "medium", timeStyle: "short" }) : matched),
+    time: named(Date.parse(matched) ? accessEndText(matched) : matched),
   };
 }
 

@@ -6,6 +6,7 @@ import { ROOM_SWITCHES, TEAM_SWITCHES } from "../text/switches.js";
 import { sizeText } from "../text/units.js";
 import { roleText } from "../text/words.js";
 import { momentText } from "../ui/element.js";
+import { accessEndText } from "../ui/external.js";
 
 /** @type {Record<string, string>} */
 const LABELS = {
@@ -20,6 +21,8 @@ const LABELS = {
   Commands: t("Commands"),
   CompleteUntil: tc("label in the audit log", "Complete until"),
   Contact: tc("label in the audit log", "Contact"),
+  CreatedAt: tc("label of a time", "Created"),
+  CreatedBy: tc("label in the audit log", "Created by"),
   Emoji: t("Emoji"),
   EmptyRoomAge: tc("label in the audit log", "Keep empty rooms for"),
   Enabled: tc("label in the audit log", "Enabled"),
@@ -45,6 +48,7 @@ const LABELS = {
   PerMinute: t("Mails per minute, at most"),
   ReadOnly: tc("label in the audit log", "Read only"),
   ReadsEmails: tc("label in the audit log", "Reads e-mail addresses"),
+  Receiver: t("Send to"),
   Removed: tc("label in the audit log", "Removed"),
   Replaces: tc("label in the audit log", "Replaces server"),
   Required: tc("label in the audit log", "Required for"),
@@ -77,7 +81,7 @@ const timeText = (/** @type {string} */ time) => momentText(new Date(time));
 /** @type {Record<string, (value: any) => string | undefined>} By the names of the values that have a unit or are keywords. */
 const FORMATS = {
   MaxAge: ageText, EmptyRoomAge: ageText, MaxBytes: sizeText, MaxFileBytes: sizeText,
-  Until: timeText, ExpiresAt: timeText, CompleteUntil: timeText,
+  Until: accessEndText, CreatedAt: timeText, ExpiresAt: timeText, CompleteUntil: timeText,
   Role: (role) => ROLES[role], Required: (who) => REQUIRED[who],
 };
 
