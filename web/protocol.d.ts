@@ -1052,6 +1052,7 @@ export type Invite = {
   Role?: "external" | "member";
   Until?: string;
   Mail?: string;
+  Users?: string[];
   MailWaits?: boolean;
 };
 
@@ -1549,6 +1550,7 @@ export type NewInvite = {
   Role?: "external" | "member";
   Until?: string;
   Mail?: string;
+  Users?: string[];
   MailWaits?: boolean;
   URL: string;
   QR?: string[];

@@ -1,5 +1,6 @@
 // The list of invite links: all for an administrator, and their own for a member.
 
+import { shownName } from "../state/people.js";
 import { isRefusal } from "../state/rights.js";
 import { isolated, t, tc, tn } from "../text/i18n.js";
 import { sortedNames } from "../text/names.js";
@@ -20,6 +21,13 @@ const ENDED = {
 // While a mail waits, the list is loaded again after ever longer pauses: a mail server can be down for days.
 const PAUSE_MIN_MS = 1000;
 const PAUSE_MAX_MS = 30_000;
+const NAMED_MAX = 5;
+
+/** @param {string[]} users */
+function namesText(users) {
+  const names = users.slice(0, NAMED_MAX).map((user) => isolated(shownName(user))).join(", ");
+  return users.length > NAMED_MAX ? tn("{names} and {count} more", "{names} and {count} more", users.length - NAMED_MAX, { names }) : names;
+}
 
 export class InviteList {
   /** @type {Invite[] | null} Null until they are loaded. */
@@ -89,7 +97,7 @@ export class InviteList {
   }
 
   /** @param {Invite} invite */
-  #inviteView({ ID, By, CreatedAt, ExpiresAt, Uses, Used, Rooms, State, Role, Until, Mail, MailWaits }) {
+  #inviteView({ ID, By, CreatedAt, ExpiresAt, Uses, Used, Users = [], Rooms, State, Role, Until, Mail, MailWaits }) {
     const created = momentText(new Date(CreatedAt));
     const [action, label] = State === "valid"
       ? [t("Revoke"), t("Revoke the link created on {time}", { time: created })]
@@ -101,6 +109,7 @@ export class InviteList {
       Uses
         ? /* Translators: How many people used an invite link. */ tn("{count} of {limit} joined", "{count} of {limit} joined", Used, { limit: Uses })
         : /* Translators: How many people used an invite link. */ tn("{count} joined", "{count} joined", Used),
+      ...(Users.length ? [namesText(Users)] : []),
       ...sortedNames(Rooms).map((room) => isolated(`#${room}`)),
     ];
     const revoke = async () => {

@@ -55,13 +55,14 @@ def _limit_invites(state: ChatState, raised: LevelRaised) -> None:
     for invite in valid.values():
         if not invite.uses and is_confidential(state, invite.rooms, external=invite.external):
             team.use_up(invite.id)
-    for record in state.audit.records(min(valid)) if valid else ():
-        if (found := re.match(r"register by invite (\d+)", record.what)) and (id := int(found[1])) in valid:
+    listed = {each.id for each in team.invites.values()}
+    for record in state.audit.records(min(listed)) if listed else ():
+        if (found := re.match(r"register by invite (\d+)", record.what)) and (id := int(found[1])) in listed:
             # An account's ID is the index of the entry that registered it.
-            if (account := state.accounts.by_id.get(record.id)) is None or account.disabled:
-                team.use_up(id)
-            else:
+            if (account := state.accounts.by_id.get(record.id)) is not None and not account.disabled:
                 team.came_by[account.id] = id
+            elif id in valid:
+                team.use_up(id)
 
 
 def _read_grantors_from_audit(state: ChatState, raised: LevelRaised) -> None:

@@ -92,7 +92,7 @@ class Team(Part):
         self.invites: dict[str, Invite] = {}
         """By the digest of the code, oldest first."""
         self.came_by: dict[int, int] = {}
-        """By account: the ID of its invite, if that had uses left."""
+        """By enabled account: the ID of the invite by which it came."""
 
     def __bool__(self) -> bool:
         """Whether there is anything to put into a snapshot."""
@@ -119,7 +119,7 @@ class Team(Part):
         """Count a new account's use of the invite. Returns the invite as it was."""
         invite = self.invites[digest]
         self.invites[digest] = invite._replace(used=invite.used + 1, mailed_to="")
-        if rules.INVITES_KNOW_THEIR_PEOPLE.holds(state) and invite.used + 1 != invite.uses:
+        if rules.INVITES_KNOW_THEIR_PEOPLE.holds(state):
             self.came_by[account] = invite.id
         return invite
 

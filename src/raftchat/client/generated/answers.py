@@ -509,6 +509,8 @@ class Invite(InviteMethods):
     """When the external account is disabled. Left out if it has no such end."""
     mail: str | None = None
     """The address to which it was mailed, until it is used."""
+    users: tuple[str, ...] = ()
+    """The enabled accounts that came by it."""
     mail_waits: bool = False
     """`true` until the mail server has taken the invite's mail."""
 
@@ -528,6 +530,7 @@ class Invite(InviteMethods):
             get("Role"),
             None if get("Until") is None else datetime.fromisoformat(value["Until"]),
             get("Mail"),
+            () if get("Users") is None else tuple(value["Users"]),
             get("MailWaits", False),
         )
 

@@ -54,3 +54,15 @@ def test_upgrade_applies_the_rules_to_older_invites(company):
     company.account("newcomer", Invite="unused")
     company.must("POST", "/users/stayer/disable", company.ada)
     assert [refusal(company, code) for code in rooms] == ["invite_used_up"] * 4
+
+
+@pytest.mark.parametrize("level", [pytest.param(6, marks=pytest.mark.slow), 7])
+def test_list_of_invites_names_the_accounts_that_came_by_each(company, level):
+    for name, uses in (("eve", 1), ("fay", 2), ("", 1)):
+        code = company.must("POST", "/invites", company.ada, {"Uses": uses})["URL"].rpartition("/")[2]
+        if name:
+            company.account(name, Invite=code)
+    if level == 6:
+        company.office.commit(raise_level(7), company.worker.raft.time_ms)
+    listed = company.must("GET", "/invites", company.ada)
+    assert [each.get("Users") for each in listed[:3]] == [None, ["fay"], ["eve"]]

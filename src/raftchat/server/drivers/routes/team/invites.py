@@ -137,6 +137,7 @@ class InviteShape(Shape, kw_only=True):
     ] = UNSET
     until: EndOfAccess = UNSET
     mail: Annotated[str | UnsetType, Rule("The address to which it was mailed, until it is used.")] = UNSET
+    users: Annotated[list[str] | UnsetType, Rule("The enabled accounts that came by it.")] = UNSET
     mail_waits: Annotated[bool | UnsetType, Rule("`true` until the mail server has taken the invite's mail.")] = UNSET
 
     @classmethod
@@ -196,6 +197,11 @@ async def _get_invites(services: Services, request: Request) -> Response:
     digests = (mail.digest for mail in state.mail_queue.mails.values())
     waiting = {state.team.invites[digest].id for digest in digests if digest in state.team.invites}
     shown = [InviteShape.of(services, each, mail_waits=each.id in waiting or UNSET) for each in reversed(invites)]
+    users: dict[int, list[str]] = {}
+    for account, invite in sorted(state.team.came_by.items()):
+        users.setdefault(invite, []).append(state.accounts.by_id[account].name)
+    for each in shown:
+        each.users = users.get(each.id, UNSET)
     return json_response(services, shown)
 
 
