@@ -5,6 +5,7 @@ The sections are few, and stay in memory. Which room is in which of them grows w
 
 from __future__ import annotations
 
+import unicodedata
 from collections.abc import Container
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -113,6 +114,10 @@ def checked_name(text: str) -> str:
     return name
 
 
+def _caseless(name: str) -> str:
+    return unicodedata.normalize("NFC", name.casefold())
+
+
 class Sections(TablePart):
     member = "Sections"
     spaces = range(56, 60)
@@ -144,6 +149,11 @@ class Sections(TablePart):
         for key, id in sorted(self._by_account.scan(account)) if found else ():
             found[id].append(key)
         return found
+
+    def alike(self, account: int, name: str) -> dict[int, str]:
+        """Return the names of an account's sections that differ from `name` at most in case, by their IDs."""
+        key = _caseless(name)
+        return {id: each.name for id, each in self.of(account).items() if _caseless(each.name) == key}
 
     def _named(self, account: int, name: str) -> int | None:
         return next((id for id, section in self.of(account).items() if section.name == name), None)

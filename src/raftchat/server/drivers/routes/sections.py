@@ -79,6 +79,9 @@ async def _change_section(services: Services, request: Request) -> Response:
     name = None if change.name is UNSET else _checked_name(change.name)
     if (id := await _admit(services, request, session)) is None:
         raise Problem("section_not_found")
+    alike = services.replica.state.sections.alike(session.account.id, name or "")
+    if alike and id not in alike:
+        raise Problem("section_exists")
     command = sections.ChangeSection(session.account.id, id, name, given(change.collapsed)).command()
     await commit_account_change(services, session, command)
     return no_content(services)
@@ -134,6 +137,9 @@ async def move_room(services: Services, session: Session, key: bytes, name: str)
     require_current(services, session)
     if not services.replica.state.is_listed(key) or not services.visibility.sees(session, key):
         raise room_not_found(key)
+    # Older sections may differ only in case, and then the exact name counts.
+    if name not in (names := services.replica.state.sections.alike(session.account.id, name).values()):
+        name = next(iter(names), name)
     await commit_account_change(services, session, sections.MoveRoom(session.account.id, name).command(key))
 
 

@@ -103,3 +103,13 @@ def test_socket_gets_the_version_at_its_start_and_after_each_change(team):
             versions.append(version(socket))
     with team.socket(team.yan, "?sections=true") as later:
         assert (versions[0], len(set(versions)), version(later)) == ("", 3, versions[-1])
+
+
+def test_names_that_differ_only_in_case_are_one_section(team):
+    for room, name in (("a", "Büro"), ("b", "BÜRO"), (NAME, "Other")):
+        team.set(room, Section=name)
+    assert listed(team) == {"Büro": ["a", "b"], "Other": [NAME]}
+    first, other = listed(team, "ID").values()
+    assert team.ask("PATCH", f"/me/sections/{other}", team.yan, {"Name": "büro"}).json()["code"] == "section_exists"
+    team.ask("PATCH", f"/me/sections/{first}", team.yan, {"Name": "büro"}).raise_for_status()
+    assert list(listed(team)) == ["büro", "Other"]
