@@ -10,6 +10,7 @@ from urllib.parse import quote
 
 from raftchat.common.units import format_size
 from raftchat.languages.catalog import Catalog, sentences
+from raftchat.personal_data.labels import labels_in, spelled_out
 from raftchat.personal_data.subject import Row
 
 INDEX = "index.html"
@@ -19,13 +20,15 @@ _STYLE = (
     "main{max-width:48rem;margin:auto;padding:1rem;overflow-wrap:anywhere}"
     "article{border-top:1px solid #8885;padding:.5rem 0;content-visibility:auto;contain-intrinsic-size:auto 4rem}"
     "article p{margin:0;white-space:pre-wrap}small{opacity:.75}"
-    "th,td{text-align:start;vertical-align:top;padding:.15rem .5rem}th{white-space:nowrap}"
+    "th,td{text-align:start;vertical-align:top;padding:.15rem .5rem}th{overflow-wrap:normal}"
 )
 _TIMES = ("PostedAt", "At", "CreatedAt")
 _DRAWN = {*_TIMES, "RoomName", "People", "Message", "Emoji", "What", "Label", "Files", "User", "ID"}
 """The fields of a row that have a place of their own. The others are listed below it."""
-_ONLY_IN_JSON = {"Layout", "Fallback", "Source", "LinkPreview", "Poll", "BuiltInCall"}
-"""The message's text says the same."""
+_ONLY_IN_JSON = {
+    *("Layout", "Fallback", "Source", "LinkPreview", "Poll", "BuiltInCall"),  # The message's text says the same.
+    *("ReadAllUpTo", "ReadID", "DoneID"),  # Positions in the log mean nothing to a reader.
+}
 
 
 class Listed(NamedTuple):
@@ -37,7 +40,7 @@ class Listed(NamedTuple):
 
 class Pages:
     def __init__(self, words: Catalog, zone: tzinfo) -> None:
-        self._words, self._zone = words, zone
+        self._words, self._zone, self._labels = words, zone, labels_in(words)
 
     def _start(self, title: str) -> str:
         return (
@@ -90,11 +93,18 @@ class Pages:
         lack = words.t("Files that the server could not read: {count}. Try again later.", count=missing)
         warning = f"<p><strong>{escape(lack)}</strong></p>" if missing else ""
         contents = (_table_row(each.title, _links(each)) for each in lists)
-        account = (_table_row(name, f"<bdi>{escape(self._text(value, name))}</bdi>") for name, value in facts.items())
+        account = (
+            _table_row(self._label(name), f"<bdi>{escape(self._text(value, name))}</bdi>")
+            for name, value in facts.items()
+            if name not in _ONLY_IN_JSON
+        )
         return (
             f"{self._start(title)}<p>{escape(about)}</p>{warning}<table>{''.join(contents)}</table>"
             f"<h2>{escape(heading)}</h2><table>{''.join(account)}</table>{END}"
         )
+
+    def _label(self, name: str) -> str:
+        return self._labels.get(name) or spelled_out(name)
 
     def _time(self, text: str) -> str:
         try:
@@ -105,7 +115,8 @@ class Pages:
     def _text(self, value: Any, name: str = "") -> str:
         """Return the value of the field `name` as plain text."""
         if isinstance(value, Mapping):
-            return " · ".join(f"{key}: {self._text(each, key)}" for key, each in value.items() if each is not None)
+            fields = ((key, each) for key, each in value.items() if each is not None)
+            return " · ".join(f"{self._label(key)}: {self._text(each, key)}" for key, each in fields)
         if isinstance(value, list | tuple):
             return ", ".join(map(self._text, value))
         if isinstance(value, bool):

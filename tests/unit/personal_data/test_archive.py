@@ -218,3 +218,14 @@ def test_reminders_and_alerts_are_erased_with_their_account(team):
     team.do(accounts.delete(team.ids["ada"], ADMIN))
     assert list(team.state.rooms) == [b"dm-2"]
     assert [message["RoomName"] for message in team.moved()[0].messages] == ["dm-2"]
+
+
+def test_pages_show_words_where_the_json_has_the_names_of_fields(team):
+    team.do(ImportMailbox(team.ids["ada"], "ada@example.org", True, False).command())
+    say(team, "ada", "a reply", ReplyTo=(root := say(team, "ada", "hello")), Thread=root, ThreadOnly=True)
+    data = own(team)
+    assert "ReadAllUpTo" in data.index["Account"]
+    pages = "".join(page.decode() for path, page in data.files.items() if path.endswith(".html"))
+    assert "<th>Password</th>" in pages
+    assert "Reply to: " in pages
+    assert re.findall(r"\w*[a-z][A-Z]\w*|Read all", pages) == []
