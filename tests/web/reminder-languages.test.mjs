@@ -151,3 +151,9 @@ test("without spaces, a room's name ends at a particle or a time", async () => {
   const split = ["＃開発に明日", "#開発明日", "#開発部に明日"].map((typed) => Object.values(splitRoom(typed, ROOMS, "hall", grammar)));
   assert.deepEqual(split, [["ops", "明日"], ["ops", "明日"], ["", "#開発部に明日"]]);
 });
+
+test("an unknown time beside a known day is a doubt in the page's language too", async () => {
+  for (const [language, typed] of [["de", "Bob um 18Uh morgen"], ["de", "morgen um halb Bob"], ["fr", "Bob demain à 1745"], ["es", "Bob a las 6p mañana"], ["ru", "Боб в 6в завтра"]]) {
+    assert.equal(parseReminder(typed, new Date(), await loadGrammar(language)).isUnclear, true, typed);
+  }
+});

@@ -140,6 +140,8 @@ const UNCLEAR = {
     tomorrow to call Bob at 5pm | pay on 1 April next year | pay this weekend at 10 | at 3 bugs, look | meet tomorrow at 0930 | meet Monday week
     pay tomorow at 9am | pay on Firday at 9am | pay end of day tomorrow | meet tomorrow at 9ish | pay on 1 Apirl at 9am
     pay in Q2 at 9am | call at dawn tomorrow`,
+  "an unknown time beside a known day": `call at 6p tomorrow | call 6p tomorrow | call at 6ish on Friday | call at 615 tomorrow | call @ 6 tomorrow
+    call at 6pn every Monday | call at teatime tomorrow | call at sixish tomorrow | call first thing tomorrow | tomorrow to call at half six`,
   "another language": `zahlen morgen at 9am | zahlen am 1. März at 9am | zahlen am Freitag at 9 | payer le 1er avril at 9am | pagar manana at 9am
     оплатить завтра at 9am | 明日支払う at 9am | 4月1日 at 9am | zahlen tomorrow um 14 Uhr | zahlen nächste Woche at 9am | zahlen in 2 Tagen at 9am`,
 };
@@ -155,6 +157,7 @@ for (const [kind, table] of Object.entries(UNCLEAR)) {
 
 test("an unclear time is offered in its best reading", () => {
   for (const [typed, expected] of rows(`
+    call at 6p tomorrow | 2027-03-28T18:00
     pay by Friday | 2027-04-02T09:00
     tomorrow to call Bob at 5pm | 2027-03-28T17:00
     buy a birthday cake at 7pm | 2027-03-27T19:00

@@ -2,7 +2,7 @@
 // If it is not sure of the time, it offers its best guess. The dialog shows the result before anything is saved.
 
 import { isSpan, namesDay, namesHour, phrasesIn, repeatOf, timeOf } from "./time-phrases.js";
-import { beginsWithZone, mayLimit, mayNameDay, mayQualify, mayQualifyNext, namesZone, speaksOfTime } from "./time-words.js";
+import { beginsWithZone, mayLimit, mayNameDay, mayNameHour, mayQualify, mayQualifyNext, namesZone, speaksOfTime } from "./time-words.js";
 
 /** @typedef {import("./time-grammar.js").TimeGrammar} Grammar */
 /** @typedef {import("./time-phrases.js").Phrase} Phrase */
@@ -19,6 +19,7 @@ const ENGLISH_HALF = /^\s*(?:[pP][mM]\b|AM\b|[ap]\.m|am\b(?!\s+\p{Lu}))/u;
 // A time after one of these describes something else: "the Monday meeting", "my 3pm call".
 const DESCRIBES = /(?:^|\s)(?:the|an?|my|our|your|his|her|their|for|about)\s+$/i;
 const ORDINARY = /^(?:sun|sat|wed|morning|afternoon|evening|night)\.?$/i; // "watch the sun", "book a night"
+const SHORT_HALF = /(?:\bat |@ ?)\d\d?(?::\d\d)?[ap]\b/gi; // "at 6a" may also be a place, so it is only a guess
 const ENGLISH_ME = /^me(\s+|$)/i;
 
 /** Blanks a part of a text, which keeps its length. @param {string} text @param {{ start: number, end: number }} part */
@@ -36,6 +37,7 @@ function noteAround(text, phrase, open) {
   const [next, others] = [rest.split(/\s/, 1)[0], blanked(open, phrase)];
   if (mayQualifyNext(open.slice(0, phrase.start), text.slice(phrase.start))) return null;
   if (!isSpan(phrase) && (speaksOfTime(others) || (!namesDay(phrase) && mayNameDay(others)))) return null;
+  if (!namesHour(phrase) && mayNameHour(others)) return null;
   if (link) {
     if (/^\d/.test(next) || (/to|[-–—]/i.test(link) && mayQualify(next))) return null; // "at 10 to 5", "at 9 - ten"
   } else if (rest) {
@@ -92,7 +94,7 @@ function inEitherLanguage(text, now, grammar) {
   const isAfterNumber = isSpan(phrase) && grammar.isSpaced && /\p{L} \d+ $/u.test(before.slice(-20)) && /^\p{L}/u.test(open.slice(phrase.start));
   if ((!isAfterNumber && grammar.has("before", before)) || grammar.has("after", after) || ZONE_AFTER.test(after) || ENGLISH_HALF.test(after)) return unclear;
   if (!namesDay(phrase) && (grammar.mayNameDay(rest) || mayNameDay(rest))) return unclear;
-  if (!namesHour(phrase) && grammar.has("otherHour", rest)) return unclear;
+  if (!namesHour(phrase) && (grammar.has("otherHour", rest) || mayNameHour(rest))) return unclear;
   if (phrase.isOpen && !grammar.has("closes", after)) return unclear;
   const isEnglishToo = english.length === 0 && phrasesIn(open, now).some(({ start, end }) => start === phrase.start && end === phrase.end);
   if (isEnglishToo && [before.trim().split(/\s/).at(-1) ?? "", after.trim().split(/\s/)[0]].some(mayQualify)) return unclear;
@@ -106,7 +108,7 @@ function inEitherLanguage(text, now, grammar) {
  * @param {string} text @param {Date} now @param {Grammar} [grammar]
  */
 function guessIn(text, now, grammar) {
-  const literal = text.replace(LITERAL, (quote) => "_".repeat(quote.length));
+  const literal = text.replace(LITERAL, (quote) => "_".repeat(quote.length)).replace(SHORT_HALF, "$&m");
   const open = grammar?.masked(literal) ?? literal;
   const [own, english] = [grammar?.phrasesIn(open, now) ?? [], englishIn(open, now).phrases];
   const overlaps = (/** @type {Phrase} */ one) => (/** @type {Phrase} */ other) => one.start < other.end && other.start < one.end;

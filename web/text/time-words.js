@@ -35,6 +35,12 @@ const BEFORE_NUMBER = /^(?:at|by|around|about|to|past|until|till|before|after|fr
 const NAMED_ZONE = new RegExp(String.raw`\b(?:utc|gmt|[ecmp][sd]t|cest?|cet|[bijk]st|msk|brt|mes?z|pacific|eastern|timezone)\b|\d ?[ap]?m? \+\d\d|\d ?[ap]?m? (?:\S+ ){1,3}time\b`, "i");
 // A day that is named in another way: "on payday at 9" is not the next 9 o'clock.
 const OTHER_DAY = anyWord(String.raw`(?:on|in) \d+|\p{L}*days?|christmas|xmas|easter|eve|thanksgiving|halloween|weekend|week|month|when|once|after|before|tom+or+ow|tmr|tmw|2morrow`);
+// An hour that is named in another way: "at 6p tomorrow" is not at the usual hour. Other languages' words for "at" count too.
+const OTHER_HOUR = anyWord(
+  String.raw`(?:at|around|um|gegen|à|vers|las?|às|в|к|около|الساعة) ~?\d\S*|@ ?\d\S*|\d{1,4}(?:[ap][a-z]?|-?ish)`,
+  String.raw`(?:at|around|by) (?:(?:${COUNTS.join("|")}|noon)(?:ish)?|half|quarter|\p{L}+time)|(?:um|gegen) (?:halb|viertel)`,
+  "cob|(?:close|start) of (?:business|play)|(?:first|last) thing",
+);
 const LIMITING = anyWord(String.raw`until|till?|through|during|while|except|excluding|unless|but|only|starting|beginning|ending|twice|times|\d+x|alternat\w+|odd|even|most|weekends`);
 const MISSPELT = /* untranslated */ "monday tuesday wednesday thursday friday saturday sunday tomorrow tonight".split(" ");
 // These are English words or names too.
@@ -109,3 +115,6 @@ export const mayLimit = (text) => LIMITING.test(text);
 
 /** Whether a text may name a day in words that are not understood. @param {string} text */
 export const mayNameDay = (text) => OTHER_DAY.test(text);
+
+/** Whether a text may name an hour in words that are not understood. @param {string} text */
+export const mayNameHour = (text) => OTHER_HOUR.test(text.replace(/\s+/g, " "));
