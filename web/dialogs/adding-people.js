@@ -3,7 +3,6 @@
 import { findPeople } from "../state/lookups.js";
 import { shownName } from "../state/people.js";
 import { t } from "../text/i18n.js";
-import { cleanName } from "../text/names.js";
 import { Form, NAME } from "../ui/form.js";
 import { PersonField } from "../ui/person-field.js";
 import { html } from "../ui/render.js";
@@ -32,10 +31,10 @@ export class AddingPeople {
     this.#field.set("");
   }
 
-  /** @param {string} room @param {string} user */
-  async #add(room, user) {
-    this.#field.collapse();
-    if (!user) return this.#form.reject({ user: t("Enter a name.") });
+  /** @param {string} room */
+  async #add(room) {
+    const user = this.#field.take(this.#form);
+    if (!user) return false;
     if (!(await this.#form.run(() => this.#chat.addPerson({ room, user }), t("{user} was added.", { user: shownName(user) })))) return false;
     this.#field.set("");
     this.#host.added();
@@ -45,7 +44,7 @@ export class AddingPeople {
   /** @param {string} room */
   view(room) {
     const form = this.#form;
-    return form.view((/** @type {{ user: string }} */ { user }) => this.#add(room, cleanName(user)), html`
+    return form.view(() => this.#add(room), html`
       ${form.labelled({ ...NAME, label: t("Add a person"), hint: "" }, (/** @type {any} */ field) => html`
         <div class="form-pair">${this.#field.view(field)}${form.submitButton(t("Add"))}</div>`)}
       ${form.status()}`);

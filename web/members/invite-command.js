@@ -2,6 +2,7 @@
 
 import { people, shownName } from "../state/people.js";
 import { teamLists } from "../state/team-lists.js";
+import { personNamed } from "../state/typed-person.js";
 import { mayCreateInvite, mayInvite } from "../state/member-rights.js";
 import { listText, sentences, t } from "../text/i18n.js";
 import { cleanName, resolveName } from "../text/names.js";
@@ -13,7 +14,8 @@ const MAIL_ADDRESS = /[^\s@,]@[^\s@]+\.\w/;
 /** The accounts that a name stands for: a person, or the people of a group. @param {string} name @returns {string[] | undefined} */
 function accountsOf(name) {
   const [user, group] = [resolveName([...people.names], name), resolveName([...teamLists.groups.keys()], name)];
-  return user ? [user] : teamLists.groups.get(group)?.filter((each) => !people.get(each)?.Disabled);
+  const person = user ?? (group ? undefined : personNamed(name));
+  return person ? [person] : teamLists.groups.get(group)?.filter((each) => !people.get(each)?.Disabled);
 }
 
 /** Reads names that are separated by @, commas or spaces. A name may have spaces itself. @param {string} text */

@@ -1,5 +1,7 @@
 // A field for an account's name that suggests names while one types (an ARIA combobox).
 
+import { people } from "../state/people.js";
+import { personNamed } from "../state/typed-person.js";
 import { t } from "../text/i18n.js";
 import { cleanName } from "../text/names.js";
 import { avatar } from "./avatar.js";
@@ -30,6 +32,18 @@ export class PersonField {
 
   collapse() {
     this.#offer([]);
+  }
+
+  // The account that the text means. If it only narrows the choice, the suggestions are shown and `form` says why.
+  take(form) {
+    const text = cleanName(this.#value);
+    const user = text && (personNamed(text) ?? (people.find(text).length ? "" : text));
+    if (user) this.collapse();
+    else {
+      form.reject({ user: text ? t("Choose a person.") : t("Enter a name.") });
+      this.#type(this.#value);
+    }
+    return user;
   }
 
   #offer(names) {
