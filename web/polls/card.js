@@ -6,25 +6,26 @@ import { isolated, t, tn } from "../text/i18n.js";
 import { html } from "../ui/render.js";
 
 /**
- * Draws a poll. Without `actions`, as in the list of pins, the message shows its text instead.
+ * Draws a poll. Without `actions`, as in the list of pins, it takes no votes.
  * @param {Partial<import("../protocol.js").Message>} message @param {number} tabIndex
  * @param {import("../room/actions.js").MessageActions} [actions]
- * @param {import("./votes.js").Votes} [votes]
+ * @param {import("./votes.js").Votes} [votes] @param {string} [me] The reader's account.
  */
-export function pollView(message, tabIndex, actions, votes) {
+export function pollView(message, tabIndex, actions, votes, me = "") {
   const { Poll, Reactions = [] } = message;
-  if (!Poll || !actions) return null;
+  if (!Poll) return null;
   const options = Poll.Options.map((option) => ({ ...option, users: Reactions.find(({ Emoji }) => Emoji === option.Emoji)?.Users ?? [] }));
   const voters = new Set(options.flatMap(({ users }) => users)).size;
-  const [mayVote, hasVoted] = [actions.mayReact && !Poll.Closed, (/** @type {string} */ emoji) => actions.hasReacted(/** @type {object} */ (message), emoji)];
+  const mayVote = actions?.mayReact && !Poll.Closed;
   const rule = Poll.Multiple ? t("Choose one or more") : t("Choose one");
+  const state = mayVote ? rule : actions?.hasAccount || Poll.Closed ? t("Voting has ended") : actions && t("Log in to vote");
   return html`
     <div class="poll ${Poll.Multiple && "multiple"}" role="group" aria-label=${t("Poll: {question}", { question: Poll.Question })}>
       <strong dir=${directionOf(Poll.Question)}>${Poll.Question}</strong>
-      <small>${t("Poll")} · ${mayVote ? rule : actions.hasAccount || Poll.Closed ? t("Voting has ended") : t("Log in to vote")}</small>
+      <small>${t("Poll")}${state && ` · ${state}`}</small>
       ${options.map(({ Emoji, Text, users }) => html`
         <button type="button" tabindex=${tabIndex} aria-label=${tn("{option}, {count} vote", "{option}, {count} votes", users.length, { option: Text })} ?disabled=${!mayVote}
-          aria-pressed=${hasVoted(Emoji)} @click=${() => votes?.cast(actions.room, message, Emoji, !hasVoted(Emoji))}>
+          aria-pressed=${users.includes(me)} @click=${() => actions && votes?.cast(actions.room, message, Emoji, !users.includes(me))}>
           <bdi>${Text}</bdi> <b>${users.length}</b><i .style=${`width:${100 * users.length / (voters || 1)}%`}></i>
         </button>`)}
       ${votes?.isWaiting(message) && html`<small role="status">${t("Your vote is sent as soon as the chat can be reached.")}</small>`}

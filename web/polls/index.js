@@ -27,7 +27,7 @@ export function mountPolls(app) {
     return !draft.prefix && iconButton({ id: "to-poll", sign: "poll", label, hidden: !store.account || draft.isSendable, run });
   }, 40);
   slots.liveMessages.add((message) => votes.shown(message));
-  slots.messageBodies.add((message, tabIndex, actions) => pollView(message, tabIndex, actions, votes));
+  slots.messageBodies.add((message, tabIndex, actions) => pollView(message, tabIndex, actions, votes, store.account?.User));
   slots.messageActions.add((room, { ID: id, Poll, ...message }) => {
     const closed = !Poll?.Closed;
     const run = () => chat.closePoll({ room, id, closed }).catch((problem) => app.notice(errorText(problem)));

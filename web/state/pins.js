@@ -2,6 +2,7 @@
 
 import { errorText } from "../text/words.js";
 import { coalesced } from "./coalesce.js";
+import { withReaction } from "./reactions.js";
 
 const RETRY_MS = 2000;
 
@@ -28,6 +29,11 @@ export class Pins {
     let { generation } = store.timeline.window;
     this.#cleanups = [
       store.on("amended", (change) => change.room === room && this.#amend(change)),
+      // A poll's votes are reactions.
+      store.on("reacted", ({ difference }) => {
+        const poll = this.messages?.find(({ ID, Poll }) => Poll && ID === difference.ID);
+        if (poll) this.#amend({ id: poll.ID, message: withReaction(poll, difference) });
+      }),
       // The room was emptied, or its history has a gap.
       store.on("messages", () => {
         if (generation !== store.timeline.window.generation) this.#load();

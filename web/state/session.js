@@ -344,10 +344,10 @@ export class Session {
     this.#replace(room, message.ID, message, index);
   }
 
-  // Only timelines show reactions.
   reacted(room, difference, index) {
     this.cache.amend(room, (window) => window.react(difference, index));
     for (const timeline of this.#showing(room)) if (timeline.window.react(difference, index)) timeline.changed();
+    this.#store.changed("reacted", { room, difference });
   }
 
   deleted(room, id) {
