@@ -12,6 +12,7 @@ import { whyNoPasskeys } from "./support.js";
 /** @typedef {import("../protocol.js").MyFactors} Factors */
 
 const FEW_CODES = 3;
+const ASK_AGAIN_MS = 3000;
 
 /** @param {string} id @param {string} label @param {() => unknown} run */
 const button = (id, label, run) => html`<button id=${id} type="button" aria-haspopup="dialog" @click=${run}>${label}</button>`;
@@ -43,6 +44,9 @@ export class TwoStepPage {
     this.#app = app;
     this.#form = new Form("two-step", draw);
     this.#dialogs = new FactorDialogs(app, (text) => this.#changed(text));
+    // A locked tab has no stream to tell it that the rule has ended, or that another tab has set up a factor.
+    // Unlocking closes the dialogs, which may show recovery codes.
+    setInterval(() => document.hidden || document.querySelector("dialog[open]") || this.#unlock(), ASK_AGAIN_MS);
   }
 
   enter(done = "") {
@@ -61,12 +65,17 @@ export class TwoStepPage {
   }
 
   /** @param {string} text */
-  async #changed(text) {
-    const { store, chat } = this.#app;
+  #changed(text) {
     this.enter(text);
+    return this.#unlock();
+  }
+
+  /** Asks whether the account still lacks a required factor. If not, the chat opens. */
+  async #unlock() {
+    const { store, chat } = this.#app;
     if (!store.account?.FactorRequired) return;
     await chat.identify().catch(() => {});
-    if (store.page === "account") location.hash = permalink(store.room || "general");
+    if (store.page === "account" && store.account && !store.account.FactorRequired) location.hash = permalink(store.room || "general");
   }
 
   view() {
