@@ -16,7 +16,7 @@ import { icon } from "../ui/icons.js";
 import { html, keyed } from "../ui/render.js";
 import { snackbar } from "../ui/snackbar.js";
 import { repeatText } from "./repeat-text.js";
-import { changeItem, hasLostPlace, remindOfNote } from "./scheduling.js";
+import { changeItem, hasLostPlace, remindOfNote, throwForReply } from "./scheduling.js";
 
 const SHOWN_MAX = 200;
 
@@ -85,7 +85,7 @@ export class ScheduledList {
   #actions(item) {
     const app = this.#app;
     const copy = async () => snackbar((await copyText(item.Message, app.find("later-page"))) ? t("Copied.") : t("Could not copy."));
-    const sendNow = () => this.#report(app.chat.changeScheduled({ id: item.ID, at: null }), t("The message is being sent."));
+    const sendNow = () => this.#report(app.chat.changeScheduled({ id: item.ID, at: null }).catch(throwForReply), t("The message is being sent."));
     const resume = () => this.#report(app.chat.changeScheduled({ id: item.ID }), t("Reminder resumed."));
     return [
       { label: t("Edit"), icon: "edit", run: () => changeItem(app, item) },

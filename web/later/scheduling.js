@@ -42,6 +42,11 @@ async function once(state, attempt) {
   }
 }
 
+/** Rethrows the refusal of a scheduled message. What is not found is not that message, but the one that it answers. @param {any} problem @returns {never} */
+export function throwForReply(problem) {
+  throw problem.code === "message_not_found" ? new Error(t("The message that it replies to is gone."), { cause: problem }) : problem;
+}
+
 /** @param {App} app @param {string} text */
 function confirm(app, text) {
   app.store.changed("scheduled");
@@ -62,7 +67,7 @@ export function sendLater(app, { post, ...draft }) {
     if (!files) throw new Error(t("The files are still uploading. Try again when they are done."));
     // A scheduled message gets no card later, so a link that the composer has not fetched yet is fetched now.
     if (post.linkPreview?.includes("://")) post.linkPreview = (await app.chat.fetchLinkPreview(post.linkPreview).catch(() => null))?.Token;
-    const { ID } = await once(state, (key) => app.chat.schedule({ ...post, files, at, key }));
+    const { ID } = await once(state, (key) => app.chat.schedule({ ...post, files, at, key })).catch(throwForReply);
     draft.done();
     confirm(app, /* Translators: {time} is a weekday or date, with a time. */ t("Message scheduled for {time}.", { time: whenText(at) }));
     if (post.linkPreview) tellOfDroppedPreview(app, ID);
@@ -153,7 +158,7 @@ export function changeItem(app, item) {
       : { repeat: Repeat && null, at: at === NOW ? null : at === before ? undefined : at };
     const isEdited = !SavedID && text !== typed.text;
     const change = { id, ...when, text: isEdited ? dialectNamed(typed.dialect).toMarkdown(text) : undefined, room: moved };
-    await app.chat.changeScheduled(change).catch((problem) => {
+    await app.chat.changeScheduled(change).catch(throwForReply).catch((problem) => {
       if (!/^scheduled_(due|not_found)$/.test(problem.code)) throw problem;
       throw new Error(t("Your change came too late: it was sent or deleted meanwhile."), { cause: problem });
     });
