@@ -54,6 +54,11 @@ export function mountNotice({ store, find }) {
     render(text && html`<p>${text}${dismiss}</p>`, find("notice"));
   };
   store.on("room", () => notice(""));
+  let { page } = store;
+  store.on("page", () => {
+    if (page !== store.page) notice("");
+    ({ page } = store);
+  });
   // The next person at this browser must not see it, nor use its "Undo".
   store.on("owner", hideSnackbar);
   return notice;

@@ -69,7 +69,9 @@ export class SideView {
     addEventListener("popstate", () => this.#followHistory());
     store.on("room", () => this.#followHistory());
     store.on("thread", ({ thread, id }) => this.open(thread, id));
-    store.on("threads", () => this.shown && render(this.#view(), this.#root));
+    const drawHead = () => this.shown && render(this.#view(), this.#root);
+    store.on("threads", drawHead);
+    for (const topic of ["rooms", "people"]) store.on(topic, soon(drawHead));
     store.on("page", () => this.#cover());
     store.on("chosen", () => (this.covers ? this.close() : this.shown && updateEntry({ room: this.#room, shown: this.shown })));
     store.on("rooms", () => (store.barred || store.timeline.refused) && this.close());
