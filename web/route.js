@@ -1,10 +1,12 @@
 // Routing by the URL's fragment: #/ROOM, #/ROOM/ID, or a page such as #//account. A room's name is never empty and has
 // no slash.
 
+import { goTo } from "./frame/parts.js";
 import { pageNamed, slots } from "./slots.js";
 import { Places } from "./state/places.js";
 import { keepThroughReload } from "./state/reload.js";
 import { read, write } from "./state/storage.js";
+import { byName } from "./text/names.js";
 import { updateEntry } from "./ui/back.js";
 import { permalink } from "./ui/element.js";
 
@@ -75,6 +77,10 @@ export function followAddress(app) {
   };
   addEventListener("hashchange", () => open());
   leavePrivateRoomAtLogout({ store, session });
+  store.on("left", (room) => {
+    const [next] = [...store.rooms].filter(([name, { joined, direct }]) => name !== room && joined && !direct).map(([name]) => name).sort(byName);
+    if (next && store.room === room && store.shown === "room") goTo(store, next);
+  });
   store.on("resolved", (room) => {
     updateEntry({}, permalink(room, parseRoute(location.hash, room).id));
     open();

@@ -144,7 +144,7 @@ def test_a_deleted_room_leaves_open_tabs_and_is_restored(new_context, page, node
     expect(page.locator("#confirm-explain")).to_contain_text("An administrator can restore it for seven days.")
     page.click("#confirm-yes")
     expect(page.locator("#settings-remove")).to_be_hidden()
-    expect(page.locator("#empty")).to_contain_text("This room does not exist")
+    expect(page.locator("#log .text")).to_have_text(["in old"])
     expect(other.locator("#log .text")).to_have_count(0)
     assert httpx2.post(f"{node.url}/rooms/old/trash").status_code == 204
     open_page(page, "trash")

@@ -89,6 +89,7 @@ def test_a_private_room_is_made_shared_and_left(new_context: NewContext, page: P
     press(ada.locator("#confirm-yes"))
     expect(dialog).to_be_hidden()
     expect(ada.locator("#room-page")).to_contain_text("do not have access")
+    expect(ada.locator("#empty.bad")).to_have_count(0)
     expect(ada.locator("#log")).not_to_contain_text("between us")
     expect(ada.locator("#rooms li", has_text="board")).to_have_count(0)
     headers = {"Authorization": f"Bearer {token_of(node, 'Bob')}"}

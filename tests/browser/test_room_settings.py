@@ -232,8 +232,8 @@ def test_a_rooms_own_policy_is_tried_set_and_taken_away_and_the_room_removed(pag
     expect(page.locator("#confirm-explain")).to_contain_text("2 messages")
     agree(page)
     expect(dialog).to_be_hidden()
-    expect(page.locator("#to-settings")).to_be_focused()
-    expect(page.locator("#log .text")).to_have_count(0)
+    expect(page.locator("#title")).to_have_text("other")
+    expect(page.locator("#message")).to_be_focused()
     assert node.get("/rooms").json() == ["other"]
     assert page.evaluate("typeof attacked") == "undefined"
 

@@ -4,7 +4,7 @@ import { findPeople, roomMembers } from "../state/lookups.js";
 import { people, shownName } from "../state/people.js";
 import { roomLabel } from "../state/room-settings.js";
 import { t, tn } from "../text/i18n.js";
-import { byName, cleanName, resolveName } from "../text/names.js";
+import { byName, resolveName } from "../text/names.js";
 import { avatar } from "../ui/avatar.js";
 import { checkbox, rowMenu, searchField } from "../ui/controls.js";
 import { hasMouse } from "../ui/element.js";
@@ -117,13 +117,12 @@ export class Members {
     return found.map(({ User }) => User).filter((name) => !present.has(name));
   }
 
-  async #add({ user, owner }) {
-    const name = cleanName(user);
-    this.#person.collapse();
+  async #add({ owner }) {
+    const name = this.#person.take(this.#adding);
     this.#list.setStatus("");
-    if (!name) return this.#adding.reject({ user: t("Enter a name.") });
+    if (!name) return false;
     const present = resolveName(this.#members.map(({ User }) => User), name);
-    if (present) return this.#adding.reject({ user: t("{user} is already in this room.", { user: present }) });
+    if (present) return this.#adding.reject({ user: t("{user} is already in this room.", { user: shownName(present) }) });
     const add = () => this.#app.chat.addMember({ room: this.#room, user: name, owner: owner ? true : undefined });
     if (!(await this.#adding.run(add))) return false;
     this.#query = "";
@@ -134,11 +133,12 @@ export class Members {
   }
 
   async #change(user, { label, question, explain, done, role }) {
-    const { ask, chat } = this.#app;
+    const { ask, chat, store } = this.#app;
     const room = this.#room;
     if (!(await ask(question, { explain, yes: label, danger: !role }))) return;
     const member = { room, user, owner: role === "owner" };
-    await this.#list.run(() => (role ? chat.addMember(member) : chat.removeMember(member)), done);
+    const isDone = await this.#list.run(() => (role ? chat.addMember(member) : chat.removeMember(member)), done);
+    if (isDone && !role && user === store.account?.User) store.changed("left", room);
     if (this.#dialog.open) this.#load();
   }
 

@@ -15,6 +15,7 @@ import { errorText } from "../text/words.js";
 import { Form } from "../ui/form.js";
 import { PolicyForm } from "../ui/policy-form.js";
 import { html } from "../ui/render.js";
+import { snackbar } from "../ui/snackbar.js";
 import { switchView } from "../ui/switches.js";
 import { Dialog } from "./dialog.js";
 import { othersIn, stayingFields, ticked } from "./staying.js";
@@ -169,6 +170,8 @@ export class RoomSettings {
       await this.#app.chat.trashRoom(room);
       if (room === this.room) this.dialog.close();
       this.#app.session.roleChanged(room, null);
+      this.#app.store.changed("left", room);
+      snackbar(t("That room was deleted."));
     });
   }
 

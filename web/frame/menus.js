@@ -3,7 +3,6 @@
 import { slots } from "../slots.js";
 import { t, tc } from "../text/i18n.js";
 import { isNarrow } from "../ui/element.js";
-import { byName } from "../text/names.js";
 import { errorText } from "../text/words.js";
 import { mayCurate } from "../state/room-settings.js";
 import { showMenu } from "../ui/menu.js";
@@ -91,7 +90,5 @@ async function leave(app, name) {
   } else if (!(await changeRoom(app, name, { Joined: false, Starred: false }))) {
     return;
   }
-  if (store.room !== name || store.shown !== "room") return;
-  const [next] = [...store.rooms.keys()].filter((other) => other !== name && roomOf(store, other).joined && !roomOf(store, other).direct).sort(byName);
-  if (next) goTo(store, next);
+  store.changed("left", name);
 }

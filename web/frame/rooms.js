@@ -12,6 +12,8 @@ const COUNT_MAX = 99;
 const UNLISTED = { unread: 0, mentions: 0, lastID: 0, role: "", joined: false, starred: false, notify: "mentions" };
 
 export const roomOf = (store, name) => store.rooms.get(name) ?? UNLISTED;
+// Nodes show a private room of others like one that does not exist. A new chat begins in `general` before that exists.
+export const mayBeHidden = ({ rooms, auth }, name) => !rooms.has(name) && auth !== "open" && (name !== "general" || rooms.size > 0);
 export const isMuted = (room) => room.notify === "nothing";
 export const hasUnread = (room) => Boolean(room.unread || room.some);
 // A muted room has news only where the inbox has some: a mention by name, for those who have chosen that.
@@ -39,7 +41,7 @@ export function badgeCount(store, name) {
 // A direct room is called after the other people in it.
 export function titleOf(store, name) {
   const { direct } = roomOf(store, name);
-  if (!direct) return roomLabel(store, name);
+  if (!direct) return isDirect(name) ? t("Direct messages") : roomLabel(store, name);
   if (roomOf(store, name).isNotes) return t("Your notes");
   return sortedNames(direct.filter((user) => user !== store.name).map(shownName)).join(", ") || t("Deleted account");
 }
@@ -93,12 +95,14 @@ export function titleSorter(store) {
 // An archive stays until its last messages are read.
 const isKept = (name, room) => room.joined && !isUnused(name, room) && (!(room.archived || room.closed) || hasUnread(room));
 
-// The names in each section of the sidebar. The open room is listed even if it is not joined.
+// The names in each section of the sidebar. The open room is listed even if it is not joined, but only if it is known to exist
+// or is `general`, where everybody begins.
 // own: as of `slots.sidebarSections`.
 export function sections(store, sorted, byActivity, own = []) {
   const listed = new Set();
   store.rooms.forEach((room, name) => (room.starred || isKept(name, room) || store.threadNews.has(name)) && listed.add(name));
-  if (store.room && !store.timeline.refused && !store.barred && !isForeign(store, store.room)) listed.add(store.room);
+  const isMissing = isForeign(store, store.room) || (store.room !== "general" && store.roomsAfter === null && mayBeHidden(store, store.room));
+  if (store.room && !store.timeline.refused && !store.barred && !isMissing) listed.add(store.room);
   const found = { starred: [], rooms: [], direct: [], ...Object.fromEntries(own.map(({ id }) => [id, []])) };
   const chosen = new Map(own.flatMap(({ id, rooms }) => rooms.map((name) => [name, id])));
   for (const name of sorted(listed)) {

@@ -5,7 +5,7 @@ import { errorText } from "../text/words.js";
 import { isPerson } from "../raftchat-addresses.js";
 import { isExternal, isForeign } from "../ui/external.js";
 import { acceptDrops } from "../files/drop.js";
-import { titleOf } from "../frame/rooms.js";
+import { mayBeHidden, titleOf } from "../frame/rooms.js";
 import { mayInvite } from "../state/member-rights.js";
 import { people } from "../state/people.js";
 import { postRefusal } from "../state/room-settings.js";
@@ -63,11 +63,13 @@ function welcome(app) {
       <h2><bdi>${room}</bdi></h2>
       <p>${errorText({ code: "room_is_person" })}</p>`;
   }
-  if (!rooms.has(room) && app.store.auth === "required" && room !== "general") {
+  if (mayBeHidden(app.store, room)) {
+    const isMadeByPost = app.store.auth !== "required" || room === "general";
     return html`
       <span class="emblem">${icon("hash")}</span>
-      <h2><bdi>${room}</bdi></h2>
-      <p>${errorText({ code: "room_not_found" })}</p>
+      <h2><bdi>${titleOf(app.store, room)}</bdi></h2>
+      <p>${isMadeByPost ? t("This room has no messages yet, or it is private and you are not in it.") : errorText({ code: "room_not_found" })}</p>
+      ${setupHint(app.store)}
       <div class="offers">
         <button type="button" @click=${() => app.createRoom(room)}>${icon("plus")}<span>${t("Create a room")}</span></button>
       </div>`;

@@ -166,7 +166,7 @@ export class RoomView {
       <div class="scroll" id="${prefix}scroll" tabindex="0" role="region" aria-label=${label}
         @scroll=${() => this.#onScroll()} @keydown=${(event) => this.#onKey(event)}
         @focusin=${(event) => this.#onFocus(event)} @pointerover=${(event) => this.#onHover(event)}>
-        <div class="empty ${problem && "bad"}" id="${prefix}empty" ?hidden=${!notice}>${notice}</div>
+        <div class="empty ${problem && !timeline.refused && "bad"}" id="${prefix}empty" ?hidden=${!notice}>${notice}</div>
         <div class="live" id="${prefix}live" role="log" aria-live="off" aria-label=${label} aria-busy=${loading}>
           ${!timeline.thread && !(loading && !days.length) && !problem && !window.hasOlder && retentionNote(rooms.get(timeline.room))}
           <div class="log" id="${prefix}log">${daysView(days, context)}</div>

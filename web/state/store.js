@@ -75,6 +75,7 @@ export class Store {
   // - thread-unread ({ thread, readID }): its replies above that ID were marked as unread, here or elsewhere
   // - shown (room): some of its messages are on the screen, so the stream must bring their changes
   // - unlisted (room): the room list no longer has it; cached: see room-cache.js
+  // - left (room): the user has left or deleted it here; reacted ({ room, difference }): see reactions.js
   // - resolved (room): the open room exists under this similar name
   // - sidebar, header, rows, thread-shown: see slots.js
   // - erased: what a former owner had in the browser's storage is gone

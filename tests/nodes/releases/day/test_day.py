@@ -96,6 +96,9 @@ DIFFERENCES = {
     'the audit log\'s new acts →: was {}, is {"create hook": 5, "retry hook": 2, "remove hook": 2}': (
         "The audit log records hooks."
     ),
+    'the audit log as CSV →*: was "*,take over hook,*", is "*,take over hook,*CreatedBy*': "It says which hook it is.",
+    'the audit log →* Detail: was "Two-step login (second factor).", is (nothing)': "A mail address is no factor.",
+    'the audit log as CSV →*: was "*,confirm mail address,*Two-step login*': "A mail address is no factor.",
 }
 """Each intended difference, as a pattern for its line of the failure, with the reason. `*` stands for any text."""
 LEFT_OUT = {
