@@ -117,7 +117,7 @@ def test_the_python_client_and_the_socket(door: Door) -> None:
             assert (await guest.team_profile()).name == "Acme"
             invite = await admin.create_invite(uses=2)
             await guest.register("bob", PASSWORD, invite=invite.url)
-            assert await admin.invites() == (replace(invite, url=None, used=1),)
+            assert await admin.invites() == (replace(invite, url=None, used=1, users=("bob",)),)
             await admin.revoke_invite(invite.id)
             assert await admin.invites() == ()
 
