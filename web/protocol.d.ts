@@ -654,6 +654,7 @@ export type CallService = {
   Servers?: string[];
   HasSecret?: boolean;
   RelayOnly?: boolean;
+  Username?: string;
 };
 
 export type CallSignalledFrame = {

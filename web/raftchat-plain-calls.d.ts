@@ -2020,10 +2020,14 @@ export class PlainCalls {
     builtIn?: boolean;
     /** STUN and TURN servers for built-in calls, such as `turn:turn.example.org:3478`. */
     servers?: readonly string[];
-    /** coturn's `static-auth-secret`. No answer, backup or export has it. */
+    /** coturn's `static-auth-secret`. It replaces a fixed login. No answer, backup or export has it. */
     secret?: string;
     /** Built-in calls go only through a TURN server, so participants do not learn each other's addresses. */
     relayOnly?: boolean;
+    /** The name of a fixed login at the TURN servers, as hosted services have. A new one needs `Password`. */
+    username?: string;
+    /** The fixed login's password. Whoever joins a call gets it. No backup or export has it. */
+    password?: string;
   }): Promise<api.Answers["PUT"]["team/calls"]>;
 
   /**

@@ -115,7 +115,7 @@ export const PlainCalls = classOf({
   setAssistantSettings: ["PUT", "team/assistants", {positional: ["oauth"], body: {oauth: "OAuth"}}],
   setAuditLimit: ["PUT", "team/audit-limit", {positional: ["maxDays"], body: {maxDays: "MaxDays"}}],
   setBot: ["PATCH", "team/bots/{name}", {positional: ["name"], body: {requestURLs: "RequestURLs", disabled: "Disabled", commands: "Commands", invitedOnly: "InvitedOnly", readsEmails: "ReadsEmails", home: "Home", assistant: "Assistant", shortcuts: "Shortcuts", subscriptions: "Subscriptions", manifest: "Manifest", address: "Address"}}],
-  setCalls: ["PUT", "team/calls", {body: {url: "URL", builtIn: "BuiltIn", servers: "Servers", secret: "Secret", relayOnly: "RelayOnly"}}],
+  setCalls: ["PUT", "team/calls", {body: {url: "URL", builtIn: "BuiltIn", servers: "Servers", secret: "Secret", relayOnly: "RelayOnly", username: "Username", password: "Password"}}],
   setDefaultRooms: ["PUT", "team/default-rooms", {positional: ["rooms"], body: {rooms: "Rooms"}}],
   setHookPolicy: ["PUT", "hooks/outgoing", {body: {enabled: "Enabled", allowed: "Allowed", allow: "Allow", deny: "Deny"}}],
   setKeepOnDevices: ["PUT", "team/devices", {positional: ["keep"], body: {keep: "KeepOnDevices"}}],

@@ -147,11 +147,12 @@ class Network(contextlib.ExitStack):
         yield
         nft(place, "delete table inet cut")
 
-    def start_relay(self, *options, in_cloud=False, skips_external_ip=False, environment=None):
+    def start_relay(self, *options, in_cloud=False, skips_external_ip=False, environment=None, login=None):
         """Follow the manual on a machine that also reaches `self.private`, with only the manual's ports open.
 
         `in_cloud`: it has only its private address, behind a 1:1 NAT without hairpinning.
         `options`, `environment`: more for coturn.
+        `login`: "NAME:PASSWORD". It then takes only that, as a hosted service does, and the team does not know it yet.
         """
         require("turnserver", "nft", "openssl")
         manual = (ROOT / "docs/admin/calls.md").read_text()
@@ -184,9 +185,12 @@ class Network(contextlib.ExitStack):
         if in_cloud and not skips_external_ip:
             line = f"external-ip={RELAY}/{RELAY_INSIDE}"
             settings.write_text(re.sub("(?m)^#external-ip=.*", line, settings.read_text()))
+        if login:
+            settings.write_text(re.sub("(?m)^(use|static)-auth-secret.*", "", settings.read_text()))
+            options = (*options, "--lt-cred-mech", f"--user={login}")
         self._run_coturn(settings, int(port), options, environment)
-        login = {"RAFTCHAT_URL": self.cluster[1].url, "RAFTCHAT_TOKEN": self.token, "no_proxy": HUB}
-        subprocess.run(["sh", "-ec", after], cwd=self.directory, env=os.environ | login, check=True)
+        admin = {"RAFTCHAT_URL": self.cluster[1].url, "RAFTCHAT_TOKEN": self.token, "no_proxy": HUB}
+        subprocess.run(["sh", "-ec", after], cwd=self.directory, env=os.environ | admin, check=True)
 
     def _run_coturn(self, settings, port, options, environment):
         files = ["--pidfile=", f"--db={self.directory / 'turndb'}"]

@@ -178,3 +178,16 @@ def test_the_check_finds_a_relay_that_does_not_know_its_public_address(net, play
     net.start_relay(in_cloud=True, skips_external_ip=True)
     ada = InChromium(net, playwright, net.machine("strict"), "ada", net.cluster[1])
     assert check(ada) == ["ok", "no_traffic", "no_traffic"]
+
+
+def test_call_goes_through_a_relay_with_a_fixed_login(net, playwright):
+    net.start_relay(login="acme:pears")
+    ada, bob = pair(net, playwright, "strict")
+    net.ask("PUT", "/team/calls", {"Username": "acme", "Password": "plums"})
+    assert check(ada) == ["ok", "refused", "refused"]
+    assert "Check the user name and the password" in ada.text()
+    net.ask("PUT", "/team/calls", {"Password": "pears"})
+    assert check(ada) == ["ok", "ok", "ok"]
+    ada.load(net.cluster[1])
+    talk(ada.join(), bob.join())
+    assert all("relay" in path for path in paths(ada, bob))

@@ -259,6 +259,28 @@ def test_calls_cost_no_request_until_they_are_turned_on_in_the_settings(new_cont
     )
 
 
+@pytest.mark.sampled(group="short")
+def test_administrator_changes_between_a_shared_secret_and_a_fixed_login(team):
+    team.ada("PUT", "/team/calls", Servers=["turn:127.0.0.1:3478"], Secret="0123456789abcdef")
+    open_page(page := team.browser("ada"), "calls")
+    page.fill("#built-in-secret", "a-secret-that-was-typed")
+    page.select_option("#built-in-login", "fixed")
+    expect(page.get_by_label("Password", exact=True)).to_have_value("")
+    page.locator("#built-in-username").press_sequentially("acme\n")
+    expect(page.locator("#built-in-secret")).to_be_focused()
+    page.keyboard.type("pears\n")
+    expect(page.locator("#built-in-secret-note")).to_contain_text("A password is stored")
+    (turn,) = team.ada("POST", "/team/calls/credentials").json()["IceServers"]
+    assert (turn["Username"], turn["Credential"]) == ("acme", "pears")
+    assert_accessible(page)
+    page.screenshot(path="/tmp/z/phone-turn.png")  # SHOT
+
+    page.select_option("#built-in-login", "shared")
+    page.locator("#built-in-secret").press_sequentially("0123456789abcdef\n")
+    expect(page.locator("#built-in-secret-note")).to_contain_text("A secret is stored")
+    assert "Username" not in team.ada("GET", "/team/calls").json()
+
+
 @pytest.mark.deep
 def test_setup_asks_whether_the_team_has_calls(new_context, new_cluster):
     node, page = new_cluster(1).start()[1], new_context().pages[0]

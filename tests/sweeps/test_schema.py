@@ -54,6 +54,7 @@ CANNOT_BE_SAID = {
     "call_url_invalid",
     "call_servers_invalid",
     "call_secret_invalid",  # spaces around it, and the name of coturn's option, are left out first
+    "call_login_invalid",  # which of the three fields go together
     "oauth_request_invalid",
     "language_invalid",  # which spellings of a language's tag are taken
     "user_space",  # which names may be registered (chat/accounts/names.py)

@@ -29,12 +29,18 @@ const SERVERS = {
   codes: /^call_(servers|relay)/,
 };
 const SECRET = { name: "secret", label: t("Secret of the TURN server"), type: "password", autocomplete: "new-password", optional: true, codes: /^call_secret/ };
+const LOGIN = { name: "login", label: t("Login at the TURN server"), hint: "", codes: null };
+const USERNAME = { name: "username", label: t("User name"), hint: t("Whoever joins a call gets this login, and can use it until you change it."), codes: null };
+// It has the secret's name, so that an error about either is shown at the one that is there.
+const PASSWORD = { ...SECRET, label: t("Password"), codes: /^call_(secret|login)/ };
 
 export class CallsPage {
   #chat;
   #builtIn;
   #service;
   #check;
+  /** @type {boolean | null} Whether a fixed login is chosen. Null: as it is stored. */
+  #isFixed = null;
   /** @type {Settings | null} */
   #settings = null;
   /** @type {any} */
@@ -59,7 +65,7 @@ export class CallsPage {
   }
 
   leave() {
-    this.#settings = this.#refusal = null;
+    this.#settings = this.#refusal = this.#isFixed = null;
     for (const part of [this.#builtIn, this.#service, this.#check]) part.reset();
   }
 
@@ -71,16 +77,41 @@ export class CallsPage {
     }, done);
   }
 
+  /** The fields for a shared secret or a fixed login. Each has its own template, so a typed secret never becomes a password. @param {Settings} settings */
+  #loginView({ HasSecret, Username = "" }) {
+    const [form, isFixed] = [this.#builtIn, this.#isFixed ?? Boolean(Username)];
+    const isStored = HasSecret && isFixed === Boolean(Username);
+    const choose = (/** @type {{ target: HTMLSelectElement }} */ { target }) => {
+      this.#isFixed = target.value === "fixed";
+      form.setStatus("");
+    };
+    const secretHint = isStored
+      ? t("A secret is stored. Leave this empty to keep it.")
+      : tx("The value of {option} in its configuration. It is never shown again.", { option: html`<code>static-auth-secret</code>` });
+    return html`
+      ${form.labelled(LOGIN, (/** @type {any} */ { id }) => html`<select id=${id} @change=${choose}>
+        <option value="shared" .selected=${!isFixed}>${t("Shared secret, as with coturn")}</option>
+        <option value="fixed" .selected=${isFixed}>${t("User name and password")}</option>
+      </select>`)}
+      ${isFixed ? html`
+        ${form.labelled(USERNAME, (/** @type {any} */ { id, invalid, noteID }) => html`
+          <input id=${id} name="username" dir="ltr" autocomplete="off" autocapitalize="none" spellcheck="false"
+            .value=${Username} aria-invalid=${invalid} aria-describedby=${noteID} />`)}
+        ${form.field({ ...PASSWORD, hint: isStored && t("A password is stored. Leave this empty to keep it.") })}`
+      : form.field({ ...SECRET, hint: secretHint })}`;
+  }
+
   /** @param {Settings} settings */
-  #builtInView({ BuiltIn = false, Servers = [], HasSecret, RelayOnly = false }) {
-    const form = this.#builtIn;
-    const save = async (/** @type {Record<string, string>} */ { calls, servers, secret, relay }) => {
+  #builtInView(settings) {
+    const [form, { BuiltIn = false, Servers = [], RelayOnly = false, Username = "" }] = [this.#builtIn, settings];
+    const save = async (/** @type {Record<string, string>} */ { calls, servers, username, secret, relay }) => {
       const urls = servers.split(/\s+/).filter(Boolean);
       // What is unchanged is left out, so it does not undo what another administrator has set meanwhile.
       const change = {
         builtIn: Boolean(calls),
         servers: String(urls) === String(Servers) ? undefined : urls,
-        secret: secret.trim() || undefined,
+        [username === undefined ? "secret" : "password"]: secret.trim() || undefined,
+        username: (username ?? "") === Username ? undefined : (username ?? ""),
         relayOnly: Boolean(relay) === RelayOnly ? undefined : !RelayOnly,
       };
       if (!(await this.#save(form, change, calls ? t("Saved. Every room now has a call button.") : t("Saved. Calls in the chat are off.")))) return;
@@ -88,16 +119,13 @@ export class CallsPage {
       if (field instanceof HTMLInputElement) field.value = "";
       this.#check.reset();
     };
-    const hint = HasSecret
-      ? t("A secret is stored. Leave this empty to keep it.")
-      : tx("The value of {option} in its configuration. It is never shown again.", { option: html`<code>static-auth-secret</code>` });
     return form.view(save, html`
       <h2>${t("Calls in the chat")}</h2>
       ${builtInChoice("built-in-on", BuiltIn)}
       ${form.labelled(SERVERS, (/** @type {any} */ { id, invalid, noteID }) => html`
         <textarea id=${id} name="servers" dir="ltr" rows="3" autocapitalize="none" spellcheck="false"
           .value=${Servers.join("\n")} aria-invalid=${invalid} aria-describedby=${noteID}></textarea>`)}
-      ${form.field({ ...SECRET, hint })}
+      ${this.#loginView(settings)}
       <div class="form-field">
         <label class="form-check">
           <input id="built-in-relay" name="relay" type="checkbox" ?checked=${RelayOnly} aria-describedby="built-in-relay-note" />${t("Relay only")}
@@ -134,6 +162,6 @@ export class CallsPage {
     const settings = this.#settings;
     if (this.#refusal) return refusalView("calls", this.#refusal);
     if (!settings) return this.#service.status();
-    return html`${this.#builtInView(settings)}${Boolean(settings.Servers?.length) && this.#check.view()}${this.#serviceView(settings)}`;
+    return html`${this.#builtInView(settings)}${Boolean(settings.Servers?.length) && this.#check.view(Boolean(settings.Username))}${this.#serviceView(settings)}`;
   }
 }

@@ -11,10 +11,11 @@ import { warningIcon } from "./icons.js";
 
 const code = (/** @type {string} */ text) => html`<code>${text}</code>`;
 
-/** @param {Result} result */
-function resultText({ url, result }) {
+/** @param {Result} result @param {boolean} isFixed Whether the login is a user name and a password. */
+function resultText({ url, result }, isFixed) {
   const isRelay = url.startsWith("turn");
   if (result === "ok") return isRelay ? t("It works: data went through this server and came back.") : t("It works: this server answers.");
+  if (result === "refused" && isFixed) return t("It refuses the login. Check the user name and the password, and that the service’s quota is not used up.");
   if (result === "refused") {
     return tx("It refuses the credentials. Enter the value of its {option} as the secret, and check that the servers’ clocks are right.", {
       option: html`<code>static-auth-secret</code>`,
@@ -60,10 +61,11 @@ export class ServerCheck {
     });
   }
 
-  view() {
+  /** @param {boolean} isFixed Whether the login is a user name and a password. */
+  view(isFixed) {
     const hasRelay = this.#results.some(({ url }) => url.startsWith("turn"));
     const row = (/** @type {Result} */ result) => html`<li data-result=${result.result}>
-      ${result.result === "ok" ? icon("check") : warningIcon()}<p>${code(result.url)}<span>${resultText(result)}</span></p>
+      ${result.result === "ok" ? icon("check") : warningIcon()}<p>${code(result.url)}<span>${resultText(result, isFixed)}</span></p>
     </li>`;
     return html`<section>
       <div class="section-head">

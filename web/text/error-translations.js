@@ -104,6 +104,7 @@ const COMPLETE = {
   moved: t("You have left this call, because you joined one in another tab or on another device."),
   call_not_editable: t("The line of a call cannot be edited."),
   call_secret_missing: t("A TURN server needs its secret."),
+  call_login_invalid: t("Enter both the user name and the password, each of up to 256 ASCII characters."),
   call_secret_invalid: t("The secret must have 16 to 256 ASCII characters, without spaces."),
 
   hook_not_found: t("This webhook no longer exists."),

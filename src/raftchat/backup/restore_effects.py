@@ -50,7 +50,7 @@ def ended_by_restore(state: ChatState) -> Iterator[str]:
         yield "turned off: mail; turn it on with `raft-chat mail set --on`, which asks for the mail server's password"
     if (calls := state.built_in_calls.settings).relays:
         effect = "no call can begin" if calls.is_relay_only else "no call is relayed"
-        yield f"missing: the secret of the TURN servers, so {effect}; run `raft-chat calls set --secret-file FILE`"
+        yield f"missing: the secret of the TURN servers, so {effect}; run `{calls.secret_command}`"
     if state.link_previews.is_on:
         yield "turned off: link previews; turn them on with `raft-chat previews --on`"
     if state.domain:

@@ -13,6 +13,7 @@ from raftchat.chat.team.built_in_calls import (
     CallSettings,
     CallSummary,
     SetBuiltInCalls,
+    is_login_part,
     is_server_url,
 )
 from raftchat.import_export.model import Lose
@@ -25,6 +26,7 @@ class _Settings(msgspec.Struct, rename="pascal"):
     on: bool = False
     servers: Annotated[tuple[str, ...], msgspec.Meta(max_length=SERVERS_MAX)] = ()
     relay_only: bool = False
+    username: str = ""
 
     @property
     def has_relay(self) -> bool:
@@ -35,6 +37,8 @@ class _Settings(msgspec.Struct, rename="pascal"):
             raise ValueError("an item of Servers is not the URL of a STUN or TURN server")
         if self.relay_only and not self.has_relay:
             raise ValueError("RelayOnly needs a TURN server")
+        if self.username and not is_login_part(self.username):
+            raise ValueError("Username is not up to 256 ASCII characters")
 
 
 def add_call_settings(log: NewLog, given: Iterable[Any], lose: Lose) -> None:
@@ -49,15 +53,20 @@ def add_call_settings(log: NewLog, given: Iterable[Any], lose: Lose) -> None:
     chosen = max(found, key=lambda each: (each.relay_only, bool(each.servers)))
     is_on = all(each.on for each in found)
     # Without a key: the leader makes one that whoever has the export cannot work out.
-    command = SetBuiltInCalls(is_on=is_on, servers=chosen.servers, is_relay_only=chosen.relay_only).command()
-    log.append(command, "settings of built-in calls")
+    change = SetBuiltInCalls(
+        is_on=is_on, servers=chosen.servers, is_relay_only=chosen.relay_only, username=chosen.username or None
+    )
+    log.append(change.command(), "settings of built-in calls")
     if not is_on and any(each.on for each in found):
         lose("setting: off, because not all exports have it on", "built-in calls")
     for url in dict.fromkeys(url for each in found for url in each.servers if url not in chosen.servers):
         lose("STUN or TURN server of a further team", url)
     if chosen.has_relay:
         until = "no call can begin" if chosen.relay_only else "no call is relayed"
-        lose("TURN servers: give their secret again", f"{until} until `raft-chat calls set --secret-file FILE`")
+        lose(
+            "TURN servers: give their secret again",
+            f"{until} until `{change.applied_to(CallSettings()).secret_command}`",
+        )
 
 
 def checked_summary(given: Any, name_of: Callable[[str], str | None]) -> CallSummary:

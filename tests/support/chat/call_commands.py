@@ -3,7 +3,7 @@
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.rooms.settings import ChangeSettings
-from raftchat.chat.team.built_in_calls import AddParticipants, CallSummary, CloseLine, SetBuiltInCalls
+from raftchat.chat.team.built_in_calls import USERNAME_LEVEL, AddParticipants, CallSummary, CloseLine, SetBuiltInCalls
 from raftchat.config import Config
 
 _SERVERS = (None, (), ("stun:example.org",), ("turn:example.org", "turns:example.org:443"))
@@ -18,9 +18,10 @@ def about_calls(random, state, account, key, text="Call", last_text="Call: 1 min
     id, line_key = pick(lines or [(state.applied_index + 1, key)])
     digest, people = pick("12") * 64, [account, pick([*known, state.applied_index + 1])]
     ended = pick((CallSummary("ended", [user], 60), CallSummary("declined"))).to_members()
+    username = "acme" if state.level >= USERNAME_LEVEL and id % 2 else None
     found = [
         SetBuiltInCalls(
-            pick((None, digest)), pick(_MAYBE), pick(_SERVERS), pick((None, digest)), pick(_MAYBE)
+            pick((None, digest)), pick(_MAYBE), pick(_SERVERS), pick((None, digest)), pick(_MAYBE), username
         ).command(),
         *(
             Command(KIND_POST, key, encode_post(user, text, CallSummary(each).to_members()))

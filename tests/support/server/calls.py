@@ -124,7 +124,8 @@ class Office:
 
     def lose_secret(self):
         """As a restore or an import leaves the settings."""
-        self.team.commit(SetBuiltInCalls(secret="").command())
+        username = self.team.state.built_in_calls.settings.username or None
+        self.team.commit(SetBuiltInCalls(secret="", username=username).command())
 
     def restart(self, after_s=0):
         """As far as calls go."""

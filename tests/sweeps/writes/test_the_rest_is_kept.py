@@ -71,7 +71,8 @@ ROUTES = {
             "Servers": (["turn:a.example.org"], ["turn:b.example.org"]),
             "Secret": ("a" * 16, "b" * 16),
             "RelayOnly": SWITCH,
-        }
+        },
+        others="Username Password",  # together they replace `Secret`
     ),
     "PUT /team/mail": Row(
         {

@@ -48,6 +48,20 @@ def test_an_operator_sets_and_removes_servers_and_is_told_what_is_missing(office
     assert json.loads(zoe.done("calls", "--json")) == {"URL": ""}
 
 
+@pytest.mark.slow
+def test_operator_sets_a_fixed_login_and_is_asked_for_its_password_after_a_restore(office, zoe):
+    given = ("calls", "set", "--server", TURN, "--username", "acme")
+    assert "Add --password-file FILE" in zoe.run(*given).stderr
+    shown = zoe.run(*given, "--password-file", "-", stdin="pears\n").output
+    assert "Username         acme\nPassword         set" in shown
+    assert "pears" not in shown
+
+    office.lose_secret()
+    assert "`raft-chat calls set --password-file FILE`" in zoe.done("calls")
+    assert "Add --password-file FILE" in zoe.run("calls", "set", "--relay-only").stderr
+    assert "Password         set" in zoe.run("calls", "set", "--password-file", "-", stdin="figs").stdout
+
+
 def test_at_a_terminal_only_the_first_turn_server_asks_for_the_secret(zoe, monkeypatch):
     prompts = []
     monkeypatch.setattr(calls, "sys", SimpleNamespace(stdin=SimpleNamespace(isatty=lambda: True)))
@@ -62,6 +76,7 @@ def test_at_a_terminal_only_the_first_turn_server_asks_for_the_secret(zoe, monke
     [
         ("set", "--url", "http://127.0.0.1:1"),
         ("set", "--url", "http://127.0.0.1:1", "--server", STUN, "--no-servers"),
+        ("set", "--url", "http://127.0.0.1:1", "--username", "acme", "--secret-file", "-"),
         ("--url", "http://127.0.0.1:1", "set", "--built-in"),
     ],
 )

@@ -38,6 +38,14 @@ def test_settings_come_back_without_key_and_secret_and_each_step_says_so(tmp_pat
     assert [line for line in ended_by_restore(state) if "no call can begin; run `raft-chat calls set" in line]
 
 
+def test_fixed_login_comes_back_with_its_name_and_each_step_asks_for_the_password(tmp_path):
+    settings = HIDING | {"Username": "acme"}
+    out = Outcome(tmp_path, team(tmp_path / "team.jsonl", settings))
+    assert json.loads(out.path.read_text().splitlines()[0])["BuiltInCalls"] == settings
+    assert reported(out, "their secret") == ["no call can begin until `raft-chat calls set --password-file FILE`"]
+    assert [line for line in ended_by_restore(state_of(tmp_path)) if "calls set --password-file FILE" in line]
+
+
 @pytest.mark.parametrize(
     ("exports", "settings", "loss"),
     [
@@ -45,6 +53,7 @@ def test_settings_come_back_without_key_and_secret_and_each_step_says_so(tmp_pat
         ((OPEN, None), CallSettings(False, (STUN,)), "not all exports have it on"),
         ((OPEN, HIDING | {"Servers": [STUN]}), CallSettings(), "invalid"),
         ((OPEN | {"Servers": ["https://example.org"]},), CallSettings(), "invalid"),
+        ((HIDING | {"Username": "a\nb"},), CallSettings(), "invalid"),
         (("on",), CallSettings(), "invalid"),
     ],
 )

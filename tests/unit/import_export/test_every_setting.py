@@ -136,7 +136,7 @@ SETTINGS = {
     "SetSwitches.rooms,invites,emoji": (LACKS, Reported("permissions of a role")),
     "ImportEmojiOwner.name SetCalls.template SetOAuth.is_on RequireFactor.required": both(LACKS),
     "SetMail.url,sender,chat_url,is_chat_url_chosen,is_on,has_texts,per_minute RemoveMail": both(LACKS),
-    "SetBuiltInCalls.is_on,servers,is_relay_only": both(LACKS),
+    "SetBuiltInCalls.is_on,servers,is_relay_only,username": both(LACKS),
     "ChangeTeamSettings.keep_on_devices SetDefaultRooms.rooms SetAuditLimit.days": both(LACKS),
     "SetLinkPreviews.key,on,allowed,allow,deny SetPolicy.on,contact,allowed": both(LACKS),
 }

@@ -29,7 +29,7 @@ from raftchat.chat.messages.message import Members
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.rooms import RichPost
 from raftchat.chat.team.calls import CallsChanged
-from raftchat.chat.values import Digest, Natural, Omittable, Positive, Requested, Value
+from raftchat.chat.values import Digest, Filled, Natural, Omittable, Positive, Requested, Value
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
@@ -40,10 +40,17 @@ LISTED_MAX = 50
 """The most people whom the line of a call names."""
 SERVERS_MAX = 4
 """Firefox warns that more STUN and TURN servers slow down connecting."""
+USERNAME_LEVEL = 7
+"""The feature level that `SetBuiltInCalls.username` needs."""
 
 _TEXTS = {"open": "📞 Call", "ended": "📞 Call", "missed": "📞 Missed call", "declined": "📞 Declined call"}
 _HOST = r"(?:[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?|\[[0-9a-f:.]{2,45}\])"
 _URL = re.compile(rf"(stun|turn|turns):{_HOST}(?::([0-9]{{1,5}}))?(\?transport=(?:udp|tcp))?", re.ASCII)
+
+
+def is_login_part(text: str) -> bool:
+    """Whether this can be the username or the password of a fixed login at a TURN server."""
+    return re.fullmatch(r"[ -~]{1,256}", text) is not None
 
 
 def is_server_url(url: str) -> bool:
@@ -57,13 +64,20 @@ class CallSettings(NamedTuple):
     servers: tuple[str, ...] = ()
     """The URLs of STUN and TURN servers."""
     secret: str = ""
-    """The digest of the secret that the TURN servers share. Empty after a restore."""
+    """The digest of the secret that the TURN servers share, or of `username`'s password. Empty after a restore."""
     is_relay_only: bool = False
+    username: str = ""
+    """The name of a fixed login at the TURN servers. Empty: they share a secret with the nodes instead."""
 
     @property
     def relays(self) -> list[str]:
         """The URLs of the TURN servers."""
         return [url for url in self.servers if url.startswith("turn")]
+
+    @property
+    def secret_command(self) -> str:
+        """The command that gives the secret or the password again."""
+        return f"raft-chat calls set --{'password' if self.username else 'secret'}-file FILE"
 
 
 class SetBuiltInCalls(Requested):
@@ -76,9 +90,13 @@ class SetBuiltInCalls(Requested):
     servers: Omittable[tuple[str, ...]] = None
     secret: Omittable[str] = None
     is_relay_only: Omittable[bool] = None
+    username: Omittable[Filled] = None
 
     def applied_to(self, settings: CallSettings) -> CallSettings:
         changes = {name: value for name in CallSettings._fields if (value := getattr(self, name)) is not None}
+        if "secret" in changes or "username" in changes:
+            # Each replaces both. Browsers get a password, and must never get a shared secret in its place.
+            changes = {"secret": "", "username": ""} | changes
         return settings._replace(**changes)
 
 
@@ -171,7 +189,7 @@ class BuiltInCalls(Part):
         settings = given.applied_to(self.settings)
         if settings.is_relay_only and not settings.relays:
             return "call_relay_missing"
-        self.settings = settings if settings.relays else settings._replace(secret="")
+        self.settings = settings if settings.relays else settings._replace(secret="", username="")
         self.key = self.key or given.key or ""
         self._journal.note(CallsChanged())
         return None
@@ -208,8 +226,9 @@ class BuiltInCalls(Part):
     @on(TeamExported)
     def _export_settings(self, state: ChatState, exported: TeamExported) -> None:
         if exported.is_whole and any(self.settings):
-            is_on, servers, _, is_relay_only = self.settings
-            exported.line["BuiltInCalls"] = {"On": is_on, "Servers": list(servers), "RelayOnly": is_relay_only}
+            is_on, servers, _, is_relay_only, username = self.settings
+            shown = {"On": is_on, "Servers": list(servers), "RelayOnly": is_relay_only}
+            exported.line["BuiltInCalls"] = shown | ({"Username": username} if username else {})
 
     @on(MessageExported)
     def _export_as_ended(self, state: ChatState, exported: MessageExported) -> None:
@@ -218,7 +237,9 @@ class BuiltInCalls(Part):
             exported.line.update(summary.to_members(), Message=summary.text())
 
     def to_json(self) -> Any:
-        return [list(self.settings), self.key, [(id, key.decode(), ids) for id, (key, ids) in self.lines.items()]]
+        # Without a username, the snapshot is that of feature level 6.
+        settings = self.settings if self.settings.username else self.settings[:-1]
+        return [list(settings), self.key, [(id, key.decode(), ids) for id, (key, ids) in self.lines.items()]]
 
     def load(self, value: Any, state: ChatState) -> None:
         stored = msgspec.convert(value, tuple[CallSettings, str, list[tuple[Positive, str, list[Positive]]]])

@@ -218,8 +218,11 @@ class CallSettings:
     servers: tuple[str, ...] = ()
     """STUN and TURN servers for built-in calls, such as `turn:turn.example.org:3478`."""
     has_secret: bool = False
+    """The TURN servers' secret or password is stored."""
     relay_only: bool = False
     """Built-in calls go only through a TURN server, so participants do not learn each other's addresses."""
+    username: str = ''
+    """The name of a fixed login at the TURN servers, as hosted services have. A new one needs `Password`."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> CallSettings:
@@ -230,6 +233,7 @@ class CallSettings:
             () if get("Servers") is None else tuple(value["Servers"]),
             get("HasSecret", False),
             get("RelayOnly", False),
+            get("Username", ''),
         )
 
 
@@ -461,7 +465,7 @@ class IceServer:
     username: str = ''
     """The name with which to log in to a TURN server."""
     credential: str = field(default='', repr=False)
-    """The TURN server's password, valid for 60 minutes."""
+    """The TURN server's password. Unless the login is fixed, it is valid for 60 minutes."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> IceServer:

@@ -1159,6 +1159,8 @@ class PlainCalls(AddressCalls):
         servers: Iterable[str] | None = None,
         secret: str | None = None,
         relay_only: bool | None = None,
+        username: str | None = None,
+        password: str | None = None,
     ) -> CallSettings:
         """Choose the team's meeting service, or set up built-in calls. `PUT /team/calls`
 
@@ -1169,9 +1171,12 @@ class PlainCalls(AddressCalls):
         bits in place of `{id}`. Empty: there is none.
         - `built_in`: Up to 8 people can talk in the page itself.
         - `servers`: STUN and TURN servers for built-in calls, such as `turn:turn.example.org:3478`.
-        - `secret`: coturn's `static-auth-secret`. No answer, backup or export has it.
+        - `secret`: coturn's `static-auth-secret`. It replaces a fixed login. No answer, backup or export has it.
         - `relay_only`: Built-in calls go only through a TURN server, so participants do not learn each other's
         addresses.
+        - `username`: The name of a fixed login at the TURN servers, as hosted services have. A new one needs
+        `Password`.
+        - `password`: The fixed login's password. Whoever joins a call gets it. No backup or export has it.
         """
         _answer = await self._call(
             "PUT",
@@ -1182,6 +1187,8 @@ class PlainCalls(AddressCalls):
                 "Servers": _names(servers),
                 "Secret": secret,
                 "RelayOnly": relay_only,
+                "Username": username,
+                "Password": password,
             },
         )
         return CallSettings.from_json(_answer)

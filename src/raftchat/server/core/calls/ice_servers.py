@@ -1,6 +1,7 @@
 """The STUN and TURN servers that browsers are given. No node ever contacts them.
 
-The credentials are those of coturn's `use-auth-secret` (draft-uberti-behave-turn-rest-00).
+The credentials are those of coturn's `use-auth-secret` (draft-uberti-behave-turn-rest-00), or a hosted service's
+fixed login (RFC 8489, 9.2).
 """
 
 from __future__ import annotations
@@ -27,7 +28,9 @@ declare("call_relay_missing", Kind(409, False, "Calls are limited to a relay, an
 class IceServer(Shape, omit_defaults=True):
     urls: list[str] = msgspec.field(name="URLs")
     username: Annotated[str, Rule("The name with which to log in to a TURN server.")] = ""
-    credential: Annotated[str, Rule(f"The TURN server's password, valid for {LIFETIME_S // 60} minutes.")] = ""
+    credential: Annotated[
+        str, Rule(f"The TURN server's password. Unless the login is fixed, it is valid for {LIFETIME_S // 60} minutes.")
+    ] = ""
 
 
 def checked_servers(given: Sequence[str]) -> tuple[str, ...]:
@@ -45,7 +48,7 @@ def checked_servers(given: Sequence[str]) -> tuple[str, ...]:
 
 
 def relay_secret(services: Services) -> str | None:
-    """The TURN servers' shared secret, or None if none is set or this node has not received it yet."""
+    """The TURN servers' shared secret or password, or None if none is set or this node has not received it yet."""
     return SigningSecrets.of(services).get(services.replica.state.built_in_calls.settings.secret)
 
 
@@ -55,7 +58,9 @@ def ice_servers(services: Services, account: int) -> list[IceServer]:
     servers = []
     if stun := [url for url in settings.servers if url not in settings.relays and not settings.is_relay_only]:
         servers.append(IceServer(stun))
-    if settings.relays and secret:
+    if settings.relays and secret and settings.username:
+        servers.append(IceServer(settings.relays, settings.username, secret))
+    elif settings.relays and secret:
         # coturn counts its quota for each user by the part after the colon.
         username = f"{services.time_ms() // 1000 + LIFETIME_S}:{account}"
         credential = base64.b64encode(hmac.digest(secret.encode(), username.encode(), "sha1")).decode()

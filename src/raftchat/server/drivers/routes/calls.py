@@ -13,7 +13,7 @@ from starlette.responses import Response
 from raftchat.chat.accounts.logins import login_of
 from raftchat.chat.audit.record import Values
 from raftchat.chat.errors import Refused
-from raftchat.chat.team.built_in_calls import SERVERS_MAX, SetBuiltInCalls
+from raftchat.chat.team.built_in_calls import SERVERS_MAX, USERNAME_LEVEL, SetBuiltInCalls, is_login_part
 from raftchat.chat.team.calls import PLACEHOLDER, TEMPLATE_MAX_CHARACTERS, set_calls
 from raftchat.server.core.access.administration import Manager, cluster_manager, settled_administrator
 from raftchat.server.core.access.commits import commit_account_change
@@ -38,7 +38,14 @@ from raftchat.slack_text.markdown import finished, link
 
 declare("calls_off", Kind(409, False, "No administrator has set up this kind of call."))
 declare("call_url_invalid", Kind(422, False, f"The URL of a meeting service is `https` and has `{PLACEHOLDER}`."))
-declare("call_secret_missing", Kind(422, False, "A TURN server needs its secret: coturn's `static-auth-secret`."))
+declare(
+    "call_secret_missing",
+    Kind(422, False, "A TURN server needs its secret (coturn's `static-auth-secret`), or a username and a password."),
+)
+declare(
+    "call_login_invalid",
+    Kind(422, False, "A fixed login has a username and a password of up to 256 ASCII characters each, and no secret."),
+)
 declare("call_secret_invalid", Kind(422, False, "The secret has 16 to 256 ASCII characters, without spaces."))
 
 _NAME_BYTES = 16
@@ -56,24 +63,31 @@ _SERVERS = Rule(
     "STUN and TURN servers for built-in calls, such as `turn:turn.example.org:3478`.", schema={"maxItems": SERVERS_MAX}
 )
 _RELAY_ONLY = Rule("Built-in calls go only through a TURN server, so participants do not learn each other's addresses.")
+_USERNAME = Rule("The name of a fixed login at the TURN servers, as hosted services have. A new one needs `Password`.")
 
 
 class CallService(Shape, omit_defaults=True):
     url: Annotated[str, _URL]
     built_in: Annotated[bool, _BUILT_IN] = False
     servers: Annotated[list[str] | UnsetType, _SERVERS] = UNSET
-    has_secret: bool = False
+    has_secret: Annotated[bool, Rule("The TURN servers' secret or password is stored.")] = False
     relay_only: Annotated[bool, _RELAY_ONLY] = False
+    username: Annotated[str, _USERNAME] = ""
 
 
 class CallServiceChange(Shape):
     url: Annotated[str | UnsetType, _URL] = UNSET
     built_in: Annotated[bool | UnsetType, _BUILT_IN] = UNSET
     servers: Annotated[list[str] | UnsetType, _SERVERS] = UNSET
-    secret: Annotated[str | UnsetType, Rule("coturn's `static-auth-secret`. No answer, backup or export has it.")] = (
-        UNSET
-    )
+    secret: Annotated[
+        str | UnsetType,
+        Rule("coturn's `static-auth-secret`. It replaces a fixed login. No answer, backup or export has it."),
+    ] = UNSET
     relay_only: Annotated[bool | UnsetType, _RELAY_ONLY] = UNSET
+    username: Annotated[str | UnsetType, _USERNAME] = UNSET
+    password: Annotated[
+        str | UnsetType, Rule("The fixed login's password. Whoever joins a call gets it. No backup or export has it.")
+    ] = UNSET
 
 
 class CallCredentials(Shape):
@@ -102,9 +116,10 @@ async def _get_service(services: Services, request: Request) -> Response:
 
 
 def _shown(services: Services) -> CallService:
-    is_on, servers, _, is_relay_only = services.replica.state.built_in_calls.settings
+    is_on, servers, _, is_relay_only, username = services.replica.state.built_in_calls.settings
     has_secret = relay_secret(services) is not None
-    return CallService(services.replica.state.calls.template, is_on, list(servers) or UNSET, has_secret, is_relay_only)
+    template = services.replica.state.calls.template
+    return CallService(template, is_on, list(servers) or UNSET, has_secret, is_relay_only, username)
 
 
 @api.Route(
@@ -137,16 +152,36 @@ async def _put_service(services: Services, request: Request) -> Response:
     return json_response(services, _shown(services))
 
 
+def _new_login(change: CallServiceChange, stored_name: str) -> tuple[str | None, str | None]:
+    """Return the new username, and the new password or shared secret. None: there is no new one. Raises Problem."""
+    name = stored_name if change.username is UNSET else change.username.strip()
+    if change.secret is not UNSET:
+        if change.password is not UNSET or (name and change.username is not UNSET):
+            raise Problem("call_login_invalid")
+        if not _SECRET.fullmatch(secret := change.secret.strip().removeprefix("static-auth-secret=")):
+            raise Problem("call_secret_invalid")
+        return None, secret
+    if change.password is not UNSET:
+        if not (is_login_part(name) and is_login_part(password := change.password.strip())):
+            raise Problem("call_login_invalid")
+        return name, password
+    return None, None
+
+
 async def _set_built_in(services: Services, manager: Manager, change: CallServiceChange) -> None:
-    servers, secret = None if change.servers is UNSET else checked_servers(change.servers), given(change.secret)
-    if secret is not None and not _SECRET.fullmatch(secret := secret.strip().removeprefix("static-auth-secret=")):
-        raise Problem("call_secret_invalid")
+    servers = None if change.servers is UNSET else checked_servers(change.servers)
     await services.wait_current()
+    stored_name = services.replica.state.built_in_calls.settings.username
+    username, secret = _new_login(change, stored_name)
+    if username:
+        await services.require_level(USERNAME_LEVEL)
     command = SetBuiltInCalls(services.random_bytes(32).hex(), given(change.built_in), servers)
-    command.is_relay_only = given(change.relay_only)
+    command.is_relay_only, command.username = given(change.relay_only), username
     after = command.applied_to(services.replica.state.built_in_calls.settings)
     if after.is_relay_only and not after.relays:
         raise Problem("call_relay_missing", "Relay only needs a server whose URL begins with turn: or turns:.")
+    if after.relays and not secret and change.username is not UNSET and change.username.strip() != stored_name:
+        raise Problem("call_secret_missing")
     # After a restore the secret is missing, and calls can still be turned off.
     if after.relays and not (after.secret or secret) and (servers or command.is_relay_only):
         raise Problem("call_secret_missing")
@@ -157,7 +192,8 @@ async def _set_built_in(services: Services, manager: Manager, change: CallServic
             cause="secret_without_turn",
         )
     shown: Values = {"BuiltIn": after.is_on, "Servers": " ".join(after.servers), "RelayOnly": after.is_relay_only}
-    await manager.audit(services, "set built-in calls", "", shown | {"NewSecret": bool(secret)})
+    shown |= {"NewSecret": bool(secret)} | ({"Username": username} if username else {})
+    await manager.audit(services, "set built-in calls", "", shown)
     command.secret = secret and await SigningSecrets.of(services).store(secret)
     await commit_account_change(services, manager.session, command.command(), principal=manager.principal())
 

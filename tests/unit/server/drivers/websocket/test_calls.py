@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import hmac
 import json
+from dataclasses import replace
 
 import pytest
 
@@ -14,7 +15,7 @@ from raftchat.chat.accounts.externals import ExternalChanged
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.events import Restored
 from raftchat.chat.rooms.trash import RestoreRoom, TrashRoom
-from raftchat.chat.team.built_in_calls import CallSummary, SetBuiltInCalls
+from raftchat.chat.team.built_in_calls import USERNAME_LEVEL, CallSummary, SetBuiltInCalls
 from raftchat.ipc.frames import Refusal
 from raftchat.server.core.actions.new_post import Draft, NewPost
 from raftchat.server.core.actions.posting import check_as
@@ -24,9 +25,10 @@ from raftchat.server.core.calls.rosters import EXPIRY_S, RETURN_S, RING_S, Roste
 from raftchat.server.core.services.sealing import seal
 from raftchat.server.drivers.websocket import call_frames
 from raftchat.server.drivers.websocket import calls as calls_feed
-from tests.support.server.calls import SECRET, STUN, TURN, Tab, office, quick_looks
-from tests.support.server.people import login, member
-from tests.support.server.team import ADMIN
+from tests.support.server.calls import SECRET, STUN, TURN, Tab, calling, office, quick_looks
+from tests.support.server.people import FAST, login, member
+from tests.support.server.team import ADMIN, Team
+from tests.support.server.worker import running
 from tests.support.waiting import wait_for
 from tests.unit.server.social_team import team
 
@@ -337,6 +339,39 @@ def test_the_secret_may_be_pasted_as_its_whole_line_in_coturns_file(office):
     assert base64.b64decode(turn["Credential"]) == hmac.digest(SECRET.encode(), turn["Username"].encode(), "sha1")
 
 
+def test_participants_get_a_fixed_login_whose_password_is_in_no_log_or_setting(office):
+    zoe = office.tab("zoe").join()
+    answer = office.set(Servers=[TURN], Username=" acme:1 ", Password="pears & plums\n")
+    assert answer.json() == {"URL": "", "BuiltIn": True, "Servers": [TURN], "HasSecret": True, "Username": "acme:1"}
+    assert office.set(**answer.json()).json() == answer.json()
+    office.wait(1)
+    (turn,) = zoe.got("CallJoined")[-1]["IceServers"]
+    assert turn == {"URLs": [TURN], "Username": "acme:1", "Credential": "pears & plums"}
+    stored = b"".join(path.read_bytes() for path in (office.team.worker.directory / "log").iterdir())
+    assert b"pears & plums" not in stored + office.team.state.encode()
+    assert office.set(Password="figs").json()["Username"] == "acme:1"
+    assert office.set(Servers=[STUN], Username="").json() == {"URL": "", "BuiltIn": True, "Servers": [STUN]}
+
+
+def test_shared_secret_never_reaches_a_participant_as_a_password(office):
+    office.set(Servers=[TURN], Secret=SECRET)
+    assert office.set(Username="acme").json()["code"] == "call_secret_missing"
+    office.set(Username="acme", Password="pears")
+    assert office.set(Username="").json()["code"] == "call_secret_missing"
+    assert "Username" not in office.set(Secret=SECRET).json()
+    assert SECRET not in str(office.tab("zoe").join().admission)
+    office.team.commit(SetBuiltInCalls(username="acme").command())
+    assert office.tab("yan").join().admission["IceServers"] == []
+
+
+def test_fixed_login_waits_until_all_nodes_know_it(tmp_path):
+    config = replace(FAST, leader_wait_max_ms=1)
+    with running(tmp_path, config=config, level=USERNAME_LEVEL - 1) as worker, calling(Team(worker)) as office:
+        assert office.set(Servers=[TURN], Username="acme", Password="pears").json()["code"] == "upgrade_pending"
+        assert office.set(Servers=[TURN], Username="", Secret=SECRET).is_success
+        assert len(office.team.state.built_in_calls.to_json()[0]) == 4
+
+
 def test_without_the_relays_secret_relay_only_lets_nobody_join(office):
     office.set(Servers=[TURN], Secret=SECRET, RelayOnly=True)
     state = office.team.state
@@ -359,6 +394,12 @@ def test_without_the_relays_secret_relay_only_lets_nobody_join(office):
         ({"Servers": [f"stun:a{n}" for n in range(5)]}, "call_servers_invalid"),
         ({"Servers": [TURN]}, "call_secret_missing"),
         ({"Servers": [TURN], "Secret": "short"}, "call_secret_invalid"),
+        ({"Servers": [TURN], "Username": "acme"}, "call_secret_missing"),
+        ({"Servers": [TURN], "Password": "pears"}, "call_login_invalid"),
+        ({"Servers": [TURN], "Username": "acme", "Password": " "}, "call_login_invalid"),
+        ({"Servers": [TURN], "Username": "a" * 257, "Password": "pears"}, "call_login_invalid"),
+        ({"Servers": [TURN], "Username": "acme", "Secret": SECRET}, "call_login_invalid"),
+        ({"Servers": [STUN], "Username": "acme", "Password": "pears"}, "call_servers_invalid"),
         ({"Servers": [STUN], "RelayOnly": True}, "call_relay_missing"),
         ({"URL": "http://meet/{id}", "BuiltIn": False}, "call_url_invalid"),
         ({"URL": "https://meet.example.org/{id}", "RelayOnly": True}, "call_relay_missing"),

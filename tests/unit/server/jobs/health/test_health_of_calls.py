@@ -34,6 +34,13 @@ def test_a_missing_secret_is_a_problem_while_calls_are_on(office, is_relay_only,
     assert told(office) == {}
 
 
+def test_remedy_for_a_fixed_login_asks_for_its_password(office):
+    office.set(Servers=[TURN], Username="acme", Password="pears")
+    office.lose_secret()
+    (problem,) = office.team.ask("GET", "/team/health", office.team.zoe).json()["Problems"]
+    assert "calls set --password-file FILE" in problem["Remedy"]
+
+
 @pytest.mark.slow
 def test_a_failed_connection_gives_a_hint_of_what_is_missing_until_the_settings_change(office):
     for change, why in (

@@ -13,12 +13,13 @@ def _secret(facts: Facts) -> Iterator[Finding]:
         effect = "so no call can begin, because calls are limited to a relay"
         if not settings.is_relay_only:
             effect = "so people without a direct connection cannot call each other"
+        secret = "the password" if settings.username else "coturn's `static-auth-secret`"
         yield Finding(
             "calls_lack_relay",
             0,
             f"The secret of the TURN servers is missing, {effect}. Backups and exports do not have it.",
-            "Give coturn's `static-auth-secret` again under Team settings › Calls, or with "
-            "`raft-chat calls set --secret-file FILE`. To do without the servers, run "
+            f"Give {secret} again under Team settings › Calls, or with "
+            f"`{settings.secret_command}`. To do without the servers, run "
             "`raft-chat calls set --no-servers --no-relay-only`.",
         )
 
