@@ -91,6 +91,16 @@ def test_a_reported_language_stays_until_a_browser_does_not_list_it(new_context,
 
 
 @pytest.mark.sampled(group="short")
+def test_browser_for_traditional_chinese_gets_english_and_corrects_the_reported_language(new_context, node):
+    register(node, "ada")
+    (ada := device(node, "ada"))("PUT", "/me/settings", BrowserLanguage="zh-Hans")
+    page = new_context(locale="zh-HK").pages[0]
+    page.add_init_script("Object.defineProperty(navigator, 'languages', { value: ['zh-HK', 'zh'] })")
+    expect_language(visit_as(page, node, "ada"), "en")
+    wait_for("English", lambda: ada("GET", "/me/settings").json()["BrowserLanguage"] == "en")
+
+
+@pytest.mark.sampled(group="short")
 @pytest.mark.parametrize("obstacle", ["the cookie is lost at each load", "text is typed"])
 def test_reload_is_only_offered_if_it_could_loop_or_lose_something(new_context, node, obstacle):
     register(node, "ada")

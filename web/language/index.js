@@ -5,6 +5,8 @@ import { language, t } from "../text/i18n.js";
 import { html } from "../ui/render.js";
 import { cookieLanguage, renewCookie, setCookie } from "./cookie.js";
 
+const isTraditionalChinese = (/** @type {string} */ tag) => /^zh-(Hant|HK|MO|TW)/.test(tag);
+
 /** @param {import("../app.js").App} app */
 export function mountLanguage(app) {
   const { store, chat } = app;
@@ -15,7 +17,8 @@ export function mountLanguage(app) {
   chat.onFrame("notifications", "Notifications", ({ Notifications: { Language, BrowserLanguage } }) => {
     const isFirst = account !== store.account?.ID;
     // A language that this browser does not list may be that of a borrowed computer, which the person cannot read.
-    const isUnread = isFirst && ![language, ...navigator.languages].some((each) => each.startsWith(BrowserLanguage.split("-")[0]));
+    const listed = [language, ...navigator.languages].find((each) => each.startsWith(BrowserLanguage.split("-")[0]));
+    const isUnread = isFirst && (!listed || isTraditionalChinese(listed) !== isTraditionalChinese(BrowserLanguage));
     const reports = !Language && (BrowserLanguage ? isUnread : language !== "en");
     account = store.account?.ID;
     setCookie(Language);

@@ -14,6 +14,7 @@ PSEUDO = "en-XA"
 """The pseudo-language. It is offered to nobody, but served to whoever asks for it."""
 
 _RIGHT_TO_LEFT = {"ar", "ckb", "dv", "fa", "he", "ps", "sd", "ug", "ur", "yi"}
+_TRADITIONAL = {"hant", "hk", "mo", "tw"}
 _HEADER_READ_MAX = 500
 
 
@@ -32,19 +33,36 @@ def direction_of(language: str) -> str:
 
 
 def closest(tag: str) -> str | None:
-    """Return the language with this tag, or else another variant of it: `de` for `de-CH`, and `pt-BR` for `pt`."""
+    """Return the language with this tag, or else another variant of it: `de` for `de-CH`, and `pt-BR` for `pt`.
+
+    Traditional and Simplified Chinese do not stand in for each other.
+    """
     same = [each for each in (*offered(), PSEUDO) if each.lower() == tag.lower()]
-    return next(iter(same or [each for each in offered() if _base(each) == _base(tag)]), None)
+    return next(iter(same or [each for each in offered() if _written(each) == _written(tag)]), None)
 
 
 def negotiate(accept_language: str) -> str:
     """Return the best language for an `Accept-Language` header (RFC 9110, 12.5.4), or English if none fits."""
-    best, best_weight = SOURCE, 0.0
+    best, best_weight, chinese = SOURCE, 0.0, ""
     for item in accept_language[:_HEADER_READ_MAX].split(","):
         found = re.fullmatch(r"([\w-]+)(?:\s*;\s*q=([01](?:\.[0-9]*)?))?", item.strip())
-        if found and (weight := float(found[2] or 1)) > best_weight and (language := closest(found[1])):
+        if not found:
+            continue
+        tag, weight = found[1], float(found[2] or 1)
+        if _base(tag) == "zh":
+            # Browsers add a plain `zh` after `zh-HK` by themselves, which says nothing about the script.
+            tag = chinese = (chinese or tag) if tag.lower() == "zh" else tag
+        if weight > best_weight and (language := closest(tag)):
             best, best_weight = language, weight
     return best
+
+
+def _written(tag: str) -> str:
+    """Return a tag's language, and for Chinese also its script, which a region implies."""
+    base, *rest = tag.lower().split("-")
+    if base != "zh":
+        return base
+    return "zh-Hant" if "hans" not in rest and _TRADITIONAL.intersection(rest) else "zh-Hans"
 
 
 def _base(tag: str) -> str:
