@@ -134,6 +134,20 @@ def found(reader: Locator, query: str, status: str) -> Locator:
 
 
 @pytest.mark.sampled(group="medium")
+def test_search_ignores_accents_and_numbers_rows_as_a_spreadsheet_does(page: Page, node: Node) -> None:
+    filler = f"Bern;{'x' * 200}\n\n" * 400
+    table = f'sep=;\nOffices in Zürich\n\ncity;near Zürich\n;\nZürich;"two\nlines"\n{filler}ZÜRICH;last\n'
+    reader = opened(page, node, "offices.csv", table.encode())
+    hits = found(reader, "Zurich", "4 matches")
+    expect(hits.locator("small")).to_have_text(["Row 1", "Row 3", "Row 5", "Row 806"])
+    hits.last.click()
+    expect(reader.locator(".reader-hit")).to_have_text("ZÜRICHlast")
+    reader.get_by_role("button", name="All matches").click()
+    hits.nth(2).click()
+    expect(reader.locator(".reader-hit mark")).to_have_text("Zürich")
+
+
+@pytest.mark.sampled(group="medium")
 def test_search_finds_lines_rows_and_pages_in_all_parts(page: Page, node: Node) -> None:
     lines = [f"{n:099}" for n in range(1, 20_001)]
     lines[2], lines[14_999] = "Disk (a) is full", "the disk (a) is still full"

@@ -7,6 +7,7 @@ import { html } from "../ui/render.js";
 import { loadPdfjs, notLoaded, PDFJS, startPdfWorker } from "./libraries.js";
 import { excerptOf } from "./search.js";
 
+/** @typedef {import("./pattern.js").Pattern} Pattern */
 /** @typedef {import("./reader.js").Host} Host */
 
 const PART_PAGES = 200;
@@ -48,32 +49,32 @@ function load(pdfjs, { size, read, signal, fail }) {
   return task.promise;
 }
 
-/** Marks the pieces of a page's text that a match touches. @param {HTMLElement[]} pieces @param {RegExp} pattern */
+/** Marks the pieces of a page's text that a match touches. @param {HTMLElement[]} pieces @param {Pattern} pattern */
 function markMatches(pieces, pattern) {
   let [next, start] = [0, 0];
   const texts = pieces.map(({ textContent }) => textContent ?? "");
-  for (const { index, 0: found } of texts.join("").matchAll(new RegExp(pattern, "giu"))) {
-    for (; next < pieces.length && start < index + found.length; start += texts[next++].length) {
+  for (const [index, end] of pattern.spansIn(texts.join(""))) {
+    for (; next < pieces.length && start < end; start += texts[next++].length) {
       if (start + texts[next].length > index) pieces[next].classList.add("pdf-match");
     }
   }
 }
 
-/** @param {any} pdf @param {RegExp} pattern @returns {import("./search.js").Hits} */
+/** @param {any} pdf @param {Pattern} pattern @returns {import("./search.js").Hits} */
 async function* search(pdf, pattern) {
   for (let number = 1; number <= pdf.numPages; number++) {
     /** @type {{ items: { str: string, hasEOL: boolean }[] }} A damaged page has no text. */
     const { items } = await pdf.getPage(number).then((/** @type {any} */ page) => page.getTextContent()).catch(() => ({ items: [] }));
     const text = items.map(({ str, hasEOL }) => (hasEOL ? `${str} ` : str)).join("");
     const [place, part] = [t("Page {number}", { number }), Math.floor((number - 1) / PART_PAGES)];
-    for (const { index } of text.matchAll(new RegExp(pattern, "giu"))) yield { place, excerpt: excerptOf(text, index), part, index: number, pattern };
+    for (const [index] of pattern.spansIn(text)) yield { place, excerpt: excerptOf(text, index), part, index: number, pattern };
     yield null;
   }
 }
 
 /**
  * Draws a page into `sheet`, and frees it when `signal` is aborted.
- * @param {any} pdfjs @param {any} pdf @param {HTMLElement} sheet @param {AbortSignal} signal @param {RegExp} [pattern] What to mark.
+ * @param {any} pdfjs @param {any} pdf @param {HTMLElement} sheet @param {AbortSignal} signal @param {Pattern} [pattern] What to mark.
  */
 async function drawPage(pdfjs, pdf, sheet, signal, pattern) {
   const page = await pdf.getPage(Number(sheet.dataset.page));
@@ -119,7 +120,7 @@ export async function openPdf(host) {
   const sheets = element("div", { className: "pdf" });
   /** @type {Map<Element, AbortController>} */
   const drawn = new Map();
-  /** @type {RegExp | undefined} */
+  /** @type {Pattern | undefined} */
   let sought;
 
   /** @param {Element} sheet @param {boolean} isNear */

@@ -7,8 +7,9 @@ import { t, tc } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { icon } from "../ui/icons.js";
 import { html, render } from "../ui/render.js";
+import { Pattern } from "./pattern.js";
 import { openPdf } from "./pdf.js";
-import { patternOf, Search } from "./search.js";
+import { Search } from "./search.js";
 import { openText } from "./text.js";
 
 /**
@@ -23,7 +24,7 @@ import { openText } from "./text.js";
  * @typedef {object} Content An opened file.
  * @property {number} parts The number of parts that it is shown in.
  * @property {(part: number, hit?: Hit) => Promise<unknown>} view Loads a part, and resolves to what shows it, with the class `reader-hit` at the hit.
- * @property {(pattern: RegExp) => import("./search.js").Hits} search
+ * @property {(pattern: Pattern) => import("./search.js").Hits} search
  * @property {() => unknown} controls Returns the buttons below the content.
  * @property {boolean} [isSequential] A part can be shown only after the one before it.
  *
@@ -155,7 +156,7 @@ export class Reader {
     this.#endSearch();
     if (!this.#content) return;
     if (!query.trim()) return this.#showsHits ? this.#show(this.#part) : this.#draw();
-    const search = (this.#search = new Search(this.#content.search(patternOf(query)), () => search === this.#search && this.#draw()));
+    const search = (this.#search = new Search(this.#content.search(new Pattern(query)), () => search === this.#search && this.#draw()));
     this.#extend(search);
     this.#showHits();
   }

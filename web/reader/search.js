@@ -9,7 +9,7 @@ import { html } from "../ui/render.js";
  * @property {string} excerpt
  * @property {number} part
  * @property {number} index Which line, row or page of that part has it.
- * @property {RegExp} pattern
+ * @property {import("./pattern.js").Pattern} pattern
  * @property {boolean} [isRow]
  *
  * @typedef {AsyncGenerator<Hit | null>} Hits Null follows each part or page, so that a search without hits can be ended too.
@@ -20,20 +20,22 @@ const MARKS_MAX = 100; // in one line, which can fill a whole part
 const BEFORE = 60; // characters of an excerpt
 const AFTER = 160;
 
-/** Matches the words in this order, in any case. Spaces are optional, because a PDF often has none. @param {string} query */
-export const patternOf = (query) =>
-  new RegExp(`(${query.trim().split(/\s+/).map((word) => word.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")).join("\\s*")})`, "iu");
-
 /** Returns the text around a position. It is a copy, since a slice would keep the whole text in memory. @param {string} text @param {number} at */
 export function excerptOf(text, at) {
   const characters = [...text.slice(Math.max(0, at - BEFORE), at + AFTER)].filter((each) => !/\p{Cs}/u.test(each));
   return [at > BEFORE ? "…" : "", ...characters, at + AFTER < text.length ? "…" : ""].join("");
 }
 
-/** @param {string} text @param {RegExp} pattern */
+/** @param {string} text @param {Hit["pattern"]} pattern */
 export function marked(text, pattern) {
-  const pieces = text.split(pattern, 2 * MARKS_MAX);
-  return [...pieces.map((piece, n) => (n % 2 ? html`<mark>${piece}</mark>` : piece)), text.slice(pieces.join("").length)];
+  const pieces = [];
+  let done = 0;
+  for (const [start, end] of pattern.spansIn(text)) {
+    pieces.push(text.slice(done, start), html`<mark>${text.slice(start, end)}</mark>`);
+    done = end;
+    if (pieces.length >= 2 * MARKS_MAX) break;
+  }
+  return [...pieces, text.slice(done)];
 }
 
 export class Search {

@@ -2,7 +2,13 @@
 
 import { TABLE_PART_BYTES } from "./decoding.js";
 
-/** @typedef {{ title: string, header: string[], body: string[][] }} Rows `title`: the lines above the header. */
+/**
+ * @typedef {object} Rows
+ * @property {string} title The lines above the header.
+ * @property {string[]} header
+ * @property {string[][]} body
+ * @property {{ cells: string[], number: number }[]} numbered The part's title, header and body. As in a spreadsheet, empty rows count.
+ */
 
 // The first wins a tie, because a file with semicolons has commas in its numbers.
 const DELIMITERS = ["\t", ";", ",", "|"];
@@ -18,6 +24,8 @@ export class Table {
   #header = [];
   /** For each part, the unfinished row of the part before it: a quoted cell can have several lines. */
   #carried = [""];
+  /** For each part, the number of its first row. */
+  #firstNumbers = [1];
 
   /** @param {any} papa Papa Parse. */
   constructor(papa) {
@@ -47,12 +55,15 @@ export class Table {
     if (!part) this.#delimiter = named?.[1] ?? this.#guess(text);
     const input = this.#carried[part] + text.slice(named?.[0].length);
     const { data, errors, meta } = new this.#papa.Parser({ delimiter: this.#delimiter, newline: "\n" }).parse(input, 0, !isLast);
-    const rows = /** @type {string[][]} */ (data).filter((row) => filled(row).length);
+    const first = this.#firstNumbers[part];
+    const numbered = /** @type {string[][]} */ (data).map((cells, n) => ({ cells, number: first + n })).filter(({ cells }) => filled(cells).length);
+    const rows = numbered.map(({ cells }) => cells);
+    this.#firstNumbers[part + 1] = first + data.length;
     const rest = (this.#carried[part + 1] = input.slice(meta.cursor));
     if (errors.length || rest.length > TABLE_PART_BYTES || rows.some((row) => row.length > COLUMNS_MAX)) return null;
-    if (part) return { title: "", header: this.#header, body: rows };
+    if (part) return { title: "", header: this.#header, body: rows, numbered };
     const at = Math.max(0, rows.slice(0, SAMPLE_ROWS).findIndex((row) => filled(row.slice(1)).length));
     this.#header = rows[at] ?? [];
-    return { title: rows.slice(0, at).map(([cell]) => cell).join("\n"), header: this.#header, body: rows.slice(at + 1) };
+    return { title: rows.slice(0, at).map(([cell]) => cell).join("\n"), header: this.#header, body: rows.slice(at + 1), numbered };
   }
 }

@@ -111,22 +111,22 @@ export async function openText(host, isTable) {
     },
     async *search(pattern) {
       const file = readingAhead(host);
-      let [isRow, firstLine, firstRow] = [showsTable, 1, 1];
+      let [isRow, firstLine] = [showsTable, 1];
       for (let part = 0; part < parts; part++) {
         const text = await textOf(file, part);
         const rows = isRow && table.rowsOf(text, part, part === parts - 1);
         const lines = text.split("\n");
-        const entries = rows ? [part ? [] : [rows.title, ...rows.header].filter(Boolean), ...rows.body].map((row) => row.join(" · ")) : lines;
+        const entries = rows ? rows.numbered.map(({ cells }) => cells.filter(Boolean).join(" · ")) : lines;
         isRow = Boolean(rows);
-        for (const [index, entry] of entries.entries()) {
-          const at = entry.search(pattern);
-          if (at < 0) continue;
-          const number = numberText(index + (isRow ? firstRow : firstLine));
+        for (const [n, entry] of entries.entries()) {
+          const [span] = pattern.spansIn(entry);
+          if (!span) continue;
+          const number = numberText(rows ? rows.numbered[n].number : firstLine + n);
+          const index = rows ? Math.max(0, n + 1 - (entries.length - rows.body.length)) : n;
           const place = isRow ? /* Translators: Of a table. */ t("Row {number}", { number }) : t("Line {number}", { number });
-          yield { place, excerpt: excerptOf(entry, at), part, index, pattern, isRow };
+          yield { place, excerpt: excerptOf(entry, span[0]), part, index, pattern, isRow };
         }
         firstLine += lines.length - 1;
-        firstRow += entries.length - 1;
         yield null;
       }
     },

@@ -10,7 +10,7 @@ const ARABIC_ARTICLE = /(?<![\p{L}\p{M}])[\u0627\u0671]\u0644(?=\p{L}{3})/gu;
 const PLURAL = /(?<=\p{L}{4})(?:i?es|s|(?<=ung|ion)en|[аеиыя])$/u;
 
 /** Unlike in a message, signs and spaces stay. @param {string} text */
-const folded = (text) =>
+export const folded = (text) =>
   text
     .replace(/[\u3041-\u3096]/g, (hiragana) => String.fromCharCode(hiragana.charCodeAt(0) + 0x60))
     .replace(/(?![a-z0-9])[\p{L}\p{M}\p{N}]/gu, (character) => cachedFold(character).replace(/[ \b]/g, ""))
