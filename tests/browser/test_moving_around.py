@@ -23,6 +23,9 @@ CHANGED_ROWS = """async (room) => {
   return [...changed].sort();
 }"""
 
+WITH_OVERSCROLL_X = """all =>
+  all.filter((each) => getComputedStyle(each).overscrollBehaviorX !== "auto").map((each) => each.tagName)"""
+
 
 def ada_with_rooms(node, count):
     """Ada has the sections Alpha with room-000, and Beta with room-001."""
@@ -135,6 +138,26 @@ def test_switcher_begins_with_recent_rooms_and_unread_direct_messages_until_a_lo
     page.get_by_role("menuitem", name="Log out").click()
     expect(page.locator("#to-account")).to_have_text("Log in")
     assert "room-002" not in page.evaluate("localStorage['raft-chat.rooms.visited'] ?? ''")
+
+
+@pytest.mark.sampled(group="medium")
+def test_swipe_that_begins_on_the_messages_opens_the_drawer_and_does_not_go_back(new_context, node):
+    ada_with_rooms(node, 2)
+    node.must_post("room-001", "message 0")
+    page = visit_as(new_context(**PHONE).pages[0], node, "Ada", "/#/room-000")
+    await_gestures(page)
+    page.evaluate("location.hash = '#/room-001'")
+    expect(page.locator("#log")).to_contain_text("message 0")
+    finger = Finger(page)
+    finger.down(40, 500)
+    finger.move(*((x, 500) for x in range(50, 380, 10)))
+    finger.up()
+    expect(page.locator("#menu")).to_have_attribute("aria-expanded", "true")
+    page.go_back()  # closes the drawer
+    expect(page.locator("#side")).to_be_hidden()
+    expect(page.locator("#title")).to_have_text("room-001")
+    # Chromium's headless shell has no gesture for Back. The whole browser goes back if any other element has a value.
+    assert page.locator("html, html *").evaluate_all(WITH_OVERSCROLL_X) == ["HTML", "BODY"]
 
 
 @pytest.mark.sampled(group="medium")

@@ -5,12 +5,15 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Locator, Page, expect
 
+from tests.browser.finger import Finger
 from tests.browser.looks import PHONE, looks_right
 from tests.browser.messages import Colleague, as_ada
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import log_in, visit
 from tests.support.nodes.cluster import Node
+from tests.support.nodes.files import Person
 from tests.support.nodes.people import register
+from tests.support.repository import ROOT
 
 
 @pytest.fixture
@@ -121,3 +124,20 @@ def test_a_newcomer_is_welcomed_and_nothing_covers_the_text_or_the_menu_icon(
     assert (below["width"], below["y"] + below["height"]) == pytest.approx((text["width"], text["y"] + text["height"]))
     assert page.locator("#menu[data-count]").evaluate("menu => getComputedStyle(menu, '::after').position") == "static"
     looks_right(page)
+
+
+@pytest.mark.sampled(group="short")
+def test_only_a_sideways_swipe_goes_to_the_next_picture(phone: Page, node: Node) -> None:
+    picture = (ROOT / "web/push/icon-192.png").read_bytes()
+    with Person(node) as guest:
+        for n in range(3):
+            guest.post("/rooms/general", files={"file": (f"{n}.png", picture)}).raise_for_status()
+    expect(phone.locator(".file-picture")).to_have_count(3)
+    phone.get_by_alt_text("0.png").tap()
+    expect(phone.locator("#viewer")).to_contain_text("1 of 3")
+    finger = Finger(phone)
+    for end in ((170, 150), (80, 490)):
+        finger.down(280, 520)
+        finger.move((270, 510), end)
+        finger.up()
+    expect(phone.locator("#viewer")).to_contain_text("2 of 3")

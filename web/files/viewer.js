@@ -22,7 +22,7 @@ export class Viewer {
   #sources = []; // of its preview and of the file itself
   #shown = new AbortController();
   #zoomed = false;
-  #touchX = null;
+  #touch = null;
 
   constructor(app) {
     const dialog = document.body.appendChild(this.#dialog);
@@ -70,9 +70,10 @@ export class Viewer {
     this.#draw();
   }
 
-  #onTouchEnd({ changedTouches: [{ clientX }] }) {
-    const moved = clientX - (this.#touchX ?? clientX);
-    if (!this.#zoomed && visualViewport.scale <= 1 && Math.abs(moved) > SWIPE_PX) this.#step(-RIGHT * Math.sign(moved));
+  #onTouchEnd({ changedTouches: [end] }) {
+    const [moved, scrolled] = ["clientX", "clientY"].map((axis) => end[axis] - (this.#touch ?? end)[axis]);
+    const isSideways = Math.abs(moved) > Math.max(SWIPE_PX, 2 * Math.abs(scrolled));
+    if (!this.#zoomed && visualViewport.scale <= 1 && isSideways) this.#step(-RIGHT * Math.sign(moved));
   }
 
   #draw() {
@@ -100,7 +101,7 @@ export class Viewer {
       </div>
       <div class="viewer-stage ${this.#zoomed && "zoomed"} ${isTall(file) && "tall"}" tabindex="0" autofocus
         @click=${({ target }) => (target.matches("img") ? this.#toggleZoom() : close())}
-        @touchstart=${({ touches }) => (this.#touchX = touches.length === 1 ? touches[0].clientX : null)}
+        @touchstart=${({ touches }) => (this.#touch = touches.length === 1 ? { clientX: touches[0].clientX, clientY: touches[0].clientY } : null)}
         @touchend=${(event) => this.#onTouchEnd(event)}>
         ${source.failure ? html`<p role="alert">${source.failure}</p>` : keyed([this.#shown], (key) => key, picture)}
       </div>
