@@ -11,7 +11,7 @@ const CACHE = /* untranslated */ `page ${HOME}`;
 const VISIT_PATIENCE_MS = 100;
 // A reload waits longer, because it is meant to bring another language or version.
 const PATIENCE_MS = 2000;
-// How long a reload waits for the only node. That is longer, because the cached page has no other node to go to.
+// How long a load waits for the only node if the kept page will not do: it is outdated, or the address has a query.
 const SINGLE_NODE_PATIENCE_MS = 10_000;
 const FIRST_LOAD_ONLY = "X-First-Load-Only"; // this header marks a page that was cached without its on-demand files
 const ASSET_NAME = /[\w-]+\.[0-9a-f]{16}\.\w+/g;
@@ -117,6 +117,9 @@ let storing = Promise.resolve();
  */
 const keep = (page, isFirstLoadOnly) => (storing = storing.then(() => store(page, isFirstLoadOnly)).catch(() => {}));
 
+// The host has answered with another page than the one that is shown, so the next reload must bring that.
+let isOutdated = false;
+
 /** @param {{ request: Request, resultingClientId: string, waitUntil(work: Promise<unknown>): void }} event */
 async function pageFor(event) {
   const fetched = fetch(event.request);
@@ -124,15 +127,19 @@ async function pageFor(event) {
   if (!kept) return fetched;
   const isSingleNode = kept.headers.has(FIRST_LOAD_ONLY);
   // A query is part of a login, or of an attempt to get past a cache.
-  const isVisit = !["reload", "no-cache"].includes(event.request.cache) && event.request.url.split("#")[0] === HOME;
-  const patienceMs = isVisit ? VISIT_PATIENCE_MS : isSingleNode ? SINGLE_NODE_PATIENCE_MS : PATIENCE_MS;
+  const hasQuery = event.request.url.split("#")[0] !== HOME;
+  const isVisit = !["reload", "no-cache"].includes(event.request.cache) && !hasQuery;
+  const needsHost = hasQuery || (isOutdated && !isVisit);
+  isOutdated = false;
+  const patienceMs = isVisit ? VISIT_PATIENCE_MS : needsHost && isSingleNode ? SINGLE_NODE_PATIENCE_MS : PATIENCE_MS;
   const keptText = kept.clone().text();
   // An answer that comes too late is still kept, for the next load.
   const renewed = fetched.then(async (page) => {
     const text = page.clone().text();
     await keep(page.clone(), isSingleNode);
     // A redirect differs too, as that of a proxy whose own login has ended.
-    if (!isVisit || page.status >= 500 || (await chosen) !== kept || (await text) === (await keptText)) return;
+    if (needsHost || page.status >= 500 || (await chosen) !== kept || (await text) === (await keptText)) return;
+    isOutdated = true;
     (await worker.clients.get(event.resultingClientId))?.postMessage("outdated");
   });
   event.waitUntil(renewed.catch(() => {}));

@@ -139,18 +139,22 @@ def test_each_page_is_drawn_without_an_error_while_the_account_is_known_only_fro
 
 
 @pytest.mark.sampled(group="medium")
-def test_visit_to_a_silent_host_shows_the_kept_page_and_reloads_if_the_host_has_another(new_context, new_cluster):
+@pytest.mark.parametrize("is_reload", [False, True], ids=["visit", "reload"])
+def test_silent_host_leaves_the_kept_page_which_reloads_if_the_host_has_another(new_context, new_cluster, is_reload):
     node, page = new_cluster(1).start()[1], new_context(service_workers="allow").pages[0]
     ada_in(page, node, {"general": 1})
     wait_until_kept(page)
     wait_until_stored(page, lambda rooms: "general" in rooms)
-    page.goto("about:blank")
+    if not is_reload:
+        page.goto("about:blank")
     page.context.add_cookies([{"name": "raft-chat-language", "value": "de", "url": node.url}])
     (worker,) = node.processes().workers
     worker.suspend()
     try:
-        page.goto(f"{node.url}/#/general", wait_until="commit")
-        # A reload would wait ten seconds for the host.
+        if is_reload:
+            page.reload(wait_until="commit")
+        else:
+            page.goto(f"{node.url}/#/general", wait_until="commit")
         expect(page.locator(TEXTS)).to_have_text(["general 0"])
         assert page.evaluate("performance.getEntriesByType('navigation')[0].responseStart") < 9000
         expect(page.locator("html")).to_have_attribute("lang", "en")
