@@ -34,7 +34,7 @@ def test_borrowed_browser_keeps_its_draft_through_a_reload_without_the_only_serv
     page.fill("#message", "from the tunnel")
     page.reload()
     page.click("#to-create")
-    expect(page.locator("#notice")).to_contain_text("could not be loaded")
+    expect(page.locator("#notice")).to_contain_text("could not be loaded, because no server answers")
     page.click("#send")
     expect(page.locator("#notice")).to_contain_text("Your text is kept")
     node.start()
@@ -141,3 +141,26 @@ def test_split_dns_recovers_if_only_the_login_was_seen_at_the_public_address(
         page.fill("#login-password", PASSWORD)
         page.keyboard.press("Enter")
         accept_reload(page)
+
+
+@pytest.mark.sampled(group="medium")
+@pytest.mark.parametrize("fault", ["stopped", "hanging"])
+def test_inbox_shows_the_mention_that_it_counts_while_no_server_answers(
+    new_context: NewContext, new_cluster: Callable[..., Cluster], fault: str
+) -> None:
+    node = new_cluster(1).start()[1]
+    page = as_ada(new_context().pages[0], node)
+    with page.expect_request_finished(lambda request: "/assets/page." in request.url):
+        node.must_post("ops", "@Ada the disk is full")
+    expect(page.locator("#to-inbox .unread")).to_have_text("1")
+    if fault == "stopped":
+        node.stop()
+    else:
+        page.route("**/me/inbox?*", lambda route: None)
+    page.click("#to-inbox")
+    expect(page.locator("#inbox .message")).to_contain_text("the disk is full")
+    expect(page.locator("#inbox .why")).to_have_text("mentions you")
+    if fault == "stopped":
+        node.start()
+        expect(page.locator("#inbox-status")).to_have_text("", timeout=60_000)
+        expect(page.locator("#inbox .conversation")).to_have_count(1)

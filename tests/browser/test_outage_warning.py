@@ -32,5 +32,9 @@ def test_only_administrators_see_why_posts_fail(new_context, new_cluster):
         wait_for("space", lambda: node.get("/team/check").is_success)
         expect(warning).to_have_count(0, timeout=30_000)
         node.kill()
-        expect(warning).to_contain_text("No server answers.", timeout=30_000)
+        # To the page, this is the same as a tunnel.
+        expect(warning).to_contain_text("This device cannot reach the chat.", timeout=30_000)
+        expect(command := warning.get_by_text("raft-chat status")).to_be_hidden()
+        warning.locator("summary").click()
+        expect(command).to_be_visible()
         expect(member.locator("#outage")).to_have_count(0)

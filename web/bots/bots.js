@@ -8,6 +8,7 @@ import { newTrigger, takeTrigger } from "../state/triggers.js";
 import { isolated, t, tc } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { iconButton } from "../ui/controls.js";
+import { notLoadedText } from "../ui/not-loaded.js";
 import { html } from "../ui/render.js";
 import { Answers } from "./answers.js";
 
@@ -118,17 +119,28 @@ export class Bots {
   #load() {
     this.#loading ??= import("./surfaces.js").then(({ Surfaces }) => new Surfaces(this.#app), () => null).then((surfaces) => {
       this.#surfaces = surfaces;
-      if (!surfaces) this.#app.notice(NOT_LOADED);
+      if (!surfaces) this.#fail();
       this.#app.store.changed("rows");
       return surfaces;
     });
     return this.#loading;
   }
 
+  /** The next connection tries again. Each drawing of the rows would be too often. */
+  #fail() {
+    const { chat, store, notice } = this.#app;
+    notice(notLoadedText(NOT_LOADED));
+    const stop = chat.on("hello", () => {
+      stop();
+      this.#loading = null;
+      store.changed("rows");
+    });
+  }
+
   /** @param {(surfaces: import("./surfaces.js").Surfaces) => unknown} use */
   async #use(use) {
     const surfaces = await this.#load();
     if (surfaces) use(surfaces);
-    else this.#app.notice(NOT_LOADED);
+    else this.#app.notice(notLoadedText(NOT_LOADED));
   }
 }

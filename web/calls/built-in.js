@@ -6,6 +6,7 @@ import { t, tc } from "../text/i18n.js";
 import { avatar } from "../ui/avatar.js";
 import { element, soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
+import { notLoadedText } from "../ui/not-loaded.js";
 import { loader, preload } from "../ui/on-demand.js";
 import { html, render } from "../ui/render.js";
 import { readAnsweredLines } from "./answered.js";
@@ -44,7 +45,7 @@ export function mountBuiltIn(app, lists, mayJoin) {
   /** Only a click may call this, because it turns the microphone on. @param {string} room */
   const enter = async (room) => {
     const { owner } = store;
-    if (!ongoing && !(await load())) app.notice(t("This could not be loaded. Reload the page to try again."));
+    if (!ongoing && !(await load())) app.notice(notLoadedText());
     else if (owner === store.owner) ongoing?.enter(room);
   };
   const labelOf = (/** @type {string} */ room) => (isIn(room) ? t("Show the call") : lists.has(room) ? t("Join the call") : t("Start a call"));

@@ -26,9 +26,11 @@ async function obstacleView({ chat }) {
       return tx("<b>This server is not responding.</b> Run {command} on it.", { b, command: html`<code>systemctl restart raft-chat</code>` });
     }
     if (!navigator.onLine || (status && status < 502)) return null;
-    // With --domain, a server without a majority closes its HTTPS port, so it cannot say that itself.
-    return tx("<b>No server answers.</b> If your network works, too few servers are up, or they cannot reach each other. Run {command} on one of them.",
+    const advice = tx("<b>No server answers.</b> If your network works, too few servers are up, or they cannot reach each other. Run {command} on one of them.",
       { b, command: html`<code>raft-chat status</code>` });
+    if (status) return advice;
+    // Silence is mostly this device's network. But with --domain, a server without a majority closes its HTTPS port too.
+    return html`<details><summary>${t("This device cannot reach the chat. Do other sites work?")}</summary>${advice}</details>`;
   }
 }
 

@@ -26,6 +26,11 @@ export class Listing {
     this.#onlyUnread = onlyUnread;
   }
 
+  /** Takes what the tab knows, until the cluster has answered. @param {Item[]} items */
+  standIn(items) {
+    if (!this.index) this.#add(items);
+  }
+
   /** Reads the newest items again. Throws Problem. */
   async refresh() {
     const { results, next, index } = await this.#page(null);

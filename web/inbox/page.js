@@ -18,6 +18,7 @@ const STEP = 25; // conversations
 const UNREAD_STEP = 100; // Their items are loaded anyway.
 const OPEN_MAX = 3; // So few conversations fit on a screen, and so begin open.
 const PAUSE_MS = 1000; // between requests, however fast messages come
+const PATIENCE_MS = 2000; // then the items that the tab knows stand in
 
 /** @typedef {import("./conversations.js").Item} Item */
 /** @typedef {{ text: string, undo?: () => Promise<unknown> }} Note */
@@ -45,7 +46,11 @@ export class InboxPage {
   /** @type {import("./card.js").Host} */
   #host = {
     isUnread: ({ Read, RoomName, Post }) => !Read && !this.#app.threads.isRead(RoomName, Post),
-    isComplete: () => !this.#listing?.next || (!this.#onlyUnread && !this.#app.inbox.mayHaveBefore(this.#listing.next)),
+    isComplete: () => {
+      const { index, next } = this.#listing ?? {};
+      if (index === 0) return !this.#app.inbox.mayHaveBefore(0);
+      return !next || (!this.#onlyUnread && !this.#app.inbox.mayHaveBefore(next));
+    },
     done: (card) => this.#done(card),
     answered: (card, last) => this.#answered(card, last),
     say: (text) => this.#say({ text }),
@@ -58,6 +63,7 @@ export class InboxPage {
     this.#onlyUnread = keepThroughReload(store, "inbox", /** @returns {boolean} */ () => this.#onlyUnread) ?? true;
     const updateSoon = soon(() => this.#listing && this.#update());
     store.on("inbox", () => this.#listing && this.#refresh());
+    chat.on("hello", () => this.#listing?.index === 0 && this.#error && (this.#isLoaded ? this.#refresh() : this.enter()));
     chat.on("reset", () => this.#listing && this.enter());
     for (const topic of ["rooms", "threads", "people", "presence"]) store.on(topic, () => this.#listing && updateSoon());
     store.on("amended", (/** @type {{ id: number, message: Item["Post"] | null }} */ { id, message }) => {
@@ -71,10 +77,13 @@ export class InboxPage {
     this.#listing = new Listing(chat, this.#onlyUnread);
     this.#draw();
     if (!store.account) return;
+    const entered = this.#listing;
+    const timer = setTimeout(() => entered === this.#listing && this.#standIn(), PATIENCE_MS);
     await this.#read(async (listing) => {
       await listing.refresh();
       await listing.extend(STEP);
     });
+    clearTimeout(timer);
     if (inbox.hasAfter(this.#listing?.index ?? Infinity)) this.#refresh();
   }
 
@@ -96,6 +105,15 @@ export class InboxPage {
     if (listing !== this.#listing) return;
     [this.#isLoaded, this.#error] = [listing.index > 0, ""];
     if (problem) this.#fail(problem);
+    if (this.#isLoaded) this.#update();
+    else this.#standIn();
+  }
+
+  /** Shows the unread items that the sidebar counts, while no server answers. */
+  #standIn() {
+    const listing = /** @type {Listing} */ (this.#listing);
+    listing.standIn(this.#app.inbox.known);
+    this.#isLoaded ||= listing.items.size > 0;
     this.#update();
   }
 

@@ -3,6 +3,7 @@
 import { preferencesOf } from "../state/preferences.js";
 import { language, sentences, t } from "../text/i18n.js";
 import { Form } from "../ui/form.js";
+import { notLoadedText } from "../ui/not-loaded.js";
 import { html } from "../ui/render.js";
 import { cookieLanguage, setCookie } from "./cookie.js";
 import { fromHost, hasUnsent, keepsLogin, servedLanguage } from "./reloading.js";
@@ -34,7 +35,7 @@ export class LanguagePage {
 
   async enter() {
     this.#offered = await fromHost("web/languages.json").then((answer) => answer.json()).catch(() => this.#offered);
-    this.#form.setStatus(this.#offered.length ? "" : t("This could not be loaded. Reload the page to try again."), true);
+    this.#form.setStatus(this.#offered.length ? "" : notLoadedText(), true);
   }
 
   leave() {

@@ -3,6 +3,7 @@
 import { slots } from "../slots.js";
 import { write } from "../state/storage.js";
 import { t } from "../text/i18n.js";
+import { blameConnection } from "../ui/not-loaded.js";
 import { html } from "../ui/render.js";
 import { isUsed, watchForBlockedSocket } from "./blocked-socket.js";
 import { DeviceCopy } from "./device-copy.js";
@@ -70,6 +71,7 @@ export function mountOffline(app) {
   app.chat.on("frame", (frame) => ("Hello" in frame || "Nodes" in frame) && keepFiles());
   app.chat.on("login", () => learnNodeNames(app).then(keepFiles));
   new DeviceCopy(app);
+  blameConnection(app.store);
   slots.timelineFooters.add(lackNote);
   reloadIfOutdated();
   waitForAccount(app);

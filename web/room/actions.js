@@ -11,6 +11,7 @@ import { errorText } from "../text/words.js";
 import { mayCurate } from "../state/room-settings.js";
 import { hasMouse, permalink } from "../ui/element.js";
 import { showMenu } from "../ui/menu.js";
+import { notLoadedText } from "../ui/not-loaded.js";
 import { reactionText, saveLabel } from "./conversation.js";
 import { pickEmoji } from "./emoji.js";
 import { quickReactions } from "./quick-reactions.js";
@@ -190,7 +191,7 @@ export class MessageActions {
   async #forward(room, message) {
     const loaded = await import("./forward.js").catch(() => null);
     if (loaded) loaded.showForward(this.#app, room, message);
-    else this.#view.showError(t("This could not be loaded. Reload the page to try again."));
+    else this.#view.showError(notLoadedText());
   }
 
   #markUnread(room, { ID, Thread, ThreadOnly }) {

@@ -3,6 +3,7 @@
 import { read, write } from "../state/storage.js";
 import { isRightToLeft, t, tc } from "../text/i18n.js";
 import { isComposed } from "../ui/keys.js";
+import { notLoadedText } from "../ui/not-loaded.js";
 import { html, memo, render } from "../ui/render.js";
 import { emojiLabels, searchKey } from "./emoji-labels.js";
 import { emojiView, isTeamEmoji, teamEmojiItems } from "./team-emoji.js";
@@ -122,7 +123,7 @@ class EmojiPicker {
   async #load() {
     const { list, known } = emojiLabels;
     await emojiLabels.load();
-    this.#withoutList = t("This could not be loaded. Reload the page to try again.");
+    this.#withoutList = notLoadedText();
     if (!this.#dialog.open || (list && known === emojiLabels.known)) return;
     const { value } = this.#dialog.querySelector("input");
     this.#search(value, this.#selected?.emoji);

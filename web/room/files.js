@@ -3,6 +3,7 @@
 import { t } from "../text/i18n.js";
 import { iconButton } from "../ui/controls.js";
 import { isForeign } from "../ui/external.js";
+import { notLoadedText } from "../ui/not-loaded.js";
 
 /** @param {import("../app.js").App} app */
 export function filesButton({ store, beside }) {
@@ -21,7 +22,7 @@ export class LazyFilesView {
       ({ FilesView }) => this.#isDestroyed || (this.#view = new FilesView(parent, app)),
       () => {
         if (!this.#isDestroyed) app.beside.close();
-        app.notice(t("The list of files could not be loaded. Reload the page, and try again."));
+        app.notice(notLoadedText(t("The list of files could not be loaded. Reload the page, and try again.")));
       },
     );
   }

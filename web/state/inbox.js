@@ -85,6 +85,16 @@ export class Inbox {
     return quiet.map(({ room, message }) => ({ room, thread: message.Thread ?? 0 }));
   }
 
+  /** The unread ones in the form of `GET /me/inbox`, for when no server answers. @returns {import("../protocol.js").InboxItem[]} */
+  get known() {
+    const reasonOf = (/** @type {Item} */ { room, message }) => {
+      const known = this.#store.rooms.get(room);
+      if (isMentioned(/** @type {any} */ (message), this.#store.name, false, known?.joined)) return "mention";
+      return isDirect(room, known) ? "direct" : hasKeyword(this.#store, room, message) ? "keyword" : "reply";
+    };
+    return [...this.#items.values()].map((item) => /** @type {any} */ ({ RoomName: item.room, Post: item.message, Reason: item.reason || reasonOf(item) }));
+  }
+
   /** The unread ones, oldest first. @param {string} name */
   messagesIn(name) {
     return [...this.#items.values()].filter(({ room }) => room === name).map(({ message }) => message);

@@ -1,6 +1,7 @@
 // Stands in for a page, or a section of one, whose code is loaded when it is first shown.
 
 import { t } from "../text/i18n.js";
+import { notLoadedText } from "./not-loaded.js";
 import { loader } from "./on-demand.js";
 import { html } from "./render.js";
 
@@ -34,7 +35,7 @@ export class LazyPage {
   view() {
     if (!this.#hasFailed) return this.#page?.view();
     return html`<p class="status-line bad" role="alert">
-      ${t("This page could not be loaded. If the chat was upgraded meanwhile, reload it.")}${" "}
+      ${notLoadedText(t("This page could not be loaded. If the chat was upgraded meanwhile, reload it."))}${" "}
       <button type="button" @click=${() => this.enter()}>${t("Try again")}</button>
     </p>`;
   }

@@ -1,8 +1,8 @@
 // Loads code when it is first needed, or ahead of that: only the page's own node has it, and that node may fail.
 
-import { t } from "../text/i18n.js";
 import { errorsLoaded } from "../text/other-errors.js";
 import { holdSending } from "./hold-sending.js";
+import { notLoadedText } from "./not-loaded.js";
 
 /** @typedef {import("../app.js").App} App */
 
@@ -38,7 +38,7 @@ export function onDemand(app, load, { preloads = false } = {}) {
     const loaded = await holdSending(app, loadOnce());
     removeEventListener("keydown", cancel, true);
     if (isCancelled) return;
-    if (!loaded) app.notice(t("This could not be loaded. Reload the page to try again."));
+    if (!loaded) app.notice(notLoadedText());
     else if (owner === store.owner && room === store.room && shown === store.shown) await run(loaded);
   };
 }

@@ -6,6 +6,7 @@ import { t, tc } from "../text/i18n.js";
 import { byteLength, sizeText } from "../text/units.js";
 import { iconButton } from "../ui/controls.js";
 import { isMac, letterOf } from "../ui/keys.js";
+import { notLoadedText } from "../ui/not-loaded.js";
 import { html } from "../ui/render.js";
 import { codeAt, codeIn } from "./code.js";
 import { asTyped, toggling } from "./dialect.js";
@@ -85,7 +86,7 @@ export class Writing {
   async showHelp() {
     const help = await import("./help.js").catch(() => null);
     if (help) help.showHelp(this.#host.dialect());
-    else this.#host.showError(t("The help could not be loaded. Reload the page to try again."));
+    else this.#host.showError(notLoadedText(t("The help could not be loaded. Reload the page to try again.")));
   }
 
   /** @param {(field: HTMLTextAreaElement, dialect: Dialect) => Edit} edit */

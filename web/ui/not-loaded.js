@@ -1,0 +1,14 @@
+// Says why code that is loaded on demand did not arrive. A reload helps after an upgrade, but not without a network.
+
+import { t } from "../text/i18n.js";
+
+let isOffline = () => false;
+
+/** @param {import("../state/store.js").Store} store */
+export function blameConnection(store) {
+  isOffline = () => store.state === "closed" || store.state === "connecting" || !store.isReachable;
+}
+
+/** @param {string} [otherwise] What to say while a server answers. */
+export const notLoadedText = (otherwise = t("This could not be loaded. Reload the page to try again.")) =>
+  isOffline() ? t("This could not be loaded, because no server answers. Try again when you are connected.") : otherwise;
