@@ -10,7 +10,9 @@ from playwright.sync_api import expect
 from tests.browser.callers import FAKE_DEVICES, on_the_list
 from tests.browser.looks import PHONE, assert_accessible, looks_right
 from tests.support.browser.page import enter, open_page, open_room, room_link, visit, visit_as
+from tests.support.nodes.files import Person
 from tests.support.nodes.people import PASSWORD, device, register, setup_link
+from tests.support.repository import ROOT
 from tests.support.waiting import wait_for
 
 WATCHED = """if (location.protocol !== "about:") {
@@ -28,6 +30,15 @@ WATCHED = """if (location.protocol !== "about:") {
   window.captures = () => streams.some((stream) => stream.getTracks().some((track) => track.readyState === "live"));
 }"""
 RINGS, RINGS_BACK = "plays(880)", "plays(425)"
+WAKE_LOCKS = """{
+  window.locks = 0;
+  navigator.wakeLock.request = async () => ((locks += 1), { release: () => (locks -= 1) });
+}"""
+TAKE_MICROPHONE = """() => {
+  const [track] = streams[0].getTracks();
+  Object.defineProperty(track, "muted", { value: true });
+  track.dispatchEvent(new Event("mute"));
+}"""
 HIDDEN = """{
   window.notes = [];
   localStorage.setItem("raft-chat.notify", "true");
@@ -129,6 +140,60 @@ def test_two_tabs_ring_with_one_sound_until_one_answers_and_only_that_click_open
             expect(tab.locator("#call-ringing")).to_be_empty()
             tab.wait_for_function(f"() => !{RINGS}")
         assert [first.evaluate("asked"), second.evaluate("asked")] == [0, 1]
+
+
+def test_call_rings_above_each_dialog_and_is_answered_there(team):
+    with Person(team.node) as guest:
+        for file in (("icon.png", (ROOT / "web/push/icon-192.png").read_bytes()), ("notes.txt", b"pears")):
+            guest.post("/rooms/general", files={"file": file}).raise_for_status()
+    ben = team.browser("ben", **PHONE)
+    ben.get_by_alt_text("icon.png").tap()
+    expect(ben.locator("#viewer")).to_be_visible()
+    answer = ben.locator("#call-answer")
+    with on_the_list(team.node, "ada", team.direct):
+        answer.tap(trial=True)
+        expect(ben.locator(".viewer-stage")).to_be_focused()
+        ben.keyboard.press("Escape")
+        for opener in ("#to-settings", "#emoji", "#to-create"):
+            ben.dispatch_event(opener, "click")
+            expect(ben.locator("dialog:modal #call-answer")).to_be_in_viewport(ratio=1)
+            answer.tap(trial=True)
+            ben.keyboard.press("Escape")
+            expect(ben.locator("dialog:modal")).to_have_count(0)
+        ben.locator(".file-document a").first.dispatch_event("click")
+        ben.get_by_role("dialog", name="notes.txt").get_by_role("button", name="Answer").tap()
+        ben.locator("#call-leave").tap(trial=True)
+        expect(ben.locator("#call-bar")).to_have_attribute("data-state", "joined")
+
+
+@pytest.mark.sampled(group="short")
+def test_answering_a_call_keeps_what_was_typed_into_a_dialog(team):
+    ben = team.browser("ben")
+    ben.click("#to-create")
+    ben.fill("#create-name", "har")
+    with on_the_list(team.node, "ada", team.direct):
+        ben.locator("#call-answer").click(trial=True)
+        ben.keyboard.type("vest")
+        ben.click("#call-answer")
+        expect(ben.locator("#call-bar")).to_have_attribute("data-state", "joined")
+        expect(ben.locator("dialog:modal #create-name")).to_have_value("harvest")
+
+
+@pytest.mark.sampled(group="medium")
+def test_call_holds_the_screen_awake_and_both_see_a_microphone_that_is_taken_away(team):
+    ada, ben = team.browser("ada", team.direct, WAKE_LOCKS, **PHONE), team.browser("ben", team.direct)
+    for page in (ada, ben):
+        page.dispatch_event("#to-call", "click")
+    expect_connected(ben, "ada")
+    assert ada.evaluate("locks") == 1
+    ada.evaluate(TAKE_MICROPHONE)
+    expect(ada.locator("#call-notes")).to_contain_text("Your device has paused the microphone")
+    expect(ben.locator("#call-notes")).to_contain_text("The microphone of Ada Byron has stopped.")
+    ada.locator("#call-notes").get_by_role("button", name="Try again").tap()
+    for page in (ada, ben):
+        expect(page.locator("#call-notes .call-note")).to_have_count(0)
+    ada.tap("#call-leave")
+    ada.wait_for_function("() => locks === 0")
 
 
 def test_the_caller_hears_it_ring_and_is_told_of_a_decline(team):
@@ -265,7 +330,7 @@ def test_administrator_changes_between_a_shared_secret_and_a_fixed_login(team):
     open_page(page := team.browser("ada"), "calls")
     page.fill("#built-in-secret", "a-secret-that-was-typed")
     page.select_option("#built-in-login", "fixed")
-    expect(page.get_by_label("Password", exact=True)).to_have_value("")
+    expect(page.locator("#built-in").get_by_label("Password", exact=True)).to_have_value("")
     page.locator("#built-in-username").press_sequentially("acme\n")
     expect(page.locator("#built-in-secret")).to_be_focused()
     page.keyboard.type("pears\n")
@@ -273,7 +338,6 @@ def test_administrator_changes_between_a_shared_secret_and_a_fixed_login(team):
     (turn,) = team.ada("POST", "/team/calls/credentials").json()["IceServers"]
     assert (turn["Username"], turn["Credential"]) == ("acme", "pears")
     assert_accessible(page)
-    page.screenshot(path="/tmp/z/phone-turn.png")  # SHOT
 
     page.select_option("#built-in-login", "shared")
     page.locator("#built-in-secret").press_sequentially("0123456789abcdef\n")

@@ -16,6 +16,8 @@ from tests.support.waiting import wait_for
 
 MICROPHONE = ("--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream")
 WATCH = """() => {
+  window.locks = 0;
+  navigator.wakeLock.request = async () => ((locks += 1), { release: () => (locks -= 1) });
   const open = navigator.mediaDevices.getUserMedia.bind(navigator.mediaDevices);
   navigator.mediaDevices.getUserMedia = async (wanted) => {
     await window.permission;
@@ -37,11 +39,13 @@ def record(page: Page) -> Locator:
     page.tap("#record")
     expect(page.get_by_role("timer")).not_to_have_text("0:00")
     assert page.evaluate("microphone.active")
+    assert page.evaluate("locks") == 1, "the screen stays on"
     return page.get_by_role("dialog", name="Voice note")
 
 
 def expect_released(page: Page) -> None:
     wait_for("the microphone is released", lambda: page.evaluate("window.microphone?.active === false"), 20)
+    assert page.evaluate("locks") == 0
 
 
 def test_voice_note_is_discarded_or_heard_and_sent(phone: Page, node: Node) -> None:

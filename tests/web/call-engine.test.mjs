@@ -401,6 +401,73 @@ test("without any microphone the call goes on, and takes one that is plugged in"
   assert.deepEqual([ada.trouble, bob.peers[0].isMuted], [null, false]);
 });
 
+test("both sides see a microphone that the system takes away, until it is back or a click opens it again", async (t) => {
+  const world = new World(t);
+  const [ada, bob] = await world.talk("ada", "bob");
+  const seen = async () => {
+    await world.pass(200);
+    return [ada.trouble, ada.self.isSilent, bob.peers[0].isMuted, bob.peers[0].hasLostVoice];
+  };
+  const [microphone] = world.live;
+  for (const recover of [() => microphone.setMuted(false), () => ada.setMuted(false)]) {
+    microphone.setMuted(true);
+    assert.deepEqual(await seen(), ["microphone_taken", true, true, true]);
+    recover();
+    assert.deepEqual(await seen(), [null, false, false, false]);
+  }
+  ada.setMuted(true);
+  world.live.at(-1).setMuted(true);
+  assert.deepEqual(await seen(), [null, true, true, false], "who has muted themselves misses nothing");
+});
+
+test("a camera that the system takes away leaves no frozen picture", async (t) => {
+  const world = new World(t);
+  const [ada, bob] = await world.talk("ada", "bob");
+  await ada.setCamera(true);
+  for (const isTaken of [true, false]) {
+    world.live.at(-1).setMuted(isTaken);
+    await world.pass(200);
+    assert.equal(bob.peers[0].camera === null, isTaken);
+  }
+});
+
+test("a call holds the screen awake until it ends, also after the page was hidden", async (t) => {
+  const world = new World(t);
+  const [ada] = await world.talk("ada");
+  const held = () => world.wakeLocks.filter(({ released }) => !released).length;
+  const show = () => globalThis.document.dispatchEvent(new Event("visibilitychange"));
+  assert.equal(held(), 1);
+  world.wakeLocks[0].release();
+  show();
+  await world.pass(100);
+  assert.equal(held(), 1);
+  show();
+  ada.leave();
+  show();
+  await world.pass(100);
+  assert.deepEqual([held(), world.wakeLocks.length], [0, 3]);
+});
+
+test("later joiners play on the chosen speaker, although only a click may choose one", async (t) => {
+  const world = new World(t);
+  const [ada] = await world.talk("ada");
+  world.click(() => ada.chooseDevice("audiooutput", "headset"));
+  await world.talk("bob", "cy");
+  assert.equal(world.players.filter(({ paused, sinkId }) => !paused && sinkId === "headset").length, 2);
+  assert.equal(ada.trouble, null);
+});
+
+test("a speaker that the browser refuses is told, and taken at the next click", async (t) => {
+  const world = new World(t);
+  const [ada] = await world.talk("ada", "bob");
+  ada.chooseDevice("audiooutput", "headset");
+  await world.pass(200);
+  assert.equal(ada.trouble, "speaker_blocked");
+  world.click();
+  await world.pass(200);
+  assert.deepEqual([ada.trouble, world.players.filter(({ paused, sinkId }) => !paused && sinkId).length], [null, 1]);
+});
+
 test("the browser's own button stops a screen, and a camera that is turned off while it opens stays off", async (t) => {
   const world = new World(t);
   const [ada, bob] = await world.talk("ada", "bob");

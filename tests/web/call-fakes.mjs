@@ -24,6 +24,12 @@ class Track {
     this.readyState = "ended";
   }
 
+  /** As when the system takes its device away, or gives it back. */
+  setMuted(isOn) {
+    this.muted = isOn;
+    this[isOn ? "onmute" : "onunmute"]?.();
+  }
+
   /** As when its device is unplugged. */
   end() {
     this.stop();
@@ -169,6 +175,9 @@ export class World {
   connections = [];
   tracks = [];
   players = [];
+  wakeLocks = [];
+  /** As in Safari, only a click may choose a speaker. */
+  isClicking = false;
   chats = [];
   /** By ID. */
   listed = new Map();
@@ -198,8 +207,15 @@ export class World {
       paused = true;
       number = world.players.push(this);
       play = async () => (world.blocksSound ? Promise.reject({ name: "NotAllowedError" }) : void (this.paused = false));
+      setSinkId = async (id) => (world.isClicking ? void (this.sinkId = id) : Promise.reject({ name: "NotAllowedError" }));
     }
-    Object.defineProperty(globalThis, "navigator", { value: { mediaDevices: this.devices }, configurable: true });
+    const request = async () => {
+      const lock = { released: false, release: () => (lock.released = true) };
+      this.wakeLocks.push(lock);
+      return lock;
+    };
+    Object.defineProperty(globalThis, "navigator", { value: { mediaDevices: this.devices, wakeLock: { request } }, configurable: true });
+    globalThis.document = new EventTarget();
     Object.assign(globalThis, { window: new EventTarget(), isSecureContext: true, Audio, MediaStream: Stream, RTCPeerConnection: Rtc });
   }
 
@@ -236,6 +252,13 @@ export class World {
       Rtc.settle(this.connections);
       mock.timers.tick(STEP_MS);
     }
+  }
+
+  click(run) {
+    this.isClicking = true;
+    globalThis.window.dispatchEvent(new Event("click"));
+    run?.();
+    this.isClicking = false;
   }
 
   /** The clock goes on, and no timer runs. */

@@ -54,7 +54,7 @@ export function barView(store, call, status, actions) {
     <div class="call-buttons" ?data-speaking=${self.isSpeaking && !self.isMuted} ?data-offers=${offer}>
       ${button({
         id: "call-mute", label: tc("a microphone", "Mute"), title: `${self.isMuted ? tc("a microphone", "Unmute") : tc("a microphone", "Mute")} (${MUTE_HINT})`,
-        sign: self.isMuted ? mutedIcon() : icon("microphone"), pressed: self.isMuted, keys: MUTE_KEYS, run: actions.mute,
+        sign: self.isSilent ? mutedIcon() : icon("microphone"), pressed: self.isMuted, keys: MUTE_KEYS, run: actions.mute,
       })}
       ${button({
         id: "call-camera", label: t("Camera"), title: self.isCameraOn ? t("Turn the camera off") : t("Turn the camera on"),

@@ -12,6 +12,7 @@ import { element, soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed, render } from "../ui/render.js";
 import { hangUpIcon } from "./icons.js";
+import { keptOnTop, leaveFullScreen, uncoverCall } from "./on-top.js";
 import { notifyOfRing, withdrawRings } from "./ring-notification.js";
 import { KNOCK, repeat, RING } from "./tones.js";
 
@@ -32,7 +33,8 @@ function sound(tune, signal) {
  */
 export function mountIncoming(app, lists, { answer, current }) {
   const { store, chat } = app;
-  const banner = document.body.appendChild(element("div", { id: "call-ringing", "aria-live": "assertive" }));
+  const banner = element("div", { id: "call-ringing", role: "alert" });
+  const setShown = keptOnTop(banner);
   const tabs = "BroadcastChannel" in window ? new BroadcastChannel(storedAs("answering")) : null;
   /** @type {Set<string>} */
   const declined = new Set();
@@ -59,6 +61,7 @@ export function mountIncoming(app, lists, { answer, current }) {
   const accept = (/** @type {string} */ room) => {
     hushed.add(keyOf(room));
     tabs?.postMessage(keyOf(room));
+    uncoverCall();
     goTo(store, room);
     answer(room);
     update();
@@ -85,6 +88,7 @@ export function mountIncoming(app, lists, { answer, current }) {
     // One at a time, and the one that is shown stays under the pointer.
     const room = open.find((each) => each === ringing?.room) ?? open[0];
     const hadFocus = banner.contains(document.activeElement);
+    setShown(Boolean(room));
     render(keyed(room ? [room] : [], String, view), banner);
     if (hadFocus && document.activeElement === document.body && focusBefore instanceof HTMLElement) focusBefore.focus();
     if (room !== ringing?.room) {
@@ -92,7 +96,10 @@ export function mountIncoming(app, lists, { answer, current }) {
       ringing = room ? { room, sound: null, withdraw: null } : null;
     }
     if (!ringing || hushed.has(keyOf(room)) || slots.quietTimes.first()) return fallSilent();
-    if (!ringing.sound) sound(isBusy() ? KNOCK : RING, (ringing.sound = new AbortController()).signal);
+    if (!ringing.sound) {
+      sound(isBusy() ? KNOCK : RING, (ringing.sound = new AbortController()).signal);
+      leaveFullScreen();
+    }
     if (!attention.isAttentive && app.notifier.state() === "on") ringing.withdraw ??= notifyOfRing(room, headingOf(room), groupOf(room));
   }
 

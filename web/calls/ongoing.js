@@ -14,7 +14,7 @@ import { Call } from "./engine/call.js";
 import { Progress } from "./progress.js";
 import { stageView } from "./stage.js";
 import { JOINED, LEFT, playOnce, repeat, RINGBACK } from "./tones.js";
-import { clockOf, endText, failureTexts, TROUBLES } from "./words.js";
+import { clockOf, endText, failureTexts, lostVoiceTexts, TROUBLES } from "./words.js";
 
 const TICK_MS = 1000;
 const PASSING_MS = 10_000;
@@ -196,12 +196,14 @@ export class Ongoing {
   #notesView(call) {
     const failures = failureTexts(call.peers);
     const isCutOff = call.state === "joined" && !call.isSignalling;
-    const texts = [TROUBLES[call.trouble ?? ""], ...failures, isCutOff && t("No server answers. The call goes on, but whoever joins now cannot talk with you.")];
+    const texts = [TROUBLES[call.trouble ?? ""], ...lostVoiceTexts(call.peers), ...failures,
+      isCutOff && t("No server answers. The call goes on, but whoever joins now cannot talk with you.")];
     for (const text of this.#dismissed) if (!texts.includes(text)) this.#dismissed.delete(text);
     return texts.map((text) => {
       if (!text || this.#dismissed.has(text)) return null;
       const link = failures.includes(text) && mayAdminister(this.#app.store) && html`<a class="button" href="#//calls">${t("Open the settings")}</a>`;
-      return noteView(text, link, () => {
+      const retry = text === TROUBLES.microphone_taken && html`<button type="button" @click=${() => call.setMuted(false)}>${t("Try again")}</button>`;
+      return noteView(text, link || retry, () => {
         this.#dismissed.add(text);
         this.#draw();
       });

@@ -9,6 +9,7 @@ import { element } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, render } from "../ui/render.js";
 import { callOf } from "./card.js";
+import { keptOnTop, leaveFullScreen } from "./on-top.js";
 import { repeat, RING } from "./tones.js";
 
 const RING_MS = 30_000;
@@ -17,7 +18,8 @@ const FRESH_MS = 120_000; // a resumed stream also brings the calls that are lon
 /** Returns the function that takes each arrived message. @param {import("../app.js").App} app */
 export function mountRinging(app) {
   const { store, chat } = app;
-  const banner = app.find("main").appendChild(element("div", { id: "ringing", "aria-live": "assertive" }));
+  const banner = element("div", { id: "ringing", role: "alert" });
+  const setShown = keptOnTop(banner);
   const tabs = "BroadcastChannel" in window ? new BroadcastChannel(storedAs("ringing")) : null;
   /** @type {{ id: number, ended: AbortController } | null} */
   let call = null;
@@ -27,6 +29,7 @@ export function mountRinging(app) {
     call?.ended.abort();
     call = null;
     render(null, banner);
+    setShown(false);
   };
   /** @param {import("../protocol.js").Message} message @param {string} url */
   const ring = (message, url) => {
@@ -37,6 +40,7 @@ export function mountRinging(app) {
       // The link must outlive its click.
       setTimeout(stop, 0, message.ID);
     };
+    setShown(true);
     render(html`<div>
       ${icon("video")}<span>${t("{name} is calling", { name: authorName(message) })}</span>
       <a class="button yes" href=${url} target="_blank" rel="noopener noreferrer" @click=${answer}>${tc("a call", "Join")}</a>
@@ -44,6 +48,7 @@ export function mountRinging(app) {
     </div>`, banner);
     setTimeout(stop, RING_MS, message.ID);
     if (slots.quietTimes.first()) return;
+    leaveFullScreen();
     if (navigator.locks) navigator.locks.request(storedAs(`ringing ${message.ID}`), { ifAvailable: true }, (lock) => lock && repeat(RING, signal));
     else repeat(RING, signal);
   };

@@ -54,7 +54,7 @@ export function stageView({ self, peers }, me) {
     <ul class="call-tiles" data-count=${peers.length + 1} aria-label=${t("People in the call")}>
       ${keyed(peers, idOf, tileView)}
       <li class="call-tile own" ?data-speaking=${self.isSpeaking && !self.isMuted}>
-        ${tileContent(me, /* Translators: below one's own picture in a call */ t("You"), self, "")}
+        ${tileContent(me, /* Translators: below one's own picture in a call */ t("You"), { ...self, isMuted: self.isSilent }, "")}
         ${self.screen && html`<span class="call-warning" role="img" aria-label=${t("You are sharing your screen.")} title=${t("You are sharing your screen.")}>${screenIcon()}</span>`}
       </li>
     </ul>

@@ -1,5 +1,6 @@
 // The texts for a built-in call's end, errors and connection states.
 
+import { shownName } from "../state/people.js";
 import { sentences, t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { namesText } from "./line.js";
@@ -34,8 +35,10 @@ export const TROUBLES = {
   camera_busy: t("Your camera could not be started. Close other programs that use it, and try again."),
   screen_refused: t("Your screen is not shared. If you did not cancel, allow the browser to record the screen in your system’s settings."),
   microphone_lost: t("Your microphone has stopped, so nobody hears you. Connect it again, or choose another one."),
+  microphone_taken: t("Your device has paused the microphone, so nobody hears you. End any other call, and keep this page in view."),
   microphone_kept: t("That microphone could not be started, so the earlier one is still in use."),
   playback_blocked: t("The browser has blocked the call’s sound. Click anywhere in the page to hear it."),
+  speaker_blocked: t("Some voices play on another speaker. Click anywhere in the page to move them to the one that you chose."),
 };
 
 /** @type {Record<string, string>} */
@@ -63,6 +66,10 @@ export function failureTexts(peers) {
     return sentences(t("There is no connection to {names}.", { names }), FAILURES[cause ?? ""] ?? FAILURES.unreachable);
   });
 }
+
+/** @param {{ user: string, hasLostVoice: boolean }[]} peers */
+export const lostVoiceTexts = (peers) =>
+  peers.filter(({ hasLostVoice }) => hasLostVoice).map(({ user }) => t("The microphone of {name} has stopped.", { name: shownName(user) }));
 
 /** Empty for a connection that is as it should be. @param {Connected} peer */
 export function connectionWarning({ connection, isPoor }) {

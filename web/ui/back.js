@@ -41,6 +41,9 @@ function openOverlays() {
   return [...overlays];
 }
 
+/** The open modal dialogs. The topmost is last. */
+export const modalDialogs = () => /** @type {HTMLDialogElement[]} */ ([...overlays.keys()].filter((each) => each.matches("dialog:modal")));
+
 /** Adds a history entry for each open overlay that lacks one. */
 function addEntries() {
   noteEntry();

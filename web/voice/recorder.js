@@ -1,6 +1,7 @@
 // Records the microphone into a file. No DOM.
 
 import { t } from "../text/i18n.js";
+import { stayAwake } from "../ui/stay-awake.js";
 
 // AAC plays everywhere. Browsers that cannot write it write Opus, which only older versions of Safari do not play.
 const FORMATS = [
@@ -27,6 +28,7 @@ export async function record(stop, started) {
   const format = FORMATS.find(({ mimeType }) => globalThis.MediaRecorder?.isTypeSupported(mimeType));
   if (!format) throw new Error(t("This browser cannot record sound. Attach a recording instead."));
   let stream;
+  const awake = new AbortController();
   try {
     stream = await navigator.mediaDevices.getUserMedia({ audio: { channelCount: 1 } });
     if (stop.aborted) return null;
@@ -37,6 +39,7 @@ export async function record(stop, started) {
     stop.addEventListener("abort", () => recorder.state === "inactive" || recorder.stop());
     // In one piece, because only then does Chrome write the duration into the file.
     recorder.start();
+    stayAwake(awake.signal);
     started();
     await new Promise((resolve) => (recorder.onstop = resolve));
     // Translators: also a file's name, so no slash
@@ -44,6 +47,7 @@ export async function record(stop, started) {
   } catch (cause) {
     throw new Error(REFUSALS[/** @type {Error} */ (cause).name] ?? t("The microphone could not be started. Another app may be using it."), { cause });
   } finally {
+    awake.abort();
     for (const track of stream?.getTracks() ?? []) track.stop();
   }
 }

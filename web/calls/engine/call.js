@@ -1,6 +1,7 @@
 // A built-in call, as the page sees it: a mesh with one connection to each other participant. Nodes only do the
 // signalling, so a connection that works is never closed because a node or its list is gone. No DOM.
 
+import { stayAwake } from "../../ui/stay-awake.js";
 import { Capture } from "./capture.js";
 import { now } from "./clock.js";
 import { Participation } from "./participation.js";
@@ -8,6 +9,7 @@ import { Peer } from "./peer.js";
 import { encodingsFor } from "./quality.js";
 import { leaveFromNextPage } from "./reload.js";
 import { parseObject } from "./signals.js";
+import { Players } from "./sound.js";
 
 // Browsers slow a background tab's timers to one a second, but no further while it has the microphone. So all that
 // follows goes by the clock, and never counts ticks.
@@ -33,6 +35,7 @@ export class Call {
   #chat;
   #changed;
   #capture = new Capture(() => this.#update());
+  #players = new Players();
   /** @type {Participation | null} */
   #participation = null;
   /** @type {import("./servers.js").Settings} */
@@ -68,7 +71,7 @@ export class Call {
 
   /** What has failed without ending the call. */
   get trouble() {
-    return this.#capture.trouble ?? ([...this.#peers.values()].some(({ player }) => player.isBlocked) ? "playback_blocked" : null);
+    return this.#capture.trouble ?? this.#players.trouble;
   }
 
   get chosen() {
@@ -76,8 +79,9 @@ export class Call {
   }
 
   get self() {
-    const { isMuted, isSpeaking, isCameraOn, streams } = this.#capture;
-    return { isMuted, isSpeaking, isCameraOn, camera: streams.camera, screen: streams.screen };
+    const { isMuted, hasVoice, isSpeaking, isCameraOn, streams } = this.#capture;
+    const isSilent = isMuted || (this.state === "joined" && !hasVoice);
+    return { isMuted, isSilent, isSpeaking, isCameraOn, camera: streams.camera, screen: streams.screen };
   }
 
   /** @returns {PeerView[]} */
@@ -142,8 +146,11 @@ export class Call {
       if (this.#participation?.id) leaveFromNextPage(this.#participation.id);
       this.#end("left");
     });
-    listen(window, "click", () => this.#peers.forEach(({ player }) => player.resume()));
+    listen(window, "click", () => this.#players.resume());
     listen(navigator.mediaDevices, "devicechange", () => this.#capture.followDevices());
+    const awake = new AbortController();
+    stayAwake(awake.signal);
+    this.#cleanups.push(() => awake.abort());
   }
 
   #participate() {
@@ -218,7 +225,7 @@ export class Call {
       if (place === own || this.#peers.has(id) || this.#departed.has(id)) continue;
       // They have reloaded, or moved to another device.
       for (const old of this.#peers.values()) if (old.user === user && !this.#isListed(old.id)) this.#remove(old, false);
-      const who = { id, user, isPolite: own > place, generation: (this.#generations.get(id) ?? 0) + 1 };
+      const who = { id, user, isPolite: own > place, generation: (this.#generations.get(id) ?? 0) + 1, player: this.#players.take() };
       const peer = new Peer(who, this.#settings, this.#outgoing(this.#peers.size + 1), {
         signal: (signal) => participation.signal(id, signal),
         changed: () => this.#update(),
@@ -231,15 +238,16 @@ export class Call {
 
   /** @param {number} peers @returns {import("./connection.js").Outgoing} */
   #outgoing(peers) {
-    const { tracks, isMuted } = this.#capture;
+    const { tracks, isMuted, hasVoice, hasPicture } = this.#capture;
     const isScreenShown = Boolean(tracks.screen) || this.peers.some(({ screen }) => screen);
-    return { tracks, isMuted, encodings: encodingsFor(peers, tracks.camera?.getSettings() ?? {}, isScreenShown) };
+    return { tracks, isMuted, hasVoice, hasPicture, encodings: encodingsFor(peers, tracks.camera?.getSettings() ?? {}, isScreenShown) };
   }
 
   #followCapture() {
-    for (const { player } of this.#peers.values()) player.setOutput(this.chosen.audiooutput);
+    this.#players.setOutput(this.chosen.audiooutput);
     const outgoing = this.#outgoing(this.#peers.size);
-    const sent = [{ ...outgoing.tracks, isMuted: outgoing.isMuted, encodings: JSON.stringify(outgoing.encodings), peers: this.#peers.size }];
+    const { tracks, encodings, ...flags } = outgoing;
+    const sent = [{ ...tracks, ...flags, encodings: JSON.stringify(encodings), peers: this.#peers.size }];
     if (areEqual(sent, this.#sent)) return;
     this.#sent = sent;
     for (const peer of this.#peers.values()) peer.send(outgoing);
@@ -256,6 +264,7 @@ export class Call {
   /** @param {Peer} peer @param {boolean} hungUp */
   #remove(peer, hungUp) {
     peer.close();
+    this.#players.giveBack(peer.player);
     this.#peers.delete(peer.id);
     this.#generations.set(peer.id, peer.generation);
     this.lastDeparture = { user: peer.user, hungUp };

@@ -16,6 +16,9 @@ function reasonOf({ name }) {
   return name === "NotFoundError" || name === "OverconstrainedError" ? "missing" : "busy";
 }
 
+/** A track's `muted` is the system's doing. One's own choice is `enabled`. @param {MediaStreamTrack | null} track */
+const delivers = (track) => Boolean(track && !track.muted);
+
 export class Capture {
   /** @type {Record<Source, MediaStream | null>} */
   streams = { voice: null, camera: null, screen: null };
@@ -47,8 +50,18 @@ export class Capture {
     return { voice: trackOf("voice"), camera: trackOf("camera"), screen: trackOf("screen") };
   }
 
+  /** False while the microphone is gone, or the system has taken it away, as for a phone call or with the screen off. */
+  get hasVoice() {
+    return delivers(this.tracks.voice);
+  }
+
+  get hasPicture() {
+    return delivers(this.tracks.camera);
+  }
+
   get trouble() {
-    return this.#isVoiceLost ? "microphone_lost" : this.#fault;
+    if (this.#isVoiceLost) return "microphone_lost";
+    return this.tracks.voice?.muted && !this.isMuted ? "microphone_taken" : this.#fault;
   }
 
   /** Resolves to why it failed, or to null. */
@@ -60,7 +73,8 @@ export class Capture {
   setMuted(isOn) {
     this.isMuted = isOn;
     if (this.tracks.voice) this.tracks.voice.enabled = !isOn;
-    if (!isOn && this.#isVoiceLost) this.openVoice();
+    // Only at a click: the person may have paused the microphone with the browser's own button.
+    if (!isOn && (this.#isVoiceLost || this.tracks.voice?.muted)) this.openVoice();
     this.#changed();
   }
 
@@ -151,6 +165,7 @@ export class Capture {
     this.#release(source);
     this.streams[source] = stream;
     track.onended = () => this.#lose(source);
+    track.onmute = track.onunmute = () => this.#changed();
     if (source === "screen") track.contentHint = "detail";
     if (source === "voice") {
       track.enabled = !this.isMuted;

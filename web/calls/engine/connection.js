@@ -11,7 +11,7 @@ const CANDIDATES_MAX = 100; // for each description
 const NOTE_LENGTH_MAX = 1000;
 
 /** @typedef {import("./quality.js").Tracks} Tracks */
-/** @typedef {{ tracks: Tracks, encodings: import("./quality.js").Encodings, isMuted: boolean }} Outgoing */
+/** @typedef {{ tracks: Tracks, encodings: import("./quality.js").Encodings, isMuted: boolean, hasVoice: boolean, hasPicture: boolean }} Outgoing */
 /**
  * @typedef {object} Owner
  * @property {(batch: import("./signals.js").Batch) => void} signal
@@ -196,8 +196,8 @@ export class Connection {
   }
 
   #noteSources() {
-    const { tracks, isMuted } = this.#outgoing;
-    const note = { isMuted: isMuted || !tracks.voice, camera: Boolean(tracks.camera), screen: Boolean(tracks.screen) };
+    const { tracks, isMuted, hasVoice, hasPicture } = this.#outgoing;
+    const note = { isMuted: isMuted || !hasVoice, hasLostVoice: !isMuted && !hasVoice, camera: hasPicture, screen: Boolean(tracks.screen) };
     if (this.#channel.readyState !== "open" || JSON.stringify(note) === this.#lastNote) return;
     this.#lastNote = JSON.stringify(note);
     this.note(note);

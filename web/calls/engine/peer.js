@@ -6,7 +6,7 @@ import { now } from "./clock.js";
 import { Connection } from "./connection.js";
 import { failureOf, urlsOf } from "./servers.js";
 import { isCount } from "./signals.js";
-import { Player, SpeechDetector } from "./sound.js";
+import { SpeechDetector } from "./sound.js";
 
 const FAILED_MS = 11_000;
 const RESTART_MS = 1000; // "disconnected" often passes by itself
@@ -25,6 +25,7 @@ const LINGER_MS = 300;
  * @property {string} id
  * @property {string} user
  * @property {boolean} isMuted
+ * @property {boolean} hasLostVoice Their microphone has stopped, and not by their choice.
  * @property {boolean} isSpeaking
  * @property {MediaStream | null} camera
  * @property {MediaStream | null} screen
@@ -42,7 +43,6 @@ const LINGER_MS = 300;
  */
 
 export class Peer {
-  player = new Player();
   generation = 0;
   #isPolite;
   #settings;
@@ -53,6 +53,7 @@ export class Peer {
   /** @type {{ camera: MediaStream | null, screen: MediaStream | null }} */
   #streams = { camera: null, screen: null };
   #isMuted = false;
+  #hasLostVoice = false;
   #isSpeaking = false;
   #speech = new SpeechDetector();
   #lastPacket = 0;
@@ -73,12 +74,13 @@ export class Peer {
   #failure = null;
 
   /**
-   * @param {{ id: string, user: string, isPolite: boolean, generation: number }} who
+   * @param {{ id: string, user: string, isPolite: boolean, generation: number, player: import("./sound.js").Player }} who
    * @param {Settings} settings @param {Outgoing} outgoing @param {Owner} owner
    */
-  constructor({ id, user, isPolite, generation }, settings, outgoing, owner) {
+  constructor({ id, user, isPolite, generation, player }, settings, outgoing, owner) {
     this.id = id;
     this.user = user;
+    this.player = player;
     this.#isPolite = isPolite;
     this.#settings = settings;
     this.#outgoing = outgoing;
@@ -106,7 +108,8 @@ export class Peer {
     const { isRelayed = false, isPoor = false } = (isConnected && this.#connection?.reading) || {};
     const connection = isConnected ? "connected" : this.#failure ? "failed" : this.#wasConnected ? "reconnecting" : "connecting";
     const failure = isConnected ? null : this.#failure;
-    return { id, user, isMuted: this.#isMuted, isSpeaking: this.#isSpeaking, ...this.#streams, connection, isRelayed, isPoor, failure };
+    const voice = { isMuted: this.#isMuted, hasLostVoice: this.#hasLostVoice, isSpeaking: this.#isSpeaking };
+    return { id, user, ...voice, ...this.#streams, connection, isRelayed, isPoor, failure };
   }
 
   /** @param {Record<string, unknown>} signal Untrusted. */
@@ -237,6 +240,7 @@ export class Peer {
   #noted(note) {
     if (note.bye) return this.#owner.left(note.hungUp === true);
     this.#isMuted = note.isMuted === true;
+    this.#hasLostVoice = note.hasLostVoice === true;
     for (const source of /** @type {const} */ (["camera", "screen"])) {
       const track = note[source] === true && this.#connection?.receiver(source)?.track;
       this.#streams[source] = track ? (this.#streams[source] ?? new MediaStream([track])) : null;
