@@ -54,7 +54,8 @@ function keepPlaces({ store, session, beside }) {
   const { places } = session.cache;
   const left = keepThroughReload(store, "places", () => {
     const now = Object.assign(new Places(), { all: places.all });
-    for (const timeline of [store.timeline, beside.timeline]) if (timeline) now.note(timeline);
+    // After a jump past a mention, the end is a place too: without one, the room would open at that mention.
+    for (const each of [store.timeline, beside.timeline]) if (each) now.note({ ...each, following: each.following && !each.keepsUnread });
     return { all: now.all, shown: store.timeline.window.messages.length > 0 && location.hash };
   });
   places.all = left?.all ?? [];
