@@ -26,6 +26,7 @@ _RESET = "A reset of a password suspends hooks, bots and the mail server."
 _CREATING = "Creating a room is a step of its own, which the refusal names."
 _KEPT = "A change keeps what it leaves out, so the field has no default."
 _ONLY_TO = "The schema says what the route always did: it takes no other field than To."
+_BY_ADDRESS = "A login also takes a mail address, to which the rules for names do not apply."
 _PREFLIGHT = "guest: OPTIONS /rooms/lobby →"
 _MCP_POST = "assistant: MCP tools/call post → body result content[0] text:"
 _KEEP_UNREAD = "assistant: MCP tools/list → body result tools post inputSchema properties KeepUnread"
@@ -81,6 +82,11 @@ DIFFERENCES = {
     "ada: POST /rooms/lobby/hooks → body detail: * first: `raft-chat hook outgoing --allow *": "It names the remedy.",
     '* → stderr line[0]: was "*`.", is "*`, with its data directory in RAFTCHAT_DATA_DIR."': (
         "The day runs two chats on one machine, and the advice says how to choose one."
+    ),
+    f"{_SCHEMAS} Credentials properties User maxLength: was *, is (nothing)": _BY_ADDRESS,
+    f"{_SCHEMAS} Credentials properties User pattern: was *, is (nothing)": _BY_ADDRESS,
+    'ada: raft-chat user profile dan * → stderr: was "", is "A link is on its way to the address*': (
+        "An address that an administrator sets is mailed a link that confirms it."
     ),
     f"{_SCHEMAS} Transfer if: was *, is (nothing)": _ONLY_TO,
     f"{_SCHEMAS} Transfer then: was *, is (nothing)": _ONLY_TO,
