@@ -13,6 +13,8 @@ from raftchat.config import Config
 
 AGE_MAX_MS = 3 * DAY_MS
 _DOUBLINGS_MAX = 5
+_BLOCKED_ADDRESSES_MIN = 3
+"""Fewer refusals may be the fault of their addresses."""
 _PAUSES = (1 / 12, 1 / 4, 1, 2, 5)
 """While the server is unavailable, in units of `mail_retry_ms`. Servers ban a client whose logins fail in a row."""
 _RESET_SPREAD_MS = 2000
@@ -29,7 +31,23 @@ def is_delayed(state: ChatState, config: Config, now_ms: float) -> bool:
     """Whether a new mail would have to wait for the server. An old failure may be over, since nothing has tried."""
     trouble = state.mail_queue.trouble
     recent_ms = now_ms - 2 * _PAUSES[-1] * config.mail_retry_ms
-    return trouble is not None and is_server_down(state) and trouble.tried_ms > recent_ms
+    if trouble is None:
+        return False
+    return trouble.tried_ms > recent_ms if is_server_down(state) else seems_blocked(state)
+
+
+def seems_blocked(state: ChatState) -> bool:
+    """Whether mails to several addresses were refused since the server last took one.
+
+    Resets do not count, or else a stranger would learn from the next answer whether the account exists.
+    """
+    queue = state.mail_queue
+    addresses = {
+        mail.to
+        for mail in queue.mails.values()
+        if mail.error.startswith(REFUSED) and mail.tried_ms >= queue.sent_ms and mail.purpose is not Purpose.RESET
+    }
+    return len(addresses) >= _BLOCKED_ADDRESSES_MIN
 
 
 def is_pausing(state: ChatState, config: Config, now_ms: float) -> bool:

@@ -116,13 +116,36 @@ def test_blocked_sender_keeps_all_mails_and_is_a_health_problem_until_they_are_s
     mailed.server.refusals[step] = "550 This account is suspended"
     invite(mailed, *(addresses := [f"person{number}@example.org" for number in range(6)]))
     wait_for("all are tried", lambda: refusals(mailed) == [1] * 6)
-    assert "550 This account is suspended" in mailed.problems()["mail_failing"]
+    detail = "Mail is not sent. The mail was refused. The mail server answered: 550 This account is suspended."
+    assert mailed.problems()["mail_failing"] == detail
     mailed.server.refusals.clear()
     assert not failure_of_test(mailed)
     for address in addresses:
         assert mailed.ask("POST", "/team/check", body={"Invite": mailed.server.take(address).code}).status_code == 200
     mailed.settle()
     assert "mail_failing" not in mailed.problems()
+
+
+def is_said_to_be_delayed(team: Mailed, user: str = "nobody") -> bool:
+    return team.ask("POST", "/login/forgot", body={"User": user}).json()["IsDelayed"]
+
+
+def test_people_are_told_of_a_delay_from_three_refused_addresses_until_a_mail_is_taken(mailed: Mailed):
+    mailed.server.refusals["RCPT"] = "550 This account is suspended"
+    invite(mailed, ANN, EVE)
+    invite(mailed, EVE)
+    wait_for("all are tried", lambda: refusals(mailed) == [1] * 3)
+    assert not is_said_to_be_delayed(mailed, "yan"), "the fault may be that of two addresses"
+    wait_for("the reset is refused", lambda: refusals(mailed) == [1] * 4)
+    assert not is_said_to_be_delayed(mailed), "or else a stranger would learn that yan exists"
+    invite(mailed, "cy@example.org")
+    wait_for("a third address is refused", lambda: refusals(mailed) == [1] * 5)
+    assert is_said_to_be_delayed(mailed)
+    assert mailed.ask("GET", "/me/mail", mailed.bob).json()["IsDelayed"]
+    mailed.server.refusals.clear()
+    invite(mailed, "dee@example.org")
+    wait_for("a mail is taken", lambda: mailed.status()["SentAt"])
+    assert not is_said_to_be_delayed(mailed)
 
 
 def test_blocked_sender_repeats_few_mails_and_sends_all_once_it_is_unblocked(mailed: Mailed):
@@ -146,7 +169,8 @@ def test_unexplained_refusal_holds_up_nobody_and_is_a_health_problem_until_it_is
     wait_for("the refusal", lambda: refusals(mailed) == [1])
     invite(mailed, EVE)
     wait_for("the other mail is sent", lambda: mailed.status()["SentAt"])
-    assert "Relay access denied" in mailed.problems()["mail_failing"]
+    detail = "Some mail is not sent. The mail was refused. The mail server answered: 554 5.7.1 Relay access denied."
+    assert mailed.problems()["mail_failing"] == detail
     assert "Relay access denied" in mailed.status()["Error"]
     mailed.wait(3 * 86_400)
     assert "Relay access denied" in wait_for("the notice", lambda: mailed.notices("zoe"))[0]

@@ -10,7 +10,7 @@ from raftchat.chat.addresses import target_of
 from raftchat.chat.attention.push import Device
 from raftchat.chat.mail.commands import Result
 from raftchat.server.jobs.health.facts import DAY_MS, Facts, Finding, listed
-from raftchat.server.jobs.mail.schedule import is_due, is_server_down, last_refused
+from raftchat.server.jobs.mail.schedule import is_due, is_server_down, last_refused, seems_blocked
 
 _RECENT_DEVICES = 10
 _DEFERRAL_RETRIES = 30
@@ -48,10 +48,11 @@ def _mail(facts: Facts) -> Iterator[Finding]:
     if not facts.state.mail_settings.is_on:
         return
     if not is_server_down(facts.state) and (refused := last_refused(facts.state)):
+        what = "Mail" if seems_blocked(facts.state) else "Some mail"
         yield Finding(
             "mail_failing",
             0,
-            f"Mail is not sent. {refused.error.rstrip('.')}.",
+            f"{what} is not sent. {refused.error.rstrip('.')}.",
             "Ask the server's operator whether the sender is blocked, over its quota, or may not send to that domain. "
             "Refused mails are kept for three days. Once `raft-chat mail test` passes, they are tried again at once.",
         )
