@@ -10,6 +10,7 @@ from urllib.parse import urlencode
 import pytest
 from playwright.sync_api import Page, Route, expect
 
+from raftchat.config import Config
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import open_page, visit_as
 from tests.support.nodes.cluster import Cluster, Node, with_limits
@@ -144,6 +145,20 @@ def test_form_saves_a_login_by_oauth_and_a_relay_without_tls(
     type_in(page, "mail-server", login="")
     expect(page.locator("#mail-server-status")).to_have_text("The settings were saved.")
     assert ada("GET", "/team/mail").json()["URL"] == f"smtp://{server.host}:25?tls=off"
+
+
+@pytest.mark.sampled(group="medium")
+def test_right_password_by_address_is_not_called_wrong_while_the_name_has_to_wait(
+    new_context: NewContext, node: Node
+) -> None:
+    device(node, "ada")("PUT", "/users/bob/profile", Email=BOB)
+    page = new_context().pages[0]
+    page.goto(f"{node.url}/#//account")
+    for user, password in [*[("bob", "not the password")] * (Config().login_attempts_max + 1), (BOB, PASSWORD)]:
+        with page.expect_response("**/login"):
+            type_in(page, "login", user=user, password=password)
+        expect(page.locator("#login-status")).not_to_have_text("Working…")
+    expect(page.locator("#login-status")).to_contain_text("Too many wrong passwords.")
 
 
 @pytest.mark.sampled(group="medium")

@@ -38,6 +38,7 @@ export class AccountPage {
   #signOn;
   #passkey;
   #needsCode = false;
+  #limit = null; // the last `too_many_logins`, and when it ends
   #own;
 
   constructor(app, draw) {
@@ -95,7 +96,9 @@ export class AccountPage {
       // The field must be there to show the refusal.
       this.#needsCode ||= problem.code === "code_required";
       this.#draw();
-      throw problem;
+      if (problem.code === "too_many_logins") this.#limit = { problem, endMs: performance.now() + problem.retryAfterMs };
+      // Meanwhile the node calls any password wrong for the account's address, so as not to show whose it is.
+      throw problem.code === "login_failed" && performance.now() < this.#limit?.endMs ? this.#limit.problem : problem;
     });
     // The hidden form may hold a password too.
     for (const { id } of [this.#login, this.#register]) this.#app.find(id).reset();
