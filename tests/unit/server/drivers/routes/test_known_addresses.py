@@ -54,6 +54,11 @@ def test_administrator_is_told_whose_address_it_is_and_the_others_are_invited(ma
     assert [each.to for each in mailed.server.mails] == [ANN]
 
 
+def test_administrator_is_told_of_the_enabled_account_if_a_leaver_had_its_address(mailed: Mailed):
+    mailed.commit(set_profile(mailed.account("bob"), email=YAN), disable(mailed.account("yan"), ADMIN))
+    assert invite(mailed, mailed.zoe, YAN).json()["detail"] == "The address belongs to the account bob."
+
+
 @pytest.mark.parametrize("has_left", [False, True])
 def test_member_is_not_told_of_an_account_and_the_invite_creates_no_second_one(mailed: Mailed, has_left: bool):
     mailed.ask("PUT", "/team/member-rights", mailed.zoe, {"Invites": True}).raise_for_status()
@@ -80,6 +85,11 @@ def test_corrected_address_is_mailed_a_link_and_counts_once_its_owner_has_opened
     assert mailed.state.mailboxes.of(mailed.account("yan")).address != ANN
     link = {"Code": mailed.server.take(ANN).code}
     assert mailed.ask("PUT", "/me/mail/address", mailed.yan, link).json()["Confirmed"] == ANN
+
+
+def test_corrected_address_of_a_leaver_gets_no_mail(mailed: Mailed):
+    mailed.commit(disable(mailed.account("bob"), ADMIN))
+    assert correct(mailed, "bob", ANN) is None
 
 
 def test_mailed_personal_link_follows_a_corrected_address_but_not_for_an_api_token(mailed: Mailed):

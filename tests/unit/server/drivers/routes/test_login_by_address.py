@@ -5,8 +5,9 @@ from __future__ import annotations
 import pytest
 
 from raftchat.chat.accounts.account_commands import Role, disable, register
-from raftchat.chat.accounts.attempts import Attempts, LoginSource
+from raftchat.chat.accounts.attempts import AGGREGATE_FACTOR, Attempts, LoginSource
 from raftchat.chat.accounts.profiles import set_profile
+from raftchat.server.core.access import login_attempts
 from tests.support.server.mail import BOB, YAN, Mailed, mailed
 from tests.support.server.people import PASSWORD
 from tests.support.server.team import ADMIN
@@ -68,6 +69,20 @@ def test_password_chooses_between_two_accounts_with_one_address(mailed: Mailed):
     assert [log_in(mailed, YAN), log_in(mailed, YAN, OTHER)] == ["yan", "yan-2"]
 
 
+def test_profiles_with_somebodys_confirmed_address_do_not_crowd_out_their_login(mailed: Mailed):
+    mailed.commit(*(set_profile(mailed.account(name), email=BOB) for name in ("zoe", "bob")))
+    add(mailed, "owner")
+    mailed.confirm("owner", BOB)
+    assert log_in(mailed, BOB, OTHER) == "owner"
+
+
+def test_address_that_is_only_in_a_profile_asks_for_no_reset_link(mailed: Mailed):
+    mailed.commit(set_profile(mailed.account("yan"), email=BOB))
+    mailed.ask("POST", "/login/forgot", body={"User": BOB}).raise_for_status()
+    mailed.settle()
+    assert not mailed.server.mails
+
+
 def test_name_that_is_somebodys_address_takes_neither_their_login_nor_their_reset_link(mailed: Mailed):
     add(mailed, YAN)
     mailed.confirm(YAN, BOB)
@@ -95,6 +110,19 @@ def test_name_and_address_share_one_limit_without_showing_that_they_belong_toget
     assert [log_in(limited, first, WRONG) for _ in as_for_anybody] == as_for_anybody
     assert [log_in(limited, second) for _ in as_for_anybody] == as_for_anybody, "even with the right password"
     assert [log_in(limited, unknown) for _ in as_for_anybody] == as_for_anybody
+
+
+def test_wrong_passwords_from_one_client_do_not_lock_the_owner_out_elsewhere(limited: Mailed, monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setattr(login_attempts, "address_key", lambda host: "a stranger's")
+        assert [log_in(limited, YAN, WRONG) for _ in range(LIMIT + 1)][-1] == "too_many_logins"
+    assert [log_in(limited, "yan"), log_in(limited, YAN)] == ["yan", "yan"]
+
+
+def test_each_wrong_password_counts_once_towards_the_limit_of_a_remote_client(limited: Mailed, monkeypatch):
+    monkeypatch.setattr(login_attempts, "is_near", lambda client: False)
+    answers = [log_in(limited, f"{number}@example.org") for number in range(LIMIT * AGGREGATE_FACTOR + 1)]
+    assert answers.index("too_many_logins") == LIMIT * AGGREGATE_FACTOR
 
 
 def test_logins_to_an_account_named_like_an_address_give_no_further_guesses_at_its_owner(limited: Mailed):

@@ -12,6 +12,7 @@ from raftchat.chat.accounts.account_commands import Role, register, set_role
 from raftchat.chat.accounts.alerts import Alert, Pending
 from raftchat.chat.accounts.sign_on import Import
 from raftchat.chat.events import Restored, Restoring
+from raftchat.chat.mail.commands import NoteTestPassed
 from raftchat.net import dialling
 from raftchat.server.jobs.health import notices
 from raftchat.server.jobs.mail import mails
@@ -126,6 +127,13 @@ def test_blocked_sender_keeps_all_mails_and_is_a_health_problem_until_they_are_s
     assert "mail_failing" not in mailed.problems()
 
 
+@pytest.mark.parametrize("step", ["DATA", "."])
+def test_refusal_after_the_recipient_was_accepted_does_not_blame_its_address(mailed: Mailed, step):
+    mailed.server.refusals[step] = "554 5.2.2 mailbox full"  # Exchange says that of the sender's.
+    invite(mailed, ANN)
+    wait_for("it is kept", lambda: refusals(mailed) == [1])
+
+
 def is_said_to_be_delayed(team: Mailed, user: str = "nobody") -> bool:
     return team.ask("POST", "/login/forgot", body={"User": user}).json()["IsDelayed"]
 
@@ -182,6 +190,9 @@ def test_refused_mails_end_before_level_7_as_they_did_in_the_last_release(mailed
     with before_upgrade(mailed.worker, 6):
         invite(mailed, *(f"person{number}@example.org" for number in range(5)))
         wait_for("only the last two are kept", lambda: refusals(mailed) == [1, 1])
+        mailed.commit(NoteTestPassed().command())
+        mailed.rounds()
+        assert (refusals(mailed), len(mailed.server.asked)) == ([1, 1], 5), "a test mail does not end their pauses"
 
 
 def test_inviter_hears_of_an_invite_that_expires_while_the_server_is_down(mailed: Mailed):

@@ -62,6 +62,22 @@ def test_oauth_login_uses_one_token_for_several_connections(mailed: Mailed, entr
     }
 
 
+def test_token_is_not_used_after_the_secret_has_changed(mailed: Mailed, entra: Receiver):
+    assert not failure_of_test(mailed)
+    mailed.settings(Password="another secret").raise_for_status()
+    issue(entra, "second")
+    mailed.server.token = "second"
+    assert not failure_of_test(mailed)
+
+
+def test_no_token_is_fetched_for_a_server_without_tls(mailed: Mailed, entra: Receiver, monkeypatch):
+    monkeypatch.setattr(dialling, "resolve", AsyncMock(return_value=["127.0.0.1"]))
+    url = mailed.status()["URL"].replace("127.0.0.1", "mail.example.org")
+    mailed.settings(URL=url, Password=SECRET).raise_for_status()
+    assert "offers no STARTTLS" in failure_of_test(mailed)
+    assert not entra.got
+
+
 def test_token_is_replaced_before_it_expires_and_after_a_refusal(mailed: Mailed, entra: Receiver):
     issue(entra, "first", lifetime_s=200)
     assert not failure_of_test(mailed)
