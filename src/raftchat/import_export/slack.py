@@ -332,9 +332,10 @@ class SlackReader:
             message.reactions += [(emoji, self._names.get(id) or text(id)) for id in users]
             if (reaction.get("count") or 0) > len(users):
                 yield Loss("reactions whose people the export does not name", where)
-        for file in slack_forwards.all_files(event.get("files") or shared, attachments):
+        own_files = event.get("files") or shared
+        message.pinned |= any((room, file.get("id")) in self._pins for file in own_files)
+        for file in slack_forwards.all_files(own_files, attachments):
             yield from slack_fields.unused_of_file(file, text(event.get("text")), where)
-            message.pinned |= (room, file.get("id")) in self._pins
             if file.get("is_external") and file.get("url_private"):
                 line = f"{literal(_file_name(file))}: {finished(link(url_of(file['url_private']), ''))}"
                 message.text = f"{message.text}\n{line}".lstrip()

@@ -48,6 +48,13 @@ def test_files_of_a_forward_are_imported_once_or_reported(tmp_path):
     assert [where.split()[0] for where in reported(out, "only a link")] == ["rows.pdf"]
 
 
+def test_forward_of_a_pinned_file_is_not_pinned(tmp_path):
+    more = {"channels.json": [{"id": "C1", "name": "general", "pins": [{"id": "F1"}]}], "__uploads/F1/plan.txt": b"x"}
+    events = [said(1, "Monday", files=[PLAN]), said(2, "see", attachments=[forward(files=[PLAN])])]
+    out = Outcome(tmp_path, slack(tmp_path, *events, more=more))
+    assert [bool(each.get("Pinned")) for each in out.messages] == [True, False]
+
+
 def test_forward_shows_the_blocks_and_cards_of_its_original(tmp_path):
     blocks = [{"message": {"blocks": [{"type": "section", "text": {"type": "mrkdwn", "text": "Disk *full*"}}]}}]
     shared = forward(text="An alert", message_blocks=blocks, attachments=[{"title": "db-1", "color": "danger"}])
