@@ -12,8 +12,9 @@ from raftchat.server.drivers.oidc.failures import Failed, quoted
 
 
 def refusal_for_own_account(state: ChatState, person: Person) -> Failed | None:
-    """Return the refusal of a person who has an unlinked administrator's name, or an account's name and address.
+    """Return the refusal of a person who has the name of an unlinked account that is likely theirs.
 
+    That is an administrator's, one with the person's address, or one with a password and no address to tell them apart.
     An address alone does not count, since a member could enter a colleague's to keep them out.
     """
     account = state.accounts.resolve(next(person.account_names()))
@@ -21,8 +22,9 @@ def refusal_for_own_account(state: ChatState, person: Person) -> Failed | None:
         return None
     if account.disabled or account.is_bot or account.is_external:
         return None
-    has_address = person.email and person.email.casefold() == state.profiles.of(account.id).email.casefold()
-    if not (has_address or account.is_admin):
+    address = state.profiles.of(account.id).email
+    is_likely_own = address.casefold() == person.email.casefold() if address else bool(account.password_hash)
+    if not (is_likely_own or account.is_admin):
         return None
     return Failed(
         "sign_on_has_account",

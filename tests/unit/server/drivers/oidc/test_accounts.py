@@ -70,6 +70,26 @@ def test_name_with_address_of_an_unlinked_account_gets_neither_it_nor_a_second_o
     assert who(office.person("1", LINK | {"Code": "code"}, **claims)) == "ann"
 
 
+@pytest.mark.parametrize(("address", "outcome"), [("", None), ("another@example.org", "bob-2")])
+def test_member_with_a_password_gets_no_second_account_unless_the_addresses_differ(
+    office: Office, address: str, outcome: str | None
+) -> None:
+    bob, claims = with_password(office, "bob"), {"preferred_username": "bob", "email": "bob@example.org"}
+    office.commit(set_profile(who(bob, "ID"), email=address))
+    office.sign_on(first := office.browser(), "1", **claims)
+    assert who(first) == outcome
+    office.sign_on(bob, "1", LINK, **claims)
+    assert who(office.person("1", **claims)) == "bob"
+
+
+def test_members_invite_lets_no_namesake_sign_up(office: Office) -> None:
+    root, ann = member(office.worker, "root", Role="admin"), member(office.worker, "ann")
+    office.worker.client.put("/team/member-rights", json={"Invites": True}, headers=bearer(root)).raise_for_status()
+    code = office.worker.client.post("/invites", json={}, headers=bearer(ann)).json()["URL"][-32:]
+    refused = office.sign_on(office.browser(), "1", {"Invite": code}, preferred_username="root")
+    assert code_of(refused) == "sign_on_has_account"
+
+
 def test_administrators_invite_lets_her_namesake_sign_up(office: Office) -> None:
     root = member(office.worker, "root", Role="admin")
     code = office.worker.client.post("/invites", json={}, headers=bearer(root)).json()["URL"][-32:]
