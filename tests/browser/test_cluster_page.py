@@ -9,6 +9,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from raftchat.client import SyncClient
+from raftchat.datadir import last_backup
 from raftchat.net.join_token import JoinToken
 from tests.browser.dialogs import act, answer
 from tests.support.browser.fixtures import NewContext
@@ -131,6 +132,14 @@ def test_hint_at_backups_on_the_same_disk_is_dismissed_on_the_page(new_context, 
     page.locator("#health").get_by_role("button", name="Dismiss").click()
     answer(page, "Dismiss")
     expect(page.locator("#health")).not_to_contain_text("on the same disk")
+
+
+@pytest.mark.sampled(group="short")
+def test_verdict_of_a_single_server_with_a_problem_does_not_speak_of_server_failures(new_context, new_cluster):
+    node = new_cluster(1).start()[1]
+    last_backup.note_failure(str(node.data_dir), "the disk is not mounted")
+    page = visit(new_context().pages[0], node, "/#//cluster")
+    expect(page.locator("#health h2")).to_have_text("Needs attention", timeout=15_000)
 
 
 def test_a_deleted_room_leaves_open_tabs_and_is_restored(new_context, page, node):
