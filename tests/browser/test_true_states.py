@@ -39,6 +39,20 @@ def test_private_room_of_others_is_not_shown_as_a_public_one(node, ada, tab, is_
     expect(tab.locator("#empty")).to_contain_text(text)
     expect(room_link(tab, "general")).to_be_visible()
     expect(room_link(tab, "board")).to_have_count(0)
+    for control in ("#message", "#head .place > svg", "#to-pins", "#to-files", "#to-settings"):
+        expect(tab.locator(control)).to_be_visible(visible=not is_closed)  # In an open team, a post makes a room.
+    looks_right(tab)
+
+
+def test_removal_from_a_private_room_keeps_a_begun_text_in_sight(node, ada, tab):
+    ask(node, ada, "PUT", "/team/profile", {"Closed": True})
+    ask(node, ada, "PUT", "/rooms/board", {"Private": True})
+    asked(node, "PUT", "/rooms/board/members/bob", ada, {}).raise_for_status()
+    visit_as(tab, node, "bob", "/#/board").fill("#message", "a long thought")
+    asked(node, "DELETE", "/rooms/board/members/bob", ada).raise_for_status()
+    expect(tab.locator("#to-pins")).to_be_hidden()
+    expect(tab.locator("#message")).to_be_visible()
+    expect(tab.locator("#message")).to_have_value("a long thought")
 
 
 def test_deleting_a_room_leads_to_another_and_confirms(node, ada, tab):

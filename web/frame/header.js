@@ -3,7 +3,7 @@
 import { socket } from "../offline/blocked-socket.js";
 import { pageNamed, slots } from "../slots.js";
 import { isolated, t } from "../text/i18n.js";
-import { externalRoomTag, isForeign } from "../ui/external.js";
+import { externalRoomTag } from "../ui/external.js";
 import { coalesced } from "../state/coalesce.js";
 import { people } from "../state/people.js";
 import { teamName } from "../team/brand.js";
@@ -14,7 +14,7 @@ import { nameView, statusView } from "../ui/person-name.js";
 import { html, render } from "../ui/render.js";
 import { connectionReporter } from "./connection.js";
 import { roomIcon } from "./parts.js";
-import { badgeText, partnerOf, roomOf, titleOf, unreadText } from "./rooms.js";
+import { badgeText, isOutOfReach, partnerOf, roomOf, titleOf, unreadText } from "./rooms.js";
 import { tabDrawer, urgentCount } from "./tab.js";
 
 const TICK_MS = 500;
@@ -46,7 +46,7 @@ export function mountHeader(app) {
   const openMenu = (event) => app.showRoomMenu(event.currentTarget, store.room);
 
   function draw() {
-    const hidden = store.shown !== "room" || isForeign(store, store.room);
+    const hidden = store.shown !== "room" || isOutOfReach(store, store.room);
     const room = roomOf(store, store.room);
     const isLogin = store.shown === "account" && !store.account;
     const title = isLogin ? t("Log in") : pageNamed(store.shown)?.title ?? titleOf(store, store.room);

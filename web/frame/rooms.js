@@ -14,6 +14,9 @@ const UNLISTED = { unread: 0, mentions: 0, lastID: 0, role: "", joined: false, s
 export const roomOf = (store, name) => store.rooms.get(name) ?? UNLISTED;
 // Nodes show a private room of others like one that does not exist. A new chat begins in `general` before that exists.
 export const mayBeHidden = ({ rooms, auth }, name) => !rooms.has(name) && auth !== "open" && (name !== "general" || rooms.size > 0);
+// Nothing can be done in such a room, since in a closed team only `general` is made by a post.
+export const isOutOfReach = (store, name) => isForeign(store, name) ||
+  (store.auth === "required" && name !== "general" && store.roomsAfter === null && store.rooms.size > 0 && !store.rooms.has(name));
 export const isMuted = (room) => room.notify === "nothing";
 export const hasUnread = (room) => Boolean(room.unread || room.some);
 // A muted room has news only where the inbox has some: a mention by name, for those who have chosen that.

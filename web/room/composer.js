@@ -2,7 +2,7 @@
 // and thread.
 
 import { Tray } from "../files/tray.js";
-import { titleOf } from "../frame/rooms.js";
+import { isOutOfReach, titleOf } from "../frame/rooms.js";
 import { slots } from "../slots.js";
 import { readDraft, readEdit, writeDraft, writeEdit } from "../state/drafts.js";
 import { authorName } from "../state/people.js";
@@ -374,7 +374,7 @@ export class Composer {
       <div id="${prefix}hint" aria-live="polite">${!this.#refusal && (writing.view(this.#text, state) ?? this.#outsiders.view(this.#room))}</div>
       ${!this.#edit && !this.#refusal && this.#parts.map((part) => part.view(this.#draft, `${this.#owner} ${this.#place}`))}
       ${completion.view()}
-      <div class="compose-box" ?hidden=${this.#refusal}>
+      <div class="compose-box" ?hidden=${this.#refusal || (isOutOfReach(this.#store, this.#room) && !this.#isFilled)}>
         ${this.#reply && !this.#edit && this.#replyBar()}
         <p class="editing" id="${prefix}editing" role="status" ?hidden=${!this.#edit}>
           ${icon("edit")}<span>${this.#dialect === chosenDialect()

@@ -1,14 +1,14 @@
 // The header's button for a room's files, and their list, which is loaded when it is first opened.
 
+import { isOutOfReach } from "../frame/rooms.js";
 import { t } from "../text/i18n.js";
 import { iconButton } from "../ui/controls.js";
-import { isForeign } from "../ui/external.js";
 import { notLoadedText } from "../ui/not-loaded.js";
 
 /** @param {import("../app.js").App} app */
 export function filesButton({ store, beside }) {
   const run = () => (beside.shown === "files" ? beside.close() : beside.open("files"));
-  return iconButton({ id: "to-files", sign: "file", label: t("Files in this room"), run, hidden: store.shown !== "room" || isForeign(store, store.room) });
+  return iconButton({ id: "to-files", sign: "file", label: t("Files in this room"), run, hidden: store.shown !== "room" || isOutOfReach(store, store.room) });
 }
 
 export class LazyFilesView {

@@ -1,7 +1,7 @@
 // The list of the open room's pinned messages, and the header's button for it.
 
+import { isOutOfReach } from "../frame/rooms.js";
 import { t } from "../text/i18n.js";
-import { isForeign } from "../ui/external.js";
 import { Pins } from "../state/pins.js";
 import { mayCurate } from "../state/room-settings.js";
 import { iconButton } from "../ui/controls.js";
@@ -15,7 +15,7 @@ import { keepingFocus } from "./walk.js";
 
 export function pinsButton({ store, beside }) {
   const run = () => (beside.shown === "pins" ? beside.close() : beside.open("pins"));
-  return iconButton({ id: "to-pins", sign: "pin", label: t("Pinned messages"), run, hidden: store.shown !== "room" || isForeign(store, store.room) });
+  return iconButton({ id: "to-pins", sign: "pin", label: t("Pinned messages"), run, hidden: store.shown !== "room" || isOutOfReach(store, store.room) });
 }
 
 export class PinsView {
