@@ -10,6 +10,7 @@ const TEAM = [
   { User: "priya", DisplayName: "Priya Nair" }, { User: "jose", DisplayName: "José García" }, { User: "eve", DisplayName: "jose", Ambiguous: true },
   { User: "sam1", DisplayName: "Sam Lee", Ambiguous: true }, { User: "sam2", DisplayName: "Sam Lee", Ambiguous: true },
   { User: "outsider", DisplayName: "Ada King", Ambiguous: true },
+  { User: "mu1", DisplayName: "Eva Müller" }, { User: "mu2", DisplayName: "Eva Mueller" },
 ].map((person, ID) => ({ ID, ...person }));
 
 /** Runs a test with `TEAM` in the page's one directory, which other files' tests share. */
@@ -25,6 +26,10 @@ testWithTeam("a name means its account, or else the only person who is shown by 
 
 testWithTeam("a part of a name, or a display name that may mislead, means nobody", () => {
   assert.deepEqual(["Nair", "Sam Lee", "Ada King"].map(personNamed), [undefined, undefined, undefined]);
+});
+
+testWithTeam("a spelling that fits two people means neither", () => {
+  assert.equal(personNamed("eva mueller"), undefined);
 });
 
 testWithTeam("/invite takes display names", () => {

@@ -219,7 +219,8 @@ def test_copies_of_a_running_node_restore_with_their_files(new_cluster: Callable
     assert [finding.path for finding in verify(str(copy)).corrupt] == [str(damaged)]
     with pytest.raises(CorruptFile, match="--up-to-fault"):
         restored(copy)
-    assert len(restored(copy, up_to_fault=True).lost_files) == len(stored(node)) == 2
+    made = restored(copy, up_to_fault=True)
+    assert (len(made.lost_files), len(stored(node)), made.is_whole) == (2, 2, False)
 
 
 @pytest.mark.deep

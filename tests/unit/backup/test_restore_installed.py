@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from raftchat import _log
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import Role
 from raftchat.chat.cluster.feature_level import raise_level
@@ -23,6 +24,7 @@ from raftchat.datadir.lock import DirectoryLock
 from tests.support.cluster_views import cluster_view
 from tests.support.command_line import invoke
 from tests.support.server.team import ADMIN
+from tests.support.storage.data_dir import DataDir
 from tests.unit.backup.edited_directory import Node
 
 URLS = {node: f"http://127.0.0.1:{node}" for node in (1, 2, 3)}
@@ -300,6 +302,16 @@ def test_outdated_latest_is_restored_only_with_consent(moved_folder: Path) -> No
 def test_older_backup_that_was_chosen_is_restored_with_a_note(chosen: str) -> None:
     shutil.copytree("best", chosen)
     assert "The service has a newer backup" in restore(f"{chosen} --installed")
+
+
+@pytest.mark.slow
+def test_newer_backup_of_an_unused_chat_outdates_no_other() -> None:
+    systemd.BACKUPS.mkdir(parents=True)
+    unused = DataDir(systemd.BACKUPS / "latest")
+    unused.log.append(_log.pack(*raise_level(FEATURE_LEVEL)), unused.term, 1_800_000_000_000)
+    unused.sync()
+    unused.close()
+    assert "newer backup" not in restore("best --installed")
 
 
 @pytest.mark.slow

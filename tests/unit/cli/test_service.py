@@ -146,6 +146,12 @@ def test_options_of_a_backup_are_refused_with_all_their_missing_files() -> None:
     assert not systemd.CONFIG.exists()
 
 
+def test_member_of_a_cluster_needs_the_key_that_its_backup_names() -> None:
+    recorded('cluster-key-file = "/lost/cluster.key"\n')
+    said = invoke("service install --options-from best --cluster http://10.0.0.1:1,http://10.0.0.2:1", 2).output
+    assert "\n  --cluster-key-file /lost/cluster.key\n" in said
+
+
 def test_backup_records_an_after_backup_that_was_installed_since_the_nodes_start(monkeypatch) -> None:
     DataDir(systemd.DATA).post("a", 1)
     saved_options.store(str(systemd.DATA), {"port": 1})

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from raftchat.cli import health
+from raftchat.cli import api, health
 from raftchat.cli.complete_members import CompleteMembers
 from raftchat.cli.status import table
-from tests.support.stand_ins.recording_node import HEALTH
+from tests.support.command_line import invoke
+from tests.support.stand_ins.recording_node import HEALTH, STATUS
 
 
 def test_it_says_that_removal_by_age_is_held_back_and_how_far_a_snapshot_is() -> None:
@@ -82,11 +83,14 @@ def test_it_names_a_member_with_a_weaker_auth() -> None:
     assert "--cluster" not in table(told)
 
 
-def test_verdict_of_a_single_server_counts_problems_and_not_the_nodes_that_may_fail() -> None:
+def test_verdict_of_a_single_server_counts_problems_and_not_the_nodes_that_may_fail(monkeypatch) -> None:
     failed = HEALTH | {"Verdict": "warning", "Survives": 0}
     failed["Problems"] = [{"Code": "backup_failed", "Detail": "Failed.", "Remedy": "Repeat."}]
-    assert health.summary(failed, is_single=True).startswith("warning: 1 problem\n")
-    assert health.summary(failed).startswith("warning: no node may fail\n")
+    answers = {"/team/health": failed}
+    monkeypatch.setattr(api, "ask", lambda url, path: answers[path])
+    for count, verdict in ((1, "warning: 1 problem"), (2, "warning: no node may fail")):
+        answers["/raft"] = STATUS | {"Members": STATUS["Members"][:count]}
+        assert verdict in invoke("status", "--url", "http://127.0.0.1:1").output.splitlines()
 
 
 def test_command_in_a_remedy_is_never_broken_across_lines() -> None:

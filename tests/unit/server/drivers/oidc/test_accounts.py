@@ -90,10 +90,17 @@ def test_members_invite_lets_no_namesake_sign_up(office: Office) -> None:
     assert code_of(refused) == "sign_on_has_account"
 
 
-def test_administrators_invite_lets_her_namesake_sign_up(office: Office) -> None:
+def test_administrators_invite_lets_her_namesake_sign_up_while_it_has_uses(office: Office) -> None:
     root = member(office.worker, "root", Role="admin")
-    code = office.worker.client.post("/invites", json={}, headers=bearer(root)).json()["URL"][-32:]
+    code = office.worker.client.post("/invites", json={"Uses": 1}, headers=bearer(root)).json()["URL"][-32:]
     assert who(office.person("1", {"Invite": code}, preferred_username="root")) == "root-2"
+    refused = office.sign_on(office.browser(), "2", {"Invite": code}, preferred_username="root")
+    assert code_of(refused) == "invite_used_up"
+
+
+def test_account_of_a_leaver_keeps_no_namesake_out(office: Office) -> None:
+    office.commit(accounts.disable(who(with_password(office, "bob"), "ID"), ROOT))
+    assert who(office.person("1", preferred_username="bob")) == "bob-2"
 
 
 def test_changed_name_and_address_keep_the_account_and_reach_the_profile(office: Office) -> None:

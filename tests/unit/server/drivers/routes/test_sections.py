@@ -113,3 +113,10 @@ def test_names_that_differ_only_in_case_are_one_section(team):
     assert team.ask("PATCH", f"/me/sections/{other}", team.yan, {"Name": "büro"}).json()["code"] == "section_exists"
     team.ask("PATCH", f"/me/sections/{first}", team.yan, {"Name": "büro"}).raise_for_status()
     assert list(listed(team)) == ["büro", "Other"]
+
+
+def test_older_sections_that_differ_only_in_case_both_take_rooms(team):
+    team.commit(*(AddSection(team.account("yan"), name).command() for name in ("Ops", "ops")))
+    team.set("a", Section="ops")
+    team.set("b", Section="Ops")
+    assert listed(team) == {"Ops": ["b"], "ops": ["a"]}
