@@ -13,13 +13,13 @@ _URL = re.compile(
     re.ASCII | re.IGNORECASE,
 )
 _URL_MAX_CHARACTERS = 500
-_BUCKET_IN_HOST = re.compile(r".+\.s3[.-](?:[a-z0-9-]+\.)?amazonaws\.com")
-_REGION_IN_HOST = re.compile(r"s3[.-](?:dualstack\.)?([a-z]{2,}-[a-z0-9-]+)\.[a-z0-9.-]+\.[a-z]+")
+_REGION_IN_HOST = re.compile(r"(?:.+\.)?s3[.-](?:dualstack\.)?([a-z]{2,}-[a-z0-9-]+)\.[a-z0-9.-]+\.[a-z]+")
 
 
 class Address(NamedTuple):
     endpoint: str
     bucket: str
+    """The path's first name. If the host names the bucket, which only the store can tell, the prefix begins with it."""
     prefix: str
     """Empty, or it ends with a slash."""
     region: str
@@ -35,9 +35,10 @@ def parse(url: str) -> Address:
         raise ValueError("the URL must have no keys and no query. Put the keys into --files-bucket-keys")
     found = _URL.fullmatch(url) if len(url) <= _URL_MAX_CHARACTERS else None
     if found is None or not 0 < int(found["port"] or 1) < 2**16:
-        raise ValueError(f"write it like {EXAMPLE}, with only letters, digits, '.', '-' and '_' in the names")
-    if _BUCKET_IN_HOST.fullmatch(host := found["host"].lower()):
-        raise ValueError("put the bucket into the path, like https://s3.eu-central-1.amazonaws.com/bucket/prefix")
-    region = _REGION_IN_HOST.fullmatch(host)
+        raise ValueError(
+            f"write it like {EXAMPLE} or https://bucket.s3.example.org/prefix, with only letters, digits, '.', '-' "
+            "and '_' in the names"
+        )
+    region = _REGION_IN_HOST.fullmatch(found["host"].lower())
     prefix = f"{found['prefix']}/".removeprefix("/")
     return Address(found["endpoint"].lower(), found["bucket"], prefix, region[1] if region else "us-east-1")

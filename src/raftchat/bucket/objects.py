@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 import io
 import re
+import secrets
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from typing import IO
@@ -22,6 +23,7 @@ MARKER = "owner.json"
 
 _NAME = re.compile(rf"{FOLDER}([0-9a-f]{{64}})\.([1-9][0-9]{{0,14}})")
 _PAGE = 1000
+_NOT_RETURNED = "the store does not return the bytes that it was just given"
 
 
 class DamagedObject(Exception):
@@ -49,8 +51,24 @@ class BucketObjects:
 
     def mark(self, marker: Marker) -> bool:
         """Write the marker. Returns whether the bucket has versioning turned on."""
-        data = msgspec.json.encode(marker)
-        return self._s3.put(MARKER, io.BytesIO(data), len(data), hashlib.sha256(data).hexdigest())
+        return self._put_bytes(MARKER, msgspec.json.encode(marker))
+
+    def check_rights(self) -> None:
+        """Make each kind of request that a node needs, with a small object of its own."""
+        self._s3.list(FOLDER, "", 1)  # First: without this right, AWS also forbids to read a missing object.
+        name = f"check-{secrets.token_hex(8)}"
+        self._put_bytes(name, name.encode())
+        try:
+            with self._s3.get(name) as body:
+                body.whole()
+        except NoSuchObject:
+            raise BucketFailed("wrong_bytes", _NOT_RETURNED) from None
+        finally:
+            self._s3.delete(name)
+        self.marker()
+
+    def _put_bytes(self, name: str, data: bytes) -> bool:
+        return self._s3.put(name, io.BytesIO(data), len(data), hashlib.sha256(data).hexdigest())
 
     def has_versions(self) -> bool:
         """Whether the bucket keeps former versions. The marker is rewritten all the time, so it has them first."""
@@ -62,7 +80,7 @@ class BucketObjects:
         try:
             return self.read(BucketObject(digest, generation, size_bytes))
         except NoSuchObject, DamagedObject:
-            raise BucketFailed("wrong_bytes", "the store does not return the bytes that it was just given") from None
+            raise BucketFailed("wrong_bytes", _NOT_RETURNED) from None
 
     def read(self, wanted: BucketObject, write: Callable[[bytes], object] = len) -> BucketObject:
         """Pass an object's bytes to `write`, and return it with its tag. Also raises NoSuchObject, DamagedObject."""

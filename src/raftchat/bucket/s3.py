@@ -7,10 +7,12 @@ process, which alone has the keys.
 
 from __future__ import annotations
 
+import base64
 import hashlib
 import logging
 import re
 import socket
+import ssl
 import time
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
@@ -48,6 +50,9 @@ _RETRY_PAUSES_S = (0.1, 0.5)
 _TRANSIENT_STATUSES = (500, 502, 503)
 _EMPTY = hashlib.sha256().hexdigest()
 _NO_LIST = "the server's list of objects is not in S3's format"
+_BREAKS_OFF = "the connection to the store breaks off"
+_NO_TLS = ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "PACKET_LENGTH_TOO_LONG")
+"""What the versions of OpenSSL make of an answer in plain HTTP."""
 
 
 class Listed(NamedTuple):
@@ -106,6 +111,8 @@ class S3:
         self._config = config
         self._timeout_s = config.bucket_timeout_ms / 1000
         self._region_from_store = ""
+        self._is_bucket_in_host: bool | None = None
+        """None until a listing has worked. Only the URL of a listing depends on it."""
 
     @contextmanager
     def get(self, name: str, part: range | None = None) -> Iterator[Body]:
@@ -115,8 +122,17 @@ class S3:
             yield body
 
     def put(self, name: str, file: IO[bytes], size_bytes: int, digest: str) -> bool:
-        """Upload an object. Returns whether the bucket has versioning turned on."""
-        headers = {"Content-Length": str(size_bytes), "Content-Type": "application/octet-stream"}
+        """Upload an object. Returns whether the store has given it a version ID."""
+        md5 = hashlib.md5(usedforsecurity=False)
+        file.seek(0)
+        while piece := file.read(_STEP_BYTES):
+            md5.update(piece)
+        headers = {
+            "Content-Length": str(size_bytes),
+            "Content-Type": "application/octet-stream",
+            # Object Lock needs a checksum header, and older stores know only this one.
+            "Content-MD5": base64.b64encode(md5.digest()).decode(),
+        }
         with self._request("PUT", self._url_of(name), headers, file, digest) as body:
             body.whole()
         return body.version != "null"
@@ -127,10 +143,7 @@ class S3:
 
     def list(self, name_prefix: str, after: str, count: int) -> tuple[list[Listed], bool]:
         """Return at most `count` objects in the order of their names, and whether there are more."""
-        prefix = self.address.prefix
-        query = {"list-type": "2", "max-keys": str(count), "prefix": prefix + name_prefix}
-        query |= {"start-after": prefix + after} if after else {}
-        document = self._listing(query, "ListBucketResult")
+        document, prefix = self._listing({"list-type": "2", "max-keys": str(count)}, name_prefix, after)
         try:
             rows = [
                 Listed(_text(row, "Key").removeprefix(prefix), int(_text(row, "Size")), _text(row, "ETag").strip('"'))
@@ -140,19 +153,37 @@ class S3:
             raise BucketFailed("not_s3", _NO_LIST) from None
         return rows, _text(document, "IsTruncated") == "true"
 
-    def has_versions(self, name: str) -> bool:
-        """Whether the store keeps a version of this object from a time when its versioning was on."""
-        query = {"versions": "", "max-keys": "10", "prefix": self.address.prefix + name}
-        rows = self._listing(query, "ListVersionsResult").iterfind("{*}Version")
+    def has_versions(self, name_prefix: str) -> bool:
+        """Whether the store keeps a version of these objects from a time when its versioning was on."""
+        rows = self._listing({"versions": "", "max-keys": "100"}, name_prefix)[0].iterfind("{*}Version")
         return any(_text(row, "VersionId") not in ("", "null") for row in rows)
 
-    def _listing(self, query: Mapping[str, str], root: str) -> ElementTree.Element:
-        url = f"{self.address.endpoint}/{self.address.bucket}?{urlencode(query, quote_via=quote)}"
-        with self._request("GET", url, doing="listing") as body:
+    def _listing(self, query: Mapping[str, str], name_prefix: str, after: str = "") -> tuple[ElementTree.Element, str]:
+        """Return the store's list, and the prefix of its keys. The first list shows where the URL names the bucket."""
+        if self._is_bucket_in_host is not None:
+            return self._listing_at(self._is_bucket_in_host, query, name_prefix, after)
+        try:
+            return self._listing_at(False, query, name_prefix, after)
+        except BucketFailed as failure:
+            # With the bucket in the host, that was a request for an object, which is missing or forbidden.
+            if failure.fault in ("rejected", "denied_list", "not_s3"):
+                with suppress(BucketFailed):
+                    return self._listing_at(True, query, name_prefix, after)
+            raise
+
+    def _listing_at(
+        self, is_bucket_in_host: bool, query: Mapping[str, str], name_prefix: str, after: str
+    ) -> tuple[ElementTree.Element, str]:
+        endpoint, path, prefix, _ = self.address
+        if is_bucket_in_host:
+            path, prefix = "", f"{path}/{prefix}"
+        query = {**query, "prefix": prefix + name_prefix} | ({"start-after": prefix + after} if after else {})
+        with self._request("GET", f"{endpoint}/{path}?{urlencode(query, quote_via=quote)}", doing="listing") as body:
             document = _parsed(body.whole())
-        if not document.tag.endswith(root):
+        if not document.tag.endswith("ListVersionsResult" if "versions" in query else "ListBucketResult"):
             raise BucketFailed("not_s3", _NO_LIST)
-        return document
+        self._is_bucket_in_host = is_bucket_in_host
+        return document, prefix
 
     def _url_of(self, name: str) -> str:
         return f"{self.address}/{name}"
@@ -173,7 +204,7 @@ class S3:
                 response = self._send(method, url, headers, file, digest)
             except BucketFailed as failure:
                 # The store may have closed an idle connection just now.
-                if failure.fault != "unreachable" or not pauses_s:
+                if failure.fault not in ("unreachable", "no_host") or not pauses_s:
                     raise
             else:
                 try:
@@ -181,14 +212,14 @@ class S3:
                     if response.status in (HTTPStatus.OK, HTTPStatus.NO_CONTENT, HTTPStatus.PARTIAL_CONTENT):
                         yield body
                         return
-                    error = _parsed(body.whole())
+                    error = _parsed(answer := body.whole())
                 finally:
                     response.close()  # It ends the connection only if the body was not read to its end.
                     response.release_conn()
                 if (code := _text(error, "Code")) == "NoSuchKey" and method != "PUT" and not doing:
                     raise NoSuchObject
                 if not (pauses_s and (self._adopt_region(code, error) or response.status in _TRANSIENT_STATUSES)):
-                    raise refusal(doing or method, response.status, code)
+                    raise refusal(doing or method, response.status, code, answer)
             time.sleep(pauses_s.pop(0))
 
     def _adopt_region(self, code: str, error: ElementTree.Element) -> bool:
@@ -261,10 +292,14 @@ def _as_bucket_failure() -> Iterator[None]:
     try:
         yield
     except exceptions.SSLError as error:
-        reason = getattr(error.args[0], "verify_message", "") or getattr(error.args[0], "reason", "") or "it broke off"
+        reason = getattr(error.args[0], "verify_message", "") or getattr(error.args[0], "reason", "")
+        if reason in _NO_TLS:
+            raise BucketFailed("scheme", "the store does not speak HTTPS on that port") from None
+        if not reason or isinstance(error.args[0], ssl.SSLEOFError):
+            raise BucketFailed("unreachable", _BREAKS_OFF) from None
         raise BucketFailed("tls", f"there is no TLS connection to the store ({reason})") from None
     except exceptions.NameResolutionError, socket.gaierror:
-        raise BucketFailed("unreachable", "the store's name cannot be resolved") from None
+        raise BucketFailed("no_host", "the store's name cannot be resolved") from None
     except exceptions.ProxyError:
         raise BucketFailed("unreachable", "--outgoing-proxy does not connect to the store") from None
     except exceptions.ConnectTimeoutError:  # Also for a refused connection.
@@ -272,7 +307,7 @@ def _as_bucket_failure() -> Iterator[None]:
     except (exceptions.HTTPError, OSError) as error:
         if any(isinstance(each, TimeoutError | exceptions.TimeoutError) for each in (error, *error.args)):
             raise BucketFailed("slow", "the store answers too slowly") from None
-        raise BucketFailed("unreachable", "the connection to the store breaks off") from None
+        raise BucketFailed("unreachable", _BREAKS_OFF) from None
 
 
 def _parsed(document: bytes) -> ElementTree.Element:

@@ -17,8 +17,8 @@ from raftchat.config import Config
 from raftchat.ipc.bucket_requests import REMEDIES
 
 _TIMEOUT_MS = 5000
-_PERMANENT_FAULTS = ("no_keys", "keys", "denied", "no_bucket", "not_s3")
-"""The faults that stop an installation. Any other may be transient, and a node starts without its bucket."""
+_TRANSIENT_FAULTS = ("no_host", "unreachable", "clock", "slow", "full", "wrong_bytes", "failing")
+"""These faults do not stop an installation: they may pass, and a node starts without its bucket."""
 
 
 def prepare(
@@ -97,7 +97,7 @@ def _keys_from_environment() -> bytes:
 
 
 def _test_access(options: Mapping[str, Any], new_keys: bytes, *, may_refuse: bool) -> None:
-    """Test the URL and the keys by reading the bucket's marker, as the node will. Raises ClickException."""
+    """Test the URL and the keys with the requests that the node will make. Raises ClickException."""
     from raftchat.bucket.faults import BucketFailed
     from raftchat.bucket.objects import BucketObjects
 
@@ -114,9 +114,9 @@ def _test_access(options: Mapping[str, Any], new_keys: bytes, *, may_refuse: boo
             outgoing_proxy_resolves=bool(options.get("outgoing-proxy-resolves")),
         )
         try:
-            BucketObjects(config).marker()
+            BucketObjects(config).check_rights()
         except BucketFailed as failure:
-            remedy = "Correct the keys." if failure.fault in ("keys", "no_keys") else REMEDIES[failure.fault]
-            if may_refuse and failure.fault in _PERMANENT_FAULTS:
+            remedy = "Correct the keys." if failure.fault == "no_keys" else REMEDIES[failure.fault]
+            if may_refuse and failure.fault not in _TRANSIENT_FAULTS:
                 raise click.ClickException(f"Nothing was changed: {failure}.\n{remedy}") from None
             output.say(f"Warning: the bucket cannot be used now: {failure}. {remedy}", err=True)

@@ -121,7 +121,7 @@ class ExportedFiles:
         try:
             yield
         except BucketFailed as failure:
-            remedy = _KEYS if failure.fault in ("no_keys", "keys", "denied") else REMEDIES[failure.fault]
+            remedy = _KEYS if failure.fault in ("no_keys", "denied", "denied_list") else REMEDIES[failure.fault]
             raise StorageError(
                 f"nothing was exported, because files cannot be fetched from the bucket: {failure}. {remedy} {_WITHOUT}"
             ) from None

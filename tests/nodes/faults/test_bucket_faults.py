@@ -228,7 +228,7 @@ TOLD = {
     "slow": ("too slowly", "load"),
     "full": ("is full", "more space"),
     "wrong": ("does not return the bytes", "disks"),
-    "refusing": ("refuses access", "Check the keys"),
+    "refusing": ("refuses access", "Allow the keys"),
 }
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import hashlib
 import http.client
 import re
@@ -37,6 +38,10 @@ class ObjectStore:
         self.is_versioned = False
         self.lists_versions = True
         """False: the keys lack the right."""
+        self.denied: set[str] = set()
+        """The methods that the keys may not use, and "LIST"."""
+        self.is_in_host = False
+        """Whether the host names the bucket, so that the whole path is an object's name."""
         self.archived: set[str] = set()
         """The digests of files that are listed, but not served."""
         self._versioned: set[str] = set()
@@ -162,15 +167,19 @@ class ObjectStore:
             return _error(403, "InvalidAccessKeyId")
         if f"/{self.region}/s3/" not in credential:
             return _error(400, "AuthorizationHeaderMalformed", f"<Region>{self.region}</Region>")
-        bucket, _, name = url.path[1:].partition("/")
+        bucket, _, name = f"{BUCKET}{url.path}".partition("/") if self.is_in_host else url.path[1:].partition("/")
         if bucket != BUCKET:
             return _error(404, "NoSuchBucket")
+        if (request.command if name else "LIST") in self.denied:
+            return _error(403, "AccessDenied")
         if not name:
             query = dict(parse_qsl(url.query, keep_blank_values=True))
             return self._list_versions(query["prefix"]) if "versions" in query else self._list(query)
         if request.command == "PUT":
             if hashlib.sha256(body).hexdigest() != request.headers["X-Amz-Content-SHA256"]:
                 return _error(400, "XAmzContentSHA256Mismatch")
+            if request.headers["Content-MD5"] != base64.b64encode(hashlib.md5(body).digest()).decode():
+                return _error(400, "InvalidRequest")  # As AWS does with Object Lock.
             self._objects[name] = body, f'"{hashlib.md5(body).hexdigest()}"'
             self._versioned |= {name} if self.is_versioned else set()
             return 200, {"x-amz-version-id": "v1"} if self.is_versioned else {}, b""

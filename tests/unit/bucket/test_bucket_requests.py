@@ -4,6 +4,7 @@ import asyncio
 import io
 import logging
 import os
+import socket
 import ssl
 from contextlib import contextmanager, suppress
 from hashlib import sha256
@@ -136,7 +137,7 @@ def test_a_download_passes_over_a_damaged_and_a_missing_object(store, objects):
 
 @pytest.mark.parametrize(
     ("state", "fault"),
-    [("down", "unreachable"), ("slow", "slow"), ("full", "full"), ("wrong", "wrong_bytes"), ("refusing", "denied")],
+    {"down": "unreachable", "slow": "slow", "full": "full", "wrong": "wrong_bytes", "refusing": "denied_put"}.items(),
 )
 def test_each_way_in_which_the_store_fails_is_named_and_no_key_is_logged(store, caplog, state, fault):
     caplog.set_level(logging.DEBUG)
@@ -164,8 +165,48 @@ def test_the_region_is_learnt_once_or_named_beside_the_keys(store, objects):
     assert store.requests["PUT", KEY_ID] == 3
 
 
-def error(code):
-    return f"<Error><Code>{code}</Code><Message>{SECRET}</Message></Error>".encode()
+@pytest.mark.parametrize("path", ["team", "our/team"])
+def test_bucket_can_be_named_in_the_host(store, path):
+    store.is_in_host, store.page_max = True, 1
+    objects = BucketObjects(store.config(files_bucket=f"{store.endpoint}/{path}"))
+    objects.check_rights()
+    first, second = put(objects), put(objects, generation=2)
+    found, after = objects.page("")
+    assert (found, objects.page(after)) == ([first], ([second], ""))
+    assert [*store.snapshot()] == [f"{path}/files/{first.digest}.{generation}" for generation in (1, 2)]
+
+
+def test_https_to_a_plain_port_does_not_blame_the_certificate(store):
+    async def serve(reader, writer):
+        await reader.read(65536)
+        writer.write(b"HTTP/1.1 400 Bad Request\r\n\r\n")
+        writer.close()
+
+    with served(serve) as port:
+        assert fault_of(BucketObjects(store.config(files_bucket=f"https://127.0.0.1:{port}/chat")).marker) == "scheme"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("status", "fault"), [(403, "denied_put"), (413, "too_large"), (None, "unreachable")])
+def test_store_that_hangs_up_during_a_large_upload_is_not_blamed_for_its_certificate(store, tmp_path, status, fault):
+    certificate, context = Authority(tmp_path).issue(), ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
+    context.load_cert_chain(certificate.cert, certificate.key)
+
+    async def serve(reader, writer):
+        await reader.readuntil(b"\r\n\r\n")
+        if status:
+            body = error("AccessDenied") if status == 403 else b"<html>Too large</html>"
+            writer.write(b"HTTP/1.1 %d X\r\nContent-Length: %d\r\n\r\n%s" % (status, len(body), body))
+        writer.get_extra_info("socket").shutdown(socket.SHUT_WR)
+        writer.transport.abort()
+
+    with served(serve, context) as port:
+        config = store.config(files_bucket=f"https://127.0.0.1:{port}/{BUCKET}", ca_file=certificate.ca)
+        assert fault_of(put, BucketObjects(config), bytes(20 << 20)) == fault
+
+
+def error(code, message=""):
+    return f"<Error><Code>{code}</Code><Message>{message} {SECRET}</Message></Error>".encode()
 
 
 @pytest.mark.parametrize(
@@ -176,10 +217,25 @@ def error(code):
         (200, b'{"status":"ok"}', "not_s3"),
         (404, b"<html>Not found</html>", "not_s3"),
         (302, b"", "not_s3"),
-        (301, error("PermanentRedirect"), "not_s3"),
-        (400, error("AuthorizationHeaderMalformed"), "not_s3"),
+        (301, error("PermanentRedirect"), "region"),
+        (400, error("AuthorizationHeaderMalformed"), "region"),
         (400, error(KEY_ID), "not_s3"),
-        (403, error("SignatureDoesNotMatch"), "keys"),
+        (403, error("SignatureDoesNotMatch"), "secret"),
+        (400, error("ExpiredToken"), "expired"),
+        (401, error("Unauthorized"), "keys"),
+        (401, b"<html>Log in</html>", "not_s3"),
+        (403, b"<html>Forbidden</html>", "not_s3"),
+        (400, b"an HTTP request to an HTTPS server", "scheme"),
+        (403, error("AccessDenied"), "denied"),
+        (403, error("AccessDenied", "No such key"), "keys"),
+        (403, error("AccessDenied", "Invalid signature"), "secret"),
+        (403, error("AccessDenied", "The quota is reached"), "full"),
+        (403, error("AccessDenied", "kms:Decrypt"), "encryption"),
+        (400, error("KMS.DisabledException"), "encryption"),
+        (400, error("InvalidRequest", "Date is too old"), "clock"),
+        (400, error("InvalidRequest"), "rejected"),
+        (403, error("AccountProblem"), "rejected"),
+        (501, error("NotImplemented"), "unsupported"),
         (403, error("RequestTimeTooSkewed"), "clock"),
         (503, error("SlowDown"), "slow"),
         (502, b"Bad gateway", "failing"),

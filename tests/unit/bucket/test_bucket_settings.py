@@ -16,6 +16,7 @@ LINES = f"AWS_ACCESS_KEY_ID={KEY_ID}\nAWS_SECRET_ACCESS_KEY={SECRET}\n"
         ("HTTP://Store:9000/chat/Our/team/", ("http://store:9000", "chat", "Our/team/", "us-east-1")),
         ("http://[::1]:8333/chat/", ("http://[::1]:8333", "chat", "", "us-east-1")),
         ("https://s3.eu-west-1.amazonaws.com/a.b", ("https://s3.eu-west-1.amazonaws.com", "a.b", "", "eu-west-1")),
+        ("https://chat.s3.fr-par.example.com/team", ("https://chat.s3.fr-par.example.com", "team", "", "fr-par")),
         ("https://s3.us-west-004.example.com/b", ("https://s3.us-west-004.example.com", "b", "", "us-west-004")),
     ],
 )
@@ -29,7 +30,7 @@ def test_a_url_is_split_into_endpoint_bucket_prefix_and_region(url, parts):
         *((url, "write it like") for url in ("s3://chat/team", "s3.example.org/chat", "https://s3.example.org/")),
         *((f"https://store/chat/{prefix}", "write it like") for prefix in ("../other", "a//b", "a b", "a#b", "a\n")),
         ("https://store:99999/chat", "write it like"),
-        ("https://chat.s3.eu-west-1.amazonaws.com/team", "put the bucket into the path"),
+        ("https://chat.s3.eu-west-1.amazonaws.com", "https://bucket.s3.example.org/prefix"),
         (f"https://{KEY_ID}:{SECRET}@store/chat", "--files-bucket-keys"),
         (f"https://store/chat?secret={SECRET}", "--files-bucket-keys"),
     ],

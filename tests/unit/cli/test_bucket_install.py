@@ -38,6 +38,7 @@ def test_the_keys_are_copied_for_the_service_alone_and_the_option_can_be_removed
     assert options_of_the_node()["files_bucket_keys"] == str(systemd.BUCKET_KEYS)
     assert systemd.BUCKET_KEYS.read_text() == store.keys_file.read_text()
     assert systemd.BUCKET_KEYS.stat().st_mode & 0o777 == 0o600
+    assert not store.snapshot()
     store.requests.clear()
     install("--files-cache 1GiB")
     install("--files-bucket ''")
@@ -62,6 +63,16 @@ def test_an_install_with_a_wrong_bucket_or_wrong_keys_changes_nothing(store, tmp
     other.write_text(SECRET)
     assert "not of the form NAME=value" in install(f"--files-bucket-keys {other}", 2)
     assert (systemd.CONFIG.read_text(), systemd.BUCKET_KEYS.read_text()) == before
+
+
+@pytest.mark.parametrize(
+    ("denied", "right"),
+    {"LIST": "ListBucket", "GET": "GetObject", "PUT": "PutObject", "DELETE": "DeleteObject"}.items(),
+)
+def test_install_names_the_right_that_the_keys_lack(store, denied, right):
+    store.denied = {denied}
+    assert f"Allow the keys `s3:{right}`" in install(" ".join(store.flags), 1)
+    assert (systemd.CONFIG.exists(), len(store.snapshot())) == (False, denied == "DELETE")
 
 
 def test_a_store_that_is_down_only_warns_and_a_dry_run_asks_none(store):
