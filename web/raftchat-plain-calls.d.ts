@@ -323,7 +323,8 @@ export class PlainCalls {
    * Make this cluster the one that writes to the bucket. `POST /team/bucket/claim`
    *
    * For administrators. For a restored, recovered or copied cluster, after a move out, and after the bucket has
-   * lost its marker. The former owner then only reads. `Force`: also while that one still runs.
+   * lost its marker. The former owner then only reads. That one first gets three minutes to answer that it still
+   * runs: repeat the request while it gets `bucket_owner_asked`. `Force`: at once, also while it runs.
    */
   claimBucket(options?: {
     force?: boolean;

@@ -297,7 +297,7 @@ class Config:
     files_keep_follows_backups: bool = False
     """It stays for longer if this node's backups need that. So it is without `--files-keep`."""
     bucket_heartbeat_ms: int = 60_000
-    """The leader renews the bucket's marker this often, and each node reads it."""
+    """Each node reads the bucket's marker this often."""
     bucket_timeout_ms: int = 20_000
     """A request to the bucket fails if the store is silent for this long."""
 

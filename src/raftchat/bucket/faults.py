@@ -11,6 +11,7 @@ _BY_CODE: dict[str, Fault] = {
     "SignatureDoesNotMatch": "secret",
     "ExpiredToken": "expired",
     "InvalidToken": "expired",
+    "InvalidTokenId": "expired",
     "AccessDenied": "denied",
     "NoSuchBucket": "no_bucket",
     "InvalidBucketName": "no_bucket",

@@ -1,25 +1,21 @@
-"""Stores a team's files and its marker as S3 objects. A file that is read whole is verified by its SHA-256."""
+"""Stores a team's files as S3 objects. A file that is read whole is verified by its SHA-256."""
 
 from __future__ import annotations
 
 import hashlib
-import io
 import re
 import secrets
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from typing import IO
 
-import msgspec
 import xxhash
 
 from raftchat.bucket.faults import BucketFailed, NoSuchObject
+from raftchat.bucket.markers import Markers
 from raftchat.bucket.s3 import S3
-from raftchat.chat.files.marker import ABSENT, ABSENT_BESIDE_FILES, Marker
 from raftchat.chat.files.objects import FOLDER, BucketObject, object_name
 from raftchat.config import Config
-
-MARKER = "owner.json"
 
 _NAME = re.compile(rf"{FOLDER}([0-9a-f]{{64}})\.([1-9][0-9]{{0,14}})")
 _PAGE = 1000
@@ -36,28 +32,13 @@ class BucketObjects:
     def __init__(self, config: Config) -> None:
         self._s3 = S3(config)
         self.url = str(self._s3.address)
-
-    def marker(self) -> Marker:
-        try:
-            with self._s3.get(MARKER) as body:
-                return msgspec.json.decode(next(body.pieces(), b""), type=Marker)
-        except NoSuchObject:
-            # Some stores report a missing bucket only when it is listed.
-            return ABSENT_BESIDE_FILES if self._s3.list(FOLDER, "", 1)[0] else ABSENT
-        except msgspec.DecodeError, UnicodeDecodeError, RecursionError:
-            self._s3.list(FOLDER, "", 1)  # This tells a damaged marker from a web server that answers everything.
-            reason = f"the store returns a damaged {MARKER}. If that lasts, delete it, and run raft-chat bucket claim"
-            raise BucketFailed("wrong_bytes", reason) from None
-
-    def mark(self, marker: Marker) -> bool:
-        """Write the marker. Returns whether the bucket has versioning turned on."""
-        return self._put_bytes(MARKER, msgspec.json.encode(marker))
+        self.markers = Markers(self._s3)
 
     def check_rights(self) -> None:
         """Make each kind of request that a node needs, with a small object of its own."""
         self._s3.list(FOLDER, "", 1)  # First: without this right, AWS also forbids to read a missing object.
         name = f"check-{secrets.token_hex(8)}"
-        self._put_bytes(name, name.encode())
+        self._s3.put_bytes(name, name.encode())
         try:
             with self._s3.get(name) as body:
                 body.whole()
@@ -65,14 +46,7 @@ class BucketObjects:
             raise BucketFailed("wrong_bytes", _NOT_RETURNED) from None
         finally:
             self._s3.delete(name)
-        self.marker()
-
-    def _put_bytes(self, name: str, data: bytes) -> bool:
-        return self._s3.put(name, io.BytesIO(data), len(data), hashlib.sha256(data).hexdigest())
-
-    def has_versions(self) -> bool:
-        """Whether the bucket keeps former versions. The marker is rewritten all the time, so it has them first."""
-        return self._s3.has_versions(MARKER)
+        self.markers.latest()
 
     def put(self, digest: str, generation: int, file: IO[bytes], size_bytes: int) -> BucketObject:
         """Write a file, and read it back."""

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import base64
 import hashlib
+import io
 import logging
 import re
 import socket
@@ -136,6 +137,9 @@ class S3:
         with self._request("PUT", self._url_of(name), headers, file, digest) as body:
             body.whole()
         return body.version != "null"
+
+    def put_bytes(self, name: str, data: bytes) -> bool:
+        return self.put(name, io.BytesIO(data), len(data), hashlib.sha256(data).hexdigest())
 
     def delete(self, name: str) -> None:
         with suppress(NoSuchObject), self._request("DELETE", self._url_of(name)) as body:

@@ -15,6 +15,7 @@ from raftchat.console.exits import RUNTIME
 
 _PATH = "/team/bucket"
 _ASK_INTERVAL_S = 0.5
+_CLAIM_INTERVAL_S = 2.0
 _PROGRESS_INTERVAL_S = 10.0
 _PROBLEM_GRACE_S = 10.0
 """--wait gives up once a move has been blocked this long: after a start or a claim, the members' reports lag."""
@@ -62,7 +63,7 @@ def status(url: str, wait: bool, as_json: bool) -> None:
 
 @bucket.command(epilog=example("raft-chat bucket claim"))
 @api.url_option
-@click.option("--force", is_flag=True, help="Claim it although another cluster has written to it just now.")
+@click.option("--force", is_flag=True, help="Claim it at once, although another cluster may still write to it.")
 @click.option("--yes", is_flag=True, help="Do not ask.")
 def claim(url: str, force: bool, yes: bool) -> None:
     """Make this cluster the one that writes to the bucket.
@@ -75,7 +76,7 @@ def claim(url: str, force: bool, yes: bool) -> None:
             output.say(warning, err=True)
             if not yes:
                 click.confirm("Claim the bucket?", abort=True, err=True)
-        _change(url, "claim", force)
+        _claim(url, force)
     output.say("This cluster writes to the bucket. `raft-chat bucket --wait` follows the files that move in.")
 
 
@@ -94,6 +95,21 @@ def move_out(url: str, force: bool) -> None:
 
 def _get_status(url: str) -> dict[str, Any]:
     return api.require_object(url, api.ask(url, _PATH), "State", "Members", "Problems")
+
+
+def _claim(url: str, force: bool) -> None:
+    """Repeat the claim until the owner has answered, or its time for that is over."""
+    is_waiting = False
+    while True:
+        try:
+            return _change(url, "claim", force)
+        except api.RequestFailed as error:
+            if error.code != "bucket_owner_asked":
+                raise
+            if not is_waiting:
+                output.say(f"{error} Waiting; --force does not.", err=True)
+        is_waiting = True
+        time.sleep(_CLAIM_INTERVAL_S)
 
 
 def _change(url: str, act: str, force: bool) -> None:

@@ -105,7 +105,7 @@ class ExportedFiles:
             from raftchat.bucket.objects import BucketObjects  # Imported late: most exports need none of it.
 
             with self._explained():
-                marker = (bucket := BucketObjects(self._config)).marker()
+                marker = (bucket := BucketObjects(self._config)).markers.claimed()
             if marker.team != use.team and marker != ABSENT_BESIDE_FILES:
                 raise StorageError(
                     f"{bucket.url} does not hold this team's files: correct --files-bucket. The team last used "

@@ -6,7 +6,9 @@ JSON, or FAILED and the reason. An *object* is `[digest, generation, size, tag]`
 | `Act` | with | the answer |
 |---|---|---|
 | `marker` | | the marker, read just now |
-| `mark` | `Marker` | null |
+| `mark` | `Marker`, `IsClaim`: write `owner.json` itself | null |
+| `inquiry` | | the inquiry, or null |
+| `inquire` | `Inquiry` | null |
 | `put` | `Hash`, `Generation` | the object, which was read back; null if this node cannot send the file |
 | `verify` | `Object` | the object with its present tag; null if it is missing or damaged |
 | `list` | `After` | objects, and the next `After` or "" |

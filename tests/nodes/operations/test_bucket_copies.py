@@ -10,6 +10,7 @@ import pytest
 from msgspec.structs import replace
 
 from raftchat.bucket.objects import BucketObjects
+from raftchat.chat.files.marker import Inquiry
 from tests.support.nodes.administrator import Admin, restart
 from tests.support.nodes.bucket import BUCKET_FLAGS, real_store, store, use_bucket, wait_offloaded, weed, with_bucket
 from tests.support.nodes.cluster import command, with_limits
@@ -64,11 +65,11 @@ def test_a_copy_beside_its_original_changes_nothing_until_it_claims_the_bucket(r
         ada.share("hall", OWN)
         ada.delete(f"/rooms/hall/messages/{old_id}").raise_for_status()
     assert "bucket claim" in other.is_told("bucket_unclaimed", "only reads")["Remedy"]
-    period = admin.ask("GET", "/team/bucket")["Members"][0]["Bucket"]["Period"]
-    wait_for("the keep time", lambda: admin.ask("GET", "/team/bucket")["Members"][0]["Bucket"]["Period"] > period + 18)
-    refused = other.run("bucket", "claim", "--yes")
-    assert (refused.returncode, "may still run" in " ".join(refused.stderr.split())) == (1, True)
+    time.sleep(EVICTED_WITHIN_S)  # Longer than the keep time, and the idle original's marker is now old.
     assert {method for method, key_id in store.requests if key_id != KEY_ID} == {"GET"}
+    refused = other.run("bucket", "claim", "--yes")
+    assert (refused.returncode, "so it may still run" in " ".join(refused.stderr.split())) == (1, True)
+    assert (store.requests["PUT", SECOND_KEY_ID], store.requests["DELETE", SECOND_KEY_ID]) == (1, 0)  # The inquiry.
     assert (everything(store), state_of(admin), admin.health()["Problems"]) == (before, "in_use", [])
 
     original[1].stop()
@@ -129,10 +130,10 @@ def test_an_emptied_bucket_is_told_evicts_nothing_and_is_filled_again_by_a_claim
     with Person(cluster[1], admin.token) as ada:
         ada.share("hall", OLD)
     wait_for("the copy", lambda: admin.ask("GET", "/team/bucket")["Files"])
-    for name in ("owner.json", *store.files()):
-        store.direct.delete(name)
+    cluster[1].stop()
+    store.roll_back({})
     cluster[1].set_option("--files-cache", "0")
-    restart(cluster[1])
+    cluster.start()
     admin.is_told("bucket_foreign", "lacks this team's marker")
     assert (len(stored(cluster[1])), store.direct.list("", "", 10)[0]) == (1, [])
     assert admin.run("bucket", "claim", "--yes").returncode == 0
@@ -149,7 +150,7 @@ def test_a_cluster_that_has_lost_its_claim_keeps_its_copies(new_cluster, store):
     wait_for("the copy", lambda: admin.ask("GET", "/team/bucket")["Files"])
     cluster[1].stop()
     objects = BucketObjects(store.config())
-    objects.mark(replace(objects.marker(), claim="other", period=99, epoch=7))
+    objects.markers.claim(replace(objects.markers.latest(), claim="other", period=99, epoch=7))
     cluster[1].set_option("--files-cache", "0")
     cluster.start()
     admin.is_told("bucket_unclaimed", "another cluster has claimed it")
@@ -217,18 +218,24 @@ def test_a_node_that_is_left_on_the_old_store_is_told_and_uploads_nothing_as_lea
 
 def test_the_hint_about_versions_stays_after_versioning_is_suspended(weed, real_store, new_cluster):
     def has_hint_after_a_renewal():
-        before = objects.marker()
-        wait_for("a new marker", lambda: objects.marker() != before)
+        before = objects.markers.latest()
+        objects.markers.inquire(Inquiry(before.renewal, 0))
+        wait_for("a new marker", lambda: objects.markers.latest() != before)
         return "bucket_versioned" in [each["Code"] for each in admin.health()["Hints"]]
 
     cluster = with_bucket(new_cluster(1, *BUCKET_FLAGS), real_store)
     admin, objects = Admin(cluster), BucketObjects(real_store.config())
+    wait_for("the claim", lambda: objects.markers.latest().team)
     assert not has_hint_after_a_renewal()
     weed.set_versioning("Enabled")
     wait_for("the hint", has_hint_after_a_renewal)
     weed.set_versioning("Suspended")
     restart(cluster[1])
-    assert (objects.has_versions(), has_hint_after_a_renewal(), has_hint_after_a_renewal()) == (True, True, True)
+    assert (objects.markers.has_versions(), has_hint_after_a_renewal(), has_hint_after_a_renewal()) == (
+        True,
+        True,
+        True,
+    )
 
 
 def test_another_teams_prefix_is_refused_and_stays_as_it_is(new_cluster, store):

@@ -1,6 +1,17 @@
 """Random commands about the bucket, for the simulator and for random logs."""
 
-from raftchat.chat.files.bucket import BeginPeriod, Claim, GiveUp, MoveOut, NoteLost, NoteMarked, NoteObjects, NoteSwept
+from raftchat.chat.files.bucket import (
+    RENEWALS_LEVEL,
+    BeginPeriod,
+    Claim,
+    GiveUp,
+    MoveOut,
+    NoteLost,
+    NoteMarked,
+    NoteObjects,
+    NoteRenewed,
+    NoteSwept,
+)
 
 _URL, _KEEP_MS = "https://s3.example.org/chat", 1000
 
@@ -24,5 +35,6 @@ def about_bucket(random, state):
         *[NoteLost([lost[:2]])] * 2,
         MoveOut(),
         GiveUp(),
+        *[NoteRenewed(period)] * (state.level >= RENEWALS_LEVEL),
     ]
     return [each.command() for each in acts]

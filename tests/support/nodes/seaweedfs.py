@@ -74,7 +74,7 @@ class SeaweedFS:
         self._put_bucket()
         keys.write_text(KEYS)
         with suppress(BucketFailed):
-            BucketObjects(Config(files_bucket=f"{url}/ready", files_bucket_keys=str(keys))).mark(ABSENT)
+            BucketObjects(Config(files_bucket=f"{url}/ready", files_bucket_keys=str(keys))).markers.claim(ABSENT)
             return True
         return False
 

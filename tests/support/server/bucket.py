@@ -29,6 +29,7 @@ class WithBucket(Watched):
         super().__init__(worker)
         self.marker: Marker | None = ABSENT
         """None: the store is down."""
+        self.inquiry = None
         self.epoch = worker.server._replica.epoch
         usual = worker.raft.status
         worker.raft.status = lambda: usual() | {"Epoch": self.epoch}
@@ -47,6 +48,9 @@ class WithBucket(Watched):
             for digest, temporary in request["New"].items():
                 FileStore(self.worker.directory).place(temporary, digest)
             return Holding.STORED, b""
+        if request["Act"] in ("inquiry", "inquire"):
+            self.inquiry = request.get("Inquiry", self.inquiry)
+            return Holding.STORED, msgspec.json.encode(self.inquiry if request["Act"] == "inquiry" else None)
         assert (request["Want"], request["Act"]) == ("bucket", "marker")
         return (Holding.STORED, msgspec.json.encode(self.marker)) if self.marker else (Holding.FAILED, b"no answer")
 

@@ -38,6 +38,12 @@ class ObjectStore:
         self.is_versioned = False
         self.lists_versions = True
         """False: the keys lack the right."""
+        self.has_object_lock = False
+        """True: like AWS, it then takes no object without a checksum header."""
+        self.has_versioning = True
+        """False: like Garage, it cannot list versions, and still gives each object a version ID."""
+        self.writes: Counter[str] = Counter()
+        """By the object's name."""
         self.denied: set[str] = set()
         """The methods that the keys may not use, and "LIST"."""
         self.is_in_host = False
@@ -178,11 +184,13 @@ class ObjectStore:
         if request.command == "PUT":
             if hashlib.sha256(body).hexdigest() != request.headers["X-Amz-Content-SHA256"]:
                 return _error(400, "XAmzContentSHA256Mismatch")
-            if request.headers["Content-MD5"] != base64.b64encode(hashlib.md5(body).digest()).decode():
-                return _error(400, "InvalidRequest")  # As AWS does with Object Lock.
+            md5 = base64.b64encode(hashlib.md5(body).digest()).decode()
+            if self.has_object_lock and request.headers["Content-MD5"] != md5:
+                return _error(400, "InvalidRequest")
             self._objects[name] = body, f'"{hashlib.md5(body).hexdigest()}"'
+            self.writes[name] += 1
             self._versioned |= {name} if self.is_versioned else set()
-            return 200, {"x-amz-version-id": "v1"} if self.is_versioned else {}, b""
+            return 200, {"x-amz-version-id": "v1"} if self.is_versioned or not self.has_versioning else {}, b""
         if request.command == "DELETE":
             self._objects.pop(name, None)
             return 204, {}, b""
@@ -198,9 +206,11 @@ class ObjectStore:
         return 200, {"ETag": etag}, data
 
     def _list_versions(self, name):
+        if not self.has_versioning:
+            return _error(501, "NotImplemented")
         if not self.lists_versions:
             return _error(403, "AccessDenied")
-        versions = ["null", "v1"] if name in self._versioned else ["null"]
+        versions = ["null", "v1"] if any(each.startswith(name) for each in self._versioned) else ["null"]
         rows = "".join(f"<Version><Key>{name}</Key><VersionId>{each}</VersionId></Version>" for each in versions)
         return 200, {}, f"<ListVersionsResult>{rows}</ListVersionsResult>".encode()
 

@@ -38,7 +38,7 @@ class BucketTeam(DataDir):
         self.files, self.time_ms = FileStore(path), int(time.time() * 1000) - age_days * DAY_MS
         self._objects = store and BucketObjects(store.config())
         if self._objects:
-            self._objects.mark(Marker("team", "claim", 1, 0))
+            self._objects.markers.claim(Marker("team", "claim", 1, 0))
         saved_options.store(str(path), {"port": 1, "files-bucket": store.url if store else URL})
         self.say(raise_level(6))
         self.say(register("ann", "x"))

@@ -12,10 +12,10 @@ from traceback import format_exception
 
 import pytest
 
-from raftchat.bucket import s3
+from raftchat.bucket import markers, s3
 from raftchat.bucket.faults import BucketFailed, NoSuchObject
 from raftchat.bucket.objects import BucketObjects
-from raftchat.chat.files.marker import ABSENT, ABSENT_BESIDE_FILES, Marker
+from raftchat.chat.files.marker import ABSENT, ABSENT_BESIDE_FILES, Inquiry, Marker
 from tests.support.certificates import Authority
 from tests.support.stand_ins.object_store import BUCKET, KEY_ID, SECRET, ObjectStore
 from tests.support.stand_ins.proxy import address_of, served
@@ -104,15 +104,48 @@ def test_a_file_is_put_listed_read_and_deleted(objects, data):
 
 def test_reading_the_marker_tells_an_empty_prefix_from_unmarked_files_and_from_a_damaged_marker(store, objects):
     put(BucketObjects(store.config(files_bucket=f"{store.url}2")))
-    assert objects.marker() == ABSENT
+    assert objects.markers.latest() == ABSENT
     put(objects)
-    assert objects.marker() == ABSENT_BESIDE_FILES
-    assert not objects.mark(MARKER)
+    assert objects.markers.latest() == ABSENT_BESIDE_FILES
+    assert not objects.markers.claim(MARKER)
     store.is_versioned = True
-    assert objects.mark(MARKER)
-    assert objects.marker() == MARKER
+    assert objects.markers.claim(MARKER)
+    assert objects.markers.latest() == MARKER
     store.direct.put("owner.json", io.BytesIO(DATA), len(DATA), sha256(DATA).hexdigest())
-    assert fault_of(objects.marker) == "wrong_bytes"
+    assert fault_of(objects.markers.latest) == "wrong_bytes"
+
+
+def test_uploads_have_the_checksum_that_object_lock_needs(store, objects):
+    store.has_object_lock = True
+    objects.markers.claim(MARKER)
+    assert (put(objects, DATA * 70_000).size_bytes, objects.markers.latest()) == (len(DATA) * 70_000, MARKER)
+
+
+def test_renewals_are_spread_over_objects_of_which_two_stay(store, objects, monkeypatch):
+    monkeypatch.setattr(markers, "_WRITES_PER_OBJECT", 3)
+    objects.markers.claim(MARKER)
+    for period in range(2, 14):
+        objects.markers.renew(renewed := Marker("team", f"claim{period}", period, 2))
+        assert objects.markers.latest() == renewed
+    assert (max(store.writes.values()), store.writes["team/owner.json"], len(store.snapshot())) == (3, 1, 3)
+
+
+def test_new_claim_ends_the_former_owners_renewals(objects):
+    objects.markers.claim(MARKER)
+    objects.markers.renew(late := Marker("team", "late", 9, 9))
+    objects.markers.claim(new := Marker("team", "new", 2, 3, epoch=1))
+    assert fault_of(objects.markers.renew, late) == "wrong_bytes"
+    assert objects.markers.latest() == new
+
+
+def test_damaged_renewal_is_a_fault_and_a_damaged_inquiry_is_none(store, objects):
+    objects.markers.claim(MARKER)
+    objects.markers.renew(MARKER)
+    objects.markers.inquire(inquiry := Inquiry(MARKER.renewal, 7))
+    assert objects.markers.inquiry() == inquiry
+    for name in store.snapshot().keys() - {"team/owner.json"}:
+        store.direct.put_bytes(name.removeprefix("team/"), b"{")
+    assert (fault_of(objects.markers.latest), objects.markers.inquiry()) == ("wrong_bytes", None)
 
 
 def test_the_pages_of_a_list_have_each_files_object_once_and_no_foreign_object(store, objects):
@@ -148,12 +181,12 @@ def test_each_way_in_which_the_store_fails_is_named_and_no_key_is_logged(store, 
 
 
 def test_a_missing_bucket_and_wrong_keys_are_told_and_new_keys_need_no_restart(store, objects):
-    assert fault_of(BucketObjects(store.config(files_bucket=f"{store.endpoint}/other")).marker) == "no_bucket"
+    assert fault_of(BucketObjects(store.config(files_bucket=f"{store.endpoint}/other")).markers.latest) == "no_bucket"
     right = store.keys_file.read_text()
     store.keys_file.write_text(right.replace(KEY_ID, "OTHER"))
-    assert fault_of(objects.marker) == "keys"
+    assert fault_of(objects.markers.latest) == "keys"
     store.keys_file.write_text(right)
-    assert objects.marker() == ABSENT
+    assert objects.markers.latest() == ABSENT
 
 
 def test_the_region_is_learnt_once_or_named_beside_the_keys(store, objects):
@@ -183,7 +216,10 @@ def test_https_to_a_plain_port_does_not_blame_the_certificate(store):
         writer.close()
 
     with served(serve) as port:
-        assert fault_of(BucketObjects(store.config(files_bucket=f"https://127.0.0.1:{port}/chat")).marker) == "scheme"
+        assert (
+            fault_of(BucketObjects(store.config(files_bucket=f"https://127.0.0.1:{port}/chat")).markers.latest)
+            == "scheme"
+        )
 
 
 @pytest.mark.slow
@@ -244,7 +280,7 @@ def error(code, message=""):
 )
 def test_an_unexpected_answer_is_classified_by_its_cause_and_no_redirect_is_followed(store, status, body, fault):
     with answering(store, status, body) as objects:
-        assert fault_of(objects.marker) == fault
+        assert fault_of(objects.markers.latest) == fault
     assert not store.requests
 
 
@@ -263,7 +299,7 @@ def test_a_server_that_ignores_ranges_gives_no_part(store, objects):
 def test_one_connection_serves_all_requests(store):
     with relay(store.endpoint) as (port, connections):
         objects = BucketObjects(store.config(files_bucket=f"http://127.0.0.1:{port}/{BUCKET}"))
-        objects.marker()
+        objects.markers.latest()
         for data in (b"", DATA):
             objects.delete(*put(objects, data)[:2])
         objects.read_part(put(objects), range(2))
@@ -281,7 +317,7 @@ def test_tls_needs_a_known_authority_and_only_a_public_store_is_called_through_t
         relay(endpoint := f"https://127.0.0.1:{port}", is_proxy=True) as (proxy_port, heads),
     ):
         fields = {"files_bucket": f"{endpoint}/{BUCKET}", "outgoing_proxy": f"http://127.0.0.1:{proxy_port}"}
-        assert fault_of(BucketObjects(store.config(**fields)).marker) == "tls"
+        assert fault_of(BucketObjects(store.config(**fields)).markers.latest) == "tls"
         config = store.config(**fields, ca_file=certificate.ca, outgoing_proxy_login_file=str(login))
         stored = put(BucketObjects(config))
         assert not heads
@@ -304,6 +340,6 @@ def test_aws_profiles_and_the_environments_endpoints_and_proxies_are_ignored(sto
             monkeypatch.setenv(name, decoy)
         monkeypatch.setenv("HOME", str(tmp_path))
         monkeypatch.setenv("AWS_PROFILE", "own")
-        assert fault_of(BucketObjects(store.config(files_bucket_keys="")).marker) == "no_keys"
+        assert fault_of(BucketObjects(store.config(files_bucket_keys="")).markers.latest) == "no_keys"
         put(BucketObjects(store.config()))
     assert (connections, store.requests) == ([], {("PUT", KEY_ID): 1, ("GET", KEY_ID): 1})

@@ -54,6 +54,20 @@ def test_a_claim_says_what_it_means_for_the_original_and_needs_a_yes(team, ada):
     assert json.loads(ada.done("bucket", "--json"))["State"] == "in_use"
 
 
+@pytest.mark.parametrize("owner_runs", [False, True])
+def test_claim_waits_for_an_idle_owner_to_answer(team, ada, monkeypatch, owner_runs):
+    def sleep(_):
+        team.inquiry["TimeMs"] -= 60_000
+        if owner_runs:
+            team.marker = fresh
+
+    team.move_in(is_copy=True)
+    fresh, team.marker = team.marker, Marker(TEAM, "claim1", 1, 0)
+    monkeypatch.setattr(bucket.time, "sleep", sleep)
+    code, text = said(ada.run("bucket", "claim", "--yes"))
+    assert (code, text.count("has 3m to answer"), "so it may still run" in text) == (owner_runs, 1, owner_runs)
+
+
 def test_a_claim_of_a_prefix_without_a_marker_warns_of_a_mistyped_url(team, ada):
     team.move_in()
     team.commit(team.share(b"abc"))

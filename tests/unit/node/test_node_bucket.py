@@ -2,6 +2,7 @@
 
 import asyncio
 import io
+import time
 from contextlib import contextmanager
 from hashlib import sha256
 
@@ -10,8 +11,9 @@ import pytest
 from click.testing import CliRunner
 
 from raftchat.bucket import s3
-from raftchat.bucket.objects import MARKER, BucketObjects
-from raftchat.chat.files.bucket import GiveUp, MoveOut, NoteObjects
+from raftchat.bucket.markers import MARKER
+from raftchat.bucket.objects import BucketObjects
+from raftchat.chat.files.bucket import GiveUp, MoveOut, NoteObjects, NoteRenewed
 from raftchat.chat.files.marker import Marker
 from raftchat.cli.serve import serve
 from raftchat.ipc.file_requests import Holding
@@ -35,7 +37,7 @@ class Node(BucketStory):
     def __init__(self, directory, store, epoch=0, **config):
         super().__init__()
         self.s3, self.objects = store.direct, BucketObjects(store.config())
-        self.objects.mark(OWN)
+        self.objects.markers.claim(OWN)
         self.objects.put(DIGEST, 1, io.BytesIO(DATA), len(DATA))
         self.claim()
         self.post(DIGEST)
@@ -147,7 +149,7 @@ def test_a_damaged_object_is_reported_once_and_not_sought_again_and_again(node, 
 def test_the_store_is_blamed_for_a_missing_object_unless_the_original_may_have_deleted_it(node, store, cluster, fault):
     node.s3.delete(store.name_of(DATA))
     if cluster == "old backup":
-        node.objects.mark(Marker("team", "later", 3, 0))
+        node.objects.markers.claim(Marker("team", "later", 3, 0))
     elif cluster == "old backup that has claimed":
         node.claim(claim="second")
     assert (node.round().read()[0], node.fault, node.ask("lost")) == (Holding.NOWHERE, fault, [list(node.known)])
@@ -168,13 +170,13 @@ def test_a_node_evicts_nothing_while_the_bucket_may_lack_the_recorded_objects(tm
     if doubt == "trusted copy":
         node.commit(GiveUp())
     elif doubt == "displaced":
-        node.objects.mark(DISPLACING)
+        node.objects.markers.claim(DISPLACING)
     elif doubt == "old":
         node.local.time_ms = lambda: OWN.time_ms + 181_000
     elif doubt == "no marker":
         node.s3.delete(MARKER)
     elif doubt == "another team's marker":
-        node.objects.mark(Marker("other", "first", 1, 0))
+        node.objects.markers.claim(Marker("other", "first", 1, 0))
     elif doubt == "a new claim":
         node.claim(claim="second")
     assert node.evicted() == ([] if doubt else [DIGEST])
@@ -208,7 +210,7 @@ def test_a_claim_that_was_lost_since_the_marker_was_last_read_stops_an_eviction(
     node = Node(tmp_path, store, files_cache_bytes=0)
     node.local.store.add(io.BytesIO(DATA))
     node.ask("marker")
-    node.objects.mark(DISPLACING)
+    node.objects.markers.claim(DISPLACING)
     monkeypatch.setattr(node, "ask", lambda _: None)
     assert node.evicted() == []
 
@@ -222,21 +224,43 @@ def test_a_node_on_an_outdated_copy_of_the_bucket_reports_no_object_as_lost(node
 def test_a_node_reports_a_marker_that_nobody_renews(tmp_path, store):
     node = Node(tmp_path, store, bucket_heartbeat_ms=10)
     wait_for("the report", lambda: node.round().bucket.status().get("IsUnrenewed"))
-    node.objects.mark(Marker("team", "first", 1, 1))
+    node.objects.markers.claim(Marker("team", "first", 1, 1))
     assert "IsUnrenewed" not in node.round().bucket.status()
+
+
+@pytest.mark.parametrize("is_current", [True, False])
+def test_old_marker_is_trusted_only_if_the_log_records_no_later_one(tmp_path, store, is_current):
+    node = Node(tmp_path, store, files_cache_bytes=0, bucket_heartbeat_ms=1)
+    node.objects.markers.renew(Marker("team", "first", 1, 5))
+    node.commit(NoteRenewed(5 if is_current else 6))
+    node.local.time_ms = lambda: 30 * DAY_MS
+    node.local.store.add(io.BytesIO(DATA))
+    assert node.evicted() == [DIGEST] * is_current
+    time.sleep(0.004)  # Three heartbeats.
+    assert ("IsUnrenewed" in node.round().bucket.status()) != is_current
+    node.s3.delete(store.name_of(DATA))
+    asyncio.run(node.bucket.check(node.known))
+    assert node.ask("lost") == [list(node.known)] * is_current
+
+
+def test_version_ids_of_a_store_without_versioning_cause_no_hint(node, store):
+    store.has_versioning = False
+    for _ in range(2):
+        node.ask("mark", Marker=msgspec.to_builtins(OWN), IsClaim=False)
+        assert not node.bucket.status()["IsVersioned"]
 
 
 @pytest.mark.parametrize("who_saw_it", ["the former leader", "nobody", "it was never on"])
 def test_a_new_leader_knows_of_former_versions_after_versioning_was_turned_off(tmp_path, store, who_saw_it):
     def renew(watch):
         watch.read_marker()
-        watch.write_marker(OWN)
+        watch.write_marker(OWN, is_claim=True)
         return watch.status()["IsVersioned"]
 
     objects, store.lists_versions = BucketObjects(store.config()), who_saw_it != "the former leader"
     former, new = (BucketWatch(store.config(), objects, lambda: None) for _ in range(2))
     store.is_versioned = who_saw_it != "it was never on"
-    assert (renew(former) if who_saw_it == "the former leader" else objects.mark(OWN)) == store.is_versioned
+    assert (renew(former) if who_saw_it == "the former leader" else objects.markers.claim(OWN)) == store.is_versioned
     store.is_versioned = False
     assert [renew(new), renew(new)] == [who_saw_it != "it was never on"] * 2
 

@@ -31,7 +31,7 @@ UNREACHABLE = {
     "only for restarting nodes": "turn_unavailable version_failed",
     "only for `raft-chat set-time-back`": "log_time_not_ahead",
     "only for `raft-chat bucket`": """bucket_failing bucket_foreign bucket_not_set bucket_owner_alive bucket_too_large
-        bucket_unused""",
+        bucket_owner_asked bucket_unused""",
 }
 ENGLISH_DETAILS = {
     "only a bug in the page sends such a request": """bad_request invalid_json invalid_path invalid_query invalid_key

@@ -26,6 +26,8 @@ if TYPE_CHECKING:
 
 KIND_BUCKET = 115
 PERIODS_PER_KEEP = 16
+RENEWALS_LEVEL = 7
+"""From this feature level on, the log records renewals. Before, the leader rewrites `owner.json` at each heartbeat."""
 
 _Number = Annotated[int, msgspec.Meta(ge=0, lt=1 << 53)]
 _Period = Annotated[int, msgspec.Meta(ge=1, lt=1 << 53)]
@@ -54,6 +56,12 @@ class NoteMarked(BucketAct, tag="marked"):
     """The marker has this cluster's claim."""
 
     claim: Filled
+
+
+class NoteRenewed(BucketAct, tag="renewed"):
+    """The leader has renewed the marker. From `RENEWALS_LEVEL` on."""
+
+    time_ms: _Number
 
 
 class NoteSwept(BucketAct, tag="swept"):
@@ -109,6 +117,8 @@ class _Stored(msgspec.Struct, array_like=True):
     is_in_doubt: bool = False
     """After a claim or a loss, the bucket may lack recorded objects. No node evicts a file until a sweep ends."""
     is_given_up: bool = False
+    renewed_ms: Natural = 0
+    """The time in the last marker that the leader has written since the claim. 0: not recorded."""
 
 
 class Bucket(Part):
@@ -166,6 +176,8 @@ class Bucket(Part):
         match given:
             case NoteMarked() if given.claim == use.claim:
                 use.replaces = None
+            case NoteRenewed():
+                use.renewed_ms = given.time_ms
             case NoteSwept() if given.period >= use.spared:
                 use.is_in_doubt = False
             case BeginPeriod() if given.period == self.period + 1 and given.expired < self.period:
@@ -199,6 +211,7 @@ class Bucket(Part):
         use.url, use.keep_ms, use.team, use.epoch = given.url, given.keep_ms, given.team, given.epoch
         use.claim, use.replaces, use.spared, use.is_given_up = given.claim, given.found, period, False
         use.starts_ms.append((period, time_ms))
+        use.renewed_ms = 0
         state.files.objects.period, use.is_in_doubt = period, state.files.objects.count > 0
         return None
 
@@ -216,7 +229,8 @@ class Bucket(Part):
             self.use.starts_ms = [(period, back.past(start_ms)) for period, start_ms in self.use.starts_ms]
 
     def to_json(self) -> Any:
-        return msgspec.to_builtins(self.use)
+        fields = msgspec.to_builtins(self.use)
+        return fields if self.use.renewed_ms else fields[:-1]  # At level 6, all versions must get the same hash.
 
     def load(self, value: Any, state: ChatState) -> None:
         self.use = msgspec.convert(value, _Stored)

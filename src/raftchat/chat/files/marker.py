@@ -1,4 +1,8 @@
-"""The object `owner.json`, which says whose files a bucket's prefix holds, and which cluster may change them."""
+"""The marker, which says whose files a bucket's prefix holds, and which cluster may change them.
+
+A store with versioning keeps each write, so the owner renews the marker only with a reason, and the log records that.
+An earlier marker than the recorded one therefore shows an old copy of the bucket.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +21,7 @@ class Marker(msgspec.Struct, frozen=True, rename="pascal"):
     """Identifies the one cluster that may write. It changes with each period, so two clones cannot both keep it."""
     period: _Number
     time_ms: _Number
-    """That cluster's leader renews the marker each `bucket_heartbeat_ms`."""
+    """When that cluster's leader last renewed the marker (`server/jobs/bucket/ownership.py`)."""
     epoch: Annotated[int, msgspec.Meta(ge=0)] = 0
     """The epoch of the cluster that may write."""
     is_versioned: bool = False
@@ -37,8 +41,16 @@ class Marker(msgspec.Struct, frozen=True, rename="pascal"):
         return (self.team, self.epoch) == (other.team, other.epoch) and self.renewal > other.renewal
 
 
+class Inquiry(msgspec.Struct, frozen=True, rename="pascal"):
+    """Asks whether the owner still runs, before another cluster claims. The owner answers by renewing its marker."""
+
+    renewal: tuple[_Number, _Number]
+    """The `Marker.renewal` that the asking cluster has found."""
+    time_ms: _Number
+
+
 OUTDATED_HEARTBEATS = 3
-"""A marker that is not renewed for this long has no running owner, or is in a copy of the bucket."""
+"""A running owner answers an inquiry within this time, and a marker that is younger counts as current."""
 ABSENT = Marker("", "", 0, 0)
 """Stands for a prefix with neither a marker nor files."""
 ABSENT_BESIDE_FILES = Marker("", "unknown", 0, 0)

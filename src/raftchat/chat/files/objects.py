@@ -76,6 +76,10 @@ class Objects:
         raw = bytes.fromhex(digest)
         return any(self._released.get(period, raw) is not None for period in periods)
 
+    def has_released(self) -> bool:
+        """Whether a file was deleted in a period that has not expired."""
+        return next(self._released.scan(), None) is not None
+
     def forget_released(self, last_period: int) -> None:
         self._released.cut(stop=(last_period + 1,))
 

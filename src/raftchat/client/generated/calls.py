@@ -225,7 +225,8 @@ class PlainCalls(AddressCalls):
         """Make this cluster the one that writes to the bucket. `POST /team/bucket/claim`
 
         For administrators. For a restored, recovered or copied cluster, after a move out, and after the bucket
-        has lost its marker. The former owner then only reads. `Force`: also while that one still runs.
+        has lost its marker. The former owner then only reads. That one first gets three minutes to answer that it
+        still runs: repeat the request while it gets `bucket_owner_asked`. `Force`: at once, also while it runs.
         """
         await self._call("POST", "/team/bucket/claim", body={"Force": force})
 

@@ -205,7 +205,8 @@ class SyncPlainCalls:
         """Make this cluster the one that writes to the bucket. `POST /team/bucket/claim`
 
         For administrators. For a restored, recovered or copied cluster, after a move out, and after the bucket
-        has lost its marker. The former owner then only reads. `Force`: also while that one still runs.
+        has lost its marker. The former owner then only reads. That one first gets three minutes to answer that it
+        still runs: repeat the request while it gets `bucket_owner_asked`. `Force`: at once, also while it runs.
         """
         return self._loop.run(lambda: self._client.claim_bucket(force=force))
 

@@ -22,7 +22,7 @@ import msgspec
 
 from raftchat.bucket.faults import BucketFailed, NoSuchObject
 from raftchat.bucket.objects import BucketObjects, DamagedObject
-from raftchat.chat.files.marker import OUTDATED_HEARTBEATS, Marker
+from raftchat.chat.files.marker import OUTDATED_HEARTBEATS, Inquiry, Marker
 from raftchat.chat.files.objects import BucketObject
 from raftchat.chat.state import ChatState
 from raftchat.common.units import format_duration
@@ -102,7 +102,9 @@ class NodeBucket:
         self._period, self._is_in_doubt = state.bucket.period, state.bucket.use.is_in_doubt
         self._is_behind = state.applied_index < self._commit_index()
         self._owns = partial(state.bucket.owns, self._epoch)
-        if self._team and not self._has_team_marker:
+        is_renewed = self._watch.renewed_ms != state.bucket.use.renewed_ms
+        self._watch.renewed_ms = state.bucket.use.renewed_ms
+        if is_renewed or (self._team and not self._has_team_marker):
             self._watch.look_soon()
         return self._cache.step(now_ms, may_evict=self._is_reliable(self._watch.marker))
 
@@ -116,6 +118,9 @@ class NodeBucket:
         return self._owns(marker) and not self._is_outdated(marker)
 
     def _is_outdated(self, marker: Marker) -> bool:
+        """Whether the marker is old, and not the last that the leader has written: the bucket may be an old copy."""
+        if 0 < self._watch.renewed_ms <= marker.time_ms:
+            return False
         return self._local.time_ms() - marker.time_ms > OUTDATED_HEARTBEATS * self._config.bucket_heartbeat_ms
 
     def _look_up(self, digest: str) -> Future[bool]:
@@ -277,7 +282,7 @@ class NodeBucket:
     async def answer(self, request: dict[str, Any]) -> tuple[Holding, bytes]:
         if request["Act"] == "lost":
             return Holding.STORED, msgspec.json.encode([self._lost.pop() for _ in range(min(500, len(self._lost)))])
-        threads = self._marking if request["Act"] in ("marker", "mark") else self._writers
+        threads = self._marking if request["Act"] in ("marker", "mark", "inquiry", "inquire") else self._writers
         try:
             return Holding.STORED, msgspec.json.encode(await self._run(threads, self._execute, request))
         except (BucketFailed, _OtherBucket) as failure:
@@ -287,8 +292,14 @@ class NodeBucket:
         match request:
             case {"Act": "marker"}:
                 return self._watch.read_marker()
-            case {"Act": "mark", "Marker": marker}:
-                self._watch.write_marker(msgspec.convert(marker, Marker))
+            case {"Act": "mark", "Marker": marker, "IsClaim": is_claim}:
+                self._watch.write_marker(msgspec.convert(marker, Marker), is_claim=is_claim)
+            case {"Act": "inquiry"}:
+                with self._watch.trying("inquiry"):
+                    return self._objects.markers.inquiry()
+            case {"Act": "inquire", "Inquiry": inquiry}:
+                with self._watch.trying("inquire"):
+                    self._objects.markers.inquire(msgspec.convert(inquiry, Inquiry))
             case {"Act": "put", "Hash": digest, "Generation": generation}:
                 return self._put(digest, generation)
             case {"Act": "verify", "Object": known}:

@@ -34,6 +34,10 @@ class BucketWatch:
         """`on_change` is called when the marker names another team, or can be read again after a failure."""
         self.marker: Marker | None = None
         """The marker that was last read or written."""
+        self.renewed_ms = 0
+        """The last renewal that the log records. 0: none, so the owner renews the marker at each heartbeat."""
+        self._is_current = False
+        """Whether the marker had that renewal when it was read."""
         self._objects = objects
         self._on_change = on_change
         self._heartbeat_s = config.bucket_heartbeat_ms / 1000
@@ -44,6 +48,7 @@ class BucketWatch:
         self._changed_s = self._read_s = 0.0
         """When the marker was first and last seen as it is now."""
         self._versions_due_s = 0.0
+        self._supports_versions = True
         self._lock = threading.Lock()
         self._is_due = threading.Event()
 
@@ -67,26 +72,27 @@ class BucketWatch:
 
     @property
     def _is_unrenewed(self) -> bool:
-        return bool(self.marker and self.marker.team) and (
-            self._read_s - self._changed_s > OUTDATED_HEARTBEATS * self._heartbeat_s
-        )
+        is_behind = bool(self.marker and self.marker.team) and not self._is_current
+        return is_behind and self._read_s - self._changed_s > OUTDATED_HEARTBEATS * self._heartbeat_s
 
     def read_marker(self) -> Marker:
         """Raises BucketFailed."""
-        was_down = self.is_down
+        was_down, renewed_ms = self.is_down, self.renewed_ms
         with self.trying(_READING_MARKER):
-            marker = self._objects.marker()
+            marker = self._objects.markers.latest()
+            self._is_current = 0 < renewed_ms <= marker.time_ms
             has_other_team = self._remember(marker)
         if was_down or has_other_team:
             self._on_change()
         return marker
 
-    def write_marker(self, marker: Marker) -> None:
+    def write_marker(self, marker: Marker, *, is_claim: bool) -> None:
         """Raises BucketFailed."""
+        write = self._objects.markers.claim if is_claim else self._objects.markers.renew
         with self.trying("mark"):
             marker = msgspec.structs.replace(marker, is_versioned=self._has_versions())
-            if self._objects.mark(marker) and not marker.is_versioned:
-                self._objects.mark(marker := msgspec.structs.replace(marker, is_versioned=True))
+            if write(marker) and self._supports_versions and not marker.is_versioned:
+                write(marker := msgspec.structs.replace(marker, is_versioned=True))
         if self._remember(marker):
             self._on_change()
 
@@ -100,9 +106,15 @@ class BucketWatch:
         """Ask the store now and then. If the keys may not list versions, what the marker says holds for good."""
         if (now_s := time.monotonic()) >= self._versions_due_s:
             self._versions_due_s = now_s + _VERSIONS_HEARTBEATS * self._heartbeat_s
-            with suppress(BucketFailed):
-                return self._objects.has_versions()
-        return self.marker is not None and self.marker.is_versioned
+            try:
+                return self._objects.markers.has_versions()
+            except BucketFailed as failure:
+                # Garage has no versioning, but gives each object a version ID.
+                if failure.fault == "unsupported":
+                    self._supports_versions = False
+                elif failure.fault != "denied_list":
+                    self._versions_due_s = now_s
+        return self._supports_versions and self.marker is not None and self.marker.is_versioned
 
     def look_soon(self) -> None:
         self._is_due.set()

@@ -3,6 +3,7 @@
 import asyncio
 import os
 from collections import Counter
+from copy import copy, deepcopy
 from dataclasses import replace
 from hashlib import sha256
 from types import SimpleNamespace
@@ -12,7 +13,7 @@ import pytest
 
 from raftchat.chat.commands import Command
 from raftchat.chat.files.bucket import PERIODS_PER_KEEP, MoveOut, NoteLost
-from raftchat.chat.files.marker import ABSENT, ABSENT_BESIDE_FILES, Marker
+from raftchat.chat.files.marker import ABSENT, ABSENT_BESIDE_FILES, Inquiry, Marker
 from raftchat.chat.files.objects import BucketObject
 from raftchat.config import Config
 from raftchat.datadir import trusted_copy
@@ -32,6 +33,10 @@ A, B, C = DIGESTS[:3]
 PAGE = 3
 
 
+def report(node, **bucket):
+    return {"ID": node, "Bucket": {"URL": "", "KeepMs": KEEP_MS} | bucket}
+
+
 class Leader(BucketStory):
     """It stands for the worker's `Services` and their link."""
 
@@ -42,8 +47,8 @@ class Leader(BucketStory):
         super().__init__()
         self.config, self.link = Config(files_keep_ms=KEEP_MS), self
         self.replica = SimpleNamespace(state=self.state, replayed=True, epoch=0)
-        self.members = [{"Bucket": {"KeepMs": KEEP_MS}}]
-        self.marker, self.listed = ABSENT, {}
+        self.members = [report(1)]
+        self.marker, self.listed, self.inquiry = ABSENT, {}, None
         self.lacking, self.damaged, self.refused = set(), set(), set()
         """The files that this node cannot send, whose objects are damaged, and about which the store fails."""
         self.tag_of_read = None
@@ -82,7 +87,10 @@ class Leader(BucketStory):
         match request:
             case {"Act": "marker"}:
                 return self.marker
+            case {"Act": "inquiry"}:
+                return self.inquiry
             case {"Act": "mark", "Marker": marker}:
+                self.asked["owner.json"] += request["IsClaim"]
                 self.marker = msgspec.convert(marker, Marker)
             case {"Act": "put", "Hash": digest, "Generation": generation} if digest not in self.lacking:
                 self.damaged.discard(digest)
@@ -114,6 +122,12 @@ class Leader(BucketStory):
             self.now_ms += PERIOD_MS
             await self.sweeping.step()
 
+    async def wait(self, heartbeats):
+        for _ in range(heartbeats):
+            self.now_ms += self.config.bucket_heartbeat_ms
+            await self.ownership.confirm()
+            await self.sweeping.step()
+
     def recorded(self):
         return [each.digest for each in self.state.files.objects.each()]
 
@@ -129,9 +143,86 @@ def leader(monkeypatch):
             monkeypatch.setattr(module, name, limit)
     leader = Leader()
     assert asyncio.run(leader.ownership.confirm())
+    leader.add("f" * 64, 1)  # It keeps the periods going.
     asyncio.run(leader.sweep(PERIODS_PER_KEEP + 1))
+    assert not leader.listed
     leader.asked.clear()
     return leader
+
+
+def test_idle_team_writes_nothing_and_still_looks_for_losses(leader):
+    posted(leader, A)
+    asyncio.run(leader.wait(62))
+    last_index = leader.log.last_index
+    leader.asked.clear()
+    asyncio.run(leader.wait(180))
+    assert (leader.asked, leader.log.last_index) == ({"marker": 180, "inquiry": 180, "list": 3}, last_index)
+    leader.listed.clear()
+    asyncio.run(leader.wait(60))
+    assert leader.recorded() == []
+
+
+def test_team_that_has_moved_out_writes_nothing_until_a_file_is_deleted(leader):
+    (message,) = posted(leader, A)
+    asyncio.run(leader.sweep(2))
+    leader.commit(MoveOut())
+    leader.asked.clear()
+    asyncio.run(leader.sweep(3))
+    assert leader.asked["mark"] == 0
+    leader.delete(message)
+    asyncio.run(leader.sweep(PERIODS_PER_KEEP + 2))
+    assert leader.in_bucket() == []
+
+
+def test_file_that_no_node_has_causes_no_renewal(leader):
+    asyncio.run(leader.wait(1))
+    leader.lacking = {A}
+    leader.asked.clear()
+    posted(leader, A)
+    asyncio.run(leader.copy(200))
+    assert (leader.asked["put"] > 5, leader.asked["mark"]) == (True, 0)
+
+
+@pytest.mark.parametrize("reason", ["inquiry", "new URL", "new leader"])
+def test_idle_owner_renews_its_marker_once_for_a_reason_and_records_that(leader, reason):
+    asyncio.run(leader.wait(1))
+    leader.asked.clear()
+    if reason == "inquiry":
+        leader.inquiry = Inquiry(leader.marker.renewal, leader.now_ms)
+    elif reason == "new URL":
+        leader.members = [report(1, URL="https://new.example.org/chat")]
+    else:
+        leader.ownership = Ownership(leader)
+    asyncio.run(leader.wait(5))
+    assert (leader.asked["mark"], leader.asked["owner.json"]) == (1, 0)
+    assert leader.state.bucket.use.renewed_ms == leader.marker.time_ms
+
+
+def test_copy_of_the_bucket_from_before_any_file_has_an_earlier_marker(leader):
+    asyncio.run(leader.wait(2))
+    before = leader.marker
+    posted(leader, A)
+    between = leader.marker
+    posted(leader, B)
+    asyncio.run(leader.wait(1))
+    assert before.time_ms < between.time_ms < leader.state.bucket.use.renewed_ms
+
+
+def test_leader_beside_older_nodes_renews_owner_json_at_each_heartbeat(leader, monkeypatch):
+    monkeypatch.setattr("raftchat.server.jobs.bucket.ownership.RENEWALS_LEVEL", leader.state.level + 1)
+    leader.state.bucket.use.renewed_ms, last_index = 0, leader.log.last_index
+    asyncio.run(leader.wait(5))
+    assert (leader.asked["owner.json"], leader.log.last_index) == (5, last_index)
+
+
+def test_of_two_idle_clones_the_first_that_stores_a_file_displaces_the_other(leader):
+    asyncio.run(leader.sweep(3))
+    shared = leader.marker
+    clone = copy(leader.state.bucket)
+    clone.use = deepcopy(clone.use)
+    posted(leader, A)
+    asyncio.run(leader.wait(1))
+    assert (clone.owns(0, shared), clone.owns(0, leader.marker)) == (True, False)
 
 
 def test_after_a_claim_the_records_are_in_doubt_until_a_sweep_has_checked_them_all(leader):
@@ -156,7 +247,7 @@ def test_a_new_url_of_the_bucket_is_recorded_at_once(leader):
 def test_files_first_move_in_once_all_members_that_answer_name_the_same_prefix(other):
     leader = Leader()
     leader.config = replace(leader.config, files_bucket="https://a.example.org/chat/team")
-    leader.members = [{"Version": "1", **other}, {}]
+    leader.members = [{"ID": 1, "Version": "1", **other}, {}]
     assert not asyncio.run(leader.ownership.confirm())
     assert (bool(leader.state.bucket), leader.marker) == (False, ABSENT)
     leader.members[0]["Bucket"] = {"URL": "https://b.example.org/chat/team"}
@@ -275,7 +366,7 @@ def test_a_deleted_file_goes_after_keep_and_before_an_eighth_more(leader, into_p
 
 def test_the_longest_keep_counts_also_while_its_member_is_down(leader):
     leader.delete(*posted(leader, A))
-    leader.members.append({"Bucket": {"KeepMs": 2 * KEEP_MS}})
+    leader.members.append(report(2, KeepMs=2 * KEEP_MS))
     asyncio.run(leader.sweep(2))
     leader.members[1] = {}
     asyncio.run(leader.sweep(2 * PERIODS_PER_KEEP - 1))
@@ -328,7 +419,7 @@ def test_any_sign_of_a_rollback_starts_one_sweep_that_finds_all_losses(leader, s
 def test_a_leader_on_an_old_copy_of_the_bucket_changes_nothing(leader):
     old, leader.now_ms = leader.marker, leader.now_ms + 60_000
     posted(leader, A)
-    leader.members.append({"Bucket": msgspec.to_builtins(leader.marker)})
+    leader.members.append(report(2, **msgspec.to_builtins(leader.marker)))
     leader.marker, leader.listed = old, {}
     leader.post(B)
     leader.asked.clear()
@@ -357,7 +448,7 @@ def test_an_object_about_which_the_store_fails_keeps_no_later_one_beyond_its_dea
         leader.add(A, leader.state.bucket.period, tag=1)
     for digest in DIGESTS[failing == "verify" : 8]:
         leader.add(digest, 1)
-    leader.refused = {A}
+    leader.refused, leader.ownership.active_period = {A}, leader.state.bucket.period
     with pytest.raises(Problem):
         asyncio.run(leader.sweep())
     assert leader.in_bucket() == [A]

@@ -9,7 +9,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.files.bucket import BucketAct, MoveOut
-from raftchat.chat.files.marker import ABSENT, OUTDATED_HEARTBEATS, Marker
+from raftchat.chat.files.marker import ABSENT, OUTDATED_HEARTBEATS, Inquiry, Marker
 from raftchat.common.units import format_duration, format_size
 from raftchat.server.core.access.administration import Manager, cluster_manager, settled_administrator
 from raftchat.server.core.access.commits import commit_account_change
@@ -31,6 +31,9 @@ declare("bucket_not_set", Kind(409, False, "This node has no `--files-bucket`.")
 declare("bucket_unused", Kind(409, False, "This team has never used a bucket."))
 declare("bucket_foreign", Kind(409, False, "The prefix of `--files-bucket` is not marked as this team's."))
 declare("bucket_owner_alive", Kind(409, False, "Another cluster has lately written to the bucket."))
+declare(
+    "bucket_owner_asked", Kind(409, True, "The bucket's owner was asked whether it still runs, and may yet answer.")
+)
 declare("bucket_too_large", Kind(409, False, "A member's disk has no room for the bucket's files."))
 
 _CHANGE_ERRORS = (400, 401, 403, 408, 409, 413, 415, 422, 503, 507)
@@ -124,7 +127,8 @@ async def _get(services: Services, request: Request) -> Response:
     answers=api.COMMITTED,
     errors=_CHANGE_ERRORS,
     description=f"{api.ADMINISTRATORS} For a restored, recovered or copied cluster, after a move out, and after the"
-    " bucket has lost its marker. The former owner then only reads. `Force`: also while that one still runs.",
+    " bucket has lost its marker. The former owner then only reads. That one first gets three minutes to answer that"
+    " it still runs: repeat the request while it gets `bucket_owner_asked`. `Force`: at once, also while it runs.",
     body=api.json_body(BucketChange) | {"required": False},
 )
 async def _claim(services: Services, request: Request) -> Response:
@@ -141,13 +145,8 @@ async def _claim(services: Services, request: Request) -> Response:
         whose = "belongs to another team" if found.team else "has files of unknown origin"
         alternative = "" if state.bucket else ", or give it an empty prefix"
         raise Problem("bucket_foreign", f"The prefix {whose}. Correct --files-bucket{alternative}.")
-    alive_ms = OUTDATED_HEARTBEATS * services.config.bucket_heartbeat_ms
-    if found.team and not owns and services.time_ms() - found.time_ms < alive_ms and not is_forced:
-        raise Problem(
-            "bucket_owner_alive",
-            f"Another cluster has written to the bucket within the last {format_duration(alive_ms)}, so it may still "
-            "run. Stop it, and wait that long.",
-        )
+    if found.team and not owns and not is_forced:
+        await _require_silent_owner(services, found)
     await _commit(services, manager, "claim bucket", claim_of(services, found), is_forced=is_forced)
     return no_content(services)
 
@@ -192,6 +191,26 @@ async def _marker(services: Services) -> Marker:
         )
     marker: Marker = await ask_bucket(services, "marker", Marker)
     return marker
+
+
+async def _require_silent_owner(services: Services, found: Marker) -> None:
+    """An idle owner writes nothing, so an old marker does not show that it is gone. It must also ignore an inquiry."""
+    alive_ms, now_ms = OUTDATED_HEARTBEATS * services.config.bucket_heartbeat_ms, services.time_ms()
+    if now_ms - found.time_ms < alive_ms:
+        raise Problem(
+            "bucket_owner_alive",
+            f"Another cluster has written to the bucket within the last {format_duration(alive_ms)}, so it may still "
+            "run. Stop it, and wait that long.",
+        )
+    inquiry: Inquiry | None = await ask_bucket(services, "inquiry", Inquiry | None)
+    if inquiry is None or inquiry.renewal != found.renewal or inquiry.time_ms > now_ms + alive_ms:
+        inquiry = Inquiry(found.renewal, now_ms)
+        await ask_bucket(services, "inquire", None, Inquiry=msgspec.to_builtins(inquiry))
+    if now_ms - inquiry.time_ms < alive_ms:
+        raise Problem(
+            "bucket_owner_asked",
+            f"The cluster that owns the bucket has {format_duration(alive_ms)} to answer that it still runs.",
+        )
 
 
 async def _require_room(services: Services) -> None:

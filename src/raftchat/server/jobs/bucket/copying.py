@@ -57,6 +57,8 @@ class Copying:
             if len(self._queue) < _QUEUE_MAX // 2:
                 self._queue[digest] = due_s
         if stored := [each for each in outcomes if isinstance(each, BucketObject)]:
+            if not await self._ownership.confirm(has_stored=True):
+                return False
             await commit_change(services, NoteObjects(list(stored)).command())
         for each in outcomes:
             if isinstance(each, BaseException) and not (stored and isinstance(each, Problem)):

@@ -1,4 +1,8 @@
-"""Makes sure that this cluster may change the bucket, before each batch of changes, and renews its marker."""
+"""Makes sure that this cluster may change the bucket, before each batch of changes, and renews its marker.
+
+An idle team writes nothing. The marker is renewed for a new period, after files were stored, after a surprise, when a
+member's URL has changed, and to answer an inquiry.
+"""
 
 from __future__ import annotations
 
@@ -7,8 +11,8 @@ import logging
 
 import msgspec
 
-from raftchat.chat.files.bucket import NoteMarked
-from raftchat.chat.files.marker import ABSENT, Marker
+from raftchat.chat.files.bucket import RENEWALS_LEVEL, NoteMarked, NoteRenewed
+from raftchat.chat.files.marker import ABSENT, Inquiry, Marker
 from raftchat.server.core.access.commits import commit_change
 from raftchat.server.core.files.bucket import ask_bucket, bucket_path, claim_of, member_reports
 from raftchat.server.core.services.services import Services
@@ -32,20 +36,31 @@ class Ownership:
         """The `Marker.renewal` that this worker last saw in the store. None: the store has failed since."""
         self.surprises = 0
         """How often the store came back from a failure or with an unexpected marker. It may have been rolled back."""
+        self.active_period = 0
+        """The last period in which files were stored, or there was a surprise."""
+        self._is_renewal_due = False
+        self._urls: dict[int, str] = {}
+        """Each member's `--files-bucket`."""
 
     @property
     def leads(self) -> bool:
         services, replica = self._services, self._services.replica
         return replica.replayed and services.is_ready and services.link.leads
 
-    async def confirm(self) -> bool:
-        """Whether this node leads the cluster that owns the bucket. Raises Problem."""
+    async def confirm(self, *, has_stored: bool = False) -> bool:
+        """Whether this node leads the cluster that owns the bucket. Raises Problem.
+
+        `has_stored`: files were just stored, so a copy of the bucket from before must get to look outdated.
+        """
         services, replica = self._services, self._services.replica
         async with self._lock:
             bucket = replica.state.bucket
             if not self.leads or (bucket and not bucket.is_claimed_in(replica.epoch)):
                 return False
-            if self._last_check[0] == bucket.use.claim and services.clock_s() < self._last_check[1]:
+            if has_stored:
+                self._note_activity()
+            is_urgent = has_stored and self._expected is not None and self._may_renew(self._expected[1])
+            if self._last_check[0] == bucket.use.claim and services.clock_s() < self._last_check[1] and not is_urgent:
                 return self._may_write
             self._last_check, expected, self._expected = ("", 0.0), self._expected, None
             found: Marker = await ask_bucket(services, "marker", Marker)
@@ -58,10 +73,18 @@ class Ownership:
             is_expected = found.renewal == expected
             self._may_write = self._owns(found) and (is_expected or not await self._is_left_behind(found))
             if self._may_write:
-                self.surprises += not is_expected
+                if not is_expected:
+                    self.surprises += 1
+                    self._note_activity()
                 self._expected = (await self._renew(found)).renewal
             self._last_check = claim, services.clock_s() + _CONFIRMED_HEARTBEATS * self._heartbeat_ms / 1000
             return self._may_write and self.leads
+
+    def _note_activity(self) -> None:
+        self._is_renewal_due, self.active_period = True, self._services.replica.state.bucket.period
+
+    def _may_renew(self, renewed_ms: int) -> bool:
+        return abs(self._services.time_ms() - renewed_ms) >= self._heartbeat_ms / 2
 
     async def _is_left_behind(self, found: Marker) -> bool:
         """Whether another member has read a later marker, so that this node may use an old copy of the bucket.
@@ -95,11 +118,27 @@ class Ownership:
 
     async def _renew(self, found: Marker) -> Marker:
         """Returns the marker that the store has afterwards."""
-        services, bucket = self._services, self._services.replica.state.bucket
-        own = Marker(bucket.use.team, bucket.use.claim, bucket.period, services.time_ms(), bucket.use.epoch)
-        if found.claim != own.claim or abs(own.time_ms - found.time_ms) >= self._heartbeat_ms / 2:
-            await ask_bucket(services, "mark", None, Marker=msgspec.to_builtins(own))
-            found = own
-        if bucket.use.replaces is not None:
+        services, state = self._services, self._services.replica.state
+        use, is_recorded = state.bucket.use, state.level >= RENEWALS_LEVEL
+        own = Marker(use.team, use.claim, state.bucket.period, services.time_ms(), use.epoch)
+        if found.claim != own.claim or (self._may_renew(found.time_ms) and await self._needs_renewal(found)):
+            is_claim = not is_recorded or use.replaces is not None or found.epoch != own.epoch
+            await ask_bucket(services, "mark", None, Marker=msgspec.to_builtins(own), IsClaim=is_claim)
+            found, self._is_renewal_due = own, False
+        if use.replaces is not None:
             await commit_change(services, NoteMarked(own.claim).command())
+        if is_recorded and found is own:
+            await commit_change(services, NoteRenewed(own.time_ms).command())
         return found
+
+    async def _needs_renewal(self, found: Marker) -> bool:
+        services = self._services
+        # Only a renewal shows whether a member's new URL leads to the leader's store, or to a copy.
+        reports = await member_reports(services)
+        urls = self._urls | {each["ID"]: each["Bucket"]["URL"] for each in reports if "Bucket" in each}
+        self._is_renewal_due |= urls != self._urls
+        self._urls = urls
+        if self._is_renewal_due or found.time_ms != services.replica.state.bucket.use.renewed_ms:
+            return True
+        inquiry: Inquiry | None = await ask_bucket(services, "inquiry", Inquiry | None)
+        return inquiry is not None and inquiry.renewal == found.renewal

@@ -1,6 +1,7 @@
 """Begins the periods, and compares the bucket with the state: what is surplus, and what is lost.
 
-Such a *sweep* runs once in each period, and at once after any sign that the store has lost objects.
+Such a *sweep* runs once in each period, and at once after any sign that the store has lost objects. A period renews the
+marker, so an idle team begins none. Its sweeps go on at the same pace.
 """
 
 from __future__ import annotations
@@ -42,6 +43,9 @@ class Sweeping:
         """The period of the last sweep that this worker has finished."""
         self._surprises = 0
         """`Ownership.surprises` when that sweep began."""
+        self._swept_s = 0.0
+        self._has_leftovers = False
+        """Whether that sweep has left objects that a later period will delete."""
         self._keep_ms = services.config.files_keep_ms
         self._postponed: list[Callable[[], Awaitable[object]]] = []
         """Failed requests for single files. They are retried after the sweep, so that they delay no other deletion."""
@@ -57,6 +61,7 @@ class Sweeping:
                     self._swept = 0
                     await self._require_ownership()
                     period, self._surprises = self._services.replica.state.bucket.period, self._ownership.surprises
+                    self._swept_s, self._keep_ms = self._services.clock_s(), await self._longest_keep_ms()
                     await self._sweep()
                     self._swept = period
                 else:
@@ -74,7 +79,19 @@ class Sweeping:
     def _is_sweep_due(self) -> bool:
         bucket = self._services.replica.state.bucket
         is_in_doubt = bucket.use.is_in_doubt and not self._postponed
-        return is_in_doubt or (bucket.period, self._ownership.surprises) != (self._swept, self._surprises)
+        if is_in_doubt or (bucket.period, self._ownership.surprises) != (self._swept, self._surprises):
+            return True
+        return self._is_idle() and self._services.clock_s() >= self._swept_s + self._keep_ms / PERIODS_PER_KEEP / 1000
+
+    def _is_idle(self) -> bool:
+        """Whether nothing waits for the end of this period: no deletion, and no new `--files-keep`.
+
+        Activity also calls for a new period, because only one of two clones can keep the claim that comes with it.
+        """
+        state = self._services.replica.state
+        if self._ownership.active_period == state.bucket.period or self._keep_ms != state.bucket.use.keep_ms:
+            return False
+        return not (self._has_leftovers or state.files.objects.has_released())
 
     def _postpone(self, failure: BaseException, work: Callable[[], Awaitable[object]]) -> None:
         if not isinstance(failure, Problem) or len(self._postponed) > _POSTPONED_MAX:
@@ -88,7 +105,8 @@ class Sweeping:
 
         def is_due(now_ms: int) -> bool:
             # Backups and remedies name the recorded URL.
-            return url != use.url or now_ms >= use.starts_ms[-1][1] + self._keep_ms // PERIODS_PER_KEEP
+            is_over = now_ms >= use.starts_ms[-1][1] + self._keep_ms // PERIODS_PER_KEEP
+            return url != use.url or (is_over and not self._is_idle())
 
         if not is_due(services.time_ms()) or not await self._ownership.confirm():
             return
@@ -108,15 +126,21 @@ class Sweeping:
         return max(services.config.files_keep_ms, *(before_ms if each is None else each for each in told))
 
     async def _sweep(self) -> None:
-        last, deleted, self._postponed = "", 0, []
+        last, deleted, self._postponed, self._has_leftovers = "", 0, [], False
         async for groups, reached in self._pages():
             await self._check_recorded(last, reached, {each[:2]: each for copies in groups for each in copies})
             last = reached
             for copies in groups:
-                deleted += await self._delete_surplus(copies)
+                deleted += (count := await self._delete_surplus(copies))
+                self._has_leftovers |= len(copies) - count > self._needed(copies)
                 await asyncio.sleep(0)
         if deleted:
             log.info("Deleted files in the bucket that no backup needs any more", extra={"count": deleted})
+
+    def _needed(self, copies: Sequence[BucketObject]) -> int:
+        """Count those objects of one file that no later period deletes. After a move out, none is recorded."""
+        files, digest = self._services.replica.state.files, copies[0].digest
+        return 1 if files.objects.get(digest) else len(copies) * (digest in files.references)
 
     async def _delete_surplus(self, copies: Sequence[BucketObject]) -> int:
         """Returns how many of a file's objects it has deleted."""

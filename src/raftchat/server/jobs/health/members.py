@@ -101,7 +101,7 @@ class MemberBucket(Shape):
     time_ms: Annotated[int, Rule("When the marker was renewed.")] = 0
     epoch: Annotated[int, Rule("In the marker.")] = 0
     is_versioned: Annotated[bool, Rule("In the marker: the store may keep former versions of objects.")] = False
-    is_unrenewed: Annotated[bool, Rule("The marker that it reads has not changed for three minutes.")] = False
+    is_unrenewed: Annotated[bool, Rule("It reads an old marker, which has not changed for three minutes.")] = False
 
     @property
     def marker(self) -> Marker | None:

@@ -57,11 +57,23 @@ def test_a_copy_claims_once_the_original_is_silent_or_by_force(team, is_forced):
     team.move_in(is_copy=True)
     assert team.change("claim") == "bucket_owner_alive"
     team.marker = Marker(TEAM, "claim1", 1, team.marker.time_ms - (0 if is_forced else 180_000))
+    if not is_forced:
+        assert [team.change("claim"), team.change("claim")] == ["bucket_owner_asked"] * 2
+        team.inquiry["TimeMs"] -= 180_000
     assert team.change("claim", Force=is_forced) == 204
     claim = team.use.claim
     assert (team.use.epoch, team.use.replaces, team.bucket()["State"]) == (team.epoch, "claim1", "in_use")
     assert (team.change("claim"), team.use.claim) == (204, claim)
     assert audited(team) == [("claim bucket", {"URL": URL, "Force": is_forced})]
+
+
+def test_inquiry_that_the_owner_has_answered_allows_no_later_claim(team):
+    team.move_in(is_copy=True)
+    team.marker = Marker(TEAM, "claim1", 1, team.marker.time_ms - 900_000)
+    assert team.change("claim") == "bucket_owner_asked"
+    team.inquiry["TimeMs"] -= 600_000
+    team.marker = Marker(TEAM, "claim1", 1, team.inquiry["TimeMs"] + 60_000)
+    assert (team.change("claim"), audited(team)) == ("bucket_owner_asked", [])
 
 
 def test_the_original_learns_that_a_copy_has_claimed_and_takes_the_bucket_back_only_by_force(team):
