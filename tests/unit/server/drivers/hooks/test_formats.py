@@ -326,6 +326,8 @@ def test_members_of_any_type_give_a_valid_text(odd: Any) -> None:
             f"> **{'t' * 256}**\n> [Thumbnail](https://a.example)\n> 2027-01-05 09:00 UTC",
             "",
         ),
+        ({"embeds": [{"title": "Go's unset time", "timestamp": "0001-01-01T00:00:00Z"}]}, "> **Go's unset time**", ""),
+        ({"embeds": [{"title": "Old", "timestamp": "1969-07-20T21:17+01"}]}, "> **Old**\n> 1969-07-20 20:17 UTC", ""),
         (
             {
                 "content": "Alert",

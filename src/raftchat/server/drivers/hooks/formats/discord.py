@@ -111,8 +111,9 @@ def _embed(embed: Part) -> str:
 
 
 def _time(value: Any) -> str:
+    """Return an embed's time in UTC. The year 1 is how programs in Go and .NET write that there is none."""
     try:
         time = datetime.fromisoformat(string_of(value))
-    except ValueError:
+        return "" if time.year == 1 else f"{time.replace(tzinfo=time.tzinfo or UTC).astimezone(UTC):%Y-%m-%d %H:%M} UTC"
+    except ValueError, OverflowError:
         return text(value)
-    return date_of(str(int(time.replace(tzinfo=time.tzinfo or UTC).timestamp())))
