@@ -37,6 +37,15 @@ def adaptive(*body: Any, **members: Any) -> dict[str, Any]:
         ),
         ({"@type": "MessageCard", "summary": "Only this"}, ["Only this"]),
         (
+            {"summary": "Deploy FAILED", "sections": [{"facts": [{"name": "Stage", "value": "prod"}]}]},
+            ["**Deploy FAILED**", "**Stage:** prod"],
+        ),
+        ({"@type": "MessageCard", "summary": "Deploy failed", "text": "Deploy failed."}, ["Deploy failed."]),
+        (
+            adaptive({"type": "RichTextBlock", "inlines": ["Tests: ", {"text": "3", "color": "Attention"}]}),
+            ["Tests: 🔴 3"],
+        ),
+        (
             {"@type": "MessageCard", "text": f'<b>1 &lt; 2</b><br><a href="{URL}">Log</a> `<b>` <at>Zoe</at> @all'},
             ["1 < 2", f"[Log]({URL}) `<b>` Zoe \\@all"],
         ),

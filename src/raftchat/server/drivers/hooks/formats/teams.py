@@ -76,7 +76,11 @@ def _card(card: Part) -> str:
             # A plain dot at the start colours the whole card, but "12 passed" may be followed by "3 failed".
             shown = bold(shown[0]) + shown[1:]
         return quoted(shown)
-    return quoted(dotted(dot_of(string_of(card.get("themeColor"))), _section(card) or _markdown(card.get("summary"))))
+    shown, summary = _section(card), _markdown(card.get("summary"))
+    if not card.get("title") and summary not in shown:
+        # Teams has it only in notifications, but it may be all that tells the outcome.
+        shown = joined((bold(summary), shown)) if shown else summary
+    return quoted(dotted(dot_of(string_of(card.get("themeColor"))), shown))
 
 
 def _section(section: Part) -> str:
@@ -122,6 +126,10 @@ def _element(element: Part) -> str:
         shown = joined(map(_element, parts_of(element.get("fallback")))) or _not_shown(element.get("type"))
     if any(is_web(action.get("url")) for action in parts_of(element.get("selectAction"))):
         shown = joined((shown, _action(parts_of(element["selectAction"])[0])))
+    return _coloured(element, shown)
+
+
+def _coloured(element: Part, shown: str) -> str:
     dot = _DOTS.get(_lower(element.get("color"))) or _DOTS.get(_lower(element.get("style")), "")
     return shown if shown.startswith(dot) else dotted(dot, shown)
 
@@ -141,7 +149,9 @@ def _own_text(kind: str, element: Part) -> str:
     if "cells" in element:
         return joined((_element(cell).replace("\n", " ") for cell in parts_of(element["cells"])), " · ")
     if isinstance(runs := element.get("inlines"), list):
-        words = "".join(string_of(run.get("text") if isinstance(run, dict) else run) for run in runs)
+        words = "".join(
+            _coloured(run, string_of(run.get("text"))) if isinstance(run, dict) else string_of(run) for run in runs
+        )
         links = (action for run in parts_of(runs) for action in parts_of(run.get("selectAction")))
         return joined((_markdown(words), *map(_action, links)), " ")
     if "url" in element:
