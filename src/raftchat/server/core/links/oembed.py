@@ -9,7 +9,7 @@ import orjson
 
 from raftchat.chat.addresses import Target
 from raftchat.chat.links.preview import DESCRIPTION_MAX_CHARACTERS, TITLE_MAX_CHARACTERS
-from raftchat.server.core.links.page import Page, shown_text, unescaped
+from raftchat.server.core.links.page import Page, shown_text
 
 MAX_BYTES = 128 * 1024
 _ENDPOINTS = {
@@ -43,8 +43,8 @@ def read_oembed(body: bytes) -> Page:
         value = answer.get(name) if type(answer) is dict else None
         return value if type(value) is str else ""
 
-    title = shown_text(unescaped(text("title")), TITLE_MAX_CHARACTERS)
-    description = shown_text(unescaped(text("description") or text("author_name")), DESCRIPTION_MAX_CHARACTERS)
+    title = shown_text(text("title"), TITLE_MAX_CHARACTERS)
+    description = shown_text(text("description") or text("author_name"), DESCRIPTION_MAX_CHARACTERS)
     pictures = [text("thumbnail_url"), text("url") if text("type") == "photo" else ""]
     return Page(title, description, list(filter(None, pictures)), has_own_title=bool(title))
 

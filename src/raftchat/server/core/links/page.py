@@ -135,7 +135,7 @@ class _Tags:
             self._title = None
         if self._script is not None:
             for name, value in subject_in(self._script).items():
-                self._keep(f"<ld>{name}", value if name == "image" else unescaped(value))
+                self._keep(f"<ld>{name}", value)
             self._script = None
         self._is_in_noscript &= tag != "noscript"
 
