@@ -295,18 +295,18 @@ def test_calls_cost_no_request_until_they_are_turned_on_in_the_settings(new_cont
     visit_as(page, node, "ada").click("#title")
     expect(page.locator("#to-call")).to_be_hidden()
     open_page(page, "calls")
-    page.check("#built-in-on")
+    page.check("#calls-on")
     assert not [url for url in fetched if "/built-in." in url or "/ongoing." in url]
-    page.fill("#built-in-servers", "turn:127.0.0.1:3478")
-    page.check("#built-in-relay")
-    save = page.locator("#built-in").get_by_role("button", name="Save")
+    page.fill("#calls-servers", "turn:127.0.0.1:3478")
+    page.check("#calls-relay")
+    save = page.locator("#calls").get_by_role("button", name="Save")
     save.click()
-    expect(page.locator("#built-in-secret")).to_be_focused()
+    expect(page.locator("#calls-secret")).to_be_focused()
     page.keyboard.type("0123456789abcdef\n")
-    expect(page.locator("#built-in-secret-note")).to_contain_text("A secret is stored")
-    expect(page.locator("#built-in-secret")).to_have_value("")
+    expect(page.locator("#calls-secret-note")).to_contain_text("A secret is stored")
+    expect(page.locator("#calls-secret")).to_have_value("")
     page.locator("#calls-url").press_sequentially("https://meet.example.org/{id}\n")
-    expect(page.locator("#calls-status")).to_have_text("Saved.")
+    expect(page.locator("#calls-status")).to_contain_text("Saved.")
     assert ada("GET", "/team/calls").json() == {
         "URL": "https://meet.example.org/{id}",
         "BuiltIn": True,
@@ -325,23 +325,34 @@ def test_calls_cost_no_request_until_they_are_turned_on_in_the_settings(new_cont
 
 
 @pytest.mark.sampled(group="short")
+def test_saving_the_settings_of_calls_leaves_no_change_on_the_page_unsaved(team):
+    open_page(page := team.browser("ada"), "calls")
+    page.fill("#calls-url", "https://meet.example.org/{id}")
+    page.get_by_label("STUN and TURN servers").fill("stun:127.0.0.1:3478")
+    page.get_by_role("button", name="Save").first.click()
+    expect(page.locator("#calls-page")).to_contain_text("Saved.")
+    saved = {"URL": "https://meet.example.org/{id}", "BuiltIn": True, "Servers": ["stun:127.0.0.1:3478"]}
+    assert team.ada("GET", "/team/calls").json() == saved
+
+
+@pytest.mark.sampled(group="short")
 def test_administrator_changes_between_a_shared_secret_and_a_fixed_login(team):
     team.ada("PUT", "/team/calls", Servers=["turn:127.0.0.1:3478"], Secret="0123456789abcdef")
     open_page(page := team.browser("ada"), "calls")
-    page.fill("#built-in-secret", "a-secret-that-was-typed")
-    page.select_option("#built-in-login", "fixed")
-    expect(page.locator("#built-in").get_by_label("Password", exact=True)).to_have_value("")
-    page.locator("#built-in-username").press_sequentially("acme\n")
-    expect(page.locator("#built-in-secret")).to_be_focused()
+    page.fill("#calls-secret", "a-secret-that-was-typed")
+    page.select_option("#calls-login", "fixed")
+    expect(page.locator("#calls").get_by_label("Password", exact=True)).to_have_value("")
+    page.locator("#calls-username").press_sequentially("acme\n")
+    expect(page.locator("#calls-secret")).to_be_focused()
     page.keyboard.type("pears\n")
-    expect(page.locator("#built-in-secret-note")).to_contain_text("A password is stored")
+    expect(page.locator("#calls-secret-note")).to_contain_text("A password is stored")
     (turn,) = team.ada("POST", "/team/calls/credentials").json()["IceServers"]
     assert (turn["Username"], turn["Credential"]) == ("acme", "pears")
     assert_accessible(page)
 
-    page.select_option("#built-in-login", "shared")
-    page.locator("#built-in-secret").press_sequentially("0123456789abcdef\n")
-    expect(page.locator("#built-in-secret-note")).to_contain_text("A secret is stored")
+    page.select_option("#calls-login", "shared")
+    page.locator("#calls-secret").press_sequentially("0123456789abcdef\n")
+    expect(page.locator("#calls-secret-note")).to_contain_text("A secret is stored")
     assert "Username" not in team.ada("GET", "/team/calls").json()
 
 

@@ -36,8 +36,7 @@ const PASSWORD = { ...SECRET, label: t("Password"), codes: /^call_(secret|login)
 
 export class CallsPage {
   #chat;
-  #builtIn;
-  #service;
+  #form;
   #check;
   /** @type {boolean | null} Whether a fixed login is chosen. Null: as it is stored. */
   #isFixed = null;
@@ -49,13 +48,12 @@ export class CallsPage {
   /** @param {import("../app.js").App} app @param {() => void} draw */
   constructor({ chat }, draw) {
     this.#chat = chat;
-    this.#builtIn = new Form("built-in", draw);
-    this.#service = new Form("calls", draw);
+    this.#form = new Form("calls", draw);
     this.#check = new ServerCheck(chat, draw);
   }
 
   enter() {
-    this.#service.run(async (/** @type {() => boolean} */ isCurrent) => {
+    this.#form.run(async (/** @type {() => boolean} */ isCurrent) => {
       const settings = await this.#chat.callService().catch((problem) => {
         if (!isRefusal(problem)) throw problem;
         if (isCurrent()) this.#refusal = problem;
@@ -66,20 +64,12 @@ export class CallsPage {
 
   leave() {
     this.#settings = this.#refusal = this.#isFixed = null;
-    for (const part of [this.#builtIn, this.#service, this.#check]) part.reset();
-  }
-
-  /** @param {Form} form @param {Parameters<import("../app.js").Chat["setCalls"]>[0]} change @param {string} done */
-  #save(form, change, done) {
-    return form.run(async (/** @type {() => boolean} */ isCurrent) => {
-      const settings = await this.#chat.setCalls(change);
-      if (isCurrent()) this.#settings = settings;
-    }, done);
+    for (const part of [this.#form, this.#check]) part.reset();
   }
 
   /** The fields for a shared secret or a fixed login. Each has its own template, so a typed secret never becomes a password. @param {Settings} settings */
   #loginView({ HasSecret, Username = "" }) {
-    const [form, isFixed] = [this.#builtIn, this.#isFixed ?? Boolean(Username)];
+    const [form, isFixed] = [this.#form, this.#isFixed ?? Boolean(Username)];
     const isStored = HasSecret && isFixed === Boolean(Username);
     const choose = (/** @type {{ target: HTMLSelectElement }} */ { target }) => {
       this.#isFixed = target.value === "fixed";
@@ -101,67 +91,71 @@ export class CallsPage {
       : form.field({ ...SECRET, hint: secretHint })}`;
   }
 
+  /** @param {Settings} settings @param {Record<string, string>} values */
+  async #save({ URL, BuiltIn = false, Servers = [], RelayOnly = false, Username = "" }, { calls, servers, username, secret, relay, url }) {
+    const urls = servers.split(/\s+/).filter(Boolean);
+    // What is unchanged is left out, so it does not undo what another administrator has set meanwhile.
+    const change = {
+      builtIn: Boolean(calls) === BuiltIn ? undefined : !BuiltIn,
+      servers: String(urls) === String(Servers) ? undefined : urls,
+      [username === undefined ? "secret" : "password"]: secret.trim() || undefined,
+      username: (username ?? "") === Username ? undefined : (username ?? ""),
+      relayOnly: Boolean(relay) === RelayOnly ? undefined : !RelayOnly,
+      url: url.trim() === URL ? undefined : url,
+    };
+    const hasChange = Object.values(change).some((value) => value !== undefined);
+    const isSaved = await this.#form.run(async (/** @type {() => boolean} */ isCurrent) => {
+      const saved = await (hasChange ? this.#chat.setCalls(change) : this.#chat.callService());
+      if (isCurrent()) this.#settings = saved;
+    }, calls || url.trim() ? t("Saved. Every room now has a call button.") : t("Saved. Calls in the chat are off."));
+    if (!isSaved) return;
+    const field = document.getElementById("calls-secret");
+    if (field instanceof HTMLInputElement) field.value = "";
+    this.#check.reset();
+  }
+
   /** @param {Settings} settings */
   #builtInView(settings) {
-    const [form, { BuiltIn = false, Servers = [], RelayOnly = false, Username = "" }] = [this.#builtIn, settings];
-    const save = async (/** @type {Record<string, string>} */ { calls, servers, username, secret, relay }) => {
-      const urls = servers.split(/\s+/).filter(Boolean);
-      // What is unchanged is left out, so it does not undo what another administrator has set meanwhile.
-      const change = {
-        builtIn: Boolean(calls),
-        servers: String(urls) === String(Servers) ? undefined : urls,
-        [username === undefined ? "secret" : "password"]: secret.trim() || undefined,
-        username: (username ?? "") === Username ? undefined : (username ?? ""),
-        relayOnly: Boolean(relay) === RelayOnly ? undefined : !RelayOnly,
-      };
-      if (!(await this.#save(form, change, calls ? t("Saved. Every room now has a call button.") : t("Saved. Calls in the chat are off.")))) return;
-      const field = document.getElementById("built-in-secret");
-      if (field instanceof HTMLInputElement) field.value = "";
-      this.#check.reset();
-    };
-    return form.view(save, html`
+    const { BuiltIn = false, Servers = [], RelayOnly = false } = settings;
+    return html`
       <h2>${t("Calls in the chat")}</h2>
-      ${builtInChoice("built-in-on", BuiltIn)}
-      ${form.labelled(SERVERS, (/** @type {any} */ { id, invalid, noteID }) => html`
+      ${builtInChoice("calls-on", BuiltIn)}
+      ${this.#form.labelled(SERVERS, (/** @type {any} */ { id, invalid, noteID }) => html`
         <textarea id=${id} name="servers" dir="ltr" rows="3" autocapitalize="none" spellcheck="false"
           .value=${Servers.join("\n")} aria-invalid=${invalid} aria-describedby=${noteID}></textarea>`)}
       ${this.#loginView(settings)}
       <div class="form-field">
         <label class="form-check">
-          <input id="built-in-relay" name="relay" type="checkbox" ?checked=${RelayOnly} aria-describedby="built-in-relay-note" />${t("Relay only")}
+          <input id="calls-relay" name="relay" type="checkbox" ?checked=${RelayOnly} aria-describedby="calls-relay-note" />${t("Relay only")}
         </label>
-        <small id="built-in-relay-note">${t("All calls go through the TURN server. Otherwise, the people in a call learn each other’s network addresses.")}</small>
-      </div>
-      <div class="buttons">${form.submitButton(t("Save"))}</div>
-      ${form.status()}`);
+        <small id="calls-relay-note">${t("All calls go through the TURN server. Otherwise, the people in a call learn each other’s network addresses.")}</small>
+      </div>`;
   }
 
   /** @param {Settings} settings */
   #serviceView({ URL, BuiltIn }) {
-    const form = this.#service;
-    const save = async (/** @type {{ url: string }} */ { url }) => {
-      const done = BuiltIn ? t("Saved.") : url.trim() ? t("Saved. Every room now has a call button.") : t("Calls are off.");
-      await this.#save(form, { url }, done);
-    };
-    return html`<section>
-      <h2>${t("Meeting service")}</h2>
-      <p class="help">${t("A call posts a link to a new meeting, and rings in a direct room. " +
-        "Video and audio go through the service, which must open a meeting for any new name, as Jitsi Meet does.")}</p>
-      ${BuiltIn && html`<p class="help">${t("Beside calls in the chat, a room’s menu offers it as “Post a meeting link”.")}</p>`}
-      ${form.view(save, html`
-        ${form.labelled(MEETING_URL, (/** @type {any} */ { id, invalid, noteID }) => html`<div class="form-pair">
-          <input id=${id} name="url" inputmode="url" autocomplete="off" autocapitalize="none" spellcheck="false"
-            .value=${URL} aria-invalid=${invalid} aria-describedby=${noteID} />
-          ${form.submitButton(t("Save"))}
-        </div>`)}
-        ${form.status()}`)}
-    </section>`;
+    return html`
+      <section>
+        <h2>${t("Meeting service")}</h2>
+        <p class="help">${t("A call posts a link to a new meeting, and rings in a direct room. " +
+          "Video and audio go through the service, which must open a meeting for any new name, as Jitsi Meet does.")}</p>
+        ${BuiltIn && html`<p class="help">${t("Beside calls in the chat, a room’s menu offers it as “Post a meeting link”.")}</p>`}
+      </section>
+      ${this.#form.labelled(MEETING_URL, (/** @type {any} */ { id, invalid, noteID }) => html`
+        <input id=${id} name="url" inputmode="url" autocomplete="off" autocapitalize="none" spellcheck="false"
+          .value=${URL} aria-invalid=${invalid} aria-describedby=${noteID} />`)}`;
   }
 
   view() {
-    const settings = this.#settings;
+    const [form, settings] = [this.#form, this.#settings];
     if (this.#refusal) return refusalView("calls", this.#refusal);
-    if (!settings) return this.#service.status();
-    return html`${this.#builtInView(settings)}${Boolean(settings.Servers?.length) && this.#check.view(Boolean(settings.Username))}${this.#serviceView(settings)}`;
+    if (!settings) return form.status();
+    // One button for all fields, so that no change stays unsaved beside a saved one.
+    return html`
+      ${form.view((/** @type {Record<string, string>} */ values) => this.#save(settings, values), html`
+        ${this.#builtInView(settings)}${this.#serviceView(settings)}
+        <div class="buttons">${form.submitButton(t("Save"))}</div>
+        ${form.status()}`)}
+      ${Boolean(settings.Servers?.length) && this.#check.view(Boolean(settings.Username))}`;
   }
 }
