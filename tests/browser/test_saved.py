@@ -167,7 +167,7 @@ def test_the_page_learns_of_saves_that_it_missed_while_its_node_was_down(
 
 
 @pytest.mark.sampled(group="short")
-def test_double_click_removes_only_one_saved_message(new_context: NewContext, node: Node) -> None:
+def test_double_click_removes_one_saved_message_and_a_third_click_the_next(new_context: NewContext, node: Node) -> None:
     page = as_ada(new_context().pages[0], node)
     ada = device(node, "Ada")
     for text in "one", "two", "three":
@@ -182,3 +182,7 @@ def test_double_click_removes_only_one_saved_message(new_context: NewContext, no
         page.mouse.up(click_count=count)
         expect(buttons).to_have_count(2)
     assert page.evaluate("clicks") == 1
+    # Who goes on clicking means it. The browser counts on for as long as the clicks are quick.
+    page.mouse.down(click_count=3)
+    page.mouse.up(click_count=3)
+    expect(buttons).to_have_count(1)
