@@ -3,8 +3,7 @@
 
 import { goTo } from "./frame/parts.js";
 import { pageNamed, slots } from "./slots.js";
-import { Places } from "./state/places.js";
-import { keepThroughReload } from "./state/reload.js";
+import { keepPlaces } from "./state/reload.js";
 import { read, write } from "./state/storage.js";
 import { byName } from "./text/names.js";
 import { updateEntry } from "./ui/back.js";
@@ -47,19 +46,6 @@ function leavePrivateRoomAtLogout({ store, session }) {
     write("room", room);
     session.open(room);
   });
-}
-
-// Restores the reader's places after a reload. Returns the address that was shown before it.
-function keepPlaces({ store, session, beside }) {
-  const { places } = session.cache;
-  const left = keepThroughReload(store, "places", () => {
-    const now = Object.assign(new Places(), { all: places.all });
-    // After a jump past a mention, the end is a place too: without one, the room would open at that mention.
-    for (const each of [store.timeline, beside.timeline]) if (each) now.note({ ...each, following: each.following && !each.keepsUnread });
-    return { all: now.all, shown: store.timeline.window.messages.length > 0 && location.hash };
-  });
-  places.all = left?.all ?? [];
-  return left?.shown;
 }
 
 // Shows what the address names, now and whenever it changes.

@@ -20,7 +20,10 @@ export class Places {
     return this.all.find((left) => left.room === room && left.thread === thread)?.place ?? null;
   }
 
-  /** Notes where a timeline stands. One without messages has not reached its former place yet. @param {Timeline} timeline */
+  /**
+   * Notes where a timeline stands. One without messages has not reached its former place yet.
+   * @param {Pick<Timeline, "room" | "thread" | "window" | "following" | "place">} timeline
+   */
   note({ room, thread, window, following, place }) {
     if (!window.messages.length) return;
     this.forget(room, thread);
