@@ -457,6 +457,18 @@ test("later joiners play on the chosen speaker, although only a click may choose
   assert.equal(ada.trouble, null);
 });
 
+test("the chosen speaker serves any number of people who come and go", async (t) => {
+  const world = new World(t);
+  const [ada] = await world.talk("ada");
+  world.click(() => ada.chooseDevice("audiooutput", "headset"));
+  for (let visit = 0; visit < 9; visit++) {
+    const [visitor] = await world.talk(`visitor-${visit}`);
+    assert.deepEqual([ada.peers.length, ada.trouble], [1, null]);
+    visitor.leave();
+    await world.pass(1000);
+  }
+});
+
 test("a speaker that the browser refuses is told, and taken at the next click", async (t) => {
   const world = new World(t);
   const [ada] = await world.talk("ada", "bob");

@@ -182,6 +182,13 @@ def test_starred_keyword_ends_only_for_the_account_that_removes_it():
     assert not index.patterns_in("deployment")
 
 
+def test_starred_keyword_stays_when_another_is_removed():
+    index = index_of(["deploy*", "*build"])
+    load(index, {1: [("*build", 0)]})
+    list(index.catch_up())
+    assert (index.owners_in("rebuild"), index.owners_in("deployment")) == ([1], [])
+
+
 def test_starred_keyword_makes_candidates_of_edits_and_damaged_posts_in_order():
     values = (
         b'{"ID":1,"Message":"deployment"}',
