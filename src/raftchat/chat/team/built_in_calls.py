@@ -64,7 +64,7 @@ class CallSettings(NamedTuple):
     servers: tuple[str, ...] = ()
     """The URLs of STUN and TURN servers."""
     secret: str = ""
-    """The digest of the secret that the TURN servers share, or of `username`'s password. Empty after a restore."""
+    """The digest of the secret that the TURN servers share, or of a salted password. Empty after a restore."""
     is_relay_only: bool = False
     username: str = ""
     """The name of a fixed login at the TURN servers. Empty: they share a secret with the nodes instead."""

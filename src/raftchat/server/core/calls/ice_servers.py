@@ -49,7 +49,9 @@ def checked_servers(given: Sequence[str]) -> tuple[str, ...]:
 
 def relay_secret(services: Services) -> str | None:
     """The TURN servers' shared secret or password, or None if none is set or this node has not received it yet."""
-    return SigningSecrets.of(services).get(services.replica.state.built_in_calls.settings.secret)
+    settings = services.replica.state.built_in_calls.settings
+    stored = SigningSecrets.of(services).get(settings.secret)
+    return stored.partition(":")[2] if stored and settings.username else stored  # A password follows its salt.
 
 
 def ice_servers(services: Services, account: int) -> list[IceServer]:

@@ -194,6 +194,8 @@ async def _set_built_in(services: Services, manager: Manager, change: CallServic
     shown: Values = {"BuiltIn": after.is_on, "Servers": " ".join(after.servers), "RelayOnly": after.is_relay_only}
     shown |= {"NewSecret": bool(secret)} | ({"Username": username} if username else {})
     await manager.audit(services, "set built-in calls", "", shown)
+    if username:  # People choose passwords, so the digest in the log could be reversed without a salt.
+        secret = f"{services.random_bytes(16).hex()}:{secret}"
     command.secret = secret and await SigningSecrets.of(services).store(secret)
     await commit_account_change(services, manager.session, command.command(), principal=manager.principal())
 

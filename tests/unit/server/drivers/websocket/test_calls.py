@@ -16,6 +16,7 @@ from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.events import Restored
 from raftchat.chat.rooms.trash import RestoreRoom, TrashRoom
 from raftchat.chat.team.built_in_calls import USERNAME_LEVEL, CallSummary, SetBuiltInCalls
+from raftchat.datadir.signing_secrets import digest_of
 from raftchat.ipc.frames import Refusal
 from raftchat.server.core.actions.new_post import Draft, NewPost
 from raftchat.server.core.actions.posting import check_as
@@ -349,6 +350,7 @@ def test_participants_get_a_fixed_login_whose_password_is_in_no_log_or_setting(o
     assert turn == {"URLs": [TURN], "Username": "acme:1", "Credential": "pears & plums"}
     stored = b"".join(path.read_bytes() for path in (office.team.worker.directory / "log").iterdir())
     assert b"pears & plums" not in stored + office.team.state.encode()
+    assert office.team.state.built_in_calls.settings.secret != digest_of("pears & plums")  # It is salted.
     assert office.set(Password="figs").json()["Username"] == "acme:1"
     assert office.set(Servers=[STUN], Username="").json() == {"URL": "", "BuiltIn": True, "Servers": [STUN]}
 
