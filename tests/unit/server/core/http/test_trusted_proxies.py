@@ -144,7 +144,8 @@ def test_wrong_passwords_count_for_the_client_whatever_it_claims(tmp_path: Path)
         def counted_as(client: httpx2.Client, claim: str) -> tuple[bytes, bool]:
             """The address's digest, and whether it is exempt as the node's own machine."""
             assert client.post("/login", json={"User": "a", "Password": "b"}, headers=named(claim)).status_code == 401
-            return worker.raft.attempts[-1][1:]
+            by_name, _by_account = worker.raft.attempts[-2:]
+            return by_name[1:]
 
         clients = [
             {counted_as(worker.client, f"192.0.2.{n}, {ANN}") for n in range(2)},
