@@ -20,6 +20,7 @@ export type App = {
   composer: import("./room/composer.js").Composer;
   files: { avatars: Map<string, string>; maxUpload: number };
   find(id: string): HTMLElement;
+  titleOf(room: string): string;
   ask(question: string, options: object): Promise<unknown>;
   notice(text: string | ReturnType<typeof import("./ui/render.js").html>): void;
   browseRooms(): void;

@@ -10,6 +10,7 @@ import { mountFactors } from "./factors/index.js";
 import { mountFiles } from "./files/index.js";
 import { mountFrame } from "./frame/index.js";
 import { mountNotify } from "./frame/notify.js";
+import { titleOf } from "./frame/rooms.js";
 import { mountNotice } from "./frame/shell.js";
 import { mountInbox } from "./inbox/index.js";
 import { mountLanguage } from "./language/index.js";
@@ -58,6 +59,7 @@ const app = {
   commands: engine.commands,
   peopleFeed: engine.peopleFeed,
   find: (id) => document.getElementById(id),
+  titleOf: (room) => titleOf(store, room),
 };
 
 closeOverlaysOnBack();

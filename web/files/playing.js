@@ -1,6 +1,5 @@
 // Lets a posted sound play on when its row goes, as when another room opens: its player moves to a bar below the page.
 
-import { titleOf } from "../frame/rooms.js";
 import { t } from "../text/i18n.js";
 import { iconButton } from "../ui/controls.js";
 import { element, permalink } from "../ui/element.js";
@@ -13,7 +12,7 @@ let release = () => {};
  * Watches a sound that has begun to play. Returns a function to call as soon as its player has left the document.
  * @param {import("../app.js").App} app @param {HTMLElement} player @param {number} id Its message.
  */
-export function keepPlaying({ store, find }, player, id) {
+export function keepPlaying({ store, find, titleOf }, player, id) {
   release();
   const audio = /** @type {HTMLAudioElement} */ (player.querySelector("audio"));
   // Other pages, such as the inbox, show the messages of many rooms.
@@ -38,7 +37,7 @@ export function keepPlaying({ store, find }, player, id) {
   };
   return () => {
     if (audio.paused) return;
-    const link = room && html`<a href=${permalink(room, id)}><bdi>${titleOf(store, room)}</bdi></a>`;
+    const link = room && html`<a href=${permalink(room, id)}><bdi>${titleOf(room)}</bdi></a>`;
     render(html`${player}${link}${iconButton({ id: "playing-close", sign: "close", label: t("Close"), run: stop })}`, bar);
     find("main").append(bar);
   };

@@ -16,11 +16,11 @@ export function serverOf(url) {
 }
 
 /** Returns null if the host is neither a name nor an IP address. @param {Server} server */
-export function urlOf({ scheme, user, host, port, tenant, client }) {
+export function urlOf({ scheme: chosen, user, host, port, tenant, client }) {
   const bare = host.trim().replace(/^\[(.*)\]$/, "$1");
   const isIPv6 = /^[\da-f:.]+$/i.test(bare) && bare.split(":").length > 2;
   if (!isIPv6 && !/^[\w.-]+$/.test(bare)) return null;
   const oauth = tenant && `?${new URLSearchParams({ tenant: tenant.trim(), client_id: client.trim() })}`;
-  const [start, query] = scheme === "none" ? ["smtp", "?tls=off"] : [scheme, oauth];
-  return `${start}://${user.trim() && `${encodeURIComponent(user.trim())}@`}${isIPv6 ? `[${bare}]` : bare}:${Number(port)}${query}`;
+  const [scheme, query] = chosen === "none" ? ["smtp", "?tls=off"] : [chosen, oauth];
+  return `${scheme}://${user.trim() && `${encodeURIComponent(user.trim())}@`}${isIPv6 ? `[${bare}]` : bare}:${Number(port)}${query}`;
 }
