@@ -152,7 +152,7 @@ async def _put_service(services: Services, request: Request) -> Response:
     return json_response(services, _shown(services))
 
 
-def _new_login(change: CallServiceChange, stored_name: str) -> tuple[str | None, str | None]:
+def _new_credentials(change: CallServiceChange, stored_name: str) -> tuple[str | None, str | None]:
     """Return the new username, and the new password or shared secret. None: there is no new one. Raises Problem."""
     name = stored_name if change.username is UNSET else change.username.strip()
     if change.secret is not UNSET:
@@ -172,7 +172,7 @@ async def _set_built_in(services: Services, manager: Manager, change: CallServic
     servers = None if change.servers is UNSET else checked_servers(change.servers)
     await services.wait_current()
     stored_name = services.replica.state.built_in_calls.settings.username
-    username, secret = _new_login(change, stored_name)
+    username, secret = _new_credentials(change, stored_name)
     if username:
         await services.require_level(USERNAME_LEVEL)
     command = SetBuiltInCalls(services.random_bytes(32).hex(), given(change.built_in), servers)
