@@ -2,6 +2,9 @@
 
 A claim writes `owner.json`. Renewals go to `owner/CLAIM/NUMBER`, where CLAIM is that in `owner.json`, so a new claim
 ends them all. An object takes `_WRITES_PER_OBJECT` renewals. The numbers count down, so a list begins with the latest.
+
+0.6.0 reads only `owner.json`, so a copy that runs it would stay an owner while its claim is there. The first renewal
+with another claim therefore replaces `owner.json`, and *seals* it.
 """
 
 from __future__ import annotations
@@ -29,6 +32,10 @@ class _Renewal(msgspec.Struct, rename="pascal"):
     count: Annotated[int, msgspec.Meta(ge=0, lt=_FIRST_NUMBER)]
     """How many renewals this claim has had. It decides the object's name."""
     marker: Marker
+
+
+class _Seal(msgspec.Struct, rename="pascal"):
+    is_sealed: bool = False
 
 
 class Markers:
@@ -61,6 +68,8 @@ class Markers:
         claimed = self.claimed()
         if (claimed.team, claimed.epoch) != (marker.team, marker.epoch) or claimed.period > marker.period:
             raise BucketFailed("wrong_bytes", f"{MARKER} has changed since it was read")
+        if marker.claim != claimed.claim and not self._is_sealed():
+            return self._s3.put_bytes(MARKER, msgspec.json.encode(msgspec.to_builtins(marker) | {"IsSealed": True}))
         last, names = self._last_renewal(claimed)
         name = f"{_folder(claimed)}{_FIRST_NUMBER - (last.count + 1) // _WRITES_PER_OBJECT:012}"
         has_version = self._s3.put_bytes(name, msgspec.json.encode(_Renewal(last.count + 1, marker)))
@@ -69,6 +78,12 @@ class Markers:
             for former in [each for each in names if each > name][1:]:
                 self._s3.delete(former)
         return has_version
+
+    def _is_sealed(self) -> bool:
+        try:
+            return self._read(MARKER, _Seal).is_sealed
+        except (NoSuchObject, *_UNREADABLE):
+            raise _damaged(MARKER) from None
 
     def _last_renewal(self, claimed: Marker) -> tuple[_Renewal, list[str]]:
         """Return the last renewal of this claim, and the names of its latest objects."""

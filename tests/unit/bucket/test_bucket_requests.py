@@ -127,7 +127,15 @@ def test_renewals_are_spread_over_objects_of_which_two_stay(store, objects, monk
     for period in range(2, 14):
         objects.markers.renew(renewed := Marker("team", f"claim{period}", period, 2))
         assert objects.markers.latest() == renewed
-    assert (max(store.writes.values()), store.writes["team/owner.json"], len(store.snapshot())) == (3, 1, 3)
+    assert (max(store.writes.values()), store.writes["team/owner.json"], len(store.snapshot())) == (3, 2, 3)
+
+
+def test_owner_json_loses_a_claim_that_a_copy_with_an_older_release_may_share(objects):
+    """Such a copy reads only owner.json. With its own claim there, it would delete the original's newer files."""
+    for period in (1, 20):  # The second time, the copy has claimed, and looks like a late write of the original.
+        objects.markers.claim(Marker("team", f"shared{period}", 1, 1))
+        objects.markers.renew(following := Marker("team", f"own{period}", period + 1, 2))
+        assert objects.markers.claimed() == objects.markers.latest() == following
 
 
 def test_new_claim_ends_the_former_owners_renewals(objects):
