@@ -183,7 +183,7 @@ def test_file_that_no_node_has_causes_no_renewal(leader):
     assert (leader.asked["put"] > 5, leader.asked["mark"]) == (True, 0)
 
 
-@pytest.mark.parametrize("reason", ["inquiry", "new URL", "new leader"])
+@pytest.mark.parametrize("reason", ["inquiry", "new URL", "new leader", "clock set back"])
 def test_idle_owner_renews_its_marker_once_for_a_reason_and_records_that(leader, reason):
     asyncio.run(leader.wait(1))
     leader.asked.clear()
@@ -191,6 +191,8 @@ def test_idle_owner_renews_its_marker_once_for_a_reason_and_records_that(leader,
         leader.inquiry = Inquiry(leader.marker.renewal, leader.now_ms)
     elif reason == "new URL":
         leader.members = [report(1, URL="https://new.example.org/chat")]
+    elif reason == "clock set back":
+        leader.time_ms = lambda: leader.now_ms - KEEP_MS
     else:
         leader.ownership = Ownership(leader)
     asyncio.run(leader.wait(5))

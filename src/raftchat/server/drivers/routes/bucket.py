@@ -196,13 +196,15 @@ async def _marker(services: Services) -> Marker:
 async def _require_silent_owner(services: Services, found: Marker) -> None:
     """An idle owner writes nothing, so an old marker does not show that it is gone. It must also ignore an inquiry."""
     alive_ms, now_ms = OUTDATED_HEARTBEATS * services.config.bucket_heartbeat_ms, services.time_ms()
-    if now_ms - found.time_ms < alive_ms:
+    inquiry: Inquiry | None = await ask_bucket(services, "inquiry", Inquiry | None)
+    # The owner's clock may be wrong, so an answer counts whatever time it names.
+    has_answered = inquiry and inquiry.renewal != found.renewal and abs(now_ms - inquiry.time_ms) < alive_ms
+    if has_answered or abs(now_ms - found.time_ms) < alive_ms:
         raise Problem(
             "bucket_owner_alive",
             f"Another cluster has written to the bucket within the last {format_duration(alive_ms)}, so it may still "
             "run. Stop it, and wait that long.",
         )
-    inquiry: Inquiry | None = await ask_bucket(services, "inquiry", Inquiry | None)
     if inquiry is None or inquiry.renewal != found.renewal or inquiry.time_ms > now_ms + alive_ms:
         inquiry = Inquiry(found.renewal, now_ms)
         await ask_bucket(services, "inquire", None, Inquiry=msgspec.to_builtins(inquiry))

@@ -1,7 +1,7 @@
 """Makes sure that this cluster may change the bucket, before each batch of changes, and renews its marker.
 
 An idle team writes nothing. The marker is renewed for a new period, after files were stored, after a surprise, when a
-member's URL has changed, and to answer an inquiry.
+member's URL has changed or the clock was set back, and to answer an inquiry.
 """
 
 from __future__ import annotations
@@ -136,7 +136,7 @@ class Ownership:
         # Only a renewal shows whether a member's new URL leads to the leader's store, or to a copy.
         reports = await member_reports(services)
         urls = self._urls | {each["ID"]: each["Bucket"]["URL"] for each in reports if "Bucket" in each}
-        self._is_renewal_due |= urls != self._urls
+        self._is_renewal_due |= urls != self._urls or found.time_ms > services.time_ms()
         self._urls = urls
         if self._is_renewal_due or found.time_ms != services.replica.state.bucket.use.renewed_ms:
             return True

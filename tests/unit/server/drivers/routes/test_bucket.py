@@ -10,6 +10,7 @@ from raftchat.datadir.file_store import FileStore
 from raftchat.ipc.file_requests import Holding
 from raftchat.server.core.services.link.raft_link import RaftLink
 from tests.support.server.bucket import TEAM, URL, team, team_with_bucket
+from tests.support.server.health import DAY_MS
 from tests.support.server.metrics import samples
 
 __all__ = ["team"]
@@ -74,6 +75,19 @@ def test_inquiry_that_the_owner_has_answered_allows_no_later_claim(team):
     team.inquiry["TimeMs"] -= 600_000
     team.marker = Marker(TEAM, "claim1", 1, team.inquiry["TimeMs"] + 60_000)
     assert (team.change("claim"), audited(team)) == ("bucket_owner_asked", [])
+
+
+@pytest.mark.parametrize("skew_ms", [-DAY_MS, DAY_MS])
+@pytest.mark.parametrize("owner_runs", [False, True])
+def test_answer_to_the_inquiry_decides_a_claim_although_the_owners_clock_is_wrong(team, skew_ms, owner_runs):
+    team.move_in(is_copy=True)
+    team.marker = Marker(TEAM, "claim1", 1, team.marker.time_ms + skew_ms)
+    assert team.change("claim") == "bucket_owner_asked"
+    if owner_runs:
+        team.marker = Marker(TEAM, "claim1", 1, team.marker.time_ms + 60_000)
+    else:
+        team.inquiry["TimeMs"] -= 180_000
+    assert team.change("claim") == ("bucket_owner_alive" if owner_runs else 204)
 
 
 def test_the_original_learns_that_a_copy_has_claimed_and_takes_the_bucket_back_only_by_force(team):
