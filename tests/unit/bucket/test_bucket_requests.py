@@ -138,10 +138,11 @@ def test_owner_json_loses_a_claim_that_a_copy_with_an_older_release_may_share(ob
         assert objects.markers.claimed() == objects.markers.latest() == following
 
 
-def test_new_claim_ends_the_former_owners_renewals(objects):
-    objects.markers.claim(MARKER)
-    objects.markers.renew(late := Marker("team", "late", 9, 9))
-    objects.markers.claim(new := Marker("team", "new", 2, 3, epoch=1))
+@pytest.mark.parametrize("new", [Marker("team", "restored", 2, 3, epoch=1), Marker("team", "trusted", 10, 3)])
+def test_new_claim_ends_the_former_owners_renewals(objects, new):
+    objects.markers.claim(late := Marker("team", "late", 9, 9))
+    objects.markers.renew(late)
+    objects.markers.claim(new)
     assert fault_of(objects.markers.renew, late) == "wrong_bytes"
     assert objects.markers.latest() == new
 

@@ -7,7 +7,15 @@ import pytest
 from raftchat.chat.accounts.account_commands import register
 from raftchat.chat.cluster.time_corrections import SetTimeBack
 from raftchat.chat.commands import RoomTrim, edit_message, remove_room, set_retention, trim_json, trim_rooms
-from raftchat.chat.files.bucket import PERIODS_PER_KEEP, BeginPeriod, MoveOut, NoteLost, NoteMarked, NoteObjects
+from raftchat.chat.files.bucket import (
+    PERIODS_PER_KEEP,
+    BeginPeriod,
+    MoveOut,
+    NoteLost,
+    NoteMarked,
+    NoteObjects,
+    NoteRenewed,
+)
 from raftchat.chat.files.commands import LOGO, note_upload, remove_picture, set_picture
 from raftchat.chat.files.marker import ABSENT, ABSENT_BESIDE_FILES, Marker
 from raftchat.chat.keyspaces import Space
@@ -38,6 +46,15 @@ def assert_goes_after_keep(story, stored):
     assert story.surplus(stored) == []
     story.pass_periods(1)
     assert story.surplus(stored) == [stored]
+
+
+def test_snapshot_has_the_time_of_a_renewal_only_if_there_was_one_since_the_claim(story):
+    """Without it, a snapshot has the twelve fields, and so the hash, that 0.6.0 computes."""
+    assert len(story.state.bucket.to_json()) == 12
+    story.commit(NoteRenewed(7))
+    assert story.state.bucket.to_json()[12:] == [7]
+    story.claim(claim="second")
+    assert len(story.state.bucket.to_json()) == 12
 
 
 def test_a_team_without_a_bucket_has_none_in_its_snapshot():

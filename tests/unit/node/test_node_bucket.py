@@ -243,6 +243,12 @@ def test_old_marker_is_trusted_only_if_the_log_records_no_later_one(tmp_path, st
     assert node.ask("lost") == [list(node.known)] * is_current
 
 
+@pytest.mark.parametrize("is_claim", [True, False])
+def test_only_a_claim_is_written_to_owner_json(node, is_claim):
+    node.ask("mark", Marker=msgspec.to_builtins(new := Marker("team", "first", 1, 5)), IsClaim=is_claim)
+    assert (node.objects.markers.claimed(), node.objects.markers.latest()) == (new if is_claim else OWN, new)
+
+
 def test_version_ids_of_a_store_without_versioning_cause_no_hint(node, store):
     store.has_versioning = False
     for _ in range(2):

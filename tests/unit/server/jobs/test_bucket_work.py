@@ -200,6 +200,38 @@ def test_idle_owner_renews_its_marker_once_for_a_reason_and_records_that(leader,
     assert leader.state.bucket.use.renewed_ms == leader.marker.time_ms
 
 
+def test_claim_is_written_to_owner_json_also_in_the_same_epoch(leader):
+    leader.commit(claim_of(leader, leader.marker))
+    assert asyncio.run(leader.ownership.confirm())
+    assert leader.asked["owner.json"] == 1
+
+
+def test_deletion_ends_an_idle_teams_long_period_at_once(leader):
+    (message,) = posted(leader, A)
+    asyncio.run(leader.sweep(3))
+    period = leader.state.bucket.period
+    leader.delete(message)
+    asyncio.run(leader.wait(1))
+    assert leader.state.bucket.period == period + 1
+
+
+def test_idle_team_records_a_members_longer_keep(leader):
+    asyncio.run(leader.sweep(3))
+    leader.members = [report(1, KeepMs=2 * KEEP_MS)]
+    asyncio.run(leader.sweep(3))
+    assert leader.state.bucket.use.keep_ms == 2 * KEEP_MS
+
+
+def test_leader_that_is_displaced_during_an_upload_does_not_record_it(leader, monkeypatch):
+    def add(*arguments):
+        leader.marker, leader.now_ms = Marker(leader.marker.team, "other", 99, 0, epoch=1), leader.now_ms + 60_000
+        return Leader.add(leader, *arguments)
+
+    monkeypatch.setattr(leader, "add", add)
+    posted(leader, A)
+    assert (leader.in_bucket(), leader.recorded()) == ([A], [])
+
+
 def test_copy_of_the_bucket_from_before_any_file_has_an_earlier_marker(leader):
     asyncio.run(leader.wait(2))
     before = leader.marker

@@ -77,6 +77,15 @@ def test_inquiry_that_the_owner_has_answered_allows_no_later_claim(team):
     assert (team.change("claim"), audited(team)) == ("bucket_owner_asked", [])
 
 
+def test_inquiry_from_a_clock_that_was_ahead_is_made_anew(team):
+    team.move_in(is_copy=True)
+    team.marker = Marker(TEAM, "claim1", 1, 0)
+    team.inquiry = {"Renewal": team.marker.renewal, "TimeMs": team.worker.server._services.time_ms() + DAY_MS}
+    assert team.change("claim") == "bucket_owner_asked"
+    team.inquiry["TimeMs"] -= 180_000
+    assert team.change("claim") == 204
+
+
 @pytest.mark.parametrize("skew_ms", [-DAY_MS, DAY_MS])
 @pytest.mark.parametrize("owner_runs", [False, True])
 def test_answer_to_the_inquiry_decides_a_claim_although_the_owners_clock_is_wrong(team, skew_ms, owner_runs):
