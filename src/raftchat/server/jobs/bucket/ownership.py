@@ -1,7 +1,7 @@
 """Makes sure that this cluster may change the bucket, before each batch of changes, and renews its marker.
 
-An idle team writes nothing. The marker is renewed for a new period, after files were stored, after a surprise, when a
-member's URL has changed or the clock was set back, and to answer an inquiry.
+An idle team writes nothing. The marker is renewed for a new period, after files were stored, after a failure or an
+unexpected marker, when a member's URL has changed or the clock was set back, and to answer an inquiry.
 """
 
 from __future__ import annotations
