@@ -50,7 +50,7 @@ _USED = {
         "Mail": "Confirmed Missed Removed URL From Address AddressChosen On Texts PerMinute",
         "Push": "On Contact Allowed",
         "LinkPreviews": "On Allowed",
-        "BuiltInCalls": "On Servers RelayOnly",
+        "BuiltInCalls": "On Servers RelayOnly Username",
         "MemberRights": "Rooms Invites Emoji",
         "DefaultRooms": "Rooms",
     }.items()

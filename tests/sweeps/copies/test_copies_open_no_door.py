@@ -66,6 +66,7 @@ def original(tmp_path_factory):
 @pytest.mark.parametrize("seed", SEEDS)
 def test_import_gives_no_right_and_reports_each_lost_one(original, seed, tmp_path):
     assert original(seed).changes_by_import(tmp_path) == (set(), set())
+    assert not re.findall("^field .*", (tmp_path / REPORT).read_text(), re.MULTILINE), "jsonl_fields.py lacks these"
 
 
 @pytest.mark.sampled

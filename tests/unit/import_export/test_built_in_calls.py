@@ -43,6 +43,7 @@ def test_fixed_login_comes_back_with_its_name_and_each_step_asks_for_the_passwor
     out = Outcome(tmp_path, team(tmp_path / "team.jsonl", settings))
     assert json.loads(out.path.read_text().splitlines()[0])["BuiltInCalls"] == settings
     assert reported(out, "their secret") == ["no call can begin until `raft-chat calls set --password-file FILE`"]
+    assert not reported(out, "field ")
     assert [line for line in ended_by_restore(state_of(tmp_path)) if "calls set --password-file FILE" in line]
 
 
