@@ -13,7 +13,7 @@ from raftchat.languages.po_file import load
 from tests.browser.looks import PICTURES, REQUESTS_COUNTED, SETTLED
 
 NAMES = [
-    "general|Ctrl|Alt|Shift|Esc|Enter|UTC|Markdown|OAuth|URL|STARTTLS|TLS|STUN|TURN|VPN",
+    "general|Ctrl|Alt|Shift|Esc|Enter|UTC|Markdown|Microsoft|OAuth|URL|STARTTLS|TLS|STUN|TURN|VPN",
     r"Chrome|Linux|Mozilla/.*|python-httpx\S*",  # the names of logins
     "thumbs up|(?<=/)remind [ -~]+",  # Emoji and /remind have word lists of their own.
     "^order$",  # written by a bot
