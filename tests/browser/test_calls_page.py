@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.callers import FAKE_DEVICES, on_the_list
-from tests.browser.looks import PHONE, assert_accessible, looks_right
+from tests.browser.looks import AT_REST, PHONE, assert_accessible, looks_right, photograph
 from tests.support.browser.page import enter, open_page, open_room, room_link, visit, visit_as
 from tests.support.nodes.files import Person
 from tests.support.nodes.people import PASSWORD, device, register, setup_link
@@ -39,6 +39,12 @@ TAKE_MICROPHONE = """() => {
   Object.defineProperty(track, "muted", { value: true });
   track.dispatchEvent(new Event("mute"));
 }"""
+BANNER_STYLES = """() => [...document.querySelectorAll("#call-ringing *")].flatMap((part) => {
+  const style = getComputedStyle(part);
+  const visible = /^(color|background|border|font|line|margin|padding|text|width|height)/;
+  const names = [...style].filter((name) => visible.test(name));
+  return names.map((name) => `${part.id || part.localName} ${name}: ${style.getPropertyValue(name)}`);
+})"""
 HIDDEN = """{
   window.notes = [];
   localStorage.setItem("raft-chat.notify", "true");
@@ -164,6 +170,29 @@ def test_call_rings_above_each_dialog_and_is_answered_there(team):
         ben.get_by_role("dialog", name="notes.txt").get_by_role("button", name="Answer").tap()
         ben.locator("#call-leave").tap(trial=True)
         expect(ben.locator("#call-bar")).to_have_attribute("data-state", "joined")
+
+
+@pytest.mark.sampled(group="medium")
+@pytest.mark.parametrize(
+    "options", [{**PHONE, "color_scheme": "light"}, {"color_scheme": "dark"}], ids=["phone", "wide"]
+)
+def test_ringing_call_looks_the_same_above_each_dialog(team, options):
+    with Person(team.node) as guest:
+        for file in (("icon.png", (ROOT / "web/push/icon-192.png").read_bytes()), ("notes.txt", b"pears")):
+            guest.post("/rooms/general", files={"file": file}).raise_for_status()
+    ben = team.browser("ben", **options)
+    with on_the_list(team.node, "ada", team.direct):
+        expect(ben.locator("#call-answer")).to_be_visible()
+        usual = set(ben.evaluate(BANNER_STYLES))
+        openers = "#log img[alt='icon.png']", ".file-document a", "#to-settings", "#emoji", "#to-create"
+        for n, opener in enumerate(openers):
+            ben.dispatch_event(opener, "click")
+            expect(ben.locator("dialog:modal #call-answer")).to_be_visible()
+            ben.evaluate(AT_REST)
+            photograph(ben, f"ringing-{options['color_scheme']}-{n}")
+            assert set(ben.evaluate(BANNER_STYLES)) - usual == set(), opener
+            ben.keyboard.press("Escape")
+            expect(ben.locator("dialog:modal")).to_have_count(0)
 
 
 @pytest.mark.sampled(group="short")
