@@ -1,8 +1,11 @@
 """A reload leaves people where they were: in a room, a thread, a search or a list."""
 
+import re
+
 import pytest
 from playwright.sync_api import Locator, Page, expect
 
+from tests.browser.looks import photograph
 from tests.browser.messages import Colleague, as_ada
 from tests.support.browser.page import open_main_menu, open_page, open_room, room_link, visit_as
 from tests.support.nodes.people import device, register
@@ -12,6 +15,11 @@ SCROLL = """async (row) => {
   row.scrollIntoView({ block: "start" });
   row.closest(".scroll").scrollBy(0, -80);
   for (const _ of "ab") await new Promise(requestAnimationFrame);
+}"""
+LAST_WHOLE_ROW = """() => {
+  const { top } = document.getElementById("newest").getBoundingClientRect();
+  const rows = [...document.querySelectorAll("#log .message")];
+  return Number(rows.findLast((row) => row.getBoundingClientRect().bottom <= top).dataset.id);
 }"""
 
 
@@ -47,6 +55,33 @@ def test_reading_place_outlasts_a_mention_and_a_reload_and_the_mention_is_offere
     page.get_by_role("button", name="Jump to your mention").click()
     expect(page.locator("#log .text").last).to_have_text("@Ada look")
     expect(page.locator("#log .text").last).to_be_in_viewport()
+
+
+@pytest.mark.sampled(group="medium")
+def test_both_bars_count_what_is_still_unread_below_the_reading_place(new_context, node):
+    ben = Colleague(node, "Ben")
+    register(node, "Ada")
+    post_all(node, [("ops", "zoe", "hello")])
+    ids = [ben.say(f"line {n}") for n in range(150)]
+    ada = device(node, "Ada")
+    ada("PUT", "/me/rooms/general", ReadID=ids[50], Joined=True)
+    page = visit_as(new_context().pages[0], node, "Ada")
+    place = scroll_to(page, "line 60")
+    open_room(page, "ops")
+    ids += [ben.say(f"@Ada look {n}") for n in range(2)]
+    room_link(page, "general").click()
+    expect_at(*place)
+
+    for first in (60, 75):
+        scroll_to(page, f"line {first}")
+        whole = page.evaluate(LAST_WHOLE_ROW)
+        count = sum(id > whole for id in ids)
+        # A row that the button's edge cuts may count as read.
+        expect(page.locator(".catch-up span")).to_have_text(re.compile(f"^({count}|{count - 1}) new$"))
+        expect(page.locator("#newest")).to_have_text(page.locator(".catch-up span").inner_text() + " ↓")
+    photograph(page, "two-bars")
+    ada("PUT", "/me/rooms/general", ReadID=ids[-1])
+    expect(page.locator("#newest")).to_have_text("Jump to latest ↓")
 
 
 @pytest.mark.sampled(group="medium")

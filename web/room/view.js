@@ -151,7 +151,7 @@ export class RoomView {
 
   #view(window = this.#timeline.window) {
     const timeline = this.#timeline;
-    const { problem, loading, below } = timeline;
+    const { problem, loading } = timeline;
     const { prefix, label, empty } = this.#options;
     const now = new Date();
     const unsent = this.#store.hidesUnsent(timeline.room) ? [] : [...this.#store.outbox.values()];
@@ -176,7 +176,7 @@ export class RoomView {
       <div class="overlay" role="status">${this.#toast && html`<p class="toast">${this.#toast}</p>`}</div>
       <button class="newest" id="${prefix}newest" type="button"
         ?hidden=${!this.#offersEnd}
-        @click=${() => this.#jumpToEnd()}>${below ? newText(below) : t("Jump to latest")} ↓</button>`;
+        @click=${() => this.#jumpToEnd()}>${this.#newBelowText || t("Jump to latest")} ↓</button>`;
   }
 
   #draw() {
@@ -262,6 +262,15 @@ export class RoomView {
   get #offersEnd() {
     const { following, below, window } = this.#timeline;
     return !following && (below > 0 || window.hasNewer || this.#isFar);
+  }
+
+  // Arrivals only call for a number. They leave out what was unread before them, and include what was read since.
+  get #newBelowText() {
+    const { room, thread, below, place } = this.#timeline;
+    const { unread, some, readID } = (!thread && this.#store.rooms.get(room)) || {};
+    if (below && readID >= place?.id) return unread && newText(unread, some);
+    // Some of the unread messages are above the view, and the bar at the top counts all.
+    return below && (thread || !this.#unseen.next) && newText(below);
   }
 
   // How many rows end at or above `y`.
@@ -432,7 +441,7 @@ export class RoomView {
     const { size } = this.#store.rooms;
     const { archived = false, retention = null } = this.#store.rooms.get(this.#timeline.room) ?? {};
     const settings = JSON.stringify([archived, retention, mayCurate(this.#store, this.#timeline.room)]);
-    if (!this.#rows.length || this.#unseen.next || size !== this.#roomCount || settings !== this.#settings) this.#drawSoon();
+    if (!this.#rows.length || this.#unseen.next || this.#timeline.below || size !== this.#roomCount || settings !== this.#settings) this.#drawSoon();
     [this.#roomCount, this.#settings] = [size, settings];
   }
 
