@@ -9,6 +9,7 @@ from playwright.sync_api import Page, expect
 from tests.browser.device import expect_live, wait_until_kept
 from tests.browser.messages import as_ada
 from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import visit_as
 from tests.support.nodes.cluster import Cluster, Node, free_port
 from tests.support.nodes.people import PASSWORD, register
 from tests.support.stand_ins.proxy import network
@@ -46,6 +47,23 @@ def test_borrowed_browser_keeps_its_draft_through_a_reload_without_the_only_serv
     assert node.history("general")[0]["User"] == "Ada"
     page.click("#to-create")
     expect(page.locator("#create-name")).to_be_visible()
+
+
+@pytest.mark.sampled(group="medium")
+def test_page_that_was_opened_offline_loads_when_a_server_answers_again(
+    new_context: NewContext, new_cluster: Callable[..., Cluster]
+) -> None:
+    node = new_cluster(1).start()[1]
+    register(node, "Ada")
+    page = visit_as(new_context().pages[0], node, "Ada")
+    node.stop()
+    expect(page.locator("#state")).not_to_have_attribute("data-state", "live")
+    page.evaluate("location.hash = '#//notifications'")
+    expect(page.locator("#notifications-page")).to_contain_text("no server answers")
+    node.start()
+    expect_live(page)
+    expect(page.locator("#notifications-page form").first).to_be_visible()
+    expect(page.get_by_role("button", name="Try again")).to_have_count(0)
 
 
 @pytest.mark.deep

@@ -1,7 +1,7 @@
 // Stands in for a page, or a section of one, whose code is loaded when it is first shown.
 
 import { t } from "../text/i18n.js";
-import { notLoadedText } from "./not-loaded.js";
+import { notLoadedText, whenConnected } from "./not-loaded.js";
 import { loader } from "./on-demand.js";
 import { html } from "./render.js";
 
@@ -13,6 +13,7 @@ export class LazyPage {
   #isShown = false;
   #hasFailed = false;
   #draw;
+  #retry = () => this.#isShown && this.#hasFailed && this.enter();
 
   /** @param {(draw: () => void) => Promise<Page>} load @param {() => void} draw */
   constructor(load, draw) {
@@ -23,6 +24,7 @@ export class LazyPage {
   async enter() {
     this.#isShown = true;
     this.#hasFailed = !(await this.load());
+    if (this.#hasFailed) whenConnected(this.#retry);
     if (this.#isShown) this.#page?.enter();
     this.#draw();
   }
