@@ -190,6 +190,8 @@ def test_reset_by_mail_takes_enter_in_the_code_says_it_is_saved_and_asks_only_ab
         type_in(page, "reset-form", password="a new password", again="a new password", code=code)
     expect(page.locator("#grants-status" if has_hook else "#snackbar")).to_have_text("Your password was saved.")
     expect(page.locator("dialog[open] li bdi")).to_have_text(['Incoming hook "Builds" in general'] * has_hook)
+    if has_hook:
+        assert page.locator("#grants-status").bounding_box()["y"] < page.locator("#grants-about").bounding_box()["y"]
 
 
 @pytest.mark.sampled(group="medium")

@@ -160,10 +160,10 @@ class GrantsDialog {
     const title = this.#user ? tx("Tokens and invites created by {user}", { user: html`<bdi>${this.#user}</bdi>` }) : t("Tokens and invites you created");
     return html`${this.#dialog.heading(title)}
       <div class="form">
+        ${this.#form.status()}
         ${this.#change === "reset" && secrets.length > 0 && html`<p class="status-line bad" role="alert">${UNSUSPENDED}</p>`}
         ${suspended.length > 0 && this.#suspendedView(suspended)}
         ${(grants.length > 0 || !suspended.length) && html`<p class="help" id=${suspended.length ? null : "grants-about"}>${about}</p>`}
-        ${this.#form.status()}
         ${secrets.length > 1 && html`<div class="buttons">
           <button id="grants-end" type="button" @click=${() => this.#revoke(t("Revoke"), secrets)}>
             ${secrets.length < grants.length ? tn("Revoke {count} of these…", "Revoke {count} of these…", secrets.length) : t("Revoke all")}
