@@ -6,7 +6,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.dialogs import act
-from tests.browser.looks import PHONE, looks_right
+from tests.browser.looks import PHONE, looks_right, photograph
 from tests.browser.messages import choose, row
 from tests.support.browser.page import open_page, open_room, open_settings, room_link, visit_as
 from tests.support.nodes.people import PASSWORD, ask, asked, register, token_of
@@ -85,7 +85,7 @@ def test_locked_tab_opens_when_two_step_login_is_no_longer_required(node, ada, t
     tab.wait_for_selector('#state[data-state="live"]')
 
 
-def test_refused_scheduled_reply_names_its_cause_and_the_notice_ends_with_the_page(node, ada, tab):
+def test_refused_scheduled_reply_names_its_cause_in_its_row(node, ada, tab):
     parent = ask(node, ada, "POST", "/rooms/general", {"Message": "question"})["ID"]
     at = (datetime.now(UTC) + timedelta(days=1)).isoformat()
     ask(node, ada, "POST", "/me/scheduled", {"RoomName": "general", "Message": "answer", "ReplyTo": parent, "At": at})
@@ -94,8 +94,16 @@ def test_refused_scheduled_reply_names_its_cause_and_the_notice_ends_with_the_pa
     tab.click("#later-scheduled")
     tab.locator(".scheduled").get_by_role("button").click()
     tab.get_by_role("menuitem", name="Send now").click()
-    expect(tab.locator("#notice")).to_have_text("The message that it replies to is gone.")
-    open_page(tab, "users")
+    expect(tab.locator(".scheduled li").get_by_role("alert")).to_have_text("The message that it replies to is gone.")
+    expect(tab.locator("#notice p")).to_have_count(0)
+    photograph(tab, "send-now-refused")
+
+
+def test_notice_ends_with_its_page(node, ada, tab):
+    visit_as(tab, node, "ada").route("**/*.js", lambda route: route.abort())
+    tab.dispatch_event("#to-create", "click")
+    expect(tab.locator("#notice")).to_contain_text("could not be loaded")
+    tab.click("#to-later")
     expect(tab.locator("#notice p")).to_have_count(0)
 
 

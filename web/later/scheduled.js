@@ -30,6 +30,8 @@ export class ScheduledList {
   /** @type {object | null} Identifies this visit to the page, so that answers to an earlier one are ignored. */
   #visit = null;
   #error = "";
+  /** @type {{ id: number, text: string } | null} Why the last action on an item failed. */
+  #refusal = null;
   #load = coalesced(() => this.#read());
 
   /** @param {import("../app.js").App} app @param {() => void} draw */
@@ -45,7 +47,7 @@ export class ScheduledList {
   }
 
   leave() {
-    [this.#visit, this.items, this.#error] = [null, null, ""];
+    [this.#visit, this.items, this.#error, this.#refusal] = [null, null, "", null];
   }
 
   get failedCount() {
@@ -65,9 +67,14 @@ export class ScheduledList {
     this.#draw();
   }
 
-  /** @param {Promise<unknown>} request @param {string} done */
-  async #report(request, done) {
-    await request.then(() => snackbar(done), (problem) => this.#app.notice(errorText(problem)));
+  /** @param {number} id The item. @param {Promise<unknown>} request @param {string} done */
+  async #report(id, request, done) {
+    this.#refusal = null;
+    await request.then(() => snackbar(done), (problem) => {
+      if (this.#visit) this.#refusal = { id, text: errorText(problem) };
+      else this.#app.notice(errorText(problem));
+    });
+    this.#draw();
     this.#app.store.changed("scheduled");
   }
 
@@ -78,17 +85,21 @@ export class ScheduledList {
     const single = Kind === "message" ? t("Delete this scheduled message?") : t("Delete this reminder?");
     const question = Repeat ? t("Delete this reminder and all its repetitions?") : single;
     if (!(await app.ask(question, { explain, yes: t("Delete"), danger: true }))) return;
-    this.#report(app.chat.deleteScheduled(ID), t("Deleted."));
+    this.#report(ID, app.chat.deleteScheduled(ID), t("Deleted."));
   }
 
   /** @param {Item} item */
   #actions(item) {
     const app = this.#app;
     const copy = async () => snackbar((await copyText(item.Message, app.find("later-page"))) ? t("Copied.") : t("Could not copy."));
-    const sendNow = () => this.#report(app.chat.changeScheduled({ id: item.ID, at: null }).catch(throwForReply), t("The message is being sent."));
-    const resume = () => this.#report(app.chat.changeScheduled({ id: item.ID }), t("Reminder resumed."));
+    const sendNow = () => this.#report(item.ID, app.chat.changeScheduled({ id: item.ID, at: null }).catch(throwForReply), t("The message is being sent."));
+    const resume = () => this.#report(item.ID, app.chat.changeScheduled({ id: item.ID }), t("Reminder resumed."));
+    const edit = () => {
+      this.#refusal = null;
+      changeItem(app, item);
+    };
     return [
-      { label: t("Edit"), icon: "edit", run: () => changeItem(app, item) },
+      { label: t("Edit"), icon: "edit", run: edit },
       item.Kind === "message" && !hasLostPlace(item) && { label: t("Send now"), icon: "send", run: sendNow },
       item.Repeat && item.Error && !hasLostPlace(item) && { label: t("Resume"), icon: "retry", run: resume },
       item.Message && { label: t("Copy text"), icon: "copy", run: copy },
@@ -124,15 +135,17 @@ export class ScheduledList {
       ${Repeat && html`<small>${repeatText(Repeat)}</small>`}
       ${Files.length > 0 && html`<small>${Files.map((file) => isolated(shownName(file))).join(", ")}</small>`}
       ${ErrorDetail && html`<small><span class="form-error">${ErrorDetail}</span></small>`}
+      ${this.#refusal?.id === item.ID && html`<small role="alert"><span class="form-error">${this.#refusal.text}</span></small>`}
     </div>${rowMenu(when, false, () => this.#actions(item))}</li>`;
   }
 
   /** @param {unknown} empty What to show if the list is empty. */
   view(empty) {
-    const [{ items }, error] = [this, this.#error];
+    const [{ items }, error, refusal] = [this, this.#error, this.#refusal];
     return html`
       <div id="scheduled-status" role="status">
         ${error && html`<p class="status-line bad">${error} <button type="button" @click=${this.#load}>${t("Try again")}</button></p>`}
+        ${refusal && !items?.some(({ ID }) => ID === refusal.id) && html`<p class="status-line bad">${refusal.text}</p>`}
         ${!items && !error && html`<p class="status-line">${t("Loading…")}</p>`}
       </div>
       ${items?.length === 0 && empty}
