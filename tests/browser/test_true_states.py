@@ -44,6 +44,22 @@ def test_private_room_of_others_is_not_shown_as_a_public_one(node, ada, tab, is_
     looks_right(tab)
 
 
+@pytest.mark.parametrize("is_private", [False, True], ids=["missing", "private"])
+def test_newcomer_is_led_to_the_rooms_whether_general_is_missing_or_private(node, tab, is_private):
+    register(node, "ada", Role="admin")
+    register(node, "bob")
+    ask(node, ada := token_of(node, "ada"), "POST", "/rooms/ops", {"Message": "hello"})
+    if is_private:
+        ask(node, ada, "PUT", "/rooms/general", {"Private": True})
+    ask(node, ada, "PUT", "/team/profile", {"Closed": True})
+    visit_as(tab, node, "bob")
+    expect(tab.locator("#empty")).to_have_text("Welcome to raft-chat Browse rooms Create a room", use_inner_text=True)
+    looks_right(tab)
+    photograph(tab, "no-general")
+    tab.locator("#empty").get_by_role("button", name="Browse rooms").click()
+    expect(tab.locator("#browse-dialog")).to_contain_text("ops")
+
+
 def test_removal_from_a_private_room_keeps_a_begun_text_in_sight(node, ada, tab):
     ask(node, ada, "PUT", "/team/profile", {"Closed": True})
     ask(node, ada, "PUT", "/rooms/board", {"Private": True})

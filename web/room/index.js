@@ -63,8 +63,19 @@ function welcome(app) {
       <h2><bdi>${room}</bdi></h2>
       <p>${errorText({ code: "room_is_person" })}</p>`;
   }
+  // People begin here without having asked for it, so the page greets them, and claims nothing about the room.
+  if (room === "general" && mayBeHidden(app.store, room)) {
+    return html`
+      <span class="emblem">${icon("hash")}</span>
+      <h2>${t("Welcome to {team}", { team: teamName(app.store) })}</h2>
+      ${setupHint(app.store)}
+      <div class="offers">
+        <button class="yes" type="button" @click=${() => app.browseRooms()}>${icon("search")}<span>${t("Browse rooms")}</span></button>
+        <button type="button" @click=${() => app.createRoom()}>${icon("plus")}<span>${t("Create a room")}</span></button>
+      </div>`;
+  }
   if (mayBeHidden(app.store, room)) {
-    const isMadeByPost = app.store.auth !== "required" || room === "general";
+    const isMadeByPost = app.store.auth !== "required";
     return html`
       <span class="emblem">${icon("hash")}</span>
       <h2><bdi>${titleOf(app.store, room)}</bdi></h2>
