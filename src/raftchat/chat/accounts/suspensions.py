@@ -88,11 +88,11 @@ class Suspensions(Part):
         is_own = given.by == owner and kind in PERSONAL_KINDS
         if not (is_own or state.accounts.may_administer(given.by)):
             return "forbidden"
-        del self.owners[given.grant]
+        if kind is GrantKind.MAIL_SERVER:  # First, so that it sees that it was only suspended.
+            state.mail_settings.switch(state, entry, is_on=True)
+        self.lift(kind, id)
         if kind is GrantKind.BOT:
             state.bots.begin_session(state, entry, state.bots.by_id[id])
-        elif kind is GrantKind.MAIL_SERVER:
-            state.mail_settings.switch(state, entry, is_on=True)
         by, of = (by_id[each].name if each in by_id else "" for each in (given.by, owner))
         record = AuditRecord(entry.index, entry.time_ms, by, given.address, f"confirm grant {kind}-{id}", of)
         state.audit.append(record._replace(actor=owner if is_own else 0), is_of_admin=not is_own)

@@ -168,6 +168,8 @@ class MailQueue(Part):
             case FailuresTold():
                 for id in given.mails:
                     self.failures.pop(id, None)
+            case QueueNotice(is_alert=True) if state.mail_settings.is_suspended(state):
+                self._queue_notice(state, entry, given)
             case _ if not state.mail_settings.is_on:
                 return "mail_off"
             case QueueConfirmation():
@@ -274,7 +276,7 @@ class MailQueue(Part):
     def _tell_former_address(self, state: ChatState, left: AddressLeft) -> None:
         """A thief who has the password would first divert the owner's mail."""
         state.reset_links.end_mailed(left.account, left.former)
-        if state.mail_settings.is_on:
+        if state.mail_settings.is_on or state.mail_settings.is_suspended(state):
             key = f"address left {left.entry.index}"
             self._add(left.entry, Mail(Purpose.ADDRESS_LEFT, key, left.former, left.account, left.account))
             if left.by_profile:
@@ -366,7 +368,7 @@ class MailQueue(Part):
         if not now.url:
             self._give_up_links(state, SERVER_REMOVED)
             self._remove_if(lambda mail: True)
-        elif not now.is_on:
+        elif not (now.is_on or state.mail_settings.is_suspended(state)):
             self._remove_if(lambda mail: mail.purpose is Purpose.MISSED)
 
     @on(EntriesLost)

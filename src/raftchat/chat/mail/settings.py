@@ -86,7 +86,7 @@ class MailSettings(Part):
         self.first_index = 0
         """The entry in which an administrator first set mail up."""
         self.on_index = 0
-        """The entry that last turned it on. No earlier message is mailed."""
+        """The entry that last turned it on, other than after a suspension. No earlier message is mailed."""
         self.url_by = self.chat_url_by = 0
         """Who last changed these two settings, as `By.account`."""
 
@@ -96,6 +96,10 @@ class MailSettings(Part):
     @property
     def is_on(self) -> bool:
         return self.current.is_on
+
+    def is_suspended(self, state: ChatState) -> bool:
+        """Whether mail is off only until somebody confirms the server after a reset. What falls due meanwhile waits."""
+        return bool(self.current.secret) and state.suspensions.has(GrantKind.MAIL_SERVER, MAIL_SERVER_ID)
 
     @command(KIND_MAIL_SETTINGS, may_change_rights=False)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
@@ -124,8 +128,9 @@ class MailSettings(Part):
         self._change(state, entry, self.current._replace(is_on=is_on))
 
     def _change(self, state: ChatState, entry: Entry, after: Settings) -> None:
+        was_suspended = self.is_suspended(state)
         before, self.current = self.current, after
-        if after.is_on and not before.is_on:
+        if after.is_on and not (before.is_on or was_suspended):
             self.on_index = entry.index
         if after.is_on != before.is_on:
             self._journal.note(MailSwitched())

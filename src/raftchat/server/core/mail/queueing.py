@@ -1,4 +1,4 @@
-"""Proposes the mails and confirmations that other features cause. It does nothing while mail is off."""
+"""Proposes the mails and confirmations that other features cause. While mail is off, it proposes none."""
 
 from __future__ import annotations
 
@@ -12,9 +12,13 @@ from raftchat.server.core.services.services import Services
 
 
 async def mail_notice(services: Services, account: int, text: str, label: str, *, is_alert: bool = False) -> None:
-    """Queue a notice in Markdown for the account's confirmed address, once for each `label`. Raises Problem."""
+    """Queue a notice in Markdown for the account's confirmed address, once for each `label`. Raises Problem.
+
+    An alert also waits for a suspended mail server. A notice of health would be out of date by then.
+    """
     state = services.replica.state
-    if state.mail_settings.is_on and state.mailboxes.reachable(state, account):
+    is_kept = state.mail_settings.is_on or (is_alert and state.mail_settings.is_suspended(state))
+    if is_kept and state.mailboxes.reachable(state, account):
         await commit_change(services, QueueNotice(account, label, text, is_alert).command())
 
 

@@ -6,6 +6,7 @@ stored: a new leader looks into each inbox once.
 
 from __future__ import annotations
 
+from raftchat.chat.accounts.grant_kinds import GrantKind
 from raftchat.chat.attention.rule import is_quiet
 from raftchat.chat.attention.threads import accounts_in
 from raftchat.chat.commands import KIND_POST
@@ -40,15 +41,24 @@ class MissedFinder:
         self._read_index = self._last_old_index(self._replica.log_time_ms)
         self._waiting: dict[int, float] = dict.fromkeys(self._replica.state.mailboxes.by_account, 0.0)
         """The accounts whose inbox is worth a look, and from which log time on."""
+        self._suspended: set[int] = set()
+        """The accounts whose address was suspended in the last round."""
 
     async def run_round(self) -> None:
         last_index = self._last_old_index(now_ms := self._replica.log_time_ms)
         while self._read_index < last_index:
             await self._read_on(last_index)
+        self._note_resumed()
         if last_ids := await self._look(last_index, now_ms):
             await commit_change(self._services, QueueMissed(last_ids).command())
             for account, _ in last_ids:
                 del self._waiting[account]
+
+    def _note_resumed(self) -> None:
+        """Look again for those whose address is no longer suspended. What fell due meanwhile was passed over."""
+        suspended = {id for kind, id in self._replica.state.suspensions.owners if kind is GrantKind.MAIL}
+        self._waiting |= dict.fromkeys(self._suspended - suspended, 0.0)
+        self._suspended = suspended
 
     def _last_old_index(self, now_ms: float) -> int:
         return index_at(self._replica.reader, self._replica.state, int(now_ms) - self._delay_ms) - 1
