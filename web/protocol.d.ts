@@ -2171,6 +2171,7 @@ export type TeamMail = {
   From: string;
   Address: string;
   On: boolean;
+  Suspended: boolean;
   Texts: boolean;
   PerMinute: number;
   Waiting: number;

@@ -2124,7 +2124,7 @@ export class PlainCalls {
     password?: string;
     /** The web client's URL, for links. At first that of `--domain`, `--public-urls` or this request. */
     address?: string;
-    /** False after a restore. Messages from while it is off are not mailed. */
+    /** False after a restore. Messages from while it is off are not mailed, unless it was suspended. */
     on?: boolean;
     /** False: mails name only the writer and the room of a message. */
     texts?: boolean;

@@ -50,6 +50,7 @@ const HEADLINES = {
   offsite_ended: t("Backups are no longer copied off-site."),
   pushes_failing: t("Push notifications are failing."),
   mail_failing: t("Mail is not being sent."),
+  mail_suspended: t("Mail is not being sent."),
   hooks_failing: t("Outgoing webhooks are failing."),
   bots_failing: t("Requests to bots are failing."),
   calls_lack_relay: t("Calls lack the secret of their TURN server."),

@@ -116,10 +116,12 @@ export class MailPage {
   }
 
   /** @param {TeamMail} mail */
-  #stateView({ On, NeedsPassword, Waiting, SentAt, Error: reason, FailedAt, Confirmed }) {
+  #stateView({ On, Suspended, NeedsPassword, Waiting, SentAt, Error: reason, FailedAt, Confirmed }) {
     const settingsLink = (/** @type {unknown} */ content) => html`<a href="#//notifications">${content}</a>`;
     return html`
-      ${!On && html`<p class="status-line bad" id="mail-off">${t("Mail is off. Restoring a backup also turns it off.")}</p>`}
+      ${!On && html`<p class="status-line bad" id="mail-off">${Suspended
+        ? t("A password reset suspended mail, because an intruder may have set it up. Check the settings below before you turn it on. Mails wait until then.")
+        : t("Mail is off. Restoring a backup also turns it off.")}</p>`}
       ${NeedsPassword && html`<p class="status-line bad" id="mail-needs-password">${t("Enter the mail server's password again. Backups do not have it.")}</p>`}
       ${FailedAt && html`<p class="status-line bad" id="mail-error">
         ${t("The last attempt failed: {time}.", { time: momentText(new Date(FailedAt)) })} <span class="mail-reason" lang="en" dir="ltr">${reason}</span>

@@ -21,6 +21,11 @@ _TEST_TIMEOUT_S = 60.0
 _LINKS_TIMEOUT_S = 300.0
 """The node commits one entry for each account."""
 _SET_UP = "raft-chat mail set smtp://chat@mail.example.org:587 --from chat@example.org"
+_SUSPENDED = (
+    "The password of the administrator who set it up was reset, and an intruder may have chosen the server or the"
+    " address of links. If both are yours, run `raft-chat user confirm mail-server-1`, and what waits is sent. If not,"
+    " correct them before you turn mail on."
+)
 
 EPILOG = f"""
 \b
@@ -148,6 +153,8 @@ def _sending_settings(url: str) -> dict[str, Any]:
     settings = _settings(url)
     if not settings["URL"]:
         raise api.RequestFailed(f"mail is not set up. For example: {_SET_UP}")
+    if settings.get("Suspended"):
+        raise api.RequestFailed(f"mail is suspended: see `raft-chat mail status`. {_SUSPENDED}")
     if not settings["On"]:
         raise api.RequestFailed("mail is off. Turn it on with `raft-chat mail set --on`")
     return settings
@@ -155,7 +162,7 @@ def _sending_settings(url: str) -> dict[str, Any]:
 
 def _show(settings: dict[str, Any]) -> None:
     rows = {
-        "Mail": "on" if settings["On"] else "off",
+        "Mail": "on" if settings["On"] else "suspended" if settings.get("Suspended") else "off",
         "Server": settings["URL"],
         "From": settings["From"],
         "Links to": settings["Address"],
@@ -167,6 +174,8 @@ def _show(settings: dict[str, Any]) -> None:
     }
     for name, value in rows.items():
         output.echo(f"{name:<12}{value}")
+    if settings.get("Suspended"):
+        output.say(f"Mail is suspended. {_SUSPENDED}")
     if settings["Error"]:
         output.say(f"Failed at {_minute(settings['FailedAt'])}: {settings['Error']}")
     if settings["NeedsPassword"]:

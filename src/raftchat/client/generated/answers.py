@@ -563,7 +563,9 @@ class MailSettings:
     sender: str = ""
     address: str = ""
     on: bool = False
-    """False after a restore. Messages from while it is off are not mailed."""
+    """False after a restore. Messages from while it is off are not mailed, unless it was suspended."""
+    suspended: bool = False
+    """It is off because the password of whoever set it up was reset. Mails wait until it is on again."""
     texts: bool = False
     """False: mails name only the writer and the room of a message."""
     per_minute: int = 0
@@ -589,6 +591,7 @@ class MailSettings:
             get("From", ""),
             get("Address", ""),
             get("On", False),
+            get("Suspended", False),
             get("Texts", False),
             get("PerMinute", 0),
             get("Waiting", 0),

@@ -1164,7 +1164,7 @@ class SyncPlainCalls:
         - `password`: In place of one in `URL`, and not percent-encoded.
         - `address`: The web client's URL, for links. At first that of `--domain`, `--public-urls` or this
         request.
-        - `on`: False after a restore. Messages from while it is off are not mailed.
+        - `on`: False after a restore. Messages from while it is off are not mailed, unless it was suspended.
         - `texts`: False: mails name only the writer and the room of a message.
         - `per_minute`: The most mails in a minute. At first 60. With Microsoft 365, it is at most 30.
         """

@@ -29,7 +29,8 @@ async def mail_new_address(
     to = state.profiles.of(account.id).email
     is_known = any(is_same_address(to, each) for each in ("", former, state.mailboxes.of(account.id).address))
     is_waiting = lacks_login(state, account)
-    if is_known or account.is_bot or account.disabled or not state.mail_settings.is_on:
+    is_off = not (state.mail_settings.is_on or state.mail_settings.is_suspended(state))
+    if is_known or account.is_bot or account.disabled or is_off:
         return None
     if is_waiting and not had_link:
         return "not yet"

@@ -45,7 +45,9 @@ _ERRORS = (400, 401, 403, 408, 409, 413, 415, 422, 503, 507)
 _WITH_LOGIN = f"{api.ADMINISTRATORS} An API token may not do this, because the mail server sees reset links."
 
 _Sender = Annotated[MailAddress, Rule("The sender's address. Its name is the team's.", code="from_{}")]
-_On = Annotated[bool, Rule("False after a restore. Messages from while it is off are not mailed.")]
+_On = Annotated[
+    bool, Rule("False after a restore. Messages from while it is off are not mailed, unless it was suspended.")
+]
 _Texts = Annotated[bool, Rule("False: mails name only the writer and the room of a message.")]
 _PerMinute = Annotated[
     int,
@@ -83,6 +85,9 @@ class TeamMail(Shape, kw_only=True):
     sender: str = field(name="From")
     address: str
     on: _On
+    suspended: Annotated[
+        bool, Rule("It is off because the password of whoever set it up was reset. Mails wait until it is on again.")
+    ]
     texts: _Texts
     per_minute: _PerMinute
     waiting: Annotated[int, Rule("The mails in the queue.")]
@@ -111,6 +116,7 @@ def _response(services: Services) -> Response:
         sender=settings.sender,
         address=settings.url and chat_url(services.config, settings),
         on=settings.is_on,
+        suspended=state.mail_settings.is_suspended(state),
         texts=settings.has_texts,
         per_minute=mails_per_minute(settings),
         waiting=len(queue.mails),

@@ -6,6 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 from heapq import nlargest
 
+from raftchat.chat.accounts.grant_kinds import MAIL_SERVER_ID, GrantKind
 from raftchat.chat.addresses import target_of
 from raftchat.chat.attention.push import Device
 from raftchat.chat.mail.commands import Result
@@ -63,6 +64,21 @@ def _mail(facts: Facts) -> Iterator[Finding]:
             f"Mail is not sent. {why.rstrip('.')}.",
             "Check the server under Team settings › Mail, or with `raft-chat mail status`. Every voting node must "
             "reach it. This ends with the next mail that it takes, such as that of `raft-chat mail test`.",
+        )
+
+
+def _suspended_mail(facts: Facts) -> Iterator[Finding]:
+    state = facts.state
+    if state.mail_settings.is_suspended(state):
+        owner = state.accounts.by_id.get(state.suspensions.owners[GrantKind.MAIL_SERVER, MAIL_SERVER_ID])
+        yield Finding(
+            "mail_suspended",
+            0,
+            f"Mail is suspended since the reset of {owner.name if owner else 'a deleted account'}'s password, because"
+            " an intruder may have set it up with that account.",
+            "Check the server and the address of links under Team settings › Mail, or with `raft-chat mail status`. If "
+            f"both are yours, run `raft-chat user confirm {GrantKind.MAIL_SERVER}-{MAIL_SERVER_ID}`, and what waits is "
+            "sent. If not, correct them before you turn mail on, or run `raft-chat mail remove`.",
         )
 
 
@@ -156,4 +172,4 @@ def _takeover(facts: Facts) -> Iterator[Finding]:
 
 
 OF_MEMBER = ()
-OF_CLUSTER = (_pushes, _mail, _hooks, _bots, _restore, _takeover)
+OF_CLUSTER = (_pushes, _mail, _suspended_mail, _hooks, _bots, _restore, _takeover)
