@@ -416,6 +416,7 @@ export type AccountWithSessions = {
   Title?: string;
   Status?: string;
   Email?: string;
+  ConfirmedEmail?: string;
   Bot?: boolean;
   DeletingMessages?: boolean;
   Until?: string;

@@ -193,8 +193,8 @@ export class UsersPage {
   }
 
   #row(user) {
-    const { User, DisplayName, Email, Role, Disabled, DeletingMessages, Sessions, CreatedAt } = user;
-    const known = [DisplayName, Email].filter(Boolean).map(isolated).join(" · ");
+    const { User, DisplayName, Email, ConfirmedEmail, Role, Disabled, DeletingMessages, Sessions, CreatedAt } = user;
+    const known = [DisplayName, Email, ConfirmedEmail?.toLowerCase() !== Email?.toLowerCase() && ConfirmedEmail].filter(Boolean).map(isolated).join(" · ");
     const created = new Date(CreatedAt);
     return html`<tr>
       <td class="picture">${avatar(User)}</td>

@@ -28,6 +28,7 @@ const CAUSES = {
   account_in_use: () => /* Translators: "it" is a name that is taken. */ t("If it is yours, log in, or ask an administrator for a reset link."),
   account_waiting: () => t("If it is yours, your account is waiting: open your personal link, or ask an administrator for one."),
   address_in_use: ({ name }) => t("The address belongs to the account {name}.", { name }),
+  address_of_another: ({ name }) => t("The address belongs to the account {name}.", { name }),
   address_disabled: ({ name }) =>
     t("The address belongs to the disabled account {name}. Enable that, or pass on an invite link if this is somebody else.", { name }),
   address_waiting: ({ name }) =>

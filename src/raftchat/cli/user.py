@@ -124,16 +124,33 @@ def list_users(url: str, as_json: bool) -> None:
 @click.option("--title", metavar="TEXT", help="What the person does.")
 @click.option("--status", metavar="TEXT", help="A short note beside the name.")
 @click.option("--email", type=Address(), help="It logs in like the name. Only the person and administrators see it.")
-def profile(url: str, name: str, **texts: str | None) -> None:
+@click.option("--yes", is_flag=True, help="Do not ask if another account has that address.")
+def profile(url: str, name: str, yes: bool, **texts: str | None) -> None:
     """Show or change the profile of NAME. An empty text is removed."""
     body = {_PROFILE[option]: text for option, text in texts.items() if text is not None}
     with api.exit_on_error(), lookalikes.hints(url, user=name):
-        answer = api.send(url, f"{api.user_path(name)}/profile", "PUT", body) if body else {}
+        answer = _put_profile(url, name, body, yes=yes) if body else {}
         (found,) = api.require_objects(url, [api.ask(url, api.user_path(name))], "User")
     for member in ("User", *_PROFILE.values()):
         output.echo(f"{member:<12} {found.get(member, '-')}")
+    if "ConfirmedEmail" in found:
+        output.echo(f"{'Confirmed':<12} {found['ConfirmedEmail']}")
     if mailed := _MAILED.get(api.require_object(url, answer).get("Mailed", "")):
         output.say(mailed, err=True)
+
+
+def _put_profile(url: str, name: str, body: dict[str, str], *, yes: bool) -> Any:
+    """Send the change, and ask if the address is another account's. Raises RequestFailed."""
+    path = f"{api.user_path(name)}/profile"
+    try:
+        return api.send(url, path, "PUT", body)
+    except api.RequestFailed as error:
+        if error.code != "email_taken":
+            raise
+        output.say(error.detail.partition(" To give it to both")[0], err=True)
+    if not yes:
+        require_consent(f"Give it to {name} too? Whoever reads it may be mailed a link for {name}.")
+    return api.send(url, f"{path}?shared=true", "PUT", body)
 
 
 @user.command(epilog=example("raft-chat user disable bob --take-hooks", "raft-chat user disable eve --delete-messages"))

@@ -14,6 +14,8 @@ from raftchat.chat.accounts.profiles import set_profile
 from raftchat.chat.audit.record import Values
 from raftchat.chat.commands import Command
 from raftchat.chat.errors import Refused
+from raftchat.chat.state import ChatState
+from raftchat.server.core.access.address_owners import owners
 from raftchat.server.core.access.administration import administrator, cluster_manager
 from raftchat.server.core.access.commits import commit_account_change
 from raftchat.server.core.access.identity import caller_of, require_current
@@ -30,6 +32,7 @@ from raftchat.server.drivers.routes.request import (
     account_session,
     admit_to_account,
     own_time_ms,
+    query_of,
     settle_read,
 )
 from raftchat.server.drivers.routes.user_admin import admin_and_account
@@ -133,6 +136,11 @@ async def _until_ms(services: Services, session: Session, end: StatusEnd) -> int
         f"{api.ADMINISTRATORS} {_PARTIAL} While mail is on, a new `Email` is mailed a link that confirms it. An account"
         " that cannot log in yet gets its personal link instead, if that had been mailed to the former address."
     ),
+    parameters=[
+        api.flag(
+            "shared", "`true`: also if another account has the new `Email`, which otherwise gets 409 `email_taken`."
+        )
+    ],
     body=api.json_body(NewProfileWithEmail),
 )
 async def _put_other(services: Services, request: Request) -> Response:
@@ -140,6 +148,9 @@ async def _put_other(services: Services, request: Request) -> Response:
     new = await read_shape(request, services.config, NewProfileWithEmail)
     _, account = await admin_and_account(services, request)
     command = profile_command(account, new)
+    if not query_of(services, request).flag("shared", strict=True) and new.email:
+        await services.wait_current()
+        _refuse_address_of_another(services.replica.state, account, new.email.strip())
     # Not the texts themselves, which are erased when they are replaced.
     values: Values = {"Fields": list(to_builtins(new))}
     manager = cluster_manager(services, caller := caller_of(request.scope))
@@ -151,3 +162,11 @@ async def _put_other(services: Services, request: Request) -> Response:
     shown = _shown(services, account)
     mailed = new.email and await mail_new_address(services, caller, account, former, had_link=had_link)
     return json_response(services, shown | ({"Mailed": mailed} if mailed else {}))
+
+
+def _refuse_address_of_another(state: ChatState, account: Account, address: str) -> None:
+    """Raise Problem `email_taken`, because its owner would be mailed this account's link. A bot gets no link."""
+    found = owners(state, address)
+    if found and not account.is_bot and all(each is not account for each in found):
+        detail = "The address belongs to the account {name}. To give it to both, ask with shared=true."
+        raise Problem("email_taken", detail, cause="address_of_another", name=found[0].name)

@@ -49,6 +49,9 @@ class AccountWithSessions(AccountShape):
     title: str | UnsetType = UNSET
     status: str | UnsetType = UNSET
     email: str | UnsetType = UNSET
+    confirmed_email: Annotated[
+        str | UnsetType, Rule("The address that the person has confirmed. It logs in too, and gets their mails.")
+    ] = UNSET
     bot: Annotated[bool | UnsetType, Rule("Only for a bot.")] = UNSET
     deleting_messages: Annotated[bool | UnsetType, Rule("Only while its messages are being deleted.")] = UNSET
     until: EndOfAccess = UNSET
@@ -177,6 +180,7 @@ def _shown(services: Services, account: Account) -> AccountWithSessions:
     return AccountWithSessions.of(
         account,
         sessions=len(listed(account)),
+        confirmed_email=state.mailboxes.of(account.id).address or UNSET,
         bot=account.is_bot or UNSET,
         deleting_messages=deleting,
         until=end_of_access(account.until_ms),

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 
 from raftchat.chat.accounts.account_commands import Role, disable, register
@@ -9,6 +11,7 @@ from raftchat.chat.accounts.profiles import set_profile
 from raftchat.chat.mail import quotas
 from tests.support.rest import problem
 from tests.support.server.mail import BOB, YAN, Mailed, mailed
+from tests.support.server.operator import Operator
 from tests.support.server.people import PASSWORD
 from tests.support.server.team import ADMIN
 
@@ -107,3 +110,31 @@ def test_administrator_is_told_if_the_corrected_address_cannot_be_mailed(mailed:
     assert correct(mailed, "bob", "bö@example.org") == "failed"
     answers = [correct(mailed, "bob", f"{number}@example.org") for number in range(quotas.CONFIRMATIONS_MAX + 1)]
     assert answers == [*["confirmation"] * quotas.CONFIRMATIONS_MAX, "failed"]
+
+
+def test_address_of_another_account_is_refused_with_its_owner_unless_it_is_to_be_shared(mailed: Mailed):
+    add_imported(mailed, "ida", ANN)
+    for address, owner in ((YAN.upper(), "yan"), (ANN, "ida")):
+        refused = mailed.ask("PUT", "/users/bob/profile", mailed.zoe, {"Email": address, "Title": "Painter"})
+        problem(refused, 409, "email_taken", retryable=False)
+        assert refused.json()["values"] == {"cause": "address_of_another", "name": owner}
+    assert not any(mailed.state.profiles.of(mailed.account("bob")))
+    assert not mailed.state.mail_queue.last_id
+    mailed.ask("PUT", "/users/bob/profile?shared=true", mailed.zoe, {"Email": YAN}).raise_for_status()
+    for name in ("bob", "yan"):
+        assert correct(mailed, name, YAN) is None, "an address that the account has already can be repeated"
+
+
+def test_command_asks_before_it_shares_an_address(mailed: Mailed, tmp_path: Path):
+    (zoe := Operator(mailed.worker, tmp_path)).login("zoe")
+    refused = zoe.run("user", "profile", "bob", "--email", YAN)
+    assert (refused.exit_code, "account yan" in refused.stderr, "add --yes" in refused.stderr) == (1, True, True)
+    assert f"Email        {YAN}" in zoe.done("user", "profile", "bob", "--email", YAN, "--yes")
+
+
+def test_only_administrators_see_a_confirmed_address(mailed: Mailed, tmp_path: Path):
+    listed = {each["User"]: each.get("ConfirmedEmail") for each in mailed.ask("GET", "/users", mailed.zoe).json()}
+    assert (listed["yan"], listed["bob"]) == (YAN, None)
+    assert all(YAN not in mailed.ask("GET", path, mailed.bob).text for path in ("/users", "/users/yan", "/team/people"))
+    (zoe := Operator(mailed.worker, tmp_path)).login("zoe")
+    assert f"Confirmed    {YAN}" in zoe.done("user", "profile", "yan")

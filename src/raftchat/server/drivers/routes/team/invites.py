@@ -69,7 +69,7 @@ _MEMBER_BOUNDS = (
 declare(
     "too_many_own_invites", Kind(409, False, "You have {max} valid invites: revoke one first.", max=MEMBER_INVITES_MAX)
 )
-declare("email_taken", Kind(409, False, "An account has this mail address, so it gets no invite."))
+declare("email_taken", Kind(409, False, "An account has this mail address already."))
 
 
 def _checked_address(address: str, config: Config) -> str:
