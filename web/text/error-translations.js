@@ -50,7 +50,7 @@ const COMPLETE = {
   invite_invalid: t("This invite link is incomplete, or was revoked. Ask for a new one."),
   invite_expired: t("This invite link has expired. Ask for a new one."),
   invite_used_up: t("This invite link is used up. Ask for a new one."),
-  invite_has_account: t("The invited address has an account already. Log in with it, or ask an administrator."),
+  invite_has_account: t("The invited address has an account already. If you cannot log in, ask an administrator."),
   invite_not_found: t("This invite no longer exists."),
   too_many_invites: t("The team has reached its limit of invites. Revoke one first."),
   reset_link_invalid: t("This link is incomplete, was already used, or was revoked. Ask for a new one."),

@@ -68,7 +68,8 @@ def test_member_is_not_told_of_an_account_and_the_invite_creates_no_second_one(m
     if has_left:
         mailed.commit(disable(mailed.account("yan"), ADMIN))
     assert [each["Mail"] for each in invite(mailed, mailed.bob, YAN, ANN).json()["Invites"]] == [YAN, ANN]
-    problem(join(mailed, mailed.server.take(YAN).code), 403, "invite_has_account", retryable=False)
+    problem(refused := join(mailed, mailed.server.take(YAN).code), 403, "invite_has_account", retryable=False)
+    assert "If you cannot log in, ask an administrator." in refused.json()["detail"]
 
 
 def test_invite_creates_no_account_once_its_address_is_confirmed_by_another(mailed: Mailed):

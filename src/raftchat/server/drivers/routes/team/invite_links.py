@@ -36,7 +36,7 @@ _POLL_MIN_S, _POLL_MAX_S = 0.02, 1.0
 
 declare(
     "invite_has_account",
-    Kind(403, False, "The invited address has an account already. Log in with it, or ask an administrator."),
+    Kind(403, False, "The invited address has an account already. If you cannot log in, ask an administrator."),
 )
 
 
