@@ -221,13 +221,13 @@ export class Calls extends PlainCalls {
   }
 
   /**
-   * A missing text stays, and an empty one is removed. `email` needs `user`.
+   * A missing text stays, and an empty one is removed. `email` needs `user`, and `shared` if another account has it.
    * @param {{ displayName?: string, title?: string, status?: string, statusUntil?: Date | string | null, email?: string,
-   *   user?: string }} profile
+   *   user?: string, shared?: boolean }} profile
    */
-  setProfile({ displayName, title, status, statusUntil, email, user }) {
+  setProfile({ displayName, title, status, statusUntil, email, user, shared }) {
     const body = { DisplayName: displayName, Title: title, Status: status, StatusUntil: statusUntil, Email: email };
-    return this.#call("PUT", `${accountPath(user)}/profile`, body);
+    return this.#call("PUT", `${accountPath(user)}/profile`, body, { shared });
   }
 
   /**

@@ -35,6 +35,7 @@ const CALLS = [
   ["findPeople", ["an", 5], "GET /me/people?contains=an&limit=5"],
   ["allPeople", [], "GET /team/people"],
   ["profile", [], "GET /me/profile"],
+  ["setProfile", [{ user: "bob", email: "a@example.org", shared: true }], 'PUT /users/bob/profile?shared=true {"Email":"a@example.org"}'],
   ["setProfile", [{ displayName: "Ann", title: "" }], 'PUT /me/profile {"DisplayName":"Ann","Title":""}'],
   ["setSettings", [{ timeZone: "UTC" }], 'PUT /me/settings {"TimeZone":"UTC"}'],
   ["setSettings", [{ quietTo: "", pausedUntil: null }], 'PUT /me/settings {"QuietTo":"","PausedUntil":null}'],

@@ -54,12 +54,13 @@ _OF_A_PERSON = re.compile(r"/(me|login|logout|search)\b")
 
 
 class RequestFailed(Exception):
-    """The message is for the user. `code` is the API's error code, or empty. `detail` is the node's own text."""
+    """The message is for the user. `code` is the API's error code, or empty. `detail` and `values` are the node's."""
 
-    def __init__(self, message: str, code: str = "", detail: str = "") -> None:
+    def __init__(self, message: str, code: str = "", detail: str = "", values: Mapping[str, Any] = {}) -> None:
         super().__init__(message)
         self.code = code
         self.detail = detail or message
+        self.values = values
 
 
 class StatusByDefault(click.Group):
@@ -387,7 +388,7 @@ def _exchange(
     lacks_rights = code in _NEEDS_RIGHTS or (code == "no_leader" and request.path == "/raft")
     if lacks_rights and sock is None and (advice := _way_without_token(url, request.path, refusal)):
         detail = f"{detail.rstrip('.')}. {advice}"
-    raise RequestFailed(f"{url} answers {response.status}: {detail}", code, problem.detail)
+    raise RequestFailed(f"{url} answers {response.status}: {detail}", code, problem.detail, problem.values)
 
 
 def _needs_a_person(path: str) -> str:

@@ -147,7 +147,7 @@ def _put_profile(url: str, name: str, body: dict[str, str], *, yes: bool) -> Any
     except api.RequestFailed as error:
         if error.code != "email_taken":
             raise
-        output.say(error.detail.partition(" To give it to both")[0], err=True)
+        output.say(f"The address belongs to the account {error.values['name']}.", err=True)
     if not yes:
         require_consent(f"Give it to {name} too? Whoever reads it may be mailed a link for {name}.")
     return api.send(url, f"{path}?shared=true", "PUT", body)

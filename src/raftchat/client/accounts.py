@@ -130,10 +130,11 @@ class AccountCalls(PlainCalls):
         email: str | None = None,
         user: str | None = None,
         status_until: datetime | None = None,
+        shared: bool = False,
     ) -> Profile:
         """Change a profile. None leaves a text as it is, and an empty one removes it.
 
-        `user` and `email` are for administrators.
+        `user` and `email` are for administrators. `shared` allows an `email` that another account has.
         Your own status is removed at `status_until`. A new one without that has no end.
         """
         if status_until is not None and user is not None:
@@ -142,7 +143,8 @@ class AccountCalls(PlainCalls):
             raise ValueError("only an administrator sets an e-mail address: name the user")
         texts = {"DisplayName": display_name, "Title": title, "Status": status, "Email": email}
         body = {**texts, "StatusUntil": status_until}
-        return Profile.from_json(await self._call("PUT", f"{_account_path(user)}/profile", body=body))
+        path = f"{_account_path(user)}/profile"
+        return Profile.from_json(await self._call("PUT", path, query={"shared": shared or None}, body=body))
 
     async def all_people(self) -> tuple[Profile, ...]:
         """Everybody, without e-mail addresses. `stream(people=True)` tells of changes."""

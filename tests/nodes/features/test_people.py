@@ -47,6 +47,7 @@ def test_a_new_leader_finishes_deleting_spam_and_profiles_survive_an_import_and_
             root.set_profile(user="zoe", display_name="Zoe Adams", email="zoe@example.org")
             changed = next(event for event in events if isinstance(event, PeopleChanged) and event.changed)
             assert [(each.shown_name, each.email) for each in changed.changed] == [("Zoe Adams", "")]
+            root.set_profile(user="root", email="zoe@example.org", shared=True)
             root.delete_user_messages("eve")
             next(event for event in events if isinstance(event, Deleted))
             leader.kill()
