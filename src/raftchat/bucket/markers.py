@@ -39,7 +39,7 @@ class _Seal(msgspec.Struct, rename="pascal"):
 
 
 class Markers:
-    """For any thread. All methods block, and raise BucketFailed."""
+    """Reads and writes the marker and the inquiry, in any thread. All methods block, and raise BucketFailed."""
 
     def __init__(self, s3: S3) -> None:
         self._s3 = s3
@@ -99,7 +99,7 @@ class Markers:
         return self._s3.has_versions("owner")
 
     def inquiry(self) -> Inquiry | None:
-        """None: there is none, or it is damaged."""
+        """Return another cluster's inquiry, or None if there is none or it is damaged."""
         with suppress(NoSuchObject, *_UNREADABLE):
             return self._read(INQUIRY, Inquiry)
         return None

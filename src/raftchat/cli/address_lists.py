@@ -16,7 +16,7 @@ from raftchat.net.mail_addresses import on_the_wire
 
 _LISTED_MAX = 5
 _DOMAIN = r"\w\.[a-z]{2}"
-"""In a name, it is more likely an address that lacks its @."""
+"""Matches a domain. Text that has one is more likely an address without its @ than a name."""
 
 
 class Address(click.ParamType):  # type: ignore[type-arg]  # generic only in newer versions

@@ -17,7 +17,7 @@ def fetch(url: str) -> dict[str, Any]:
 
 
 def summary(health: dict[str, Any], *, is_single: bool = False) -> str:
-    """`is_single`: the cluster has one member, so it is no news that none may fail."""
+    """Return the health report as text. With `is_single`, it leaves out that no node may fail."""
     health = terminal.all_as_text(health)
     survives = health["Survives"]
     margin = f"{survives or 'no'} node{'s' * (survives > 1)} may fail"

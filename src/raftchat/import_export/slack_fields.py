@@ -59,7 +59,7 @@ _DERIVED = {
     }.items()
     for record in records.split()
 }
-"""By record, further such fields: flags, sizes, and Slack's own copies of a picture or a file."""
+"""By record, patterns of fields that are not reported: flags, sizes, and Slack's own copies of a file."""
 _ADMINISTRATORS = ("admin", "owner")
 _EVERYBODY = ("ee", "ra")
 """Slack's codes in `posting_restricted_to` for everybody but guests, and for everybody."""
@@ -83,7 +83,10 @@ def unused_of_conversation(room: Mapping[str, Any], name: str) -> Iterator[Loss]
 def unused_of_message(
     event: Mapping[str, Any], attachments: Iterable[Any], previews: Iterable[Any], where: str
 ) -> Iterator[Loss]:
-    """`attachments`: those that became quotes. `previews`: those from which the preview of a link was chosen."""
+    """Yield a loss for each field of a message that is not imported.
+
+    `attachments`: those that became quotes. `previews`: those from which the preview of a link was chosen.
+    """
     yield from _unused("message", event, where)
     yield from _unused("message.edited", event.get("edited"), where)
     for one in parts_of(event.get("reactions")):

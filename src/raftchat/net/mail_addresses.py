@@ -110,7 +110,7 @@ def parse_url(url: str) -> tuple[Server, str]:
 
 
 def _without_tls(server: Server) -> Server:
-    """Raises Refused `url_invalid`. Where a name leads is checked at each connection."""
+    """Return the server as a relay without TLS. Raises Refused. A host name's addresses are checked at connecting."""
     is_outside = False
     with suppress(ValueError):
         is_outside = is_public(server.host)
@@ -121,7 +121,7 @@ def _without_tls(server: Server) -> Server:
 
 
 def _with_oauth(server: Server, query: str) -> Server:
-    """Raises Refused `url_invalid`."""
+    """Return the server with the tenant and the client ID of its URL's query. Raises Refused `url_invalid`."""
     found = re.fullmatch(_OAUTH, "&".join(sorted(query.split("&"))), re.ASCII)
     if found is None or not server.user:
         detail = "The URL may end with ?tls=off, or be like {example}. In a shell, put it in quotes."

@@ -25,7 +25,7 @@ _SPELLED_UMLAUT = lazy_pattern(r"(?<=[^aeiouq][aou])e(?=[a-z]{4})")
 _STARRED_MIN_BYTES = 3
 _ACCENTED = lazy_pattern("(?![æœ÷ı])[à-ɏḀ-ỹ]")
 _OWN_LETTER = lazy_pattern("[åäöøüñ]")
-"""Their languages count these as other letters, so writers seldom leave the mark out."""
+"""Accented letters that their languages count as letters of their own, so writers seldom leave the mark out."""
 _WORD = lazy_pattern(r"\w+")
 
 

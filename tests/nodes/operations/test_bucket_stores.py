@@ -24,7 +24,7 @@ pytestmark = [pytest.mark.deep, pytest.mark.timeout(400), pytest.mark.usefixture
 KEPT, DELETED = (Random(size).randbytes(size) for size in (3_000_000, 10))
 STORES = {"versioned": MinIO, "locked": partial(MinIO, kind="locked"), "Garage": Garage}
 IDLE_S = 10
-"""Ten heartbeats, and forty periods."""
+"""How long the team is left idle: ten of the tests' heartbeats, and forty periods."""
 
 
 @pytest.mark.parametrize("kind", STORES)

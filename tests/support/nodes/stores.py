@@ -19,7 +19,7 @@ from tests.support.waiting import wait_for
 
 PORT = 3900
 RIGHTS = ("ListBucket", "ListBucketVersions", "GetObject", "PutObject", "DeleteObject")
-"""Those that the manual names."""
+"""The S3 rights that the manual names."""
 
 
 def _program(package: str, name: str) -> str:
@@ -86,7 +86,7 @@ class _Store:
 
 
 class MinIO(_Store):
-    """It serves TLS. `kind` is "versioned" or "locked": with Object Lock, and a default retention."""
+    """MinIO with TLS. `kind` is "versioned", or "locked" for Object Lock with a default retention."""
 
     endpoint = f"https://127.0.0.1:{PORT}"
     key_id, secret = "chat", "secret-of-the-test"
@@ -144,7 +144,7 @@ class MinIO(_Store):
 
 
 class Garage(_Store):
-    """It also serves its bucket at `BUCKET.localhost`."""
+    """Garage, which also serves its bucket at `BUCKET.localhost`."""
 
     endpoint = f"http://127.0.0.1:{PORT}"
     key_id, secret = f"GK{1:024x}", "5e" * 32

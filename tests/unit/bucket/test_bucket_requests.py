@@ -131,7 +131,7 @@ def test_renewals_are_spread_over_objects_of_which_two_stay(store, objects, monk
 
 
 def test_owner_json_loses_a_claim_that_a_copy_with_an_older_release_may_share(objects):
-    """Such a copy reads only owner.json. With its own claim there, it would delete the original's newer files."""
+    """A copy that runs 0.6.0 reads only owner.json. With its claim there, it would delete the original's files."""
     for period in (1, 20):  # The second time, the copy has claimed, and looks like a late write of the original.
         objects.markers.claim(Marker("team", f"shared{period}", 1, 1))
         objects.markers.renew(following := Marker("team", f"own{period}", period + 1, 2))

@@ -49,7 +49,7 @@ def assert_goes_after_keep(story, stored):
 
 
 def test_snapshot_has_the_time_of_a_renewal_only_if_there_was_one_since_the_claim(story):
-    """Without it, a snapshot has the twelve fields, and so the hash, that 0.6.0 computes."""
+    """Without a renewal, a snapshot has the twelve fields, and so the hash, that 0.6.0 computes."""
     assert len(story.state.bucket.to_json()) == 12
     story.commit(NoteRenewed(7))
     assert story.state.bucket.to_json()[12:] == [7]

@@ -54,7 +54,7 @@ class Heading(str):
 
 
 NEW_LINE, NEXT_CELL, CLOSING, RULE = _Literal("\n"), _Literal(", "), _Literal(), _Literal()
-"""Tell them apart by identity."""
+"""Separators between the parts of a message. Two have the same text, so compare them with `is`."""
 
 _Read = tuple[int, list[str], Iterable[str] | None]
 """The first line that a reader did not use; the lines of ordinary text before its block; and the block's paragraphs,

@@ -37,7 +37,7 @@ class BucketWatch:
         self.renewed_ms = 0
         """The last renewal that the log records. 0: none, so the owner renews the marker at each heartbeat."""
         self._is_current = False
-        """Whether the marker had that renewal when it was read."""
+        """Whether the marker that was last read had the renewal that the log records."""
         self._objects = objects
         self._on_change = on_change
         self._heartbeat_s = config.bucket_heartbeat_ms / 1000

@@ -24,14 +24,14 @@ _READ_MAX = 4000
 """Characters whose blocks are found. Twenty of the longest messages would stall the worker."""
 _TAGS = {"**": "b", "__": "b", "*": "i", "_": "i", "~~": "s"}
 _HOST = r"https?:[/\\]*(?:[^/\\?#]*@)?([^/\\?#]*)"
-"""As browsers read it."""
+"""Finds a URL's host as browsers do."""
 _CODE_STYLE = "font:14px/1.4 monospace;background:#f3f4f6;border-radius:4px"
 
 
 class _Block(NamedTuple):
     content: Excerpt
     kind: str = "text"
-    """Or `quote`, `item` or `code`."""
+    """`text`, `quote`, `item` or `code`."""
 
 
 def excerpt(message: str, files: Sequence[str], side: str) -> Excerpt:
@@ -127,7 +127,7 @@ def _paragraph(content: Excerpt) -> _Block:
 
 
 def _joined(blocks: list[_Block]) -> Excerpt:
-    """In the text, an empty line ends a quote, a list or code, so that what follows is not read as a part of it."""
+    """Join blocks. In plain text, an empty line ends a quote, a list or code, to keep it apart from what follows."""
     lines = list[str]()
     for before, block in zip([None, *blocks], blocks, strict=False):
         is_apart = before and before.kind != "text" and not before.kind == block.kind == "item"

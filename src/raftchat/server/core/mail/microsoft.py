@@ -42,7 +42,7 @@ class AccessTokens(Feature):
         self._token, self._until_s = "", 0.0
 
     async def get(self, server: Server, secret: str) -> str:
-        """Raises Failed, whose text lacks the secret."""
+        """Return a valid access token. Raises Failed, whose text lacks the secret."""
         now_s = self._services.clock_s()
         if self._login != (server, secret) or now_s >= self._until_s:
             answer = await self._request(server, secret)

@@ -30,7 +30,7 @@ _ALERTS_SHOWN = 10
 _ALERTS_SIZE_MAX_BYTES = 12_000
 """No further alert is shown beyond this, so that the group's labels still fit into the message."""
 _NAMES_SHOWN = 8
-"""Of labels, and of annotations."""
+"""The most labels that a card shows, and the most annotations."""
 _ANNOTATION_MAX = 500
 """In characters."""
 _SENTENCES = ("summary", "title", "description", "message")
