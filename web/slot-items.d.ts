@@ -44,6 +44,15 @@ export type SidebarSection = { id: string; title: string; rooms: string[]; isCol
 export type SidebarDrag = (section: HTMLElement) => SidebarDrop | null;
 export type SidebarDrop = { section: HTMLElement; where: "into" | "before" | "after"; run(): unknown };
 
+/** A list beside the open room. `load` gives its class, and `notLoaded` is shown if that fails. */
+export type SideList = {
+  name: string;
+  title: string;
+  closeLabel: string;
+  notLoaded?: string;
+  load(): Promise<new (parent: HTMLElement, app: import("./app.js").App) => { destroy(): void }>;
+};
+
 export type Search = { text: string; chips: import("./frame/chips.js").Chip[] };
 
 /** A message in a timeline. An ephemeral one has an `offer` in place of an ID. */

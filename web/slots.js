@@ -69,6 +69,8 @@ export const slots = {
   headerButtons: new Slot(),
   /** @type {Slot<(room: string) => MenuItems>} In a room's menu, under "More…" unless they have a `place`. */
   roomActions: new Slot(),
+  /** @type {Slot<import("./slot-items.js").SideList>} What `app.beside.open(name)` shows beside the room. */
+  sideLists: new Slot(),
 
   // Messages. `store.changed("rows")` draws them again. The topic "thread-shown" has the open thread's first message.
 
@@ -86,6 +88,8 @@ export const slots = {
   messageControls: new Slot(),
   /** @type {Slot<(message: Partial<Message>, tabIndex: number) => View>} Below a message's text. Drawn again only when the message changes. */
   messageParts: new Slot(),
+  /** @type {Slot<(message: Message, room: string, tabIndex: number) => View>} In a timeline, above a message's reactions. Drawn again only when the message changes. */
+  messageMarks: new Slot(),
   /** @type {Slot<(timeline: import("./state/timeline.js").Timeline) => View>} Below the last message. */
   timelineFooters: new Slot(),
   /** @type {Slot<(file: import("./protocol.js").File) => ((link: HTMLElement) => unknown) | null>} What a click on a file does instead of downloading it. */

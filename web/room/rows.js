@@ -112,6 +112,7 @@ function messageRow({ key, message: stored, grouped, quotes }, context) {
         ${Pinned && pinView()}
         ${saved && grouped && savedView()}
         ${messageContent(message, time, grouped, context, quote, tabIndex, linked, layout)}
+        ${slots.messageMarks.all(message, room, tabIndex)}
         ${chips?.length > 0 && reactionsView({ ...message, Reactions: chips }, me, actions, tabIndex)}
         ${Replies > 0 && !thread && repliesView(message, summary, actions, tabIndex)}
         <div class=${inUse ? "acts" : "acts-idle"}>${shortcuts}${button("more", t("More actions"))}</div>

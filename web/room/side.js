@@ -1,7 +1,8 @@
-// The view beside the open room: one thread, the pins or the files. On narrow screens it covers the room.
+// The view beside the open room: one thread, or a list such as the pins. On narrow screens it covers the room.
 // The browser's history entry remembers it, so it survives a reload, and a phone's Back closes it.
 
 import { titleOf } from "../frame/rooms.js";
+import { slots } from "../slots.js";
 import { t } from "../text/i18n.js";
 import { errorText } from "../text/words.js";
 import { setOverlay, updateEntry } from "../ui/back.js";
@@ -10,15 +11,14 @@ import { icon } from "../ui/icons.js";
 import { isComposed } from "../ui/keys.js";
 import { html, render } from "../ui/render.js";
 import { Composer } from "./composer.js";
-import { LazyFilesView } from "./files.js";
+import { FILES_LIST } from "./files.js";
+import { LazyList } from "./lazy-list.js";
 import { PinsView } from "./pins.js";
 import { threadTitle } from "./thread-title.js";
 import { RoomView } from "./view.js";
 
-const LISTS = {
-  pins: { title: t("Pinned messages"), closeLabel: t("Close pinned messages"), View: PinsView },
-  files: { title: t("Files"), closeLabel: t("Close files"), View: LazyFilesView },
-};
+const PINS_LIST = { name: "pins", title: t("Pinned messages"), closeLabel: t("Close pinned messages") };
+const listNamed = (shown) => [PINS_LIST, FILES_LIST, ...slots.sideLists.items].find(({ name }) => name === shown);
 
 class ThreadView {
   #view;
@@ -57,7 +57,7 @@ export class SideView {
   #content = null;
   #room = "";
   #opener = null;
-  shown = null; // a thread's ID, a key of LISTS, or null
+  shown = null; // a thread's ID, a list's name, or null
 
   constructor(page, app, roomView) {
     const { store } = app;
@@ -134,7 +134,9 @@ export class SideView {
     if (shown) {
       render(this.#view(), root);
       const body = root.querySelector(".beside-body");
-      this.#content = shown in LISTS ? new LISTS[shown].View(body, app) : new ThreadView(body, app, shown, target);
+      const list = listNamed(shown);
+      if (list) this.#content = list === PINS_LIST ? new PinsView(body, app) : new LazyList(body, app, list);
+      else this.#content = new ThreadView(body, app, shown, target);
       this.timeline?.on(soon(() => this.shown && render(this.#view(), root)));
       this.timeline?.on(() => app.store.changed("thread-shown", this.timeline?.quotes.get(shown)));
     }
@@ -143,10 +145,10 @@ export class SideView {
   }
 
   #view() {
-    const { title, closeLabel = t("Close thread") } = LISTS[this.shown] ?? {};
+    const { title, closeLabel = t("Close thread") } = listNamed(this.shown) ?? {};
     return html`
       <div class="beside-head">
-        ${this.shown in LISTS ? html`<h2 id="beside-title">${title}</h2>
+        ${title ? html`<h2 id="beside-title">${title}</h2>
           <bdi class="beside-room">${titleOf(this.#app.store, this.#room)}</bdi>` : threadTitle(this.#app.store, this.timeline)}
         ${this.#followButton()}
         <button class="icon-button" id="beside-close" type="button" aria-label=${closeLabel}
@@ -158,7 +160,7 @@ export class SideView {
   // Guests have no following.
   #followButton() {
     const { threads } = this.#app;
-    const following = this.shown in LISTS ? undefined : threads.follows(this.shown);
+    const following = listNamed(this.shown) ? undefined : threads.follows(this.shown);
     const toggle = () =>
       threads.follow(this.#room, this.shown, !following).catch((problem) => this.composer?.showError(errorText(problem)));
     return following !== undefined && html`
